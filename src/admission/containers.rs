@@ -165,9 +165,10 @@ impl BlockReview<'_> {
             let lacks_port =
                 ["grpc", "httpGet"].iter().any(|key| action.get(key).is_some_and(|it| it["port"].is_null()));
             if handlers.len() != 1 || lacks_port {
-                let fix = match is_main {
-                    true => "write a probe of the same kind in the service's `probes`; the block only adds to it",
-                    false => "write one of `httpGet`, `tcpSocket`, `grpc` and `exec`",
+                let fix = if is_main {
+                    "write a probe of the same kind in the service's `probes`; the block only adds to it"
+                } else {
+                    "write one of `httpGet`, `tcpSocket`, `grpc` and `exec`"
                 };
                 self.reject(&at, "this does not say exactly one thing to ask or run", fix);
             } else if let Some(name) = handlers[0]["port"].as_str().filter(|name| !ports.contains(name)) {

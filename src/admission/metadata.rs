@@ -67,9 +67,10 @@ impl BlockReview<'_> {
             let is_identity = names::IDENTITY_LABELS.contains(&key.as_str());
             let is_default = self.merge.blueprint.spec.metadata.labels.contains_key(key.as_str());
             let own = derived.template["metadata"]["labels"].get(key).filter(|_| owner == MetadataOwner::Pod);
-            let is_reserved = match is_identity {
-                true => !may_rename,
-                false => is_own_key(key) || (!is_default && own.is_some_and(|own| own != value)),
+            let is_reserved = if is_identity {
+                !may_rename
+            } else {
+                is_own_key(key) || (!is_default && own.is_some_and(|own| own != value))
             };
             let is_selected = owner == MetadataOwner::Pod
                 || (owner == MetadataOwner::Service && self.merge.service.scraped_port().is_some());

@@ -119,9 +119,10 @@ fn connection_shares<'s>(
         let share = Share {
             service: service.name.clone(),
             reference: need.reference.clone(),
-            pods: match service.spec.is_job() {
-                true => 1,
-                false => regions.iter().map(|region| u64::from(service.replicas(region).1)).sum(),
+            pods: if service.spec.is_job() {
+                1
+            } else {
+                regions.iter().map(|region| u64::from(service.replicas(region).1)).sum()
             },
             each: need.spec.pool_size.map(u64::from),
         };

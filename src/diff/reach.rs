@@ -77,13 +77,14 @@ pub fn reach(
             if let Some(addresses) = given(LiveKind::Patroni, &server.name) {
                 server.addresses = addresses;
             }
-            match server.addresses.is_empty() {
-                true => reach.unreached.push(format!(
+            if server.addresses.is_empty() {
+                reach.unreached.push(format!(
                     "{shown} runs on Kubernetes, so hagen has no address for it: run `patronictl show-config` in \
                      one of its pods, and pass the output with `--against {}=FILE`",
                     server.name
-                )),
-                false => reach.wanted.patroni.push(server),
+                ))
+            } else {
+                reach.wanted.patroni.push(server)
             }
         }
     }

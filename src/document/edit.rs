@@ -65,10 +65,8 @@ fn append_entry(document: &Document, map: &Node, text: &str) -> Option<Replaceme
     if !indent.bytes().all(|b| b == b' ') {
         return None;
     }
-    let text = match source.text[..line_end].ends_with('\n') {
-        true => format!("{indent}{text}\n"),
-        false => format!("\n{indent}{text}"),
-    };
+    let text =
+        if source.text[..line_end].ends_with('\n') { format!("{indent}{text}\n") } else { format!("\n{indent}{text}") };
     Some(Replacement { span: at(line_end), text })
 }
 

@@ -78,12 +78,10 @@ impl<'a> PodControllers<'a> {
         let shown = |owner: &Value| format!("{} {}", str_or_empty(&owner["kind"]), str_or_empty(&owner["name"]));
         if let Some(owner) = owner.filter(|owner| kind == "Pod" || is_operated(owner)) {
             let (group, kind) = group_and_kind(owner);
-            let why = match is_operated(owner) || has_pods(owner) {
-                true => format!(
-                    "its definition is not in the sources; add `{}.{group}` to `kubectl get`",
-                    kind.to_lowercase()
-                ),
-                false => "hagen does not know how it replaces lost ones".to_owned(),
+            let why = if is_operated(owner) || has_pods(owner) {
+                format!("its definition is not in the sources; add `{}.{group}` to `kubectl get`", kind.to_lowercase())
+            } else {
+                "hagen does not know how it replaces lost ones".to_owned()
             };
             self.orphans.push(OrphanedPods {
                 object,
@@ -106,12 +104,13 @@ impl<'a> PodControllers<'a> {
             }
         }
         for own in self.all.iter_mut().filter(|own| own.service.is_empty()) {
-            let (wanted, why) = match is_name(own.name) {
-                true => (format!("{}-{}", own.name, own.kind), "another workload has the same name"),
-                false => (
+            let (wanted, why) = if is_name(own.name) {
+                (format!("{}-{}", own.name, own.kind), "another workload has the same name")
+            } else {
+                (
                     own.name.to_owned(),
                     "hagen needs a name that has at most 40 characters, begins with a letter and has no dot",
-                ),
+                )
             };
             own.service = unique_name(&wanted, |name| taken.contains(name));
             own.unmanaged.get_or_insert_with(|| why.to_owned());

@@ -73,11 +73,14 @@ fn patroni_section(config: &Value) -> JsonFields {
         Bytes::new(config["maximum_lag_on_failover"].as_u64().unwrap_or(1 << 20)).to_string(),
     );
     insert_nonempty(&mut failover, "failsafe", is_on("failsafe_mode"));
-    let replication = match is_on("synchronous_mode") {
-        _ if config["synchronous_mode"] == "quorum" => "quorum",
-        true if is_on("synchronous_mode_strict") => "synchronous-strict",
-        true => "synchronous",
-        false => "asynchronous",
+    let replication = if config["synchronous_mode"] == "quorum" {
+        "quorum"
+    } else if !is_on("synchronous_mode") {
+        "asynchronous"
+    } else if is_on("synchronous_mode_strict") {
+        "synchronous-strict"
+    } else {
+        "synchronous"
     };
     let mut parameters = config["postgresql"]["parameters"].as_object().cloned().unwrap_or_default();
     // Commands and connection strings often hold a login.

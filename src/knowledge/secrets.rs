@@ -180,9 +180,10 @@ pub(crate) fn find_in_args(words: &[String]) -> Vec<Vec<Range<usize>>> {
         let later = &all[all.partition_point(|range| range.end <= start)..];
         // One that runs on from an earlier word may cover others.
         let inner = later.iter().take_while(|range| range.start < end);
-        found.push(match !word.starts_with('-') && may_hold_credential(option, word) {
-            true => std::iter::once(0..word.len()).collect(),
-            false => inner.map(|range| range.start.max(start) - start..range.end.min(end) - start).collect(),
+        found.push(if !word.starts_with('-') && may_hold_credential(option, word) {
+            std::iter::once(0..word.len()).collect()
+        } else {
+            inner.map(|range| range.start.max(start) - start..range.end.min(end) - start).collect()
         });
         start = end + 1;
         option = if word.starts_with('-') && !word.contains(['=', '$']) { word } else { "" };

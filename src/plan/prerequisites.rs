@@ -485,12 +485,12 @@ fn destination_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
         }
         if let Some(time) = &destination.immutable {
             let only_copies = !blueprint.postgres.iter().any(Postgres::uses_patroni);
-            let why = match only_copies {
-                true => "the jobs replace and delete old copies",
-                false if blueprint.cnpg_clusters().next().is_some() => {
-                    "Barman writes the record of a backup twice, so no backup would complete"
-                }
-                false => "pgBackRest rewrites its index files with every backup, so the second backup would fail",
+            let why = if only_copies {
+                "the jobs replace and delete old copies"
+            } else if blueprint.cnpg_clusters().next().is_some() {
+                "Barman writes the record of a backup twice, so no backup would complete"
+            } else {
+                "pgBackRest rewrites its index files with every backup, so the second backup would fail"
             };
             wants.push(format!(
                 "no object version can be changed or deleted for {time:#}. Lock versions, not whole objects: {why} \

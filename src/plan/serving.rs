@@ -32,9 +32,10 @@ pub(super) fn add_services<'a>(plan: &mut PlanBuilder<'_>, clients: impl Iterato
     let waypoint = edge::has_waypoint(plan.blueprint).then(|| plan.add(proxy_component(plan, edge::WAYPOINT, "mesh")));
     for client @ ServiceClient { service, connections, inbound } in clients {
         let at = path!["services", &service.name];
-        let mut pods = match service.spec.is_job() {
-            true => plan.pod_component(Kind::Job, &service.name, &at, 0),
-            false => plan.pod_component(Kind::Service, &service.name, &at, service.replicas(plan.region).0 as usize),
+        let mut pods = if service.spec.is_job() {
+            plan.pod_component(Kind::Job, &service.name, &at, 0)
+        } else {
+            plan.pod_component(Kind::Service, &service.name, &at, service.replicas(plan.region).0 as usize)
         };
         pods.ports = service.exposed_ports();
         pods.ports.extend(service.scraped_port().filter(|port| *port != service.spec.port));

@@ -130,9 +130,12 @@ impl PostgresTraffic<'_> {
             raw::ConsensusKind::Kubernetes => to_api_server(),
         };
         let mut outbound = vec![peers, consensus, self.to_primary_region()];
-        outbound.extend(self.is_probed().then(|| match self.cluster.has_pool() {
-            true => flow(self.part_peer(Kind::Pool), &[spec.pool.port]),
-            false => flow(self.part_peer(Kind::front_of(self.cluster)), &[ports.postgres]),
+        outbound.extend(self.is_probed().then(|| {
+            if self.cluster.has_pool() {
+                flow(self.part_peer(Kind::Pool), &[spec.pool.port])
+            } else {
+                flow(self.part_peer(Kind::front_of(self.cluster)), &[ports.postgres])
+            }
         }));
         if let Some(backup) = &spec.backup {
             inbound.extend([

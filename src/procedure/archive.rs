@@ -35,9 +35,10 @@ pub(super) fn add_replay_step(script: &mut ProcedureBuilder<'_>, here: SiteDatab
     if let count @ 1.. = count_lost_archives(here, lost) {
         step = step.with_estimate(times::lost_archive_time(here.cluster, count as u64));
     }
-    let step = match here.site.part == SiteRole::Primary {
-        true => step.superseded_by([here.step_id(StepKind::PgPromote)]),
-        false => step.non_blocking(),
+    let step = if here.site.part == SiteRole::Primary {
+        step.superseded_by([here.step_id(StepKind::PgPromote)])
+    } else {
+        step.non_blocking()
     };
     script.add_step(RecoveryStep { undo: Some(archives.undo_command()), ..step });
 }

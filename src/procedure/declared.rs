@@ -187,9 +187,10 @@ fn takeover_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Optio
             .with_estimate(NEW_DATABASE.to_term(script.blueprint, &item.to_string()).into()),
         StoreMethod::Promote(time) => script
             .manual_step(change.succession()?, format!("Promote the standby of {item} in {to}"))
-            .note(match is_planned {
-                true => "Use the store's own tools, and check that it takes a write.",
-                false => "Use the store's own tools. Note the time of its last write first: later ones are lost.",
+            .note(if is_planned {
+                "Use the store's own tools, and check that it takes a write."
+            } else {
+                "Use the store's own tools. Note the time of its last write first: later ones are lost."
             })
             .with_estimate(time.clone()),
         StoreMethod::Restore(backup, time) => {

@@ -130,13 +130,14 @@ fn add_witness_step(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> u
                 "If the region answers but its database is beyond repair, approve this step. The fence then stops \
                  that database.",
             );
-        let step = match step.after.iter().any(|check| matches!(check.expect, Expect::Members(_))) {
-            true => step.note(
+        let step = if step.after.iter().any(|check| matches!(check.expect, Expect::Members(_))) {
+            step.note(
                 "While you wait, the value of committed must not advance on any standby: a primary that is only cut \
                  off still sends its writes through the archive. After any sign of life, make sure that the old \
                  primary is stopped before you promote.",
-            ),
-            false => step,
+            )
+        } else {
+            step
         };
         let hold = blueprint.spec.operations.recovery.witness.secs();
         let confirm = Some(lost.region.clone());
@@ -168,12 +169,11 @@ fn add_decision(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, witnesse
     if decision.is_automatic() && witnesses >= 2 && !standbys.is_empty() {
         return;
     }
-    let cost = match lost.region == script.blueprint.primary().name {
-        true => {
-            "Writes that have not left the region are lost. If the region will be back before this recovery ends, \
+    let cost = if lost.region == script.blueprint.primary().name {
+        "Writes that have not left the region are lost. If the region will be back before this recovery ends, \
              waiting loses nothing."
-        }
-        false => "The primary stops keeping WAL for that region, so the region will need a new copy of the data.",
+    } else {
+        "The primary stops keeping WAL for that region, so the region will need a new copy of the data."
     };
     let step = script.loss_decision(&lost.region).note(cost);
     let progress = standbys.iter().map(|here| here.last_commit()).collect();

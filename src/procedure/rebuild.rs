@@ -195,14 +195,12 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
         .after([waves::has_no_volumes(site, &claims)])
         .superseded_by([StepKind::NewBase])
         .cause(
-            match script.blueprint.postgres_in_pods().next().is_none()
-                && script.blueprint.cnpg_clusters().next().is_some()
+            if script.blueprint.postgres_in_pods().next().is_none() && script.blueprint.cnpg_clusters().next().is_some()
             {
-                true => "Old data, or a tree with a renamed region, starts a second primary. Send no clients there.",
-                false => {
-                    "Old data, or a tree with a renamed region, starts a second primary. Send no clients there. Follow \
+                "Old data, or a tree with a renamed region, starts a second primary. Send no clients there."
+            } else {
+                "Old data, or a tree with a renamed region, starts a second primary. Send no clients there. Follow \
                      \"Start over, with the old volumes kept\" on the cluster's page in joining/."
-                }
             },
         );
     let blueprint = script.blueprint;

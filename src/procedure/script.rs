@@ -75,9 +75,8 @@ impl<'a> ProcedureBuilder<'a> {
             if inputs.joining.is_none() {
                 let written =
                     blueprint.spec.reserve_regions.get(&new.name).and_then(|reserve| reserve.kube_context.clone());
-                new_site.context = written.unwrap_or_else(|| match blueprint.is_run_by_providers() {
-                    true => new.name.clone(),
-                    false => format!("{}-CONTEXT", new.name),
+                new_site.context = written.unwrap_or_else(|| {
+                    if blueprint.is_run_by_providers() { new.name.clone() } else { format!("{}-CONTEXT", new.name) }
                 });
             }
             script.regions.push(new_site);

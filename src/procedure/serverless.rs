@@ -67,13 +67,14 @@ fn decision_step(script: &ProcedureBuilder<'_>, to: &str) -> RecoveryStep {
 /// Only a reserve has a root module that waits.
 fn prepare_region(script: &mut ProcedureBuilder<'_>, name: &str) {
     if !script.blueprint.spec.reserve_regions.contains_key(name) {
-        let step = match script.intent.rebuilds_in_place() {
-            true => script
+        let step = if script.intent.rebuilds_in_place() {
+            script
                 .manual_step(StepKind::NewName, format!("Wait until Google has repaired {name}"))
-                .note("To build another region instead, plan again with --as and its name."),
-            false => script
+                .note("To build another region instead, plan again with --as and its name.")
+        } else {
+            script
                 .manual_step(StepKind::NewName, format!("Add {name} as a reserve, or wait for Google"))
-                .note("Write it into the blueprint with the role reserve, render, and plan again."),
+                .note("Write it into the blueprint with the role reserve, render, and plan again.")
         };
         let source = "no reserve is used, and Google's repair has no time limit".to_owned();
         let time = script.constant_time(PROVIDER_REPAIR);

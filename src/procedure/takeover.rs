@@ -192,15 +192,12 @@ pub(crate) fn redirect_clients(script: &mut ProcedureBuilder<'_>, site: &Recover
     }
     let databases: Vec<_> = blueprint.postgres_on_kubernetes().map(|cluster| script.database(cluster, site)).collect();
     let pools = databases.iter().filter(|db| db.cluster.has_pool()).map(|db| u64::from(db.cluster.spec.pool.replicas));
-    let note = match !databases.is_empty() && databases.iter().all(|db| db.cluster.uses_cnpg()) {
-        true => {
-            "This points the region's services to the database in the same region, which restarts them. It needs no \
+    let note = if !databases.is_empty() && databases.iter().all(|db| db.cluster.uses_cnpg()) {
+        "This points the region's services to the database in the same region, which restarts them. It needs no \
              DNS change."
-        }
-        false => {
-            "This points the region's clients to the database in the same region, and turns on its backups. It needs \
+    } else {
+        "This points the region's clients to the database in the same region, and turns on its backups. It needs \
              no DNS change."
-        }
     };
     let step = RecoveryStep::new(StepKind::PgClients, format!("Configure {} as the primary region", site.region))
         .note(note)
@@ -258,10 +255,12 @@ pub(crate) fn repoint_other_regions(script: &mut ProcedureBuilder<'_>, primary: 
         let step = script.with_apply(step, site, stage, None).after(streams).with_estimate(times::pod_start_time(3));
         let step = step.superseded_by([StepKind::OldOpen.qualified(&site.region)]);
         // A planned move is not over until the old primary follows. A failover does not wait for a third region.
-        script.add_step(match site.region == blueprint.primary().name {
-            true if stops_services_last(script) => step.note("The strategy scales this region's services to zero."),
-            true => step.with_mark(Mark::Serves),
-            false => step.non_blocking(),
+        script.add_step(if site.region != blueprint.primary().name {
+            step.non_blocking()
+        } else if stops_services_last(script) {
+            step.note("The strategy scales this region's services to zero.")
+        } else {
+            step.with_mark(Mark::Serves)
         });
     }
 }

@@ -84,9 +84,10 @@ pub(crate) fn evidence_id(checks: &[String]) -> String {
 
 /// The command that approves a step. It is refused once other checks fail than these.
 pub(crate) fn approve_command(directory: &str, step: &RecoveryStep, checks: &[String]) -> String {
-    let evidence = match checks.is_empty() && step.confirm.is_none() {
-        true => String::new(),
-        false => format!(" --evidence {}", evidence_id(checks)),
+    let evidence = if checks.is_empty() && step.confirm.is_none() {
+        String::new()
+    } else {
+        format!(" --evidence {}", evidence_id(checks))
     };
     format!("hagen recover approve {} {} --because \"REASON\"{evidence}", shell_word(directory), step.id)
 }

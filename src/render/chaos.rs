@@ -246,9 +246,10 @@ fn leader_lookup(ground: ChaosRegion<'_>, fault: &ChaosFault<'_>) -> Option<Lead
 /// Queries PostgreSQL directly, because the operator's role label would hide a second primary.
 fn cnpg_leader_command(is_standby: bool) -> String {
     // In a standby region, all members but the leader stream from it as the operator's own role.
-    let query = match is_standby {
-        true => "SELECT current_setting('primary_conninfo') NOT LIKE '%streaming_replica%'",
-        false => "SELECT NOT pg_is_in_recovery()",
+    let query = if is_standby {
+        "SELECT current_setting('primary_conninfo') NOT LIKE '%streaming_replica%'"
+    } else {
+        "SELECT NOT pg_is_in_recovery()"
     };
     format!("PGCONNECT_TIMEOUT=3 psql -XAt -U postgres -c \"{query}\" | grep -qx t")
 }

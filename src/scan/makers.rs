@@ -53,10 +53,12 @@ impl<'a> Makers<'a> {
         let mut makers = BTreeMap::new();
         for object in all_objects(files).filter(|own| !modelled.contains(&std::ptr::from_ref(own.node))) {
             let is_workload = object.api_group() == "apps" || object.is_rollout() || object.template().is_some();
-            let names = match is_workload {
-                true if shown.contains(object.name()) => continue,
-                true => vec![object.name()],
-                false => created_names(object),
+            let names = if !is_workload {
+                created_names(object)
+            } else if shown.contains(object.name()) {
+                continue;
+            } else {
+                vec![object.name()]
             };
             makers.extend(names.into_iter().map(|name| (name.to_ascii_lowercase(), object)));
         }

@@ -214,10 +214,12 @@ impl<'a> Cluster<'a> {
             self.look_up_pods(namespace, |labelled| labelled.narrowest_matches(settled.clone()))
                 .any(|pods| required.iter().all(|condition| pods.may_meet(condition)))
         };
-        match picked.is_empty() {
-            false => Picked::Pods(picked),
-            true if self.shows_pods(namespace) && !may_match_later() => Picked::Nobody,
-            true => Picked::Unknown,
+        if !picked.is_empty() {
+            Picked::Pods(picked)
+        } else if self.shows_pods(namespace) && !may_match_later() {
+            Picked::Nobody
+        } else {
+            Picked::Unknown
         }
     }
 

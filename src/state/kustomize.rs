@@ -35,8 +35,9 @@ pub(super) fn build_kustomization(source: &str, directory: &Path) -> Result<Vec<
     let output = output.map_err(|_| {
         SourceError::new(source, "it is a Kustomization, and neither kubectl nor kustomize is in PATH", hint)
     })?;
-    match output.status.success() {
-        true => Ok(output.stdout),
-        false => Err(SourceError::new(source, String::from_utf8_lossy(&output.stderr).trim(), hint)),
+    if output.status.success() {
+        Ok(output.stdout)
+    } else {
+        Err(SourceError::new(source, String::from_utf8_lossy(&output.stderr).trim(), hint))
     }
 }

@@ -90,9 +90,10 @@ impl fmt::Display for TimeCondition {
         }));
         let under = self.under.rounded(u64::div_euclid);
         let last = clauses.pop().unwrap_or_default();
-        match clauses.is_empty() {
-            true => write!(f, "{last} within {under}"),
-            false => write!(f, "{} and {last} within {under} in all", clauses.join(", ")),
+        if clauses.is_empty() {
+            write!(f, "{last} within {under}")
+        } else {
+            write!(f, "{} and {last} within {under} in all", clauses.join(", "))
         }
     }
 }

@@ -68,9 +68,10 @@ fn judge_impact(system: &System<'_>, item: String, impact: &Impact<'_>, is_total
     causes.sort_by_key(|cause| std::cmp::Reverse(cause.outage().time));
     for cause in causes {
         let outage = cause.outage();
-        let (stops, interruption) = match is_total || cause.effect.is_certain {
-            true => (Survival::Fails, Interruption::Certain),
-            false => (Survival::MayFail, Interruption::Possible),
+        let (stops, interruption) = if is_total || cause.effect.is_certain {
+            (Survival::Fails, Interruption::Certain)
+        } else {
+            (Survival::MayFail, Interruption::Possible)
         };
         if outage.time.bound == Bound::Known && !outage.time.is_none() && !cause.effect.is_partial {
             serving.interruption = serving.interruption.max(interruption);

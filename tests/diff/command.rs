@@ -176,9 +176,12 @@ fn pods_that_wait_for_a_restart_are_a_difference_where_they_run_something_else()
     let shell = rendered_minimal();
     let status = "status: {replicas: 1, updatedReplicas: 0, updateRevision: new}\n";
     write_dump(&shell, "dump.yaml", |text| {
-        let add = |document: &str| match document.contains("\nkind: StatefulSet\n") {
-            true => format!("{}\n{status}", document.trim_end()),
-            false => document.to_owned(),
+        let add = |document: &str| {
+            if document.contains("\nkind: StatefulSet\n") {
+                format!("{}\n{status}", document.trim_end())
+            } else {
+                document.to_owned()
+            }
         };
         text.split("---\n").map(add).collect::<Vec<_>>().join("---\n")
     });

@@ -122,13 +122,16 @@ impl<'a> AccountRecovery<'a> {
     fn image_requirement(&self, is_in_account: bool) -> Requirement {
         let worst = |content| self.account.source_requirements(Images, content).into_iter().max_by_key(|it| it.status);
         let at = path!["sources"];
-        let images = worst(SourceContent::Images).unwrap_or_else(|| match is_in_account {
-            true => Images.lost(
-                &at,
-                "the registry of the images is lost with the account",
-                "keep the images or the code outside the account, and list that place under `sources`",
-            ),
-            false => Images.assumed(&at, "the images or the code are outside the account"),
+        let images = worst(SourceContent::Images).unwrap_or_else(|| {
+            if is_in_account {
+                Images.lost(
+                    &at,
+                    "the registry of the images is lost with the account",
+                    "keep the images or the code outside the account, and list that place under `sources`",
+                )
+            } else {
+                Images.assumed(&at, "the images or the code are outside the account")
+            }
         });
         match worst(SourceContent::Code) {
             Some(code) if code.status < images.status => code,

@@ -104,9 +104,10 @@ pub(super) fn copy_needs(blueprint: &Blueprint, item: &str, loss: &Derivation) -
     match ItemRef::parse(item) {
         Some(ItemRef::Postgres(name)) if !needs.is_empty() => {
             let cluster = blueprint.postgres.iter().find(|cluster| cluster.name == name);
-            needs.extend(match is_promoted(loss) {
-                true => cluster.and_then(|cluster| standby::subscriber_requirement(blueprint, cluster)),
-                false => cluster.and_then(undersized_volume),
+            needs.extend(if is_promoted(loss) {
+                cluster.and_then(|cluster| standby::subscriber_requirement(blueprint, cluster))
+            } else {
+                cluster.and_then(undersized_volume)
             });
             needs
         }

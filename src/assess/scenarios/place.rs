@@ -52,16 +52,18 @@ pub(crate) fn node_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
 /// The worst effect of losing one zone, or two in turn. It names the zones if others would do less harm.
 fn worst_zones(region: &Region, twice: bool, effect: impl Fn(Hit<'_>) -> Effect) -> Effect {
     let zones = || region.spec.zones.iter().map(String::as_str);
-    let choices: Vec<Vec<&str>> = match twice && zones().len() > 1 {
-        true => zones()
+    let choices: Vec<Vec<&str>> = if twice && zones().len() > 1 {
+        zones()
             .take(PAIRED)
             .flat_map(|first| {
                 zones().take(PAIRED).filter(move |next| *next != first).map(move |next| vec![first, next])
             })
-            .collect(),
+            .collect()
+    } else if zones().len() == 0 {
         // A provider's store lies in zones that the blueprint does not name.
-        false if zones().len() == 0 => vec![vec![""]],
-        false => zones().map(|zone| vec![zone]).collect(),
+        vec![vec![""]]
+    } else {
+        zones().map(|zone| vec![zone]).collect()
     };
     let all: Vec<Effect> = choices.iter().map(|lost| effect(Hit::Zones(lost))).collect();
     let differ = all.windows(2).any(|pair| pair[0].outage.time != pair[1].outage.time);
@@ -202,11 +204,11 @@ pub(crate) fn next_primary(system: &System<'_>) -> FaultCase {
 }
 
 fn without_api<T>(part: &SystemPart<'_, T>, and_node: bool) -> Effect {
-    Effect::new(match and_node {
-        true => part
-            .constant_term(constant::PROVIDER_REPAIR)
-            .with_description("lost pods still get requests until the Kubernetes API returns"),
-        false => Term::zero_time("running pods keep serving; nothing is scaled, replaced or deployed", "X-K8-4"),
+    Effect::new(if and_node {
+        part.constant_term(constant::PROVIDER_REPAIR)
+            .with_description("lost pods still get requests until the Kubernetes API returns")
+    } else {
+        Term::zero_time("running pods keep serving; nothing is scaled, replaced or deployed", "X-K8-4")
     })
 }
 

@@ -155,18 +155,18 @@ pub(crate) fn partition_effect(store: &RedisPart<'_>) -> Effect {
     }
     let what = "the old primary takes writes that are dropped later";
     let timeout = store.spec.node_timeout;
-    let dropped = match store.spec.is_sentinel() {
-        true if store.spec.min_replicas_to_write > 0 => Term::new(
+    let dropped = if !store.spec.is_sentinel() {
+        Term::new("dropped-writes", what, Time::up_to(timeout), "nodeTimeout (F-RD-09)")
+            .with_input(&store.field_path("nodeTimeout"), timeout)
+    } else if store.spec.min_replicas_to_write > 0 {
+        Term::new(
             "dropped-writes",
             what,
             Time::between(0, MAX_LAG.millis() + 2000),
             "min-replicas-max-lag + 2 s, because Redis counts whole seconds once a second (X-RD-4)",
-        ),
-        true => {
-            Term::unbounded("dropped-writes", what, "X-RD-4").with_input(&store.field_path("minReplicasToWrite"), 0)
-        }
-        false => Term::new("dropped-writes", what, Time::up_to(timeout), "nodeTimeout (F-RD-09)")
-            .with_input(&store.field_path("nodeTimeout"), timeout),
+        )
+    } else {
+        Term::unbounded("dropped-writes", what, "X-RD-4").with_input(&store.field_path("minReplicasToWrite"), 0)
     };
     effect.with_loss(Derivation::from(dropped))
 }

@@ -133,13 +133,17 @@ pub(super) fn survivor_lost(system: &System<'_>) -> Option<FaultCase> {
     let lost = [blueprint.primary(), blueprint.region(recovery.survivor.as_deref()?)?];
     let third = || blueprint.regions.iter().filter(|region| lost.iter().all(|gone| gone.name != region.name));
     let rebuilt = LazyCell::new(|| (system.recovery)(EVERY_REGION));
-    let outage = |is_left: bool| match is_left {
-        true => Effect::new(recovery.serves.clone()),
-        false if !blueprint.spec.reserve_regions.is_empty() => Effect::new(rebuilt.serves.clone()),
-        false => Effect::new(
-            Term::unbounded("rebuild", "people rebuild it from backups without a plan from hagen", "X-HU-2")
-                .by_people(),
-        ),
+    let outage = |is_left: bool| {
+        if is_left {
+            Effect::new(recovery.serves.clone())
+        } else if !blueprint.spec.reserve_regions.is_empty() {
+            Effect::new(rebuilt.serves.clone())
+        } else {
+            Effect::new(
+                Term::unbounded("rebuild", "people rebuild it from backups without a plan from hagen", "X-HU-2")
+                    .by_people(),
+            )
+        }
     };
     let effects = map_effects(system.services(), |_| outage(third().next().is_some()))
         .chain(map_effects(system.postgres(), |cluster| {

@@ -81,9 +81,10 @@ pub(super) fn has_known_replication(pods: &SystemPart<'_, Service>) -> bool {
 pub(super) fn replication_requirement(name: &str, is_declared: bool) -> Requirement {
     let store = path!["stores", name];
     let at = if is_declared { store.key("replication") } else { store };
-    let fix = match is_declared {
-        true => format!("write `{at}` (none, async or sync) and `failover.time` beside it"),
-        false => format!("declare `{at}` with `services: [{name}]`, its `replication` and its `failover.time`"),
+    let fix = if is_declared {
+        format!("write `{at}` (none, async or sync) and `failover.time` beside it")
+    } else {
+        format!("declare `{at}` with `services: [{name}]`, its `replication` and its `failover.time`")
     };
     RecoveryResource::Standby.unknown(&at, format!("the replication of {name} is unknown"), fix)
 }

@@ -60,9 +60,10 @@ fn running_pods(pods: &ServicePart<'_>) -> usize {
 /// The return of lost pods counts as outage only if the others cannot carry the load.
 fn replacement_effect(pods: &ServicePart<'_>, left: usize, removed: Derivation, mut back: Derivation) -> Effect {
     if left >= needed_pods(pods) {
-        let note = match pods.spec.has_no_port() {
-            true => "Only the work in progress on the lost pods is delayed.",
-            false => "Only the requests to the lost pods fail.",
+        let note = if pods.spec.has_no_port() {
+            "Only the work in progress on the lost pods is delayed."
+        } else {
+            "Only the requests to the lost pods fail."
         };
         return Effect { is_partial: true, ..Effect::new(removed.with_follow_up(back)) }.note(note);
     }

@@ -107,9 +107,10 @@ fn after_loss(bucket: &BucketPart<'_>, lost: &[&Region], recovery: &RegionRecove
     }
     if replica.is_some_and(|replica| !is_lost(replica)) {
         // Only a failover rolls the services out with the replica's name. Otherwise people do that alone.
-        let outage = match lost.iter().any(|region| region.is_primary()) {
-            true => recovery.serves.clone(),
-            false => time_to_decide(bucket).then(bucket.constant_term(constant::BUCKET_SWITCH)),
+        let outage = if lost.iter().any(|region| region.is_primary()) {
+            recovery.serves.clone()
+        } else {
+            time_to_decide(bucket).then(bucket.constant_term(constant::BUCKET_SWITCH))
         };
         let note =
             "The newest objects are missing in the replica. They return with their region, unless it is destroyed.";

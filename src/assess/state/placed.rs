@@ -49,10 +49,12 @@ pub(super) fn apply_places(
         let (nodes, on_nodes): (Vec<&str>, Vec<u64>) = worst_nodes(places, damage).into_iter().unzip();
         let site = PodSite { profile, region, lost_zones: &zones, lost_nodes: nodes.len() as u64 };
         let sure = places.fewest_left(&zones, 0).saturating_sub(on_nodes.iter().sum());
-        let least = match site.knows_places() {
-            _ if site.loses_common_volume() => 0,
-            true => sure,
-            false => sure.max(outcome.left.least),
+        let least = if site.loses_common_volume() {
+            0
+        } else if site.knows_places() {
+            sure
+        } else {
+            sure.max(outcome.left.least)
         };
         let outside = places.pods.iter().filter(|pod| pod.zone.as_deref().is_none_or(|zone| !zones.contains(&zone)));
         let left = CountRange::new(least, if site.is_exact() { least } else { all.min(outside.count() as u64) });
@@ -76,10 +78,14 @@ pub(super) fn apply_places(
         let why = lost.filter(|it| it.pods < all).or(doubted).filter(|it| it.pods < all);
         let why = why.map(|it| it.need.reason.as_str()).or(profile.hold_reason()).filter(|_| outcome.has_obstacle);
         let loses_volume = lost.is_some_and(|it| it.need.resource == RecoveryResource::Volume);
-        let reason = why.map(|why| match site.is_exact() {
-            true if loses_volume => site.holder_clause(service, all - left.least, all),
-            true => format!("{}, and {why}", site.holder_clause(service, all - left.least, all)),
-            false => why.to_owned(),
+        let reason = why.map(|why| {
+            if !site.is_exact() {
+                why.to_owned()
+            } else if loses_volume {
+                site.holder_clause(service, all - left.least, all)
+            } else {
+                format!("{}, and {why}", site.holder_clause(service, all - left.least, all))
+            }
         });
         let reason = down_requirement(service).map(|need| need.reason).or(reason);
         reasons.extend(reason.map(|reason| (service.name.clone(), reason)));

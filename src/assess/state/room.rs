@@ -52,9 +52,10 @@ pub(crate) fn assumed_room(region: &Region) -> Requirement {
 fn missing_room(region: &Region, is_certain: bool) -> Requirement {
     let at = nodes_path(region);
     let fix = format!("raise `{at}.count`, use larger nodes, or lower the pods' requests");
-    match is_certain {
-        true => Capacity.lost(&at.key("count"), format!("new pods do not fit on `{at}`"), fix),
-        false => Capacity.unknown(&at.key("count"), format!("new pods may not fit on `{at}`"), fix),
+    if is_certain {
+        Capacity.lost(&at.key("count"), format!("new pods do not fit on `{at}`"), fix)
+    } else {
+        Capacity.unknown(&at.key("count"), format!("new pods may not fit on `{at}`"), fix)
     }
 }
 

@@ -103,9 +103,10 @@ impl Shortfalls {
             }
         }
         for limit in node_limits(site, load, scaling).filter(|limit| limit.outcome == Survival::Fails) {
-            let need = match scaling == Scaling::Raised || site.schedule.overfull {
-                true => limit_requirement(&limit, &at, "lower the requests"),
-                false => Some(Capacity.assumed(&at, "some pods cannot be scheduled, but the others carry the load")),
+            let need = if scaling == Scaling::Raised || site.schedule.overfull {
+                limit_requirement(&limit, &at, "lower the requests")
+            } else {
+                Some(Capacity.assumed(&at, "some pods cannot be scheduled, but the others carry the load"))
             };
             self.add(&limit, need, || service_items(site.blueprint.services.iter().filter(lacks_pods)));
         }

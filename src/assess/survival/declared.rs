@@ -110,9 +110,10 @@ impl CopySearch<'_> {
     fn missing_backup(&self, backup: &str) -> Requirement {
         let name = self.name;
         let at = path!["stores", self.name, "backups"];
-        let reason = match self.store.no_other_backups {
-            true => format!("{name} has no {backup}"),
-            false => format!("no {backup} of {name} was found"),
+        let reason = if self.store.no_other_backups {
+            format!("{name} has no {backup}")
+        } else {
+            format!("no {backup} of {name} was found")
         };
         Backup.lost(&at, reason, format!("list a backup under `{at}`, or write `cache: true` if it may start empty"))
     }
@@ -145,9 +146,10 @@ impl CopySearch<'_> {
         let at = path!["stores", self.name, "backups", name];
         let is_home = backup.region.as_ref().is_none_or(|it| self.store.home_region(self.blueprint).is_called(it));
         let is_providers_log = backup.point_in_time && is_home && self.store.vendor().is_some();
-        let age = match is_providers_log {
-            true => self.constant_term(constant::LOG_UPLOAD),
-            false => Term::new("backup-age", "", Time::open_ended(Bound::Unknown), DECLARED),
+        let age = if is_providers_log {
+            self.constant_term(constant::LOG_UPLOAD)
+        } else {
+            Term::new("backup-age", "", Time::open_ended(Bound::Unknown), DECLARED)
         };
         let age = age.with_description(format!("the backup {name} of {} lacks the latest writes", self.name));
         let work = if self.store.services.is_empty() { constant::PROVIDER_RESTORE } else { constant::VOLUME_RESTORE };
@@ -196,9 +198,10 @@ impl CopySearch<'_> {
                     None if claim.is_some_and(|claim| claim.scope == Some(VolumeScope::Global)) => Some(true),
                     None => is_home.then_some(false),
                 };
-                let fix = match survives.is_none() && backup.region.is_some() {
-                    true => LOCATE_CLUSTER.to_owned(),
-                    false => format!("keep it in another region, and name that in `{at}.region`"),
+                let fix = if survives.is_none() && backup.region.is_some() {
+                    LOCATE_CLUSTER.to_owned()
+                } else {
+                    format!("keep it in another region, and name that in `{at}.region`")
                 };
                 (survives, "region", "region", fix)
             }

@@ -130,14 +130,19 @@ fn own_address_requirements(lost: LostRegions<'_>, service: &Service) -> Vec<Req
         let at = at.key("env").key(&name);
         // The variable may extend the name that hagen derives for it.
         let host = host.replace(&format!("$({name})"), &need.name);
-        (!is_cluster_local(&host, &blueprint.namespace)).then(|| match has_own_promotion(blueprint) {
-            true => Dependency.assumed(&at, format!("your own steps in the `promote` phase repoint {name}")),
-            false => Dependency.unknown(
-                &at,
-                format!("the variable {name} fixes the address of {store}, and no step points it to the new primary"),
-                "remove it, so that hagen sets the address in each region; or repoint that name in a step of \
+        (!is_cluster_local(&host, &blueprint.namespace)).then(|| {
+            if has_own_promotion(blueprint) {
+                Dependency.assumed(&at, format!("your own steps in the `promote` phase repoint {name}"))
+            } else {
+                Dependency.unknown(
+                    &at,
+                    format!(
+                        "the variable {name} fixes the address of {store}, and no step points it to the new primary"
+                    ),
+                    "remove it, so that hagen sets the address in each region; or repoint that name in a step of \
                  `operations.recovery.steps` with `phase: promote`",
-            ),
+                )
+            }
         })
     };
     service.needs.iter().filter(moves).filter_map(requirement).collect()

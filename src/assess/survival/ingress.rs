@@ -33,9 +33,10 @@ pub(crate) fn ingress_requirements(
     let is_serving = survivor.is_some_and(Region::is_primary);
     let mut needs = Vec::new();
     if record.is_none() {
-        let assumption = match is_serving {
-            true => "the public names outside `dns` send no client to the lost region",
-            false => "the public names outside `dns` can be moved without the lost region",
+        let assumption = if is_serving {
+            "the public names outside `dns` send no client to the lost region"
+        } else {
+            "the public names outside `dns` can be moved without the lost region"
         };
         needs.push(ingress.assumed(&path!["dns"], assumption));
     }

@@ -49,9 +49,10 @@ impl<'a> PodSite<'a> {
     /// Says which place holds the `lost` of `all` pods, such as "eu-west-1a holds the only pod and volume of db".
     pub(crate) fn holder_clause(self, service: &Service, lost: u64, all: u64) -> String {
         let is_zone = !self.lost_zones.is_empty();
-        let (kind, reach, count, names) = match is_zone {
-            true => ("zone", VolumeScope::Zone, self.lost_zones.len() as u64, self.lost_zones.join(" and ")),
-            false => ("node", VolumeScope::Node, self.lost_nodes, format!("node {}", self.worst_nodes().join(" and "))),
+        let (kind, reach, count, names) = if is_zone {
+            ("zone", VolumeScope::Zone, self.lost_zones.len() as u64, self.lost_zones.join(" and "))
+        } else {
+            ("node", VolumeScope::Node, self.lost_nodes, format!("node {}", self.worst_nodes().join(" and ")))
         };
         let holder = match (self.is_exact() || (!is_zone && self.knows_places()), count) {
             (true, 1) => format!("{names} holds"),

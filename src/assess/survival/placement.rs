@@ -77,9 +77,10 @@ impl<'a> PodSite<'a> {
         let region = &self.region.name;
         let is_hit = self.fault().is_some();
         if self.open_nodes() == Some(0) || (is_hit && subset.named == Some(1)) {
-            let (reason, place) = match is_hit {
-                true => (format!("`{at}` matches none of the remaining nodes"), "several zones"),
-                false => (format!("`{at}` matches no node in {region}"), "every region"),
+            let (reason, place) = if is_hit {
+                (format!("`{at}` matches none of the remaining nodes"), "several zones")
+            } else {
+                (format!("`{at}` matches no node in {region}"), "every region")
             };
             return Some(Placement.lost(at, reason, format!("remove it, or let it match nodes in {place}")));
         }

@@ -177,9 +177,10 @@ impl PlacedCluster {
         let pod_limit = path!["cluster", "nodes"].index(first).key("free").key("pods");
         nodes.retain(|node| free_slots(node, request) > 0);
         let requests = path!["services", name, "resources", "requests"];
-        let (field, fix) = match is_at_pod_limit {
-            true => (&pod_limit, "add nodes, or raise their pod limit (the kubelet's `maxPods`)"),
-            false => (&requests, "add nodes, or lower the requests"),
+        let (field, fix) = if is_at_pod_limit {
+            (&pod_limit, "add nodes, or raise their pod limit (the kubelet's `maxPods`)")
+        } else {
+            (&requests, "add nodes, or lower the requests")
         };
         let pod = format!("a new pod of {name} ({}m CPU, {}Mi)", request[0], request[1]);
         let need = match workload.pod.field("priorityClassName") {

@@ -53,11 +53,10 @@ impl Resolver<'_> {
     }
 
     fn report_unused_block(&mut self, service: &Service, field: &str) {
-        let (place, fix) = match service.on_kubernetes() {
-            true => {
-                ("beside `adopted`", "move the fields of `adopted` to `kubernetes`, or write them all in `adopted`")
-            }
-            false => ("outside Kubernetes", "leave it out"),
+        let (place, fix) = if service.on_kubernetes() {
+            ("beside `adopted`", "move the fields of `adopted` to `kubernetes`, or write them all in `adopted`")
+        } else {
+            ("outside Kubernetes", "leave it out")
         };
         let title = format!("`{field}` has no effect {place}");
         self.report_workload_conflict(path!["services", service.name, field], title, fix);

@@ -103,11 +103,10 @@ impl Resolver<'_> {
         let lacks = lacks.unwrap_or_else(|| path![section, store.name, "endpoint"]);
         if store.managed.is_some_and(|managed_store| managed_store.is_created()) {
             // With an `endpoint`, Terraform would no longer hold a Memorystore instance.
-            let lacks = match store.managed.is_some_and(|managed_store| managed_store.instance_class().is_none()) {
-                true => {
-                    path!["services", &unconfigured?.name, "env", format!("{}_HOST", names::env_prefix(store.name))]
-                }
-                false => lacks,
+            let lacks = if store.managed.is_some_and(|managed_store| managed_store.instance_class().is_none()) {
+                path!["services", &unconfigured?.name, "env", format!("{}_HOST", names::env_prefix(store.name))]
+            } else {
+                lacks
             };
             let title = format!("`{}` does not get the address of `{section}.{}`", unconfigured?.name, store.name);
             return Some(

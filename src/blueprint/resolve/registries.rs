@@ -17,9 +17,10 @@ pub(super) fn find_unused_registries(blueprint: &Blueprint) -> Vec<Diagnostic> {
             }
             let hosts: BTreeSet<&str> = blueprint.all_images().map(|(image, _)| registry_host(image)).collect();
             let hosts: Vec<String> = hosts.iter().take(3).map(|host| format!("`{host}`")).collect();
-            let fix = match hosts.is_empty() {
-                true => "remove it; the blueprint has no image".to_owned(),
-                false => format!("use the registry that the images name as the key, such as {}", hosts.join(" or ")),
+            let fix = if hosts.is_empty() {
+                "remove it; the blueprint has no image".to_owned()
+            } else {
+                format!("use the registry that the images name as the key, such as {}", hosts.join(" or "))
             };
             let place = Place::Key(path!["regions", region, "registries", from]);
             problems.push(Diagnostic::warning("BP580", place, format!("no image comes from `{from}`")).fix(fix));

@@ -157,9 +157,10 @@ impl AnswerForm<'_> {
         }
         print_blocks(&blocks, args.format, output);
         if is_summary {
-            output.note(match is_verbose {
-                false => "\n`--verbose` prints the whole report. `--explain SCENARIO` shows the steps.",
-                true => "\n`--explain SCENARIO` shows each step, what it depends on, and the guesses.",
+            output.note(if is_verbose {
+                "\n`--explain SCENARIO` shows each step, what it depends on, and the guesses."
+            } else {
+                "\n`--verbose` prints the whole report. `--explain SCENARIO` shows the steps."
             });
         }
         Ok(())

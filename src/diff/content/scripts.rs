@@ -150,9 +150,12 @@ fn rate_secret_sources(edit: &SettingEdit<'_>) -> RiskRating {
     let [old, new] = [edit.before, edit.after].map(secret_sources);
     let reassigned: BTreeSet<&str> = new.difference(&old).map(|(name, _)| *name).collect();
     let replaced = old.difference(&new).map(|(name, _)| *name).filter(|name| reassigned.contains(name));
-    let ratings = replaced.map(|name| match name.ends_with("_CIPHER_PASS") || name.ends_with("_PASSPHRASE") {
-        true => changed_passphrase(),
-        false => changed_login(),
+    let ratings = replaced.map(|name| {
+        if name.ends_with("_CIPHER_PASS") || name.ends_with("_PASSPHRASE") {
+            changed_passphrase()
+        } else {
+            changed_login()
+        }
     });
     ratings.max_by_key(|rating| rating.risk).unwrap_or_else(by_hand)
 }

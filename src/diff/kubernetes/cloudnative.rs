@@ -246,13 +246,14 @@ fn rate_synchronous(field: &ChangedField<'_>, keys: &[&str]) -> Option<RiskRatin
         ["failoverQuorum"] => field.before == true,
         _ => return None,
     };
-    Some(match is_weaker {
-        true => RiskRating::new(Risk::DataLoss, "replication gets weaker, so a failover can lose confirmed commits"),
-        false => RiskRating::new(
+    Some(if is_weaker {
+        RiskRating::new(Risk::DataLoss, "replication gets weaker, so a failover can lose confirmed commits")
+    } else {
+        RiskRating::new(
             Risk::BriefOutage,
             "the tree makes synchronous replication stricter than it is now; after that, commits stall while a \
              standby is missing",
-        ),
+        )
     })
 }
 

@@ -93,9 +93,10 @@ fn claim_mounts(object: &Value) -> BTreeSet<[&str; 4]> {
 
 fn rate_container_field(field: &ChangedField<'_>, keys: &[&str], restart: RiskRating) -> Option<RiskRating> {
     match keys {
-        [] if field.item_of("containers") == Some("pgbackrest") => Some(match field.is_added() {
-            true => restart,
-            false => RiskRating::new(Risk::DataLoss, "without this container, no backup can read the member"),
+        [] if field.item_of("containers") == Some("pgbackrest") => Some(if field.is_added() {
+            restart
+        } else {
+            RiskRating::new(Risk::DataLoss, "without this container, no backup can read the member")
         }),
         ["image"] if is_downgrade(field) => Some(
             RiskRating::new(Risk::Recreate, "an earlier version may not read the files that the deployed one wrote")
@@ -131,9 +132,10 @@ fn rate_variable(field: &ChangedField<'_>, name: &str, restart: RiskRating) -> O
         "STANZA" => loss("new backups and WAL no longer go to the existing archive"),
         "REPOSITORIES" => {
             let kept: BTreeSet<&str> = field.after.as_str()?.split(' ').collect();
-            match field.before.as_str()?.split(' ').all(|repository| kept.contains(repository)) {
-                true => restart,
-                false => loss("the job no longer covers one of the backup repositories"),
+            if field.before.as_str()?.split(' ').all(|repository| kept.contains(repository)) {
+                restart
+            } else {
+                loss("the job no longer covers one of the backup repositories")
             }
         }
         "APPLICATION_DATABASE" => other_database(),

@@ -127,9 +127,10 @@ impl RegionSides<'_> {
         let mut differences = Vec::new();
         for (id, old) in self.old.iter().filter(|(id, _)| !self.rendered.contains_key(id)) {
             let is_own = self.cluster.is_none() || self.is_labelled(id, old.object);
-            let (what, rating) = match is_own {
-                true => (ChangeKind::Left, with_leftovers.then(|| remaining.rate_removal(old.object))),
-                false => (ChangeKind::Foreign(None), remaining.rate_foreign(old.object)),
+            let (what, rating) = if is_own {
+                (ChangeKind::Left, with_leftovers.then(|| remaining.rate_removal(old.object)))
+            } else {
+                (ChangeKind::Foreign(None), remaining.rate_foreign(old.object))
             };
             let mut changes = Vec::from_iter(rating.map(|rating| Change {
                 before: is_own.then(|| strip_server_fields(old.object)),

@@ -115,9 +115,10 @@ fn shrink_rating() -> RiskRating {
 
 /// Rates the size of volumes that can be expanded in place.
 pub(super) fn rate_volume_size(field: &ChangedField<'_>) -> Option<RiskRating> {
-    Some(match shrinks_volume(field)? {
-        true => shrink_rating(),
-        false => RiskRating::new(Risk::Reload, "the volumes grow while in use if their storage class allows it"),
+    Some(if shrinks_volume(field)? {
+        shrink_rating()
+    } else {
+        RiskRating::new(Risk::Reload, "the volumes grow while in use if their storage class allows it")
     })
 }
 

@@ -231,9 +231,8 @@ impl<'a> HostDirectory<'a> {
 
     fn classify_unknown_host(&self, mention: &HostMention) -> Option<DeadEnd> {
         let is_store = mention.is_store || PROVIDER_ENDINGS.iter().any(|ending| mention.host.ends_with(ending));
-        let outside = |is_private: bool| match is_store {
-            true => Some(DeadEnd::OutsideStore),
-            false => is_private.then_some(DeadEnd::OutsideHost),
+        let outside = |is_private: bool| {
+            if is_store { Some(DeadEnd::OutsideStore) } else { is_private.then_some(DeadEnd::OutsideHost) }
         };
         if let Ok(address) = mention.host.parse::<Ipv4Addr>() {
             return outside(address.is_private()).filter(|_| !address.is_loopback() && !address.is_unspecified());

@@ -287,9 +287,10 @@ impl<'a> SettingsReader<'a> {
             Some(key) => content.values.contains_key(key) || content.is_complete && reference.is_optional,
             None => content.is_complete,
         };
-        let is_explained = match object.is_secret {
-            true => self.secrets.has_owner(object.name),
-            false => reference.is_optional && !self.objects.find("ConfigMap", ROOT_CERTIFICATE).is_null(),
+        let is_explained = if object.is_secret {
+            self.secrets.has_owner(object.name)
+        } else {
+            reference.is_optional && !self.objects.find("ConfigMap", ROOT_CERTIFICATE).is_null()
         };
         is_read || is_explained
     }

@@ -51,9 +51,10 @@ pub(super) fn import_places(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_
             let name = &workload.name;
             draft.unread.insert(format!("{kind} {name} is scaled to 0: its figures apply only once it runs"));
         }
-        let places = match is_idle || workload.fields.contains_key("job") {
-            true => None,
-            false => pods.ready_places(objects, object).or_else(|| places_without_pods(objects, object)),
+        let places = if is_idle || workload.fields.contains_key("job") {
+            None
+        } else {
+            pods.ready_places(objects, object).or_else(|| places_without_pods(objects, object))
         };
         let first_zone = places.iter().flatten().find_map(|place| place.zone.as_ref());
         add_mounted_claims(objects, workload, first_zone, &mut claims, &mut draft.origins);

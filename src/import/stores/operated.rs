@@ -41,9 +41,10 @@ pub(super) fn import_operated(objects: &NamespaceObjects<'_>, all: &[DataStore<'
         let groups = || store.pods.iter().filter(|group| group.part == StorePodRole::Members);
         let members: Vec<&Value> = groups().flat_map(|group| pods.of_group(store.runner, group)).collect();
         let mut own = StoreConversion::new(store);
-        match members.is_empty() {
-            true => count_without_pods(&mut own, objects, object),
-            false => place_members(&mut own, objects, object, &members),
+        if members.is_empty() {
+            count_without_pods(&mut own, objects, object)
+        } else {
+            place_members(&mut own, objects, object, &members)
         }
         place_in_pinned_zone(&mut own);
         set_volume(&mut own, objects, &[storage_class(store, object)], &members);

@@ -214,9 +214,10 @@ fn archive_delay(store: &DataStore<'_>) -> Option<Duration> {
 }
 
 fn timeout_field(store: &DataStore<'_>) -> &'static str {
-    match store.runner == StoreRunner::Crunchy {
-        true => "spec.patroni.dynamicConfiguration.postgresql.parameters.archive_timeout",
-        false => "spec.postgresql.parameters.archive_timeout",
+    if store.runner == StoreRunner::Crunchy {
+        "spec.patroni.dynamicConfiguration.postgresql.parameters.archive_timeout"
+    } else {
+        "spec.postgresql.parameters.archive_timeout"
     }
 }
 

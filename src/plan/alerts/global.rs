@@ -106,9 +106,10 @@ pub(crate) fn global_alerts(blueprint: &Blueprint, monitoring: &Monitoring) -> (
 
 fn monitoring_down_alert(blueprint: &Blueprint, region: &Region) -> AlertRule {
     let written = |p: &Postgres| p.is_self_hosted() && p.primary_region == region.name && p.spec.cross_region.is_some();
-    let steps = match blueprint.postgres.iter().any(written) {
-        true => " If the region is lost, follow its runbook to promote PostgreSQL in another region.",
-        false => "",
+    let steps = if blueprint.postgres.iter().any(written) {
+        " If the region is lost, follow its runbook to promote PostgreSQL in another region."
+    } else {
+        ""
     };
     let scope = MetricScope::default()
         .label_eq("job", "federate")

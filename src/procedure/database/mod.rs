@@ -247,9 +247,10 @@ impl<'a> SiteDatabase<'a> {
     fn write_as_client(self) -> (String, CommandCall) {
         let cluster = self.cluster;
         let spec = &self.cluster.spec;
-        let (host, port) = match cluster.has_pool() {
-            true => (names::postgres_pool(&cluster.name), spec.pool.port),
-            false => (cluster.object(), spec.ports.postgres),
+        let (host, port) = if cluster.has_pool() {
+            (names::postgres_pool(&cluster.name), spec.pool.port)
+        } else {
+            (cluster.object(), spec.ports.postgres)
         };
         let psql = format!(
             "PGPASSWORD=$APPLICATION_PASSWORD PGCONNECT_TIMEOUT=3 exec timeout 5 psql -XAt -h {host} -p {port} -U \

@@ -82,9 +82,10 @@ fn prepare_namespace(steps: &mut RestoreSteps<'_, '_>) {
         steps.script.add_step(secrets.at_site(site).with_estimate(usual.clone()));
     }
     let cluster = steps.here.cluster;
-    let reader = match cluster.uses_cnpg() {
-        true => format!("objectstores.barmancloud.cnpg.io/{}", cluster.object()),
-        false => format!("cronjob/{}", names::postgres_backup(&cluster.name, "look")),
+    let reader = if cluster.uses_cnpg() {
+        format!("objectstores.barmancloud.cnpg.io/{}", cluster.object())
+    } else {
+        format!("cronjob/{}", names::postgres_backup(&cluster.name, "look"))
     };
     let exists = site.kubectl(&["get", &reader, "--ignore-not-found", "--output=name"]);
     let base = RecoveryStep::new(StepKind::NewBase, "Create the namespace and the settings that are missing")

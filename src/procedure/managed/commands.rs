@@ -145,9 +145,10 @@ fn aurora_promotion(id: &str, region: &str, planned: Option<&str>) -> ManagedPro
     let named = format!("--region {api_region} --global-cluster-identifier \"$({global})\"");
     let detach = format!("aws rds remove-from-global-cluster {named} --db-cluster-identifier \"$({arn})\"");
     let advice = "If AWS refuses the failover, detach the cluster, and run again. It then takes writes on its own.";
-    let writes = match is_planned {
-        true => expect_output(members("IsWriter"), "1", format!("{id} is the writer of its global database")),
-        false => expect_output(members("!IsWriter"), "0", format!("{id} is no longer a secondary")),
+    let writes = if is_planned {
+        expect_output(members("IsWriter"), "1", format!("{id} is the writer of its global database"))
+    } else {
+        expect_output(members("!IsWriter"), "0", format!("{id} is no longer a secondary"))
     };
     ManagedPromotion {
         before: vec![expect_output(members("!IsWriter"), "1", format!("{id} is a secondary of a global database"))],
@@ -182,12 +183,13 @@ fn elasticache_promotion(id: &str, region: &str, is_planned: bool) -> ManagedPro
         "aws elasticache disassociate-global-replication-group {group} {global} --replication-group-region {region}"
     );
     let advice = "If AWS refuses the failover, detach the group, and run again. It then takes writes on its own.";
-    let writes = match is_planned {
-        true => expect_output(role(), "primary", format!("{id} is the primary of its Global Datastore")),
-        false => role().into_check(
+    let writes = if is_planned {
+        expect_output(role(), "primary", format!("{id} is the primary of its Global Datastore"))
+    } else {
+        role().into_check(
             Expect::PrintsOneOf(vec!["primary".to_owned(), "None".to_owned()]),
             format!("{id} is the primary of its Global Datastore, or has left it and has the role None"),
-        ),
+        )
     };
     ManagedPromotion {
         before: vec![expect_output(role(), "secondary", format!("{id} is a secondary of a Global Datastore"))],

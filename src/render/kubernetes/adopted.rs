@@ -111,9 +111,10 @@ impl AdoptedWorkload<'_> {
     }
 
     fn selector(&self) -> ObjectLabels {
-        match self.service.spec.is_job() && !self.calls_confined_pods() {
-            true => ObjectLabels::new(),
-            false => common::pod_selector(self.blueprint, ObjectIdentity::service(&self.service.name)),
+        if self.service.spec.is_job() && !self.calls_confined_pods() {
+            ObjectLabels::new()
+        } else {
+            common::pod_selector(self.blueprint, ObjectIdentity::service(&self.service.name))
         }
     }
 

@@ -18,10 +18,13 @@ pub(crate) fn ingress_rules(blueprint: &Blueprint, flows: &[Flow]) -> Vec<Value>
 /// The `egress` rules for these flows. Each has `to`, because templates read it; that of the API server is empty.
 pub(crate) fn egress_rules(blueprint: &Blueprint, flows: &[Flow]) -> Vec<Value> {
     let api_server = to_api_server();
-    let rule_for = |flow: &Flow| match *flow == api_server {
-        // Under Cilium no peer matches an API server that runs on nodes (F-K8-21).
-        true => Some(json!({"to": [], "ports": common::tcp_ports(flow.ports.iter().copied())})),
-        false => policy_rule("to", egress_peers(blueprint, flow), flow),
+    let rule_for = |flow: &Flow| {
+        if *flow == api_server {
+            // Under Cilium no peer matches an API server that runs on nodes (F-K8-21).
+            Some(json!({"to": [], "ports": common::tcp_ports(flow.ports.iter().copied())}))
+        } else {
+            policy_rule("to", egress_peers(blueprint, flow), flow)
+        }
     };
     flows.iter().filter_map(rule_for).collect()
 }

@@ -77,9 +77,10 @@ pub(super) fn summary_table(assessment: &Assessment) -> Vec<ReportBlock> {
     }
     let missing: std::collections::BTreeSet<&str> =
         all.iter().flat_map(|objective| &objective.levels.missing).map(String::as_str).collect();
-    let mut notes = vec![match all.iter().any(|objective| objective.expected.is_some()) {
-        true => "The expected downtime counts only the scenarios in `assessment.frequency`.".to_owned(),
-        false => "To compute the expected downtime, hagen needs `assessment.frequency`.".to_owned(),
+    let mut notes = vec![if all.iter().any(|objective| objective.expected.is_some()) {
+        "The expected downtime counts only the scenarios in `assessment.frequency`.".to_owned()
+    } else {
+        "To compute the expected downtime, hagen needs `assessment.frequency`.".to_owned()
     }];
     if !missing.is_empty() {
         notes.push(format!("To compute the service levels, hagen needs `{}`.", Vec::from_iter(missing).join("`, `")));

@@ -137,9 +137,10 @@ fn scenario_concerns(scenario: &Scenario) -> Vec<Concern<'_>> {
 impl Concern<'_> {
     fn title(&self) -> String {
         let first = self.figures[0].row;
-        match self.figures.iter().all(|it| it.row.of == first.of) {
-            true => words::scenario_title(self.scenario, first),
-            false => self.scenario.title.to_owned(),
+        if self.figures.iter().all(|it| it.row.of == first.of) {
+            words::scenario_title(self.scenario, first)
+        } else {
+            self.scenario.title.to_owned()
         }
     }
 
@@ -162,18 +163,16 @@ impl Concern<'_> {
         let items = words::unique(alike.flat_map(|it| it.row.items.iter().cloned()));
         let items = if items.len() <= 2 { items.join(" and ") } else { words::summarize_items(&items, all) };
         let target = figure.target.as_ref().map(|it| format!("; the target is {}", it.seconds)).unwrap_or_default();
-        match loses_data {
-            true if figure.target.is_some() => {
-                format!("The data of {items} can be lost for good{target} of lost writes.")
-            }
-            true => format!("The data of {items} can be lost for good."),
-            false if figure.standing() == Standing::HoldsIf => {
-                format!("The target for the {} of {items} {}.", figure_noun(name), words::qualified_verdict(&[figure]))
-            }
-            false if figure.condition.is_some() => {
-                format!("The {} for {items} depends on the replication lag{target}.", figure_noun(name))
-            }
-            false => format!("The {} for {items} is {}{target}.", figure_noun(name), words::worst_case(figure)),
+        if loses_data && figure.target.is_some() {
+            format!("The data of {items} can be lost for good{target} of lost writes.")
+        } else if loses_data {
+            format!("The data of {items} can be lost for good.")
+        } else if figure.standing() == Standing::HoldsIf {
+            format!("The target for the {} of {items} {}.", figure_noun(name), words::qualified_verdict(&[figure]))
+        } else if figure.condition.is_some() {
+            format!("The {} for {items} depends on the replication lag{target}.", figure_noun(name))
+        } else {
+            format!("The {} for {items} is {}{target}.", figure_noun(name), words::worst_case(figure))
         }
     }
 

@@ -87,11 +87,10 @@ pub(crate) fn explain_blocks(assessment: &Assessment, document: Option<&Document
                     verdict_block(name, figure),
                     ReportBlock::List(reasons::explain_figure(figure, document)),
                 ]);
-                match is_repeated && name == "outage" {
-                    true => {
-                        blocks.push(ReportBlock::Text("The steps are the same as for the outage above.".to_owned()))
-                    }
-                    false => blocks.extend(step_blocks(figure, &row.items[0])),
+                if is_repeated && name == "outage" {
+                    blocks.push(ReportBlock::Text("The steps are the same as for the outage above.".to_owned()))
+                } else {
+                    blocks.extend(step_blocks(figure, &row.items[0]))
                 }
             }
             blocks.extend(row.notes.iter().filter(|_| !is_repeated).cloned().map(ReportBlock::Text));
@@ -116,12 +115,11 @@ pub(crate) fn solve_blocks(assessment: &Assessment, summary: summary::Assessment
                 }
             }
         }
-        let note = match narrowest.is_empty() {
-            true => "No range is shown, because no target with a known figure depends on a field that hagen can vary.",
-            false => {
-                "Each range assumes that all other fields keep their values, and excludes values that make the \
+        let note = if narrowest.is_empty() {
+            "No range is shown, because no target with a known figure depends on a field that hagen can vary."
+        } else {
+            "Each range assumes that all other fields keep their values, and excludes values that make the \
                  blueprint invalid."
-            }
         };
         let rows = narrowest.into_values().map(|(range, by)| {
             let holds = range.holds.clone().unwrap_or_else(|| "not enough alone".to_owned());

@@ -18,9 +18,10 @@ fn entry_lines(key: &str, step: &Term, scenarios: &[&str]) -> Vec<String> {
     let comment = format!("{what}: how long at most? Needed for {}.", words::list_items(scenarios));
     let mut lines = wrap_text(&comment, "    # ", "    # ");
     let key = format!("    {}:", yaml_string(key));
-    match key.len() + BLANK.len() < COLUMNS {
-        true => lines.push(format!("{key} {BLANK}")),
-        false => lines.extend([key, format!("      {BLANK}")]),
+    if key.len() + BLANK.len() < COLUMNS {
+        lines.push(format!("{key} {BLANK}"))
+    } else {
+        lines.extend([key, format!("      {BLANK}")])
     }
     lines
 }

@@ -105,9 +105,10 @@ pub(super) fn time_reason(figure: &Figure) -> Option<FigureReason<'_>> {
         (step, format!("{}.{}", step.what, own.unwrap_or_default()))
     } else {
         let step = figure.main_cause().filter(|_| fails)?;
-        match step.is_never_zero {
-            true => (step, format!("{}, and the target leaves no time for this step.", step.what)),
-            false => (step, format!("the longest step takes up to {}: {}.", step.time.worst, step.what)),
+        if step.is_never_zero {
+            (step, format!("{}, and the target leaves no time for this step.", step.what))
+        } else {
+            (step, format!("the longest step takes up to {}: {}.", step.time.worst, step.what))
         }
     };
     if fails && !figure.derivation.counted_steps().any(Term::has_lost_need) {

@@ -36,9 +36,10 @@ fn describe_counts(assessment: &Assessment) -> String {
         resting_on("a guess", words::is_guessed),
     ];
     let caveats = Vec::from_iter(caveats.into_iter().flatten()).join(", ");
-    let mut text = match verdicts.is_empty() {
-        true => "No scenario applies".to_owned(),
-        false => format!("Scenarios: {}", words::count_verdicts(&verdicts)),
+    let mut text = if verdicts.is_empty() {
+        "No scenario applies".to_owned()
+    } else {
+        format!("Scenarios: {}", words::count_verdicts(&verdicts))
     };
     if !caveats.is_empty() {
         text += &format!(" ({caveats})");

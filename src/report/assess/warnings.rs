@@ -103,11 +103,13 @@ pub(crate) fn idle_risks(blueprint: &Blueprint, assessment: &Assessment, today: 
     let mut warnings = Vec::new();
     for risk in blueprint.extensions().policy.accept.iter().filter(|risk| !used.contains(risk)) {
         let subject = format!("the accepted risk of {} in {}", risk.at, risk.scenario);
-        warnings.push(match risk.has_expired(today) {
-            true => format!("{subject} expired on {}; fix its cause, or have {} extend it", risk.until, risk.owner),
+        warnings.push(if risk.has_expired(today) {
+            format!("{subject} expired on {}; fix its cause, or have {} extend it", risk.until, risk.owner)
+        } else if blueprint.environment.is_some() {
             // An environment inherits the risks of what it drops.
-            false if blueprint.environment.is_some() => continue,
-            false => format!("{subject} covers no missed target; correct or remove it in `policy.accept`"),
+            continue;
+        } else {
+            format!("{subject} covers no missed target; correct or remove it in `policy.accept`")
         });
     }
     warnings

@@ -116,9 +116,10 @@ fn verdict_text(answer: &WhatIf, items: &[ItemAnswer<'_>]) -> String {
     let mut sentences: Vec<String> = findings.into_iter().flatten().collect();
     if !answer.state.lost.is_empty() && answer.passes() {
         let longest = answer.rows.iter().map(|row| row.outage.derivation.time).max().filter(|time| !time.is_none());
-        let verdict = match items.iter().any(|item| item.is_interrupted) {
-            true => "Nothing stays down after the loss.",
-            false => "The loss stops nothing.",
+        let verdict = if items.iter().any(|item| item.is_interrupted) {
+            "Nothing stays down after the loss."
+        } else {
+            "The loss stops nothing."
         };
         sentences.insert(0, verdict.to_owned());
         sentences.extend(longest.map(|time| format!("Some requests fail for up to {}.", time.worst)));

@@ -85,10 +85,12 @@ impl<'a> PgServerConfig<'a> {
     /// A parameter that is written, where it has an effect: of several lines the last one counts.
     pub(crate) fn setting(self, name: &str) -> Option<PgFileSetting<'a>> {
         let shared = || node_at(self.tree, &SHARED);
-        let blocks = match self.patroni {
-            true if DYNAMIC.contains(&name) => [None, shared()],
-            true => [node_at(self.tree, &["postgresql", "parameters"]), shared()],
-            false => [Some(self.tree), None],
+        let blocks = if !self.patroni {
+            [Some(self.tree), None]
+        } else if DYNAMIC.contains(&name) {
+            [None, shared()]
+        } else {
+            [node_at(self.tree, &["postgresql", "parameters"]), shared()]
         };
         blocks.into_iter().flatten().find_map(|block| PgFileSetting::find(block, name))
     }

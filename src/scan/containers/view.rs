@@ -85,9 +85,12 @@ fn entry_text<'a>(object: &'a impl ObjectTree, key: &str) -> Option<Cow<'a, str>
 
 /// A command line in the syntax of a shell.
 fn shell_text(words: &[&str]) -> String {
-    let quote = |word: &&str| match word.is_empty() || word.contains([' ', '\n', ';', '&', '|', '\'', '"']) {
-        true => format!("'{}'", word.replace('\'', "'\\''")),
-        false => (*word).to_owned(),
+    let quote = |word: &&str| {
+        if word.is_empty() || word.contains([' ', '\n', ';', '&', '|', '\'', '"']) {
+            format!("'{}'", word.replace('\'', "'\\''"))
+        } else {
+            (*word).to_owned()
+        }
     };
     let has_shell = words.iter().take(2).any(|word| is_shell(word));
     let flag = words.iter().position(|word| word.starts_with('-') && !word.starts_with("--") && word.contains('c'));

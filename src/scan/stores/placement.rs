@@ -81,9 +81,12 @@ impl<'a> SchedulingFields<'a> {
 
     /// A rule is required only if it certainly keeps the pods of `groups` apart.
     fn rules(&self, groups: &[&StorePods<'_>]) -> Vec<(&'a str, MemberSpread)> {
-        let strength = |rule: &Node| match groups.iter().all(|pods| selects_pods(rule, pods)) {
-            true => MemberSpread::Required,
-            false => MemberSpread::Preferred,
+        let strength = |rule: &Node| {
+            if groups.iter().all(|pods| selects_pods(rule, pods)) {
+                MemberSpread::Required
+            } else {
+                MemberSpread::Preferred
+            }
         };
         let applies = |rule: &Node| !self.knows_plain_labels || groups.iter().all(|pods| may_select_pods(rule, pods));
         let terms = |name| self.anti_affinity.into_iter().flat_map(move |affinity| items(affinity, name));

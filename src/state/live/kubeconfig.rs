@@ -62,9 +62,10 @@ fn choose_proxy(config: &Config, proxy_url: Option<&str>) -> anyhow::Result<Opti
 /// The configuration of a context, and the `proxy-url` of its cluster.
 fn load_config(context: Option<&str>) -> anyhow::Result<(Config, Option<String>)> {
     let list = env::var_os("KUBECONFIG").unwrap_or_default();
-    let paths: Vec<PathBuf> = match list.is_empty() {
-        true => env::home_dir().map(|home| home.join(".kube").join("config")).into_iter().collect(),
-        false => env::split_paths(&list).collect(),
+    let paths: Vec<PathBuf> = if list.is_empty() {
+        env::home_dir().map(|home| home.join(".kube").join("config")).into_iter().collect()
+    } else {
+        env::split_paths(&list).collect()
     };
     match merge_files(&paths)? {
         Some(file) => select_context(&file, context),

@@ -104,9 +104,10 @@ impl RunningSources {
             let read = match entry.file_type() {
                 Ok(kind) if kind.is_dir() => {
                     let has_workload = || self.objects[first_object..].iter().any(SourceObject::has_pod_template);
-                    match *is_complete.get_or_insert_with(|| prefers_top_level && has_workload()) {
-                        true => Err(SourceError::new(&name, "it is a subdirectory", "name it as a source")),
-                        false => self.read_directory(&path, false),
+                    if *is_complete.get_or_insert_with(|| prefers_top_level && has_workload()) {
+                        Err(SourceError::new(&name, "it is a subdirectory", "name it as a source"))
+                    } else {
+                        self.read_directory(&path, false)
                     }
                 }
                 Ok(kind) if kind.is_file() => self.read_found_file(&name, &path),

@@ -213,9 +213,10 @@ impl StoreFault<'_> {
             let fix = format!("check the fields of `{}`, and write `{at}: []`", store.at);
             Standby.unknown(&at, format!("{}: {text}", store.name()), fix)
         }));
-        let loss = match loses_primary {
-            true => failover_loss(store, self.lost_at_once(), members.keeps_majority).requiring(doubts.clone()),
-            false => intact_data(),
+        let loss = if loses_primary {
+            failover_loss(store, self.lost_at_once(), members.keeps_majority).requiring(doubts.clone())
+        } else {
+            intact_data()
         };
         if let Some((need, is_certain)) = self.blocker(loses_primary) {
             let waits = || Effect::new(self.responded().then(self.repair_step(need.clone()))).with_loss(loss);
@@ -352,10 +353,11 @@ impl StoreFault<'_> {
             self.responded().then(step.with_description(format!("{clause}, and people {what}")))
         };
         let is_operated = store.is_operated();
-        let start = match is_operated {
-            true => store.constant_term(constant::CRASH_RECOVERY),
-            false => managed::vendor_replacement(store, store.vendor())
-                .with_description(format!("{clause}, and a replacement starts")),
+        let start = if is_operated {
+            store.constant_term(constant::CRASH_RECOVERY)
+        } else {
+            managed::vendor_replacement(store, store.vendor())
+                .with_description(format!("{clause}, and a replacement starts"))
         };
         match self.hit.hit {
             Hit::Nodes(_) | Hit::Zones(_) if is_operated => {

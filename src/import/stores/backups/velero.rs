@@ -247,11 +247,15 @@ impl ScheduleReader<'_> {
             || ["hostPath", "local", "nfs"].iter().any(|source| bound["spec"][source].is_object());
         // The snapshot of a node's disk stays on that disk.
         let is_on_node = place.scope.or(place.assumed_scope) == Some(VolumeScope::Node);
-        match schedule.setting("snapshotMoveData").is_some_and(is_on) {
-            true if !has_no_snapshots => VolumeCoverage::MovedSnapshot,
-            false if !has_no_snapshots && !is_on_node => VolumeCoverage::Snapshot,
-            _ if may_copy && schedule.copies_files().is_none() => VolumeCoverage::Unknown,
-            _ => VolumeCoverage::NoData,
+        let moves_data = schedule.setting("snapshotMoveData").is_some_and(is_on);
+        if !has_no_snapshots && moves_data {
+            VolumeCoverage::MovedSnapshot
+        } else if !has_no_snapshots && !is_on_node {
+            VolumeCoverage::Snapshot
+        } else if may_copy && schedule.copies_files().is_none() {
+            VolumeCoverage::Unknown
+        } else {
+            VolumeCoverage::NoData
         }
     }
 }

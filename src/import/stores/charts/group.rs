@@ -95,9 +95,10 @@ pub(super) fn group_servers<'a>(
             continue;
         }
         let group = groups.entry(root).or_insert_with(|| ServerGroup::new(&servers[root]));
-        match server.is_sentinel {
-            true => group.sentinels.push(server),
-            false => group.replicas.extend((at != root).then_some(server)),
+        if server.is_sentinel {
+            group.sentinels.push(server)
+        } else {
+            group.replicas.extend((at != root).then_some(server))
         }
     }
     for (root, group) in &mut groups {

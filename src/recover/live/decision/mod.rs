@@ -249,8 +249,9 @@ fn missing_copy(look: &DatabaseLook<'_>, copy: &CopyLook<'_>) -> Option<Objectio
     let lacking = if is_standby { "no standby leader answers" } else { "no primary answers" };
     let name = title(look, copy.region);
     let why = copy.failure.clone().unwrap_or_else(|| lacking.to_owned());
-    Some(match copy.is_successor {
-        true => Objection::NoSuccessor { copy: name, why },
-        false => Objection::Blind { check: format!("{name} is a standby that receives no WAL"), why },
+    Some(if copy.is_successor {
+        Objection::NoSuccessor { copy: name, why }
+    } else {
+        Objection::Blind { check: format!("{name} is a standby that receives no WAL"), why }
     })
 }

@@ -19,11 +19,10 @@ const OLDEST_KUBECTL: u32 = 22;
 const PROGRAMS: [&str; 5] = ["aws", "bash", "curl", "gcloud", "git"];
 
 pub(crate) fn judge_tools(executor: &CommandExecutor, saved: &SavedPlan, steps: &[&RecoveryStep]) -> Vec<ReadyResult> {
-    let same = match saved.hagen == VERSION {
-        true => CheckResult::Yes,
-        false => {
-            CheckResult::No(format!("hagen {} made it; plan again to get this version's safety checks", saved.hagen))
-        }
+    let same = if saved.hagen == VERSION {
+        CheckResult::Yes
+    } else {
+        CheckResult::No(format!("hagen {} made it; plan again to get this version's safety checks", saved.hagen))
     };
     let mut results = vec![ReadyTopic::Tools.judge(format!("the plan was made by this hagen, {VERSION}"), same)];
     for site in saved.procedure.sites.iter().filter(|site| matches!(site.part, SiteRole::Primary | SiteRole::Living)) {

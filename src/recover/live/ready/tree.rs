@@ -23,9 +23,10 @@ pub(crate) fn judge_tree(region: &str, comparison: &Comparison, unread: &[String
             ChangeKind::Missing => faults.push(CheckResult::No(format!("{name} is missing; apply the tree"))),
             ChangeKind::Changed | ChangeKind::Foreign(_) if difference.exceeds(max) => {
                 let how = format!("`hagen diff --live --region {region}` shows the difference");
-                faults.push(match difference.is_rated() {
-                    true => CheckResult::No(format!("{name} differs ({}); {how}", difference.risk().name())),
-                    false => CheckResult::Unknown(format!("{name} differs in a way that is not rated; {how}")),
+                faults.push(if difference.is_rated() {
+                    CheckResult::No(format!("{name} differs ({}); {how}", difference.risk().name()))
+                } else {
+                    CheckResult::Unknown(format!("{name} differs in a way that is not rated; {how}"))
                 });
             }
             ChangeKind::Changed | ChangeKind::Foreign(_) | ChangeKind::Left => mild.push(name),

@@ -156,9 +156,10 @@ impl<'a> PatroniPodSite<'a> {
     /// The repositories of pgBackRest. A token is mounted where a workload identity is named; else the node's own role
     /// counts.
     pub(super) fn repositories(&self) -> Vec<PgbackrestRepository> {
-        let identity = match self.destinations().any(|d| d.workload_identity.is_some()) {
-            true => repository::KeylessAuth::WebToken,
-            false => repository::KeylessAuth::Instance,
+        let identity = if self.destinations().any(|d| d.workload_identity.is_some()) {
+            repository::KeylessAuth::WebToken
+        } else {
+            repository::KeylessAuth::Instance
         };
         repository::build_repositories(self.blueprint, self.cluster, self.region, identity, KEYS_DIR)
     }

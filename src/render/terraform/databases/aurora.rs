@@ -45,10 +45,8 @@ fn add_version_variable(site: &mut AwsStoreBuilder<'_>, cluster: &Postgres) -> E
 pub(super) fn add_cluster(site: &mut AwsStoreBuilder<'_>, cluster: &Postgres) {
     let major = cluster.spec.version;
     let region = site.region.aws_region();
-    let version = match site.store.is_replicated() {
-        true => add_version_variable(site, cluster),
-        false => major.to_string().into(),
-    };
+    let version =
+        if site.store.is_replicated() { add_version_variable(site, cluster) } else { major.to_string().into() };
     let (subnets, groups) = site.network_variables();
     let key = site.kms_key_variable();
     let global = add_global_cluster(site, cluster, &version);

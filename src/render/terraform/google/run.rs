@@ -79,11 +79,10 @@ pub(crate) fn add_service(
         .collect();
     let least =
         Expr::code(format!("lookup(var.min_instances, {}, {})", quote_string(&service.name), deployed.min_instances));
-    let (ingress, why) = match service.is_public() {
-        true => ("INGRESS_TRAFFIC_INTERNAL_LOAD_BALANCER", "Anybody may call it, but not past the load balancer."),
-        false => {
-            ("INGRESS_TRAFFIC_ALL", "Only the services that need it may call it, with an ID token of their account.")
-        }
+    let (ingress, why) = if service.is_public() {
+        ("INGRESS_TRAFFIC_INTERNAL_LOAD_BALANCER", "Anybody may call it, but not past the load balancer.")
+    } else {
+        ("INGRESS_TRAFFIC_ALL", "Only the services that need it may call it, with an ID token of their account.")
     };
     let block = scope
         .resource("google_cloud_run_v2_service", &service.name)

@@ -48,9 +48,10 @@ impl RootCause<'_> {
 
     /// The figure's verdict may be worse, because of what the items call.
     pub(super) fn verdict(&self) -> Verdict {
-        match self.own.time == self.figure.derivation.time {
-            true => self.figure.verdict,
-            false => Verdict::from_time(self.own.time, self.figure.target.as_ref().map(|target| target.seconds)),
+        if self.own.time == self.figure.derivation.time {
+            self.figure.verdict
+        } else {
+            Verdict::from_time(self.own.time, self.figure.target.as_ref().map(|target| target.seconds))
         }
     }
 }

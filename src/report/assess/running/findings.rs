@@ -119,9 +119,10 @@ impl<'a> FindingWriter<'a> {
         // A slow failover has a setting of its own, and more members would not shorten it.
         let is_setting = matches!(cause.kind, CauseKind::Slow)
             && input.as_ref().is_some_and(|field| field.starts_with(&crate::path!["stores"]));
-        match cause.is_loss || is_setting || is_rollback || [DATA_CORRUPTION.id, PROCESS_HANG.id].contains(&scenario) {
-            true => input.unwrap_or(at),
-            false => self.redundancy_field(scenario, item),
+        if cause.is_loss || is_setting || is_rollback || [DATA_CORRUPTION.id, PROCESS_HANG.id].contains(&scenario) {
+            input.unwrap_or(at)
+        } else {
+            self.redundancy_field(scenario, item)
         }
     }
 

@@ -176,9 +176,8 @@ impl ObjectNames<'_> {
         for need in &mut step.needs {
             self.relabel(&mut need.field);
             if need.is_unmet() {
-                let place = self.locate(&need.at).map(|it| match it.label().as_ref() == Some(&need.field) {
-                    true => it.whereabouts(),
-                    false => format!("; see {it}"),
+                let place = self.locate(&need.at).map(|it| {
+                    if it.label().as_ref() == Some(&need.field) { it.whereabouts() } else { format!("; see {it}") }
                 });
                 need.fix = self.describe_fix(need).map(|fix| fix + &place.unwrap_or_default());
             }

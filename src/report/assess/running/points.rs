@@ -48,9 +48,12 @@ impl ScenarioFindings<'_> {
             Bound::Unknown if figure.verdict != Verdict::Fails => "outage of unknown length".to_owned(),
             Bound::Known | Bound::Unknown => format!("outage {}", words::worst_case(figure)),
         });
-        let loss = loss.filter(|figure| !figure.derivation.time.is_none()).map(|figure| match self.loses_data() {
-            true => "data can be lost for good".to_owned(),
-            false => format!("data loss {}", words::worst_case(figure)),
+        let loss = loss.filter(|figure| !figure.derivation.time.is_none()).map(|figure| {
+            if self.loses_data() {
+                "data can be lost for good".to_owned()
+            } else {
+                format!("data loss {}", words::worst_case(figure))
+            }
         });
         Vec::from_iter(outage.into_iter().chain(loss)).join(", ")
     }
@@ -107,9 +110,10 @@ fn describe_cause(finding: &RunningFinding) -> String {
 /// The first finding stands for the others.
 fn describe_alike(alike: &[&RunningFinding]) -> String {
     let others = Vec::from_iter(alike.iter().copied().filter(|it| it.items != alike[0].items));
-    match others.is_empty() {
-        true => describe_cause(alike[0]),
-        false => format!("{} The same goes for {}.", describe_cause(alike[0]), name_subjects(&others)),
+    if others.is_empty() {
+        describe_cause(alike[0])
+    } else {
+        format!("{} The same goes for {}.", describe_cause(alike[0]), name_subjects(&others))
     }
 }
 
