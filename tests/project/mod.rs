@@ -6,5 +6,6 @@ mod links;
 mod lints;
 mod reference;
 mod released;
+mod style;
 mod tutorials;
 mod versions;
