@@ -5,6 +5,10 @@
 #![cfg(all(feature = "live", feature = "promql", feature = "rego"))]
 #![allow(unused, clippy::all, clippy::too_many_lines, reason = "generated code that never runs")]
 
+// A record keeps the bytes of its release, even when the format of the other code changes.
+#[rustfmt::skip]
 mod v0_2_0;
+#[rustfmt::skip]
 mod v0_3_0;
+#[rustfmt::skip]
 mod v0_4_0;
