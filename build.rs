@@ -34,7 +34,12 @@ fn rule_docs() -> Result<String, Box<dyn std::error::Error>> {
     let mut table = String::from("&[\n");
     for file in &files {
         println!("cargo::rerun-if-changed={}", file.display());
-        let name = file.strip_prefix(&root)?.with_extension("").to_string_lossy().replace('\\', "/").replace('_', "-");
+        let name = file
+            .strip_prefix(&root)?
+            .with_extension("")
+            .to_string_lossy()
+            .replace('\\', "/")
+            .replace('_', "-");
         // A rule stands in the folder of its family; what stands beside the families, and `mod.rs`, is no rule.
         if !name.contains('/') || name.ends_with("/mod") {
             continue;

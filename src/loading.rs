@@ -17,7 +17,9 @@ use crate::rules;
 /// take from the base or another environment. With an error among them there is no blueprint.
 pub fn load(files: &Files, base: usize, environment: Option<&str>) -> Loaded {
     let mut loaded = load_isolated(files, base, environment);
-    let Some(name) = environment.filter(|_| loaded.blueprint.is_some()) else { return loaded };
+    let Some(name) = environment.filter(|_| loaded.blueprint.is_some()) else {
+        return loaded;
+    };
     if let Some(problem) = check_environment_limit(files, base) {
         return invalidate_with(loaded, problem);
     }
@@ -30,7 +32,11 @@ pub fn load(files: &Files, base: usize, environment: Option<&str>) -> Loaded {
         let own = (&loaded, &ours);
         let rival = (&other, &resource_footprint(&other));
         // Report at the later of the two environments, whichever was selected.
-        let (former, later) = if other.environment < loaded.environment { (rival, own) } else { (own, rival) };
+        let (former, later) = if other.environment < loaded.environment {
+            (rival, own)
+        } else {
+            (own, rival)
+        };
         problems.extend(find_conflicts(later, former, Some(&of_base)));
     }
     loaded.problems.extend(problems);
@@ -56,7 +62,9 @@ fn add_plan_problems(files: &Files, mut loaded: Loaded) -> Loaded {
         if !files.is_generated {
             loaded.problems.extend(admission::check_adopted(blueprint));
         }
-        loaded.problems.extend(plan::google::problems::check_monitoring(blueprint));
+        loaded
+            .problems
+            .extend(plan::google::problems::check_monitoring(blueprint));
         loaded.problems.extend(assess::check_assessment(blueprint));
         loaded.problems.extend(rules::policy::problems(blueprint));
         limit::truncate(&mut loaded.problems);
@@ -75,7 +83,10 @@ const MAX_TOTAL_BYTES: usize = 64 << 20;
 fn check_environment_limit(files: &Files, base: usize) -> Option<Diagnostic> {
     let count = files.environments(base).len();
     (count > MAX_ENVIRONMENTS || files.bytes().saturating_mul(count) > MAX_TOTAL_BYTES).then(|| {
-        let title = format!("{count} environments of a blueprint of {} KiB are too many", files.bytes().div_ceil(1024));
+        let title = format!(
+            "{count} environments of a blueprint of {} KiB are too many",
+            files.bytes().div_ceil(1024)
+        );
         Diagnostic::error("BP301", Place::Key(path!["environments"]), title)
             .because(format!(
                 "each is held against all others as a blueprint of its own: up to {MAX_ENVIRONMENTS}, and up to {} \
@@ -89,7 +100,10 @@ fn check_environment_limit(files: &Files, base: usize) -> Option<Diagnostic> {
 fn invalidate_with(mut loaded: Loaded, problem: Diagnostic) -> Loaded {
     loaded.problems.push(problem);
     load::sort(&loaded.document, &mut loaded.problems);
-    Loaded { blueprint: None, ..loaded }
+    Loaded {
+        blueprint: None,
+        ..loaded
+    }
 }
 
 /// Loads a base and all its environments, or only the given one. Problems of the base are not repeated for its
@@ -108,15 +122,20 @@ pub fn load_all(files: &Files, base: usize, environment: Option<&str>) -> Vec<Lo
     if files.is_readable() && !names.is_empty() && errors <= limit::MAX_ERRORS {
         let mut footprints = vec![resource_footprint(&first)];
         let mut known: HashMap<_, Vec<&Diagnostic>> = HashMap::new();
-        first.problems.iter().for_each(|problem| known.entry(problem.key()).or_default().push(problem));
+        first
+            .problems
+            .iter()
+            .for_each(|problem| known.entry(problem.key()).or_default().push(problem));
         for name in names {
             let mut run = add_plan_problems(files, files.load_beside(base, &name));
             let ours = resource_footprint(&run);
             let former = std::iter::once(&first).chain(&runs).zip(&footprints);
-            let taken: Vec<_> =
-                former.flat_map(|former| find_conflicts((&run, &ours), former, footprints.first())).collect();
+            let taken: Vec<_> = former
+                .flat_map(|former| find_conflicts((&run, &ours), former, footprints.first()))
+                .collect();
             footprints.push(ours);
-            run.problems.retain(|problem| !known.get(&problem.key()).is_some_and(|same| same.contains(&problem)));
+            run.problems
+                .retain(|problem| !known.get(&problem.key()).is_some_and(|same| same.contains(&problem)));
             run.problems.extend(taken);
             let is_stopped = limit::truncate_after(errors, &mut run.problems);
             errors += limit::count_errors(&run.problems);

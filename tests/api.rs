@@ -3,7 +3,12 @@
 //! Compiling is the test. `api/compare` shows that each kind of break fails it.
 
 #![cfg(all(feature = "live", feature = "promql", feature = "rego"))]
-#![allow(unused, clippy::all, clippy::too_many_lines, reason = "generated code that never runs")]
+#![allow(
+    unused,
+    clippy::all,
+    clippy::too_many_lines,
+    reason = "generated code that never runs"
+)]
 
 // A record keeps the bytes of its release, even when the format of the other code changes.
 #[rustfmt::skip]

@@ -36,7 +36,10 @@ fn is_pod_field(field: &str) -> bool {
 }
 
 fn item_names(list: &Value) -> BTreeSet<&str> {
-    array_or_empty(list).iter().map(|item| str_or_empty(&item["name"])).collect()
+    array_or_empty(list)
+        .iter()
+        .map(|item| str_or_empty(&item["name"]))
+        .collect()
 }
 
 fn mount_path(mount: &Value) -> &str {
@@ -61,11 +64,23 @@ impl BlockReview<'_> {
                 &at,
                 container,
                 &volumes,
-                if is_main { array_or_empty(&own["volumeMounts"]) } else { &[] },
+                if is_main {
+                    array_or_empty(&own["volumeMounts"])
+                } else {
+                    &[]
+                },
             );
             self.check_ports(&at, container);
             self.check_resources(&at, container.field("resources"));
-            self.check_handlers(&at, if is_main { FieldMap::new(&pod["containers"][0]) } else { container }, is_main);
+            self.check_handlers(
+                &at,
+                if is_main {
+                    FieldMap::new(&pod["containers"][0])
+                } else {
+                    container
+                },
+                is_main,
+            );
         }
         self.check_sidecars();
         self.check_volumes(&derived.template["spec"]["volumes"]);
@@ -88,21 +103,40 @@ impl BlockReview<'_> {
             // An added container may differ from the service's own settings, but not from the addresses of its needs.
             let may_differ = container.field("image").is_string() || (!is_main && spec.env.contains_key(name));
             if !seen.insert(name) {
-                self.reject(&at, &format!("the variable `{}` is set twice", name.escape_debug()), "keep the last one");
+                self.reject(
+                    &at,
+                    &format!("the variable `{}` is set twice", name.escape_debug()),
+                    "keep the last one",
+                );
             } else if derived.variables.contains(name) && !may_differ {
                 let title = format!("the service already sets `{name}`, from `needs`, `env` or `secrets`");
-                self.refuse(&at, &title, "remove it here; write another value in the service's `env` or `secrets`");
+                self.refuse(
+                    &at,
+                    &title,
+                    "remove it here; write another value in the service's `env` or `secrets`",
+                );
             } else if variable["valueFrom"].is_object() && !str_or_empty(&variable["value"]).is_empty() {
                 self.reject(&at, "this variable has two values", "keep `value` or `valueFrom`");
-            } else if variable["valueFrom"]["fieldRef"]["fieldPath"].as_str().is_some_and(|it| !is_pod_field(it)) {
+            } else if variable["valueFrom"]["fieldRef"]["fieldPath"]
+                .as_str()
+                .is_some_and(|it| !is_pod_field(it))
+            {
                 let fix = format!("use a label, an annotation, or one of: {}", POD_FIELDS.join(", "));
-                self.reject(&at.key("valueFrom"), "a variable cannot read this field of the pod", &fix);
+                self.reject(
+                    &at.key("valueFrom"),
+                    "a variable cannot read this field of the pod",
+                    &fix,
+                );
             }
         }
         for (index, source) in container.list("envFrom").iter().enumerate() {
             if source["configMapRef"]["name"].is_string() == source["secretRef"]["name"].is_string() {
                 let fix = "write one `secretRef` or `configMapRef` with a `name` in each item";
-                self.reject(&at.key("envFrom").index(index), "this item does not have one source", fix);
+                self.reject(
+                    &at.key("envFrom").index(index),
+                    "this item does not have one source",
+                    fix,
+                );
             }
         }
     }
@@ -115,14 +149,26 @@ impl BlockReview<'_> {
             if !volumes.contains(name) {
                 let near = nearest(name, volumes.iter().copied()).map(|near| format!("did you mean `{near}`?"));
                 let title = format!("the pod has no volume `{}`", name.escape_debug());
-                self.reject(&at.key("name"), &title, near.as_deref().unwrap_or("add it to `pod.volumes`"));
+                self.reject(
+                    &at.key("name"),
+                    &title,
+                    near.as_deref().unwrap_or("add it to `pod.volumes`"),
+                );
             } else if own.iter().any(|own| mount_path(own) == mount_path(mount)) {
                 let fix = "take this path out of `volumes`, `files` or `security.writable`, whose default is `[/tmp]`";
                 self.refuse(&at.key("mountPath"), "hagen already mounts a volume here", fix);
             } else if !seen.insert(mount_path(mount)) {
-                self.reject(&at.key("mountPath"), "two volumes are mounted here", "remove one of them");
+                self.reject(
+                    &at.key("mountPath"),
+                    "two volumes are mounted here",
+                    "remove one of them",
+                );
             } else if str_or_empty(&mount["subPath"]).starts_with('/') {
-                self.reject(&at.key("subPath"), "`subPath` must be relative to the volume", "remove the first `/`");
+                self.reject(
+                    &at.key("subPath"),
+                    "`subPath` must be relative to the volume",
+                    "remove the first `/`",
+                );
             }
         }
     }
@@ -131,10 +177,16 @@ impl BlockReview<'_> {
         let mut seen = BTreeSet::new();
         for (index, port) in container.list("ports").iter().enumerate() {
             let number = port["containerPort"].as_i64().unwrap_or_default();
-            let has_bad_name = port["name"].as_str().is_some_and(|name| name.len() > 15 || !is_dns_label(name));
+            let has_bad_name = port["name"]
+                .as_str()
+                .is_some_and(|name| name.len() > 15 || !is_dns_label(name));
             if has_bad_name || !(1..=65_535).contains(&number) || !seen.insert((number, is_tcp(port))) {
                 let fix = "list each number once, with a name of at most 15 lower-case letters, digits and `-`";
-                self.reject(&at.key("ports").index(index), "this port is invalid or listed twice", fix);
+                self.reject(
+                    &at.key("ports").index(index),
+                    "this port is invalid or listed twice",
+                    fix,
+                );
             }
         }
     }
@@ -144,9 +196,17 @@ impl BlockReview<'_> {
             let at = at.key("resources").key("requests").key(key);
             let limit = quantity(&resources["limits"][key]);
             if key.contains('/') && quantity(request) != limit {
-                self.reject(&at, "a device needs a limit that equals its request", "move it to `limits`");
+                self.reject(
+                    &at,
+                    "a device needs a limit that equals its request",
+                    "move it to `limits`",
+                );
             } else if limit.is_some() && quantity(request) > limit {
-                self.reject(&at, "this request exceeds its limit", "lower the request, or raise the limit");
+                self.reject(
+                    &at,
+                    "this request exceeds its limit",
+                    "lower the request, or raise the limit",
+                );
             }
         }
     }
@@ -162,8 +222,9 @@ impl BlockReview<'_> {
                 continue;
             }
             let handlers: Vec<&Value> = HANDLERS.iter().filter_map(|key| action.get(key)).collect();
-            let lacks_port =
-                ["grpc", "httpGet"].iter().any(|key| action.get(key).is_some_and(|it| it["port"].is_null()));
+            let lacks_port = ["grpc", "httpGet"]
+                .iter()
+                .any(|key| action.get(key).is_some_and(|it| it["port"].is_null()));
             if handlers.len() != 1 || lacks_port {
                 let fix = if is_main {
                     "write a probe of the same kind in the service's `probes`; the block only adds to it"
@@ -183,13 +244,21 @@ impl BlockReview<'_> {
         for (index, container) in pod.list("initContainers").iter().enumerate() {
             let at = path!["pod", "initContainers"].index(index);
             if container["restartPolicy"] != "Always" {
-                for key in PROBES.into_iter().chain(["lifecycle"]).filter(|key| container[key].is_object()) {
+                for key in PROBES
+                    .into_iter()
+                    .chain(["lifecycle"])
+                    .filter(|key| container[key].is_object())
+                {
                     let fix = "remove it, or make the container a sidecar with `restartPolicy: Always`";
                     self.reject(&at.key(key), "an init container has no probes and no hooks", fix);
                 }
             } else if self.merge.blueprint.spec.platform.kubernetes.minor() < NATIVE_SIDECARS {
                 let title = "a native sidecar needs Kubernetes 1.29";
-                self.reject(&at.key("restartPolicy"), title, "move the container to `pod.containers`");
+                self.reject(
+                    &at.key("restartPolicy"),
+                    title,
+                    "move the container to `pod.containers`",
+                );
             }
         }
         if self.merge.service.spec.is_job() && !pod.list("containers").is_empty() {
@@ -209,12 +278,23 @@ impl BlockReview<'_> {
                 let fix = "choose another name of lower-case letters, digits and `-`";
                 self.reject(&at.key("name"), "the name of this volume is taken or invalid", fix);
             } else if FieldMap::new(volume).0.len() > 2 {
-                self.reject(&at, "this volume has several sources", "give each source a volume of its own");
+                self.reject(
+                    &at,
+                    "this volume has several sources",
+                    "give each source a volume of its own",
+                );
             }
-            for (source, _) in FieldMap::new(volume).0.iter().filter(|(_, it)| it["defaultMode"].as_u64() > Some(0o777))
+            for (source, _) in FieldMap::new(volume)
+                .0
+                .iter()
+                .filter(|(_, it)| it["defaultMode"].as_u64() > Some(0o777))
             {
                 let fix = "write an octal mode with a leading zero, as in `0644`";
-                self.reject(&at.key(source).key("defaultMode"), "this decimal number is no file mode", fix);
+                self.reject(
+                    &at.key(source).key("defaultMode"),
+                    "this decimal number is no file mode",
+                    fix,
+                );
             }
         }
     }
@@ -224,15 +304,20 @@ impl BlockReview<'_> {
         let Some(keys) = &derived.config_keys else { return };
         let name = &self.merge.service.name;
         for reference in self.merge.fields.references() {
-            let is_of_main =
-                [path!["container"], path!["pod", "volumes"]].iter().any(|it| reference.at.starts_with(it));
+            let is_of_main = [path!["container"], path!["pod", "volumes"]]
+                .iter()
+                .any(|it| reference.at.starts_with(it));
             let is_foreign = match reference.keys.as_slice() {
                 [] => is_of_main,
                 read => read.iter().any(|key| !keys.contains(*key)),
             };
             if reference.kind == ReferencedKind::ConfigMap && reference.name == name && is_foreign {
                 let title = format!("hagen writes the service's variables to the ConfigMap `{name}`, over yours");
-                self.refuse(&reference.at, &title, "rename your ConfigMap, or move its content to `env` or `files`");
+                self.refuse(
+                    &reference.at,
+                    &title,
+                    "rename your ConfigMap, or move its content to `env` or `files`",
+                );
             }
         }
     }

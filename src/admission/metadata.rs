@@ -44,11 +44,18 @@ impl BlockReview<'_> {
                     "name" if owner == MetadataOwner::Service && self.merge.service.keeps(KeptPart::Names) => {
                         self.check_service_name(&at, str_or_empty(entries));
                     }
-                    _ => self.refuse(&at, "hagen names and owns this object", "keep only `labels` and `annotations`"),
+                    _ => self.refuse(
+                        &at,
+                        "hagen names and owns this object",
+                        "keep only `labels` and `annotations`",
+                    ),
                 }
             }
         }
-        self.check_label_syntax(&path!["pod", "nodeSelector"], self.merge.fields.pod.field("nodeSelector"));
+        self.check_label_syntax(
+            &path!["pod", "nodeSelector"],
+            self.merge.fields.pod.field("nodeSelector"),
+        );
     }
 
     fn check_label_syntax(&mut self, at: &Path, labels: &Value) {
@@ -66,7 +73,9 @@ impl BlockReview<'_> {
         for (key, value) in FieldMap::new(labels).0 {
             let is_identity = names::IDENTITY_LABELS.contains(&key.as_str());
             let is_default = self.merge.blueprint.spec.metadata.labels.contains_key(key.as_str());
-            let own = derived.template["metadata"]["labels"].get(key).filter(|_| owner == MetadataOwner::Pod);
+            let own = derived.template["metadata"]["labels"]
+                .get(key)
+                .filter(|_| owner == MetadataOwner::Pod);
             let is_reserved = if is_identity {
                 !may_rename
             } else {
@@ -75,23 +84,38 @@ impl BlockReview<'_> {
             let is_selected = owner == MetadataOwner::Pod
                 || (owner == MetadataOwner::Service && self.merge.service.scraped_port().is_some());
             if is_reserved || (is_selected && derived.selector.get(key).is_some_and(|own| value != own)) {
-                let title = format!("hagen sets the label `{}`, and finds its objects by it", key.escape_debug());
-                self.refuse(&at.key(key), &title, "remove it; `selector` chooses the labels that select the pods");
+                let title = format!(
+                    "hagen sets the label `{}`, and finds its objects by it",
+                    key.escape_debug()
+                );
+                self.refuse(
+                    &at.key(key),
+                    &title,
+                    "remove it; `selector` chooses the labels that select the pods",
+                );
             }
         }
     }
 
     fn check_annotations(&mut self, at: &Path, annotations: &Value, owner: MetadataOwner, derived: &DerivedPod) {
         let has_release_job = || self.merge.blueprint.jobs.iter().any(|job| job.spec.schedule.is_none());
-        let options = annotations[ARGO_OPTIONS].as_str().filter(|_| !self.merge.service.spec.is_job());
+        let options = annotations[ARGO_OPTIONS]
+            .as_str()
+            .filter(|_| !self.merge.service.spec.is_job());
         if options.is_some_and(|options| !options.contains("PruneLast=true") && has_release_job()) {
             let title = "these options would let Argo CD prune before the jobs of a release have run";
             self.refuse(&at.key(ARGO_OPTIONS), title, "add `PruneLast=true` to them");
         }
         for (key, value) in FieldMap::new(annotations).0 {
-            let own = derived.template["metadata"]["annotations"].get(key).filter(|_| owner == MetadataOwner::Pod);
+            let own = derived.template["metadata"]["annotations"]
+                .get(key)
+                .filter(|_| owner == MetadataOwner::Pod);
             if !is_label_key(&key.to_lowercase()) {
-                self.reject(&at.key(key), "this is not a valid key", "use a key such as `example.com/owner`");
+                self.reject(
+                    &at.key(key),
+                    "this is not a valid key",
+                    "use a key such as `example.com/owner`",
+                );
             } else if RELEASE_ANNOTATIONS.contains(&key.as_str()) && owner != MetadataOwner::Pod {
                 let fix = "remove it; `job.before` orders a release";
                 self.refuse(&at.key(key), "hagen decides when and how this object is applied", fix);

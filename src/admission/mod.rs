@@ -29,11 +29,19 @@ pub(crate) fn check_blocks(blueprint: &Blueprint) -> Vec<Diagnostic> {
     }
     // Many services and regions share a line.
     let mut seen = HashSet::new();
-    for region in blueprint.regions.iter().chain(&storage::reserve_regions(&blueprint.spec)) {
+    for region in blueprint
+        .regions
+        .iter()
+        .chain(&storage::reserve_regions(&blueprint.spec))
+    {
         let routes = routes::RegionRoutes::new(blueprint, region);
         for merge in kubernetes_workloads(blueprint).filter_map(|service| PodMerge::new(blueprint, region, service)) {
             let found = review_block(merge, &routes);
-            problems.extend(found.into_iter().filter(|it| seen.insert(format!("{:?} {}", it.primary.place, it.title))));
+            problems.extend(
+                found
+                    .into_iter()
+                    .filter(|it| seen.insert(format!("{:?} {}", it.primary.place, it.title))),
+            );
             if limit::count_errors(&problems) > limit::MAX_ERRORS {
                 return problems;
             }
@@ -43,7 +51,10 @@ pub(crate) fn check_blocks(blueprint: &Blueprint) -> Vec<Diagnostic> {
 }
 
 fn review_block(merge: PodMerge<'_>, routes: &routes::RegionRoutes) -> Vec<Diagnostic> {
-    let mut review = BlockReview { merge, problems: schema::check_block(merge) };
+    let mut review = BlockReview {
+        merge,
+        problems: schema::check_block(merge),
+    };
     let is_well_formed = review.problems.is_empty();
     review.check_reserved_fields();
     review.check_scheduling();

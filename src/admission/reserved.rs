@@ -48,13 +48,41 @@ const DERIVED_IN_PROBES: [(&str, &str); 10] = [
 
 /// Fields that are refused unless they are `false`, each with its effect and the fix.
 const HARMFUL: [(&str, &str, &str); 7] = [
-    ("spec.paused", "a paused Deployment takes no release and no failover", "remove `paused`"),
-    ("spec.manualSelector", "hagen's Jobs have no selector of their own", "remove `manualSelector`"),
-    ("spec.jobTemplate.spec.suspend", "these runs would never start", "write `spec: {suspend: true}` instead"),
-    ("pod.nodeName", "no other node can take these pods", "select a node pool with `pod.nodeSelector`"),
-    ("pod.hostNetwork", "`hostNetwork` bypasses the NetworkPolicies", "remove it, and use `port`, `ports` and `needs`"),
-    ("pod.schedulingGates", "a replaced pod would wait until somebody removes its gate", "remove `schedulingGates`"),
-    ("pod.ephemeralContainers", "a workload cannot have ephemeral containers", "write sidecars in `pod.containers`"),
+    (
+        "spec.paused",
+        "a paused Deployment takes no release and no failover",
+        "remove `paused`",
+    ),
+    (
+        "spec.manualSelector",
+        "hagen's Jobs have no selector of their own",
+        "remove `manualSelector`",
+    ),
+    (
+        "spec.jobTemplate.spec.suspend",
+        "these runs would never start",
+        "write `spec: {suspend: true}` instead",
+    ),
+    (
+        "pod.nodeName",
+        "no other node can take these pods",
+        "select a node pool with `pod.nodeSelector`",
+    ),
+    (
+        "pod.hostNetwork",
+        "`hostNetwork` bypasses the NetworkPolicies",
+        "remove it, and use `port`, `ports` and `needs`",
+    ),
+    (
+        "pod.schedulingGates",
+        "a replaced pod would wait until somebody removes its gate",
+        "remove `schedulingGates`",
+    ),
+    (
+        "pod.ephemeralContainers",
+        "a workload cannot have ephemeral containers",
+        "write sidecars in `pod.containers`",
+    ),
 ];
 
 fn dotted_path(field: &str) -> Path {
@@ -76,7 +104,10 @@ impl BlockReview<'_> {
                 let own = format!("probes.{}.{own}", probe.trim_end_matches("Probe"));
                 self.refuse_derived(&format!("container.{probe}.{field}"), &own);
             }
-            self.refuse_derived(&format!("container.{probe}.terminationGracePeriodSeconds"), "shutdown.grace");
+            self.refuse_derived(
+                &format!("container.{probe}.terminationGracePeriodSeconds"),
+                "shutdown.grace",
+            );
         }
         if service.spec.job.as_ref().is_some_and(|job| job.history.is_some()) {
             self.refuse_derived("spec.successfulJobsHistoryLimit", "job.history");
@@ -99,9 +130,17 @@ impl BlockReview<'_> {
     }
 
     fn refuse_derived(&mut self, field: &str, own: &str) {
-        if !field.split('.').fold(&self.merge.block.value, |value, key| &value[key]).is_null() {
+        if !field
+            .split('.')
+            .fold(&self.merge.block.value, |value, key| &value[key])
+            .is_null()
+        {
             let title = format!("hagen derives `{field}`, and its checks rely on that");
-            self.refuse(&dotted_path(field), &title, &format!("remove it, and write `{own}` in the service"));
+            self.refuse(
+                &dotted_path(field),
+                &title,
+                &format!("remove it, and write `{own}` in the service"),
+            );
         }
     }
 
@@ -120,7 +159,11 @@ impl BlockReview<'_> {
         let account = path!["pod", "serviceAccountName"];
         if self.is_written(&account) && service.spec.workload_identity.is_some() {
             let fix = "remove `serviceAccountName`, or annotate your own account and remove `workloadIdentity`";
-            self.refuse(&account, "`workloadIdentity` applies to hagen's ServiceAccount, not to this one", fix);
+            self.refuse(
+                &account,
+                "`workloadIdentity` applies to hagen's ServiceAccount, not to this one",
+                fix,
+            );
         }
     }
 
@@ -132,22 +175,42 @@ impl BlockReview<'_> {
             let fix = "remove `suspend`; hagen runs the job in the primary region";
             self.refuse(&suspend, "this would run the job in every region", fix);
         } else if fields.spec.field("suspend") == true && spec.is_job() && spec.schedule.is_none() {
-            self.refuse(&suspend, "a release would wait for this job forever", "remove `suspend`, or add a `schedule`");
+            self.refuse(
+                &suspend,
+                "a release would wait for this job forever",
+                "remove `suspend`, or add a `schedule`",
+            );
         }
-        let run = fields.spec.field("jobTemplate")["spec"].as_object().unwrap_or(fields.spec.0);
+        let run = fields.spec.field("jobTemplate")["spec"]
+            .as_object()
+            .unwrap_or(fields.spec.0);
         let allowed: &[&str] = match (spec.is_job(), run.contains_key("podFailurePolicy")) {
             (false, _) => &["Always"],
             (true, true) => &["Never"],
             (true, false) => &["Never", "OnFailure"],
         };
-        if fields.pod.0.get("restartPolicy").is_some_and(|policy| !allowed.contains(&str_or_empty(policy))) {
+        if fields
+            .pod
+            .0
+            .get("restartPolicy")
+            .is_some_and(|policy| !allowed.contains(&str_or_empty(policy)))
+        {
             let title = format!("this workload allows only the restart policy {}", allowed.join(" or "));
             self.reject(&path!["pod", "restartPolicy"], &title, "remove `restartPolicy`");
         }
         let deadline = fields.spec.field("progressDeadlineSeconds").as_u64().unwrap_or(600);
-        if fields.spec.field("minReadySeconds").as_u64().is_some_and(|wait| wait >= deadline) {
+        if fields
+            .spec
+            .field("minReadySeconds")
+            .as_u64()
+            .is_some_and(|wait| wait >= deadline)
+        {
             let title = format!("a rollout counts as failed after {deadline} s, before a pod is available");
-            self.reject(&path!["spec", "minReadySeconds"], &title, "lower it, or raise `spec.progressDeadlineSeconds`");
+            self.reject(
+                &path!["spec", "minReadySeconds"],
+                &title,
+                "lower it, or raise `spec.progressDeadlineSeconds`",
+            );
         }
     }
 }

@@ -13,7 +13,9 @@ pub(super) struct BlockReview<'a> {
 
 /// An item of a list has no key of its own, so its first field stands for it. `None` if it is no item.
 pub(super) fn item_place(at: &Path, value: &Value) -> Option<Place> {
-    let Step::Index(_) = at.steps().last()? else { return None };
+    let Step::Index(_) = at.steps().last()? else {
+        return None;
+    };
     let first = value.as_object().and_then(|fields| fields.keys().next());
     Some(first.map_or_else(|| Place::Value(at.clone()), |key| Place::Key(at.key(key))))
 }
@@ -30,16 +32,20 @@ impl BlockReview<'_> {
 
     pub(super) fn has_problem_below(&self, field: &Path) -> bool {
         let source = self.merge.block.source(field);
-        self.problems.iter().any(|it| matches!(&it.primary.place, Place::Key(at) if at.starts_with(&source)))
+        self.problems
+            .iter()
+            .any(|it| matches!(&it.primary.place, Place::Key(at) if at.starts_with(&source)))
     }
 
     /// Reports a value that would undo something that hagen derives or relies on.
     pub(super) fn refuse(&mut self, field: &Path, title: &str, fix: &str) {
-        self.problems.push(Diagnostic::error("BP641", self.place(field), title).fix(fix));
+        self.problems
+            .push(Diagnostic::error("BP641", self.place(field), title).fix(fix));
     }
 
     /// Reports a value with which an object is rejected, or no pod starts.
     pub(super) fn reject(&mut self, field: &Path, title: &str, fix: &str) {
-        self.problems.push(Diagnostic::error("BP642", self.place(field), title).fix(fix));
+        self.problems
+            .push(Diagnostic::error("BP642", self.place(field), title).fix(fix));
     }
 }

@@ -43,7 +43,9 @@ impl RegionRoutes {
         let mut schemes = BTreeMap::new();
         for (name, own) in &annotations {
             let Some(usual) = own.get(ALB_SCHEME) else { continue };
-            let block = blueprint.service(name).and_then(|service| service.block_in(Some(region)));
+            let block = blueprint
+                .service(name)
+                .and_then(|service| service.block_in(Some(region)));
             let written = block.and_then(|block| block.value["routeMetadata"]["annotations"][ALB_SCHEME].as_str());
             schemes.insert(written.unwrap_or(usual).to_owned(), name.clone());
         }
@@ -59,7 +61,11 @@ impl BlockReview<'_> {
         let at = path!["routeMetadata"];
         let has_route = service.is_public() && self.merge.blueprint.spec.edge.ingress != Ingress::None;
         if self.is_written(&at) && !has_route {
-            return self.refuse(&at, "hagen renders no route for this service", "remove it, or add a `route`");
+            return self.refuse(
+                &at,
+                "hagen renders no route for this service",
+                "remove it, or add a `route`",
+            );
         }
         let derived = routes.annotations.get(&service.name);
         for (key, value) in FieldMap::new(&self.merge.block.value_at(&at)["annotations"]).0 {
@@ -80,19 +86,33 @@ impl BlockReview<'_> {
 
     fn refuse_route_setting(&mut self, at: &Path, key: &str) {
         let field = DERIVED.iter().find(|(part, _)| key.contains(part));
-        let fix = field.map_or_else(|| "remove it".to_owned(), |(_, field)| format!("remove it, and use `{field}`"));
-        self.refuse(at, &format!("hagen sets `{}`, and its checks rely on that", key.escape_debug()), &fix);
+        let fix = field.map_or_else(
+            || "remove it".to_owned(),
+            |(_, field)| format!("remove it, and use `{field}`"),
+        );
+        self.refuse(
+            at,
+            &format!("hagen sets `{}`, and its checks rely on that", key.escape_debug()),
+            &fix,
+        );
     }
 
     fn check_scheme(&mut self, at: &Path, scheme: &str, routes: &RegionRoutes) {
         if let Some((_, other)) = routes.schemes.iter().find(|(other, _)| *other != scheme) {
             let title = format!("`{other}` shares the load balancer, and has another scheme");
-            self.reject(at, &title, "set one scheme for all routes, in `platform.workloads.routeMetadata`");
+            self.reject(
+                at,
+                &title,
+                "set one scheme for all routes, in `platform.workloads.routeMetadata`",
+            );
         }
     }
 
     fn check_attributes(&mut self, at: &Path, derived: &str, written: &str) {
-        if written.split(',').any(|pair| !pair.contains('=') && !pair.trim().is_empty()) {
+        if written
+            .split(',')
+            .any(|pair| !pair.contains('=') && !pair.trim().is_empty())
+        {
             self.reject(
                 at,
                 "an attribute has no value",
@@ -113,23 +133,41 @@ impl BlockReview<'_> {
         let mut regions = text.split("arn:aws").skip(1).filter_map(|arn| arn.split(':').nth(2));
         if let Some(other) = regions.find(|region| is_aws_region(region) && is_aws_region(here) && *region != here) {
             let title = format!("the route in {here} would use an ARN of {other}");
-            self.refuse(at, &title, "give each region its own, under `regions.NAME.routeMetadata` in the block");
+            self.refuse(
+                at,
+                &title,
+                "give each region its own, under `regions.NAME.routeMetadata` in the block",
+            );
         }
     }
 
     /// external-dns would overwrite the records by which hagen fails over.
     fn check_external_dns(&mut self, part: &str, route_host: Option<&str>) {
-        let Some(dns) = self.merge.blueprint.spec.any_dns() else { return };
-        let is_record = |host: &&str| dns.records.keys().any(|it| names::record_host(it, dns.zone.as_str()) == *host);
+        let Some(dns) = self.merge.blueprint.spec.any_dns() else {
+            return;
+        };
+        let is_record = |host: &&str| {
+            dns.records
+                .keys()
+                .any(|it| names::record_host(it, dns.zone.as_str()) == *host)
+        };
         for (key, value) in FieldMap::new(&self.merge.block.value[part]["annotations"]).0 {
             // `controller` is how people turn external-dns off for an object.
             if external_dns::setting(key).is_none_or(|name| name == "controller") {
                 continue;
             }
             let named = str_or_empty(value).split(',').filter(|_| key.ends_with("hostname"));
-            if let Some(host) = named.map(|host| host.trim().trim_end_matches('.')).chain(route_host).find(is_record) {
+            if let Some(host) = named
+                .map(|host| host.trim().trim_end_matches('.'))
+                .chain(route_host)
+                .find(is_record)
+            {
                 let title = format!("both external-dns and hagen would write the record of `{host}`");
-                self.refuse(&path![part, "annotations", key], &title, "remove it, or that entry of `dns.records`");
+                self.refuse(
+                    &path![part, "annotations", key],
+                    &title,
+                    "remove it, or that entry of `dns.records`",
+                );
             }
         }
     }

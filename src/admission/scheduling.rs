@@ -15,9 +15,17 @@ impl BlockReview<'_> {
                 let fix = "name the `key` of your own taint; the service's `toleration` sets the time on a lost node";
                 self.refuse(&at, "this toleration also matches a lost node", fix);
             } else if toleration["operator"] == "Exists" && !str_or_empty(&toleration["value"]).is_empty() {
-                self.reject(&at.key("value"), "`operator: Exists` takes no value", "remove one of them");
+                self.reject(
+                    &at.key("value"),
+                    "`operator: Exists` takes no value",
+                    "remove one of them",
+                );
             } else if toleration["tolerationSeconds"].is_number() && toleration["effect"] != "NoExecute" {
-                self.reject(&at.key("tolerationSeconds"), "only the effect `NoExecute` takes a time", "remove it");
+                self.reject(
+                    &at.key("tolerationSeconds"),
+                    "only the effect `NoExecute` takes a time",
+                    "remove it",
+                );
             }
         }
         self.check_selected_zones();
@@ -35,11 +43,21 @@ impl BlockReview<'_> {
             NodeLabel::Host | NodeLabel::Machine | NodeLabel::Other => true,
         };
         let zones = &region.spec.zones;
-        if zones.iter().any(|zone| selection.allows(|condition| admits(condition, zone))) {
+        if zones
+            .iter()
+            .any(|zone| selection.allows(|condition| admits(condition, zone)))
+        {
             return;
         }
-        if let Some(condition) = selection.conditions().find(|it| zones.iter().any(|zone| !admits(it, zone))) {
-            let title = format!("this selects no node in {}, whose zones are {}", region.name, zones.join(", "));
+        if let Some(condition) = selection
+            .conditions()
+            .find(|it| zones.iter().any(|zone| !admits(it, zone)))
+        {
+            let title = format!(
+                "this selects no node in {}, whose zones are {}",
+                region.name,
+                zones.join(", ")
+            );
             let fix = "select a node pool by a label of its own, or move this to `regions.NAME.pod` in the block";
             self.refuse(&path!["pod", condition.field], &title, fix);
         }
@@ -47,18 +65,30 @@ impl BlockReview<'_> {
 
     fn check_counted_zones(&mut self) {
         let spec = &self.merge.blueprint.spec;
-        let regions = spec.regions.values().chain(spec.lost_regions.values()).chain(spec.reserve_regions.values());
+        let regions = spec
+            .regions
+            .values()
+            .chain(spec.lost_regions.values())
+            .chain(spec.reserve_regions.values());
         let known: Vec<&str> = regions.flat_map(|region| &region.zones).map(String::as_str).collect();
         let counts = self.merge.fields.eligible_nodes;
         for zone in counts.keys().filter(|zone| !known.contains(&zone.as_str())) {
-            let title = format!("no region has the zone `{}`, so these nodes do not count", zone.escape_debug());
+            let title = format!(
+                "no region has the zone `{}`, so these nodes do not count",
+                zone.escape_debug()
+            );
             let problem = Diagnostic::warning("BP644", self.place(&path!["eligibleNodes", zone]), title);
-            self.problems.push(problem.fix(format!("use one of: {}", known.join(", "))));
+            self.problems
+                .push(problem.fix(format!("use one of: {}", known.join(", "))));
         }
         let region = self.merge.region;
         if region.is_primary() && region.spec.zones.iter().filter_map(|zone| counts.get(zone)).max() == Some(&0) {
             let title = format!("no node of {} takes these pods", region.name);
-            self.reject(&path!["eligibleNodes"], &title, "count the nodes of each zone that has some");
+            self.reject(
+                &path!["eligibleNodes"],
+                &title,
+                "count the nodes of each zone that has some",
+            );
         }
     }
 }

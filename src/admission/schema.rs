@@ -18,7 +18,13 @@ const METADATA: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 
 /// The keys of a block, each with its schema.
 fn part_schemas(service: &Service) -> [(&'static str, &'static str); 9] {
-    let spec = match service.spec.adopted.as_ref().map(|adopted| adopted.kind).unwrap_or_default() {
+    let spec = match service
+        .spec
+        .adopted
+        .as_ref()
+        .map(|adopted| adopted.kind)
+        .unwrap_or_default()
+    {
         _ if service.spec.schedule.is_some() => "io.k8s.api.batch.v1.CronJobSpec",
         _ if service.spec.is_job() => "io.k8s.api.batch.v1.JobSpec",
         WorkloadKind::Deployment => "io.k8s.api.apps.v1.DeploymentSpec",
@@ -102,18 +108,31 @@ fn describe_violation(service: &Service, part: &str, at: Path, violation: &Viola
                 Value::Bool(_) | Value::Number(_) => "a text needs quotes",
                 Value::String(_) | Value::Array(_) | Value::Object(_) => "check the quotes, indentation and each `-`",
             };
-            (format!("`{at}` must be {expected}, not {found}"), format!("write {expected}; {hint}"))
+            (
+                format!("`{at}` must be {expected}, not {found}"),
+                format!("write {expected}; {hint}"),
+            )
         }
-        Breach::Choice(choices) => {
-            (invalid, format!("use one of: {}", Vec::from_iter(choices.iter().map(str_or_empty)).join(", ")))
-        }
+        Breach::Choice(choices) => (
+            invalid,
+            format!(
+                "use one of: {}",
+                Vec::from_iter(choices.iter().map(str_or_empty)).join(", ")
+            ),
+        ),
         // These schemas have no other pattern.
         Breach::Pattern(_) => (invalid, "write a quantity such as `500m`, `2` or `512Mi`".to_owned()),
-        Breach::Constraint(message) => {
-            (format!("{invalid}: {message}"), "look it up with `kubectl explain`".to_owned())
-        }
+        Breach::Constraint(message) => (
+            format!("{invalid}: {message}"),
+            "look it up with `kubectl explain`".to_owned(),
+        ),
     };
-    Diagnostic::error("BP640", item_place(&at, violation.node).unwrap_or(Place::Value(at)), title).fix(fix)
+    Diagnostic::error(
+        "BP640",
+        item_place(&at, violation.node).unwrap_or(Place::Value(at)),
+        title,
+    )
+    .fix(fix)
 }
 
 /// Finds what `verify` would take for a credential. `name` is the value's key, or the name of its variable.

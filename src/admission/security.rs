@@ -29,8 +29,13 @@ impl BlockReview<'_> {
         let [Step::Key(list), Step::Index(index), rest @ ..] = field.steps() else {
             return path!["pod"].join(field.steps());
         };
-        let own = array_or_empty(&pod[list]).len().saturating_sub(self.merge.fields.pod.list(list).len());
-        index.checked_sub(own).map_or_else(|| path!["container"], |index| path!["pod", list].index(index)).join(rest)
+        let own = array_or_empty(&pod[list])
+            .len()
+            .saturating_sub(self.merge.fields.pod.list(list).len());
+        index
+            .checked_sub(own)
+            .map_or_else(|| path!["container"], |index| path!["pod", list].index(index))
+            .join(rest)
     }
 
     /// Returns whether the level admits the pod.
@@ -45,12 +50,19 @@ impl BlockReview<'_> {
                 (self.place(&field), "this setting", "remove it")
             } else {
                 let profile = path!["services", self.merge.service.name, "security", "profile"];
-                (Place::Key(profile), "the image's own user and capabilities", "use the profile `hardened`")
+                (
+                    Place::Key(profile),
+                    "the image's own user and capabilities",
+                    "use the profile `hardened`",
+                )
             };
             let title = format!("the Pod Security level `{}` does not admit {subject}", level.name());
             let problem = Diagnostic::error("BP643", place, title)
                 .because("the API server would accept the workload, and then refuse each of its pods")
-                .fix(format!("write `platform.podSecurity: {}`, or {other_fix}", violation.needs.name()));
+                .fix(format!(
+                    "write `platform.podSecurity: {}`, or {other_fix}",
+                    violation.needs.name()
+                ));
             self.problems.push(problem);
         }
         violations.is_empty()
@@ -59,13 +71,25 @@ impl BlockReview<'_> {
     fn check_security_context(&mut self, at: &Path, context: &Value, pod_context: &Value) {
         let setting = |key: &str| context.get(key).unwrap_or(&pod_context[key]);
         if setting("runAsUser") == 0 && setting("runAsNonRoot") == true {
-            let at = if context["runAsUser"] == 0 { at.clone() } else { path!["pod", "securityContext"] };
+            let at = if context["runAsUser"] == 0 {
+                at.clone()
+            } else {
+                path!["pod", "securityContext"]
+            };
             let fix = "write `runAsNonRoot: false` beside it, or `security.profile: image`";
-            self.reject(&at.key("runAsUser"), "the kubelet starts no root user under `runAsNonRoot`", fix);
+            self.reject(
+                &at.key("runAsUser"),
+                "the kubelet starts no root user under `runAsNonRoot`",
+                fix,
+            );
         }
         if context["privileged"] == true && context["allowPrivilegeEscalation"] == false {
             let fix = "write `allowPrivilegeEscalation: true` beside it";
-            self.reject(&at.key("privileged"), "a privileged container cannot forbid privilege escalation", fix);
+            self.reject(
+                &at.key("privileged"),
+                "a privileged container cannot forbid privilege escalation",
+                fix,
+            );
         }
     }
 }

@@ -15,15 +15,27 @@ impl BlockReview<'_> {
     pub(super) fn check_service(&mut self, template: &Value) {
         for at in [path!["service"], path!["serviceMetadata"]] {
             if self.is_written(&at) && self.merge.service.spec.port == 0 {
-                return self.refuse(&at, "a workload without a port has no Service", "remove it, or add a `port`");
+                return self.refuse(
+                    &at,
+                    "a workload without a port has no Service",
+                    "remove it, or add a `port`",
+                );
             }
         }
         let spec = &self.merge.block.value["service"];
         if spec.get("type").is_some_and(|kind| kind != "ClusterIP") {
             let title = format!("hagen renders no Service of the type {}", str_or_empty(&spec["type"]));
-            self.refuse(&path!["service", "type"], &title, "use a `route`, or add a Service with Kustomize");
+            self.refuse(
+                &path!["service", "type"],
+                &title,
+                "use a `route`, or add a Service with Kustomize",
+            );
         } else if spec["externalTrafficPolicy"].is_string() {
-            self.reject(&path!["service", "externalTrafficPolicy"], "this Service has no outside address", "remove it");
+            self.reject(
+                &path!["service", "externalTrafficPolicy"],
+                "this Service has no outside address",
+                "remove it",
+            );
         }
         let labels = &template["metadata"]["labels"];
         if spec["selector"]
@@ -36,8 +48,12 @@ impl BlockReview<'_> {
                 "use labels that they have",
             );
         }
-        let containers = CONTAINER_LISTS.into_iter().flat_map(|list| array_or_empty(&template["spec"][list]));
-        let declared: Vec<&Value> = containers.flat_map(|container| array_or_empty(&container["ports"])).collect();
+        let containers = CONTAINER_LISTS
+            .into_iter()
+            .flat_map(|list| array_or_empty(&template["spec"][list]));
+        let declared: Vec<&Value> = containers
+            .flat_map(|container| array_or_empty(&container["ports"]))
+            .collect();
         for (index, port) in array_or_empty(&spec["ports"]).iter().enumerate() {
             self.check_service_port(&path!["service", "ports"].index(index), port, &declared);
         }
@@ -45,28 +61,54 @@ impl BlockReview<'_> {
 
     pub(super) fn check_service_name(&mut self, at: &Path, name: &str) {
         let service = self.merge.service;
-        let other =
-            self.merge.blueprint.service(name).filter(|other| other.name != service.name && other.spec.port != 0);
+        let other = self
+            .merge
+            .blueprint
+            .service(name)
+            .filter(|other| other.name != service.name && other.spec.port != 0);
         let is_taken = other.is_some_and(|other| other.service_address().0 == name);
         if is_taken || !is_dns_label(name) || service.service_address().0 != name {
-            self.reject(at, "this name is taken, invalid or regional", "give the Service one name of its own");
+            self.reject(
+                at,
+                "this name is taken, invalid or regional",
+                "give the Service one name of its own",
+            );
         } else if service.is_public() || self.merge.blueprint.spec.edge.mesh.is_some() {
             let title = format!("hagen's routes lead to a Service called `{}`", service.name);
-            self.refuse(at, &title, "remove `name`, and keep your own Service for the callers that use it");
+            self.refuse(
+                at,
+                &title,
+                "remove `name`, and keep your own Service for the callers that use it",
+            );
         }
     }
 
     fn check_service_port(&mut self, at: &Path, port: &Value, declared: &[&Value]) {
         let service = self.merge.service;
         let target = port.get("targetPort").unwrap_or(&port["port"]);
-        let target = declared.iter().find(|it| it["name"] == *target || it["containerPort"] == *target);
-        let outer = |number| if number == service.spec.port { service.service_address().1 } else { number };
-        let own = service.named_ports().into_iter().find(|(_, number)| is_tcp(port) && port["port"] == outer(*number));
+        let target = declared
+            .iter()
+            .find(|it| it["name"] == *target || it["containerPort"] == *target);
+        let outer = |number| {
+            if number == service.spec.port {
+                service.service_address().1
+            } else {
+                number
+            }
+        };
+        let own = service
+            .named_ports()
+            .into_iter()
+            .find(|(_, number)| is_tcp(port) && port["port"] == outer(*number));
         let Some((name, number)) = own else {
             if service.is_confined() {
                 let fix =
                     "remove it, and write `port` and `servicePort`, or `ports`; each may be the port of a sidecar";
-                self.refuse(at, "the service has no such port, so no NetworkPolicy would open it", fix);
+                self.refuse(
+                    at,
+                    "the service has no such port, so no NetworkPolicy would open it",
+                    fix,
+                );
             } else if target.is_none() || port["name"].is_null() {
                 let fix = "give it a `name`, and list its target in `container.ports`";
                 self.reject(at, "this port has no name, or no container declares its target", fix);
@@ -75,7 +117,11 @@ impl BlockReview<'_> {
         };
         if !port["targetPort"].is_null() && target.is_none_or(|target| target["containerPort"] != number) {
             let title = format!("this port of the Service leads to port {number}");
-            self.refuse(&at.key("targetPort"), &title, "remove it, and write `port` and `servicePort` in the service");
+            self.refuse(
+                &at.key("targetPort"),
+                &title,
+                "remove it, and write `port` and `servicePort` in the service",
+            );
         }
         let is_used = (service.is_public() && number == service.spec.port) || service.scraped_port() == Some(number);
         if is_used && port.get("name").is_some_and(|written| written != name) {

@@ -19,8 +19,15 @@ impl<'a> BackupReplica<'a> {
     pub(crate) fn find(blueprint: &'a Blueprint, item: &str) -> Option<Self> {
         let store = blueprint.managed_store(item)?;
         let name = store.backups_to()?;
-        let reserve = || reserve_regions(&blueprint.spec).into_iter().find(|region| region.name == name);
-        Some(Self { store, region: blueprint.region(name).cloned().or_else(reserve)? })
+        let reserve = || {
+            reserve_regions(&blueprint.spec)
+                .into_iter()
+                .find(|region| region.name == name)
+        };
+        Some(Self {
+            store,
+            region: blueprint.region(name).cloned().or_else(reserve)?,
+        })
     }
 
     /// The replica, if it survives and no instance does.
@@ -33,17 +40,24 @@ impl<'a> BackupReplica<'a> {
     /// Until the services use the restored instance.
     pub(crate) fn restore_time(&self, blueprint: &Blueprint) -> Derivation {
         let item = self.store.item_ref();
-        PROVIDER_RESTORE.to_term(blueprint, &item).then(ADDRESS_CHANGE.to_term(blueprint, &item))
+        PROVIDER_RESTORE
+            .to_term(blueprint, &item)
+            .then(ADDRESS_CHANGE.to_term(blueprint, &item))
     }
 
     /// RDS restores only in the region of the backups, and nothing times a further move.
     pub(crate) fn requirement(&self, target: Option<&Region>) -> Requirement {
         let at = self.store.backups_to_field();
         let reason = format!("RDS restores its replicated backups in {}", self.region.name);
-        match target.map(|target| &target.name).filter(|name| **name != self.region.name) {
-            Some(name) => {
-                Backup.unknown(&at, format!("{reason}, but {name} takes over"), format!("write `backupsTo: {name}`"))
-            }
+        match target
+            .map(|target| &target.name)
+            .filter(|name| **name != self.region.name)
+        {
+            Some(name) => Backup.unknown(
+                &at,
+                format!("{reason}, but {name} takes over"),
+                format!("write `backupsTo: {name}`"),
+            ),
             None => Backup.met(&at, reason),
         }
     }

@@ -45,7 +45,11 @@ fn fallback_chain<'a>(service: &'a Service, need: &'a Need) -> (Vec<&'a str>, Ve
     let mut next = Some(&need.spec);
     while let Some(spec) = next {
         switches.extend(spec.without.as_ref().map(|switch| switch.as_str()));
-        let fallback = spec.fallback.as_ref().map(|item| item.as_str()).filter(|item| !items.contains(item));
+        let fallback = spec
+            .fallback
+            .as_ref()
+            .map(|item| item.as_str())
+            .filter(|item| !items.contains(item));
         items.extend(fallback);
         next = fallback.and_then(|item| service.spec.needs.get(item));
     }
@@ -69,7 +73,9 @@ impl CallGraph {
         let addresses = AddressVariables::new(blueprint);
         for (name, switch) in &blueprint.spec.switches {
             let caller = graph.add_node(&format!("switches.{name}"));
-            addresses.needed_items(blueprint, switch).for_each(|item| graph.add_choice(caller, &[item], &[]));
+            addresses
+                .needed_items(blueprint, switch)
+                .for_each(|item| graph.add_choice(caller, &[item], &[]));
         }
         graph
     }
@@ -85,8 +91,14 @@ impl CallGraph {
 
     fn add_choice(&mut self, caller: CallNode, items: &[&str], switches: &[&str]) {
         let options: Vec<CallNode> = items.iter().chain(switches).map(|name| self.add_node(name)).collect();
-        options.iter().for_each(|option| self.uses[*option].push(self.choices.len()));
-        self.choices.push(CallChoice { caller, options, switches_from: items.len() });
+        options
+            .iter()
+            .for_each(|option| self.uses[*option].push(self.choices.len()));
+        self.choices.push(CallChoice {
+            caller,
+            options,
+            switches_from: items.len(),
+        });
     }
 
     /// `None` for a store that nothing calls.
@@ -126,7 +138,11 @@ impl CallGraph {
                 if reached[node].is_some() {
                     continue;
                 }
-                reached[node] = Some(ReachedFailure { severity, source, dependency });
+                reached[node] = Some(ReachedFailure {
+                    severity,
+                    source,
+                    dependency,
+                });
                 for CallChoice { caller, options, .. } in self.uses[node].iter().map(|at| &self.choices[*at]) {
                     let stands_in = |option: &CallNode| reached[*option].is_none() && self.exists(*option, place);
                     if reached[options[0]].is_some() && !options[1..].iter().any(stands_in) {
@@ -149,11 +165,22 @@ impl CallGraph {
             let (items, switches) = choice.options.split_at(choice.switches_from);
             let own = severity(node);
             let is_switch = switches.contains(&node);
-            let mut items = items[..1].iter().chain(items[1..].iter().filter(|item| self.exists(**item, place)));
+            let mut items = items[..1]
+                .iter()
+                .chain(items[1..].iter().filter(|item| self.exists(**item, place)));
             // Nobody turns on a switch that gains nothing.
-            items.all(|item| if is_switch { severity(*item) > own } else { severity(*item) >= own })
-                && switches.iter().all(|switch| severity(*switch) >= own)
+            items.all(|item| {
+                if is_switch {
+                    severity(*item) > own
+                } else {
+                    severity(*item) >= own
+                }
+            }) && switches.iter().all(|switch| severity(*switch) >= own)
         };
-        self.uses[node].iter().map(|at| &self.choices[*at]).filter(waits).map(|choice| choice.caller)
+        self.uses[node]
+            .iter()
+            .map(|at| &self.choices[*at])
+            .filter(waits)
+            .map(|choice| choice.caller)
     }
 }

@@ -233,30 +233,43 @@ pub(crate) fn override_path(key: &str) -> Path {
 /// The key of such a field, or `None` for any other field.
 pub(crate) fn override_key(field: &str) -> Option<String> {
     let at: Path = field.parse().ok()?;
-    let Step::Key(key) = at.steps().last()? else { return None };
+    let Step::Key(key) = at.steps().last()? else {
+        return None;
+    };
     (at == override_path(key)).then(|| key.to_string())
 }
 
 /// The parts of `NAME` or `NAME/ITEM`.
 pub(crate) fn split_key(key: &str) -> (&str, Option<&str>) {
-    key.split_once('/').map_or((key, None), |(name, item)| (name, Some(item)))
+    key.split_once('/')
+        .map_or((key, None), |(name, item)| (name, Some(item)))
 }
 
 /// The overrides of a blueprint.
 pub(crate) fn all_overrides(blueprint: &Blueprint) -> impl Iterator<Item = (&String, &OwnTime)> {
-    blueprint.spec.assessment.iter().flat_map(|assessment| &assessment.constants)
+    blueprint
+        .spec
+        .assessment
+        .iter()
+        .flat_map(|assessment| &assessment.constants)
 }
 
 pub(crate) fn override_time(own: &OwnTime) -> Time {
     let best = own.best.or(own.typical).unwrap_or(own.worst).millis();
     let worst = own.worst.millis();
-    own.typical.map_or(Time::between(best, worst), |typical| Time::new(best, typical.millis(), worst))
+    own.typical.map_or(Time::between(best, worst), |typical| {
+        Time::new(best, typical.millis(), worst)
+    })
 }
 
 /// The override with exactly this key.
 pub(crate) fn find_override(blueprint: &Blueprint, key: &str) -> Option<(Time, Input)> {
     let own = blueprint.spec.assessment.as_ref()?.constants.get(key)?;
-    let source = Some(format!("{}, {}", own.source.as_deref().unwrap_or("the blueprint"), own.date));
+    let source = Some(format!(
+        "{}, {}",
+        own.source.as_deref().unwrap_or("the blueprint"),
+        own.date
+    ));
     Some((
         override_time(own),
         Input {
@@ -274,11 +287,29 @@ pub(crate) fn find_override(blueprint: &Blueprint, key: &str) -> Option<(Time, I
 pub(crate) fn built_in(key: &str, time: Time, basis: Basis, versions: &str) -> Input {
     let field = override_path(key).to_string();
     if time.bound != Bound::Known {
-        return Input { field, value: UNSET.to_owned(), basis: None, source: None, is_built_in: false, replaces: None };
+        return Input {
+            field,
+            value: UNSET.to_owned(),
+            basis: None,
+            source: None,
+            is_built_in: false,
+            replaces: None,
+        };
     }
-    let source = if versions.is_empty() { "built in".to_owned() } else { format!("built in, for {versions}") };
+    let source = if versions.is_empty() {
+        "built in".to_owned()
+    } else {
+        format!("built in, for {versions}")
+    };
     let value = crate::blueprint::units::Duration::from_millis(time.worst.0).to_string();
-    Input { field, value, basis: Some(basis), source: Some(source), is_built_in: true, replaces: None }
+    Input {
+        field,
+        value,
+        basis: Some(basis),
+        source: Some(source),
+        is_built_in: true,
+        replaces: None,
+    }
 }
 
 impl Constant {
@@ -303,7 +334,11 @@ impl Constant {
         let varies =
             all_overrides(blueprint).any(|(key, _)| matches!(split_key(key), (name, Some(_)) if name == self.name));
         let terms = items.map(|item| self.to_term(blueprint, &item.to_string()));
-        let slowest = if varies { terms.max_by_key(|term| term.time) } else { None };
+        let slowest = if varies {
+            terms.max_by_key(|term| term.time)
+        } else {
+            None
+        };
         slowest.unwrap_or_else(|| self.to_term(blueprint, ""))
     }
 
@@ -317,16 +352,33 @@ impl Constant {
         let own =
             find_override(blueprint, &format!("{}/{item}", self.name)).or_else(|| find_override(blueprint, self.name));
         let (time, input) = match own {
-            Some((time, input)) => {
-                (time, Input { replaces: (self.basis != Basis::Guess).then_some(self.time), ..input })
-            }
-            None => (self.time, built_in(&self.requested_key(item), self.time, self.basis, self.versions)),
+            Some((time, input)) => (
+                time,
+                Input {
+                    replaces: (self.basis != Basis::Guess).then_some(self.time),
+                    ..input
+                },
+            ),
+            None => (
+                self.time,
+                built_in(&self.requested_key(item), self.time, self.basis, self.versions),
+            ),
         };
         let is_vendor_typical = input.is_built_in && VENDOR_TYPICAL.iter().any(|known| known.name == self.name);
-        let term = Term { by: self.by, is_vendor_typical, ..Term::new(self.name, self.what, time, self.source) };
+        let term = Term {
+            by: self.by,
+            is_vendor_typical,
+            ..Term::new(self.name, self.what, time, self.source)
+        };
         match time.bound {
-            Bound::Unknown => Term { missing: vec![input.field], ..term },
-            _ => Term { inputs: vec![input], ..term },
+            Bound::Unknown => Term {
+                missing: vec![input.field],
+                ..term
+            },
+            _ => Term {
+                inputs: vec![input],
+                ..term
+            },
         }
     }
 }

@@ -66,13 +66,33 @@ mod tests {
     #[test]
     fn a_shortage_names_the_needed_pods_only_if_one_is_not_enough() {
         for (left, all, needed, expected) in [
-            (0, 0, 1, "api has no running pod, so the outage lasts until a new pod is ready."),
-            (0, 1, 1, "api loses its only pod, so the outage lasts until a new pod is ready."),
-            (0, 2, 1, "api loses both pods, so the outage lasts until a new pod is ready."),
+            (
+                0,
+                0,
+                1,
+                "api has no running pod, so the outage lasts until a new pod is ready.",
+            ),
+            (
+                0,
+                1,
+                1,
+                "api loses its only pod, so the outage lasts until a new pod is ready.",
+            ),
+            (
+                0,
+                2,
+                1,
+                "api loses both pods, so the outage lasts until a new pod is ready.",
+            ),
             (0, 3, 2, "api loses all 3 pods and needs 2 for its load, so"),
             (1, 1, 2, "api has only one pod and needs 2 for its load, so"),
             (2, 2, 3, "api has only 2 pods and needs 3 for its load, so"),
-            (2, 4, 3, "api keeps at most 2 of its 4 pods and needs 3 for its load, so"),
+            (
+                2,
+                4,
+                3,
+                "api keeps at most 2 of its 4 pods and needs 3 for its load, so",
+            ),
         ] {
             let sentence = describe_pod_shortage("api", left, all, needed);
             assert!(sentence.starts_with(expected), "{sentence}");

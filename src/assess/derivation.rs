@@ -142,7 +142,10 @@ impl Term {
             return self.with_input(at, value);
         }
         self.missing.push(at.to_string());
-        Self { time: Time::open_ended(Bound::Unknown), ..self }
+        Self {
+            time: Time::open_ended(Bound::Unknown),
+            ..self
+        }
     }
 
     /// Adds what the step needs. A lost resource leaves its time unbounded, and an unknown one leaves it unknown.
@@ -180,15 +183,25 @@ impl Term {
 
     /// Detaches the step from its derivation.
     pub(crate) fn reset_position(self) -> Self {
-        Self { role: Role::Decides, start: Millis(0), ..self }
+        Self {
+            role: Role::Decides,
+            start: Millis(0),
+            ..self
+        }
     }
 
     pub(crate) fn by_people(self) -> Self {
-        Self { by: Actor::People, ..self }
+        Self {
+            by: Actor::People,
+            ..self
+        }
     }
 
     pub(crate) fn with_description(self, what: impl Into<String>) -> Self {
-        Self { what: what.into(), ..self }
+        Self {
+            what: what.into(),
+            ..self
+        }
     }
 
     pub(crate) fn then(self, next: impl Into<Derivation>) -> Derivation {
@@ -207,7 +220,10 @@ pub(crate) struct Derivation {
 
 impl From<Term> for Derivation {
     fn from(term: Term) -> Self {
-        Self { time: term.time, steps: vec![term] }
+        Self {
+            time: term.time,
+            steps: vec![term],
+        }
     }
 }
 
@@ -215,26 +231,48 @@ impl Derivation {
     pub(crate) fn then(mut self, next: impl Into<Self>) -> Self {
         let next = next.into();
         let end = self.time.worst.0;
-        let later = |step: Term| Term { start: Millis(step.start.0.saturating_add(end)), ..step };
+        let later = |step: Term| Term {
+            start: Millis(step.start.0.saturating_add(end)),
+            ..step
+        };
         self.steps.extend(next.steps.into_iter().map(later));
-        Self { time: self.time.then(next.time), ..self }
+        Self {
+            time: self.time.then(next.time),
+            ..self
+        }
     }
 
     /// Both start with the fault. The longer path is listed first, and a step that both have is listed once.
     pub(crate) fn in_parallel(self, other: impl Into<Self>) -> Self {
         let other = other.into();
-        let (mut long, short) =
-            if other.time > self.time || self.steps.is_empty() { (other, self) } else { (self, other) };
+        let (mut long, short) = if other.time > self.time || self.steps.is_empty() {
+            (other, self)
+        } else {
+            (self, other)
+        };
         for step in short.steps {
             let same = |known: &Term| {
                 (&known.id, known.start, known.time, &known.missing) == (&step.id, step.start, step.time, &step.missing)
             };
-            if !long.steps.iter().any(|known| same(known) && known.inputs == step.inputs && known.needs == step.needs) {
-                long.steps
-                    .push(Term { role: if step.role == Role::Decides { Role::Beside } else { step.role }, ..step });
+            if !long
+                .steps
+                .iter()
+                .any(|known| same(known) && known.inputs == step.inputs && known.needs == step.needs)
+            {
+                long.steps.push(Term {
+                    role: if step.role == Role::Decides {
+                        Role::Beside
+                    } else {
+                        step.role
+                    },
+                    ..step
+                });
             }
         }
-        Self { time: long.time.in_parallel(short.time), ..long }
+        Self {
+            time: long.time.in_parallel(short.time),
+            ..long
+        }
     }
 
     /// Gives the first step the needs that no step has yet.
@@ -252,7 +290,10 @@ impl Derivation {
     /// Adds steps that follow the outage.
     pub(crate) fn with_follow_up(self, mut next: Self) -> Self {
         next.steps.iter_mut().for_each(|step| step.role = Role::Afterwards);
-        Self { time: self.time, ..self.then(next) }
+        Self {
+            time: self.time,
+            ..self.then(next)
+        }
     }
 
     /// Steps that only the worst case has.
@@ -266,7 +307,10 @@ impl Derivation {
 
     /// Assigns the steps without an item to `item`.
     pub(crate) fn for_item(mut self, item: &str) -> Self {
-        self.steps.iter_mut().filter(|step| step.item.is_empty()).for_each(|step| item.clone_into(&mut step.item));
+        self.steps
+            .iter_mut()
+            .filter(|step| step.item.is_empty())
+            .for_each(|step| item.clone_into(&mut step.item));
         self
     }
 

@@ -27,7 +27,11 @@ pub(crate) fn data_loss(blueprint: &Blueprint, cluster: &Postgres) -> Option<Der
 pub(crate) fn load_time(blueprint: &Blueprint, cluster: &Postgres) -> Term {
     let measured = DUMP_RESTORE.to_term(blueprint, &ItemRef::Postgres(&cluster.name).to_string());
     let derived = copy_time(cluster).to_term("copy", "the dump is loaded");
-    if measured.time.bound == Bound::Known { measured.replacing(derived.time) } else { derived }
+    if measured.time.bound == Bound::Known {
+        measured.replacing(derived.time)
+    } else {
+        derived
+    }
 }
 
 /// From the decision until the services use the new database.
@@ -35,12 +39,22 @@ pub(crate) fn rebuild_time(blueprint: &Blueprint, cluster: &Postgres) -> Option<
     cluster.spec.logical_dumps()?;
     let item = ItemRef::Postgres(&cluster.name).to_string();
     let loaded = load_time(blueprint, cluster);
-    Some(NEW_DATABASE.to_term(blueprint, &item).then(loaded).then(REPOINT.to_term(blueprint, &item)))
+    Some(
+        NEW_DATABASE
+            .to_term(blueprint, &item)
+            .then(loaded)
+            .then(REPOINT.to_term(blueprint, &item)),
+    )
 }
 
 /// The same after the loss of a region. A Supabase project that lies elsewhere needs nothing.
 pub(crate) fn after_loss_of(blueprint: &Blueprint, cluster: &Postgres, lost: &Region) -> Option<Derivation> {
-    let project = blueprint.spec.platform.supabase.as_ref().filter(|_| cluster.spec.manager == Manager::Supabase);
+    let project = blueprint
+        .spec
+        .platform
+        .supabase
+        .as_ref()
+        .filter(|_| cluster.spec.manager == Manager::Supabase);
     if project.is_some_and(|project| !lost.is_called(&project.region)) {
         return Some(Term::zero_time("the project is in another region", "F-MS-02").into());
     }
@@ -53,9 +67,26 @@ pub(crate) fn daily_loss(blueprint: &Blueprint, cluster: &Postgres) -> Option<De
     let applies = cluster.spec.manager == Manager::Supabase && cluster.spec.point_in_time.is_none();
     let plan = blueprint.spec.platform.supabase.as_ref().filter(|_| applies)?.plan;
     let day = Time::up_to(Duration::from_secs(86_400));
-    let daily = Term::new("daily-backup", "Supabase's daily backup lacks the latest writes", day, "F-MS-01")
-        .with_input(&path!["postgres", cluster.name, "pointInTime"], UNSET);
+    let daily = Term::new(
+        "daily-backup",
+        "Supabase's daily backup lacks the latest writes",
+        day,
+        "F-MS-01",
+    )
+    .with_input(&path!["postgres", cluster.name, "pointInTime"], UNSET);
     let daily = (plan.backup_retention_days() > 0).then(|| Derivation::from(daily));
-    let none = || Derivation::from(Term::unbounded("no-backup", "Supabase's free plan has no backups", "F-MS-01"));
-    Some(daily.into_iter().chain(data_loss(blueprint, cluster)).min_by_key(|loss| loss.time).unwrap_or_else(none))
+    let none = || {
+        Derivation::from(Term::unbounded(
+            "no-backup",
+            "Supabase's free plan has no backups",
+            "F-MS-01",
+        ))
+    };
+    Some(
+        daily
+            .into_iter()
+            .chain(data_loss(blueprint, cluster))
+            .min_by_key(|loss| loss.time)
+            .unwrap_or_else(none),
+    )
 }

@@ -35,10 +35,19 @@ impl Estimate {
 
     /// This, and then the other.
     pub(crate) fn then(self, next: Self) -> Self {
-        let seconds = self.seconds.zip(next.seconds).map(|(first, second)| first.saturating_add(second));
-        let parts = [&self, &next].into_iter().filter(|part| part.seconds.is_some() == seconds.is_some());
+        let seconds = self
+            .seconds
+            .zip(next.seconds)
+            .map(|(first, second)| first.saturating_add(second));
+        let parts = [&self, &next]
+            .into_iter()
+            .filter(|part| part.seconds.is_some() == seconds.is_some());
         let source = parts.map(|part| part.source.as_str()).collect::<Vec<_>>().join("; ");
-        Self { seconds, source, derivation: self.derivation.then(next.derivation) }
+        Self {
+            seconds,
+            source,
+            derivation: self.derivation.then(next.derivation),
+        }
     }
 
     /// All its parts as one step.
@@ -76,7 +85,11 @@ impl From<Derivation> for Estimate {
                 .map(|field| format!("{field} is not set"))
                 .collect(),
         };
-        Self { seconds, source: parts.join("; "), derivation }
+        Self {
+            seconds,
+            source: parts.join("; "),
+            derivation,
+        }
     }
 }
 

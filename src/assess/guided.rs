@@ -44,14 +44,22 @@ impl RestoreWork {
 
 /// Whether a plan can replace the cluster. Otherwise another cluster would keep the discarded history.
 pub(crate) fn is_replaceable(blueprint: &Blueprint, cluster: &Postgres) -> bool {
-    let is_followed =
-        |other: &Postgres| other.spec.follows.as_ref().is_some_and(|source| source.parts().1 == cluster.name);
+    let is_followed = |other: &Postgres| {
+        other
+            .spec
+            .follows
+            .as_ref()
+            .is_some_and(|source| source.parts().1 == cluster.name)
+    };
     cluster.spec.cross_region.is_none() && cluster.spec.follows.is_none() && !blueprint.postgres.iter().any(is_followed)
 }
 
 /// Whether a primary without standbys refuses commits, so that clients must wait for the other members.
 pub(crate) const fn needs_standby(cluster: &Postgres) -> bool {
-    matches!(cluster.spec.replication, Replication::SynchronousStrict | Replication::Quorum)
+    matches!(
+        cluster.spec.replication,
+        Replication::SynchronousStrict | Replication::Quorum
+    )
 }
 
 /// The time of one step, as measured or derived.
@@ -70,15 +78,22 @@ pub(crate) fn work_time(
         RestoreWork::Look => ("the archive is read", pod_start_time(1)),
         RestoreWork::Flush => ("the newest writes are archived", upload),
         RestoreWork::Copy => ("a copy starts beside production", pod_start_time(2)),
-        RestoreWork::Stop => ("the services stop, and the database closes", pod_start_time(1).then(command_time(3))),
+        RestoreWork::Stop => (
+            "the services stop, and the database closes",
+            pod_start_time(1).then(command_time(3)),
+        ),
         RestoreWork::Seal => ("the last writes are archived", upload.then(pod_start_time(1))),
         RestoreWork::Keep => ("the volumes are set to be kept", command_time(3)),
         RestoreWork::Replace => ("the members stop, and a new one starts", pod_start_time(3)),
-        RestoreWork::Pool => {
-            ("the database opens, and the pool commits a write", pod_start_time(1).then(command_time(3)))
-        }
+        RestoreWork::Pool => (
+            "the database opens, and the pool commits a write",
+            pod_start_time(1).then(command_time(3)),
+        ),
         RestoreWork::Open => ("the callers start", pod_start_time(1)),
-        RestoreWork::Settle => ("a full backup is made, and the other members start", settle_time(cluster)),
+        RestoreWork::Settle => (
+            "a full backup is made, and the other members start",
+            settle_time(cluster),
+        ),
     };
     let mut term = fixed.to_term(work.id(), what);
     term.inputs.push(constants::built_in(&key, term.time, Basis::Guess, ""));
@@ -87,9 +102,12 @@ pub(crate) fn work_time(
         derived = derived.then(data_restore_time(blueprint, cluster, newest_is_bad).unwrap_or_default());
     }
     match constants::find_override(blueprint, &key).filter(|_| !newest_is_bad) {
-        Some((time, input)) => {
-            Term { inputs: vec![input], ..Term::new(work.id(), what, time, "X-PG-4") }.replacing(derived.time).into()
+        Some((time, input)) => Term {
+            inputs: vec![input],
+            ..Term::new(work.id(), what, time, "X-PG-4")
         }
+        .replacing(derived.time)
+        .into(),
         None => derived,
     }
 }
@@ -107,7 +125,9 @@ pub(crate) fn guided_time(blueprint: &Blueprint, cluster: &Postgres, newest_is_b
         return Some(by_hand);
     }
     let time = |work| work_time(blueprint, cluster, work, newest_is_bad);
-    let proof = time(RestoreWork::Look).then(time(RestoreWork::Flush)).then(time(RestoreWork::Copy));
+    let proof = time(RestoreWork::Look)
+        .then(time(RestoreWork::Flush))
+        .then(time(RestoreWork::Copy));
     if !is_replaceable(blueprint, cluster) {
         return Some(proof.then(by_hand));
     }
@@ -123,5 +143,10 @@ pub(crate) fn guided_time(blueprint: &Blueprint, cluster: &Postgres, newest_is_b
         .with_description("people roll the bad release back, and confirm that");
     // The database opens only when the replacement and the people are both done.
     let replaced = machine.in_parallel(people).then(time(RestoreWork::Pool));
-    Some(proof.then(replaced).then(time(RestoreWork::Open)).requiring(undersized_volume(cluster)))
+    Some(
+        proof
+            .then(replaced)
+            .then(time(RestoreWork::Open))
+            .requiring(undersized_volume(cluster)),
+    )
 }

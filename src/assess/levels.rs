@@ -44,7 +44,10 @@ pub(crate) fn round_percent(percent: f64) -> f64 {
 
 /// The window of the availability objectives.
 pub(crate) fn slo_window(blueprint: &Blueprint) -> Duration {
-    blueprint.spec.any_monitoring().map_or(Duration::from_secs(30 * 86_400), |monitoring| monitoring.slo.window)
+    blueprint
+        .spec
+        .any_monitoring()
+        .map_or(Duration::from_secs(30 * 86_400), |monitoring| monitoring.slo.window)
 }
 
 /// The downtime that an objective allows in a window.
@@ -55,16 +58,28 @@ pub(crate) fn downtime_budget(objective: Percent, window: Duration) -> Duration 
 
 /// Formats the field, basis, date and source of a figure.
 pub(crate) fn describe_origin(at: &Path, basis: Basis, date: &str, source: Option<&String>) -> String {
-    format!("`{at}` ({}, {date}{})", basis.word(), source.map(|source| format!(", {source}")).unwrap_or_default())
+    format!(
+        "`{at}` ({}, {date}{})",
+        basis.word(),
+        source.map(|source| format!(", {source}")).unwrap_or_default()
+    )
 }
 
 /// The availability that the blueprint declares for a part, with its field.
 pub(crate) fn declared_availability(blueprint: &Blueprint, key: &str) -> Option<(Percent, Path)> {
-    let own = blueprint.spec.assessment.as_ref().and_then(|own| own.service_levels.get(key));
-    own.map(|own| (own.share, path!["assessment", "serviceLevels", key, "share"])).or_else(|| {
-        let name = ItemRef::external_name(key)?;
-        Some((blueprint.spec.external.get(name)?.availability?, path!["external", name, "availability"]))
-    })
+    let own = blueprint
+        .spec
+        .assessment
+        .as_ref()
+        .and_then(|own| own.service_levels.get(key));
+    own.map(|own| (own.share, path!["assessment", "serviceLevels", key, "share"]))
+        .or_else(|| {
+            let name = ItemRef::external_name(key)?;
+            Some((
+                blueprint.spec.external.get(name)?.availability?,
+                path!["external", name, "availability"],
+            ))
+        })
 }
 
 /// The SLA that the provider publishes (F-MS-14).
@@ -84,10 +99,20 @@ fn published_sla(blueprint: &Blueprint, key: &str) -> Option<(f64, &'static str)
             }
             // The published levels hold only with a standby.
             ItemRef::Postgres(_) | ItemRef::Redis(_) => {
-                blueprint.managed_store(key).filter(|store| store.standby_count() > 0)?.vendor.offer().level?
+                blueprint
+                    .managed_store(key)
+                    .filter(|store| store.standby_count() > 0)?
+                    .vendor
+                    .offer()
+                    .level?
             }
             ItemRef::Store(name) => {
-                blueprint.declared_store(name).filter(|store| store.members > Some(1))?.vendor()?.offer().level?
+                blueprint
+                    .declared_store(name)
+                    .filter(|store| store.members > Some(1))?
+                    .vendor()?
+                    .offer()
+                    .level?
             }
             ItemRef::Broker(name) if blueprint.spec.brokers.get(name)?.kind == BrokerKind::Sqs => (99.9, "SQS"),
             _ => return None,
@@ -98,12 +123,29 @@ fn published_sla(blueprint: &Blueprint, key: &str) -> Option<(f64, &'static str)
 impl Level {
     fn for_component(blueprint: &Blueprint, key: &str) -> Self {
         let at = path!["assessment", "serviceLevels", key];
-        let level = Self { name: key.to_owned(), ..Self::default() };
-        if let Some(own) = blueprint.spec.assessment.as_ref().and_then(|own| own.service_levels.get(key)) {
+        let level = Self {
+            name: key.to_owned(),
+            ..Self::default()
+        };
+        if let Some(own) = blueprint
+            .spec
+            .assessment
+            .as_ref()
+            .and_then(|own| own.service_levels.get(key))
+        {
             let source = describe_origin(&at, own.basis, &own.date, own.source.as_ref());
-            Self { percent: Some(percent_value(own.share)), source, guessed: own.basis == Basis::Guess, ..level }
+            Self {
+                percent: Some(percent_value(own.share)),
+                source,
+                guessed: own.basis == Basis::Guess,
+                ..level
+            }
         } else if let Some((share, at)) = declared_availability(blueprint, key) {
-            Self { percent: Some(percent_value(share)), source: format!("`{at}`"), ..level }
+            Self {
+                percent: Some(percent_value(share)),
+                source: format!("`{at}`"),
+                ..level
+            }
         } else if let Some((percent, product)) = published_sla(blueprint, key) {
             Self {
                 percent: Some(percent),
@@ -111,7 +153,11 @@ impl Level {
                 ..level
             }
         } else {
-            Self { source: format!("`{at}` is not set"), missing: [at.to_string()].into(), ..level }
+            Self {
+                source: format!("`{at}` is not set"),
+                missing: [at.to_string()].into(),
+                ..level
+            }
         }
     }
 
@@ -133,7 +179,11 @@ impl Level {
     }
 
     fn in_parallel(blueprint: &Blueprint, name: &str, parts: Vec<Self>) -> Self {
-        let own = blueprint.spec.assessment.as_ref().and_then(|own| own.common_cause.as_ref());
+        let own = blueprint
+            .spec
+            .assessment
+            .as_ref()
+            .and_then(|own| own.common_cause.as_ref());
         let common = own.map_or(0.0, |own| percent_value(own.share) / 100.0);
         let at = path!["assessment", "commonCause"];
         let how = own.map_or_else(
@@ -151,7 +201,10 @@ impl Level {
             let together = common * all.iter().fold(1.0, |least: f64, up| least.min(1.0 - up));
             1.0 - together - all.iter().map(|up| 1.0 - up - together).product::<f64>()
         });
-        Self { guessed: level.guessed || own.is_none_or(|own| own.basis == Basis::Guess), ..level }
+        Self {
+            guessed: level.guessed || own.is_none_or(|own| own.basis == Basis::Guess),
+            ..level
+        }
     }
 }
 
@@ -181,9 +234,11 @@ impl RequestPath {
         for hop in &self.hops {
             match hop {
                 RequestHop::Shared(key) => all.push(level(key)),
-                RequestHop::Either(key, other) => {
-                    all.push(Level::in_parallel(blueprint, "with a fallback", vec![level(key), level(other)]))
-                }
+                RequestHop::Either(key, other) => all.push(Level::in_parallel(
+                    blueprint,
+                    "with a fallback",
+                    vec![level(key), level(other)],
+                )),
                 RequestHop::Regional(key) if self.hops.contains(&RequestHop::Shared(key.clone())) => {}
                 RequestHop::Regional(key) => regional.push(level(key)),
             }
@@ -204,12 +259,17 @@ fn service_level_key(blueprint: &Blueprint, item: &str) -> String {
     let is_self_hosted = match ItemRef::parse(item) {
         Some(ItemRef::Service(name)) => blueprint.service(name).is_some_and(|service| service.on_kubernetes()),
         Some(ItemRef::Postgres(_) | ItemRef::Redis(_)) => blueprint.managed_store(item).is_none(),
-        Some(ItemRef::Store(name)) => {
-            blueprint.declared_store(name).is_some_and(|store| store.run_by.is_some() && store.vendor().is_none())
-        }
+        Some(ItemRef::Store(name)) => blueprint
+            .declared_store(name)
+            .is_some_and(|store| store.run_by.is_some() && store.vendor().is_none()),
         _ => false,
     };
-    if is_self_hosted && declared_availability(blueprint, item).is_none() { COMPUTE } else { item }.to_owned()
+    if is_self_hosted && declared_availability(blueprint, item).is_none() {
+        COMPUTE
+    } else {
+        item
+    }
+    .to_owned()
 }
 
 fn dependency_hop(blueprint: &Blueprint, need: &Need) -> Option<RequestHop> {
@@ -217,9 +277,18 @@ fn dependency_hop(blueprint: &Blueprint, need: &Need) -> Option<RequestHop> {
         return None;
     }
     let own = service_level_key(blueprint, &need.reference);
-    match need.spec.fallback.as_ref().map(|other| service_level_key(blueprint, other.as_str())) {
+    match need
+        .spec
+        .fallback
+        .as_ref()
+        .map(|other| service_level_key(blueprint, other.as_str()))
+    {
         Some(other) if other != own => Some(RequestHop::Either(own, other)),
-        _ if matches!(need.target, NeedTarget::External | NeedTarget::Storage | NeedTarget::Postgres) => {
+        _ if matches!(
+            need.target,
+            NeedTarget::External | NeedTarget::Storage | NeedTarget::Postgres
+        ) =>
+        {
             Some(RequestHop::Shared(own))
         }
         _ => Some(RequestHop::Regional(own)),
@@ -231,10 +300,17 @@ pub(crate) fn request_paths(system: &System<'_>) -> BTreeMap<String, RequestPath
     let blueprint = system.blueprint;
     let mut routes = BTreeMap::<String, RequestPath>::new();
     let mut users = BTreeMap::<RequestHop, Vec<String>>::new();
-    for item in system.postgres().map(|part| part.item).chain(system.redis().map(|part| part.item)) {
+    for item in system
+        .postgres()
+        .map(|part| part.item)
+        .chain(system.redis().map(|part| part.item))
+    {
         routes.insert(
             item.clone(),
-            RequestPath { hops: [RequestHop::Shared(service_level_key(blueprint, &item))].into(), regions: 1 },
+            RequestPath {
+                hops: [RequestHop::Shared(service_level_key(blueprint, &item))].into(),
+                regions: 1,
+            },
         );
     }
     let records = dns::records(&blueprint.spec, &blueprint.regions);
@@ -248,14 +324,21 @@ pub(crate) fn request_paths(system: &System<'_>) -> BTreeMap<String, RequestPath
             .filter(|record| record.failover == DnsFailover::Automatic)
             .map(|record| record.regions(&blueprint.regions));
         let regions = serving.map_or(1, |all| all.iter().filter(|region| pods.replicas(region).0 > 0).count());
-        let edge = [RequestHop::Shared(DNS.to_owned()), RequestHop::Regional(BALANCER.to_owned())];
+        let edge = [
+            RequestHop::Shared(DNS.to_owned()),
+            RequestHop::Regional(BALANCER.to_owned()),
+        ];
         let hops = edge.into_iter().filter(|_| pods.is_public()).collect();
         let route = if blueprint.spec.balances_globally(&pods.spec) {
             // All regions share the one load balancer. It moves clients only by the readiness probe.
-            let rated =
-                google::serving_regions(blueprint, &pods).filter(|region| !pods.is_scaled_to_zero(region)).count();
+            let rated = google::serving_regions(blueprint, &pods)
+                .filter(|region| !pods.is_scaled_to_zero(region))
+                .count();
             let hops = [DNS, BALANCER].map(|part| RequestHop::Shared(part.to_owned())).into();
-            RequestPath { hops, regions: if pods.spec.probes.readiness.is_some() { rated } else { 1 } }
+            RequestPath {
+                hops,
+                regions: if pods.spec.probes.readiness.is_some() { rated } else { 1 },
+            }
         } else {
             RequestPath { hops, regions }
         };

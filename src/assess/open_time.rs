@@ -69,32 +69,51 @@ impl OpenTime {
             return (step != REPAIR_STEP).then_some(Self::ManualStep);
         }
         let (name, _) = constant::split_key(key);
-        CONSTANTS.iter().find(|(known, _)| known.name == name).map(|(_, time)| *time)
+        CONSTANTS
+            .iter()
+            .find(|(known, _)| known.name == name)
+            .map(|(_, time)| *time)
     }
 }
 
 impl Term {
     /// The fields that would time this step. `None` if it lacks anything else.
     fn open_times(&self) -> Option<Vec<(OpenTime, &str)>> {
-        let mut standbys = self.needs.iter().filter(|need| need.resource == RecoveryResource::Standby);
+        let mut standbys = self
+            .needs
+            .iter()
+            .filter(|need| need.resource == RecoveryResource::Standby);
         let is_opaque =
             OPAQUE_STEPS.contains(&self.id.as_str()) && !standbys.any(|need| need.status == RequirementStatus::Met);
         if is_opaque || self.missing.is_empty() || self.needs.iter().any(|need| need.is_unmet()) {
             return None;
         }
         // A probe is offered in place of the time to notice a hung process.
-        let skipped = if self.id == constant::NOTICE.name { self.missing.len() - 1 } else { 0 };
-        self.missing[skipped..].iter().map(|field| Some((OpenTime::from_field(field)?, field.as_str()))).collect()
+        let skipped = if self.id == constant::NOTICE.name {
+            self.missing.len() - 1
+        } else {
+            0
+        };
+        self.missing[skipped..]
+            .iter()
+            .map(|field| Some((OpenTime::from_field(field)?, field.as_str())))
+            .collect()
     }
 }
 
 impl Derivation {
     /// The part of a target that the known steps leave, unless that is too little for the others.
     pub(crate) fn time_left(&self, target: Millis) -> Option<Millis> {
-        let open = self.counted_steps().filter(|step| step.time.bound != Bound::Known && step.by == Actor::People);
+        let open = self
+            .counted_steps()
+            .filter(|step| step.time.bound != Bound::Known && step.by == Actor::People);
         let tasks = BTreeSet::from_iter(open.filter_map(|step| OpenTime::from_field(step.missing.last()?)));
         let least = (LEAST_FOR_PEOPLE.0 * tasks.len() as u64).max(1000);
-        target.0.checked_sub(self.time.worst.0).filter(|left| *left >= least).map(Millis)
+        target
+            .0
+            .checked_sub(self.time.worst.0)
+            .filter(|left| *left >= least)
+            .map(Millis)
     }
 
     /// The missing durations with their fields. `None` if anything else is unknown or has no limit.

@@ -35,7 +35,12 @@ pub(crate) struct Alarm {
 
 impl Alarm {
     pub(crate) const fn new(timing: AlertTiming) -> Self {
-        Self { name: timing.name, hold: timing.hold, onset: None, has_signal: true }
+        Self {
+            name: timing.name,
+            hold: timing.hold,
+            onset: None,
+            has_signal: true,
+        }
     }
 
     /// The fastest alert on a service's error budget.
@@ -50,7 +55,10 @@ impl Alarm {
 
     fn budget_burn(blueprint: &Blueprint, service: &Service, one_of: Option<u32>) -> Option<Self> {
         let on_cloud_run = blueprint.spec.creates_cloud_run(&service.spec);
-        let objective = service.targets.availability.filter(|_| service.on_kubernetes() || on_cloud_run)?;
+        let objective = service
+            .targets
+            .availability
+            .filter(|_| service.on_kubernetes() || on_cloud_run)?;
         let has_signal = if on_cloud_run {
             blueprint.spec.cloud_monitoring().is_some()
         } else {
@@ -62,7 +70,11 @@ impl Alarm {
         let share = one_of.map_or_else(|| ", if all requests fail".to_owned(), |pods| format!(" × {pods} pods"));
         let source = format!("1 h × 14.4 × (100% − {objective}){share} (X-PR-2)");
         let onset = Some(Term::new("burn", "the error rate reaches the threshold", time, source));
-        Some(Self { onset, has_signal, ..Self::new(alert_timing::FAST_BURN) })
+        Some(Self {
+            onset,
+            has_signal,
+            ..Self::new(alert_timing::FAST_BURN)
+        })
     }
 
     /// The probe of the public names.
@@ -71,10 +83,16 @@ impl Alarm {
             MonitoringBackend::CloudMonitoring => blueprint.spec.edge.ingress == Ingress::GoogleGlobal,
             MonitoringBackend::Prometheus => {
                 blueprint.spec.route53()?;
-                blueprint.spec.prometheus().is_some_and(|monitoring| monitoring.exporters.blackbox.is_some())
+                blueprint
+                    .spec
+                    .prometheus()
+                    .is_some_and(|monitoring| monitoring.exporters.blackbox.is_some())
             }
         };
-        Some(Self { has_signal, ..Self::new(alert_timing::PUBLIC_ENDPOINT_DOWN) })
+        Some(Self {
+            has_signal,
+            ..Self::new(alert_timing::PUBLIC_ENDPOINT_DOWN)
+        })
     }
 
     /// A lost region cannot report itself. Only the Prometheus above the regions does.
@@ -86,28 +104,42 @@ impl Alarm {
                 let source = "the window of RegionDown (X-MS-150)";
                 let onset = Some(Term::new("silence", "the region reports no instance", silence, source));
                 let has_signal = blueprint.cloud_run().any(|service| !service.is_scaled_to_zero(region));
-                Some(Self { onset, has_signal, ..Self::new(alert_timing::REGION_DOWN) })
+                Some(Self {
+                    onset,
+                    has_signal,
+                    ..Self::new(alert_timing::REGION_DOWN)
+                })
             }
             MonitoringBackend::Prometheus => {
                 let has_signal = blueprint.spec.prometheus().is_some_and(|monitoring| {
                     monitoring.prometheus.endpoints.contains_key(lost)
                         && paging::only_alertmanager_region(blueprint, monitoring).is_none_or(|only| only.name != lost)
                 });
-                Some(Self { has_signal, ..Self::new(alert_timing::REGION_MONITORING_DOWN) })
+                Some(Self {
+                    has_signal,
+                    ..Self::new(alert_timing::REGION_MONITORING_DOWN)
+                })
             }
         }
     }
 
     /// Whether it is rendered as a critical alert and sent to somebody.
     fn is_sent(&self, blueprint: &Blueprint) -> bool {
-        let Some(monitoring) = blueprint.spec.any_monitoring() else { return false };
+        let Some(monitoring) = blueprint.spec.any_monitoring() else {
+            return false;
+        };
         let own = monitoring.alerts.get(self.name);
         let is_quiet =
             own.is_some_and(|own| own.enabled == Some(false) || own.severity.is_some_and(|s| s != Severity::Critical));
-        let has_recipient = blueprint.spec.monitoring_backend().is_some_and(|backend| match backend {
-            MonitoringBackend::CloudMonitoring => recipients(&blueprint.spec.operations).iter().any(Option::is_some),
-            MonitoringBackend::Prometheus => !paging::reaches_nobody(blueprint),
-        });
+        let has_recipient = blueprint
+            .spec
+            .monitoring_backend()
+            .is_some_and(|backend| match backend {
+                MonitoringBackend::CloudMonitoring => {
+                    recipients(&blueprint.spec.operations).iter().any(Option::is_some)
+                }
+                MonitoringBackend::Prometheus => !paging::reaches_nobody(blueprint),
+            });
         self.has_signal && !is_quiet && has_recipient
     }
 
@@ -115,7 +147,9 @@ impl Alarm {
     fn delivery_time(self, blueprint: &Blueprint, item: &str) -> Derivation {
         let monitoring = blueprint.spec.any_monitoring();
         let interval = monitoring.map_or(DEFAULT_INTERVAL, |monitoring| monitoring.interval);
-        let hold = monitoring.and_then(|monitoring| monitoring.alerts.get(self.name)?.hold).unwrap_or(self.hold);
+        let hold = monitoring
+            .and_then(|monitoring| monitoring.alerts.get(self.name)?.hold)
+            .unwrap_or(self.hold);
         let onset = self.onset.map(Derivation::from).unwrap_or_default();
         let (seen, time, source) = match expected_backend(blueprint) {
             MonitoringBackend::CloudMonitoring => (
@@ -133,7 +167,11 @@ impl Alarm {
         let fires = Term::new("alert", format!("{} fires", self.name), time, source)
             .with_input(&path!["monitoring", "interval"], interval)
             .with_input(&path!["monitoring", "alerts", self.name, "for"], hold);
-        seen.then(fires).then(PAGE_DELIVERY.to_term(blueprint, item).requiring(assumed_delivery(blueprint)))
+        seen.then(fires).then(
+            PAGE_DELIVERY
+                .to_term(blueprint, item)
+                .requiring(assumed_delivery(blueprint)),
+        )
     }
 
     /// From the fault until it is delivered, if it is.
@@ -153,7 +191,11 @@ fn assumed_delivery(blueprint: &Blueprint) -> Option<Requirement> {
 /// The program that evaluates the alerts, or that would if the blueprint had `monitoring`.
 fn expected_backend(blueprint: &Blueprint) -> MonitoringBackend {
     blueprint.spec.monitoring_backend().unwrap_or_else(|| {
-        if blueprint.spec.is_serverless() { MonitoringBackend::CloudMonitoring } else { MonitoringBackend::Prometheus }
+        if blueprint.spec.is_serverless() {
+            MonitoringBackend::CloudMonitoring
+        } else {
+            MonitoringBackend::Prometheus
+        }
     })
 }
 
@@ -179,17 +221,25 @@ pub(crate) fn time_to_respond(blueprint: &Blueprint, item: &str, alarm: Option<A
     let escalation = path!["operations", "escalation"];
     if operations.contacts.is_empty() && blueprint.spec.any_monitoring().is_none() {
         let assumption = "whoever notices a fault starts to work on it at once, at any hour";
-        return NOTICE.to_term(blueprint, item).requiring([OnCall.assumed(&escalation, assumption)]).into();
+        return NOTICE
+            .to_term(blueprint, item)
+            .requiring([OnCall.assumed(&escalation, assumption)])
+            .into();
     }
     let pager = paging::pager_contact(operations).map(|(name, _)| name);
-    let contact = pager.or_else(|| Some(paging::email_contact(operations)?.0)).or(operations.escalation.first());
+    let contact = pager
+        .or_else(|| Some(paging::email_contact(operations)?.0))
+        .or(operations.escalation.first());
     // Mail and chat wake nobody, so only a pager covers all hours.
     let page = pager.map(|_| OnCall.met(&escalation, "an alert pages the person on call"));
     let (noticed, need) = match (alarm, assumed_delivery(blueprint).or(page)) {
         (Some(alarm), Some(page)) if alarm.is_sent(blueprint) => (alarm.delivery_time(blueprint, item), page),
         (alarm, _) => {
             let assumption = "if a fault triggers no page, whoever notices it can reach the person on call at any hour";
-            (notice_step(blueprint, item, alarm).into(), OnCall.assumed(&escalation, assumption))
+            (
+                notice_step(blueprint, item, alarm).into(),
+                OnCall.assumed(&escalation, assumption),
+            )
         }
     };
     let response = match contact {

@@ -32,17 +32,32 @@ pub(crate) fn region_loss_targets(blueprint: &Blueprint) -> Targets {
     let scenario = Some(Scenario::RegionLoss);
     let cluster_targets =
         |cluster: &Postgres| blueprint.targets(&cluster.spec.objectives, cluster.spec.tier.as_ref(), scenario);
-    let all =
-        || blueprint.postgres.iter().map(cluster_targets).chain([blueprint.targets(&Tier::default(), None, scenario)]);
-    Targets { availability: None, rto: all().filter_map(|t| t.rto).min(), rpo: all().filter_map(|t| t.rpo).min() }
+    let all = || {
+        blueprint
+            .postgres
+            .iter()
+            .map(cluster_targets)
+            .chain([blueprint.targets(&Tier::default(), None, scenario)])
+    };
+    Targets {
+        availability: None,
+        rto: all().filter_map(|t| t.rto).min(),
+        rpo: all().filter_map(|t| t.rpo).min(),
+    }
 }
 
 /// From the loss until somebody starts the recovery (X-HU-1).
 pub(crate) fn notice_time(blueprint: &Blueprint, lost: &str, has_survivor: bool) -> Estimate {
     let (item, alarm) = if blueprint.is_all_hosted() {
         let is_lost = |project: &Supabase| blueprint.primary().is_called(&project.region);
-        match blueprint.supabase_database().filter(|_| blueprint.spec.platform.supabase.as_ref().is_some_and(is_lost)) {
-            Some(cluster) => (ItemRef::Postgres(&cluster.name).to_string(), Some(Alarm::new(SUPABASE_DOWN))),
+        match blueprint
+            .supabase_database()
+            .filter(|_| blueprint.spec.platform.supabase.as_ref().is_some_and(is_lost))
+        {
+            Some(cluster) => (
+                ItemRef::Postgres(&cluster.name).to_string(),
+                Some(Alarm::new(SUPABASE_DOWN)),
+            ),
             None => (String::new(), None),
         }
     } else if blueprint.spec.is_serverless() && !has_survivor {
@@ -56,7 +71,10 @@ pub(crate) fn notice_time(blueprint: &Blueprint, lost: &str, has_survivor: bool)
 
 /// The checks and commands of a step.
 pub(crate) fn command_time(count: usize) -> Estimate {
-    Estimate::up_to(COMMAND * count as u64, format!("{count} × {COMMAND} s for commands, assumed (X-RC-1)"))
+    Estimate::up_to(
+        COMMAND * count as u64,
+        format!("{count} × {COMMAND} s for commands, assumed (X-RC-1)"),
+    )
 }
 
 /// The witnesses notice the silence, and it lasts.
@@ -70,8 +88,14 @@ pub(crate) fn witness_time(blueprint: &Blueprint) -> Estimate {
 /// Patroni reads a changed setting and acts on it.
 pub(crate) fn patroni_reload_time(cluster: &Postgres) -> Estimate {
     let wait = cluster.spec.failover.loop_wait;
-    let term = Term::new("", "", Time::between(0, wait.millis() + 2000), format!("loopWait {wait:#} + 2 s (X-PT-6)"));
-    term.with_input(&path!["postgres", cluster.name, "failover", "loopWait"], wait).into()
+    let term = Term::new(
+        "",
+        "",
+        Time::between(0, wait.millis() + 2000),
+        format!("loopWait {wait:#} + 2 s (X-PT-6)"),
+    );
+    term.with_input(&path!["postgres", cluster.name, "failover", "loopWait"], wait)
+        .into()
 }
 
 /// A standby region's leader becomes a primary.
@@ -88,7 +112,10 @@ pub(crate) fn promotion_time(cluster: &Postgres) -> Estimate {
 /// A standby finds so many archives silent, and stops asking them.
 pub(crate) fn lost_archive_time(cluster: &Postgres, count: u64) -> Estimate {
     let probes = |count: u64| {
-        Estimate::up_to(count * ARCHIVE_SILENCE, format!("{count} × {ARCHIVE_SILENCE} s for a lost archive (F-RC-10)"))
+        Estimate::up_to(
+            count * ARCHIVE_SILENCE,
+            format!("{count} × {ARCHIVE_SILENCE} s for a lost archive (F-RC-10)"),
+        )
     };
     let found = match cluster.runtime() {
         // The plugin caches its settings, so a second probe may time out, too.
@@ -118,23 +145,45 @@ pub(crate) fn demotion_time(cluster: &Postgres) -> Estimate {
 /// Patroni stops the members and starts them as standbys. The shutdown checkpoint is taken to fit into one `ttl`.
 pub(crate) fn restart_time(cluster: &Postgres) -> Estimate {
     let ttl = cluster.spec.failover.ttl;
-    let term = Term::new("", "", Time::up_to(ttl), format!("ttl {ttl:#} for a restart, assumed (X-PT-6)"));
-    patroni_reload_time(cluster).then(term.with_input(&path!["postgres", cluster.name, "failover", "ttl"], ttl).into())
+    let term = Term::new(
+        "",
+        "",
+        Time::up_to(ttl),
+        format!("ttl {ttl:#} for a restart, assumed (X-PT-6)"),
+    );
+    patroni_reload_time(cluster).then(
+        term.with_input(&path!["postgres", cluster.name, "failover", "ttl"], ttl)
+            .into(),
+    )
 }
 
 /// Pods start in so many rounds, one after the other, on nodes that exist.
 pub(crate) fn pod_start_time(rounds: u64) -> Estimate {
     let start = service::START;
-    Estimate::up_to(rounds * start.secs(), format!("{rounds} × {start:#} to start pods, assumed (X-RC-3)"))
+    Estimate::up_to(
+        rounds * start.secs(),
+        format!("{rounds} × {start:#} to start pods, assumed (X-RC-3)"),
+    )
 }
 
 /// The services of a region grow to their full size in two rounds. A region without pods needs nodes first.
 pub(crate) fn scale_up_time(blueprint: &Blueprint, region: &str) -> Estimate {
-    let slowest = blueprint.services.iter().map(|service| start_step(service, 2)).max_by_key(|step| step.time);
+    let slowest = blueprint
+        .services
+        .iter()
+        .map(|service| start_step(service, 2))
+        .max_by_key(|step| step.time);
     let usual = pod_start_time(2);
-    let started = slowest.filter(|step| step.time > usual.derivation.time).map_or(usual, Estimate::from);
+    let started = slowest
+        .filter(|step| step.time > usual.derivation.time)
+        .map_or(usual, Estimate::from);
     let region = blueprint.region(region);
-    let cold = || blueprint.services.iter().filter(|service| region.is_some_and(|it| service.is_scaled_to_zero(it)));
+    let cold = || {
+        blueprint
+            .services
+            .iter()
+            .filter(|service| region.is_some_and(|it| service.is_scaled_to_zero(it)))
+    };
     if cold().next().is_some() {
         Estimate::from(NODE_START.for_services(blueprint, cold())).then(started)
     } else {
@@ -152,11 +201,17 @@ pub(crate) fn copy_time(cluster: &Postgres) -> Estimate {
     let data = cluster.spec.data.as_ref();
     let at = path!["postgres", cluster.name, "data"];
     let size = data.and_then(|data| data.size);
-    let rate = data.and_then(|data| data.restore_throughput).filter(|rate| rate.per_second() > 0);
-    let seconds = size.zip(rate).map_or(0, |(size, rate)| size.get().div_ceil(rate.per_second().max(1)));
+    let rate = data
+        .and_then(|data| data.restore_throughput)
+        .filter(|rate| rate.per_second() > 0);
+    let seconds = size
+        .zip(rate)
+        .map_or(0, |(size, rate)| size.get().div_ceil(rate.per_second().max(1)));
     let time = Time::exactly(Duration::from_millis(seconds.saturating_mul(1000)));
     let term = Term::new("", "", time, "size / restoreThroughput (X-PG-3)");
-    term.require_input(&at.key("size"), size).require_input(&at.key("restoreThroughput"), rate).into()
+    term.require_input(&at.key("size"), size)
+        .require_input(&at.key("restoreThroughput"), rate)
+        .into()
 }
 
 /// The seconds until a health check has changed its verdict, at most (X-DN-1).
@@ -167,7 +222,10 @@ pub(crate) fn detection_seconds(health: &HealthCheck) -> u64 {
 /// Health checks move the clients of one record (X-DN-2).
 pub(crate) fn record_failover(blueprint: &Blueprint, label: &str, health: &HealthCheck) -> Derivation {
     let at = path!["dns", "records", label, "health"];
-    let host = blueprint.spec.route53().map(|dns| names::record_host(label, dns.zone.as_str()));
+    let host = blueprint
+        .spec
+        .route53()
+        .map(|dns| names::record_host(label, dns.zone.as_str()));
     let time = Time::from_checks(health.interval, health.failures, Duration::from_secs(CHECK_TIMEOUT));
     Term::new(
         "dns-check",
@@ -177,14 +235,20 @@ pub(crate) fn record_failover(blueprint: &Blueprint, label: &str, health: &Healt
     )
     .with_input(&at.key("interval"), health.interval)
     .with_input(&at.key("failures"), health.failures)
-    .then(DNS_TTL.for_services(blueprint, blueprint.services.iter().filter(|service| service.host == host)))
+    .then(DNS_TTL.for_services(
+        blueprint,
+        blueprint.services.iter().filter(|service| service.host == host),
+    ))
 }
 
 /// Health checks move the clients of all records.
 pub(crate) fn dns_failover(blueprint: &Blueprint) -> Estimate {
     let records = blueprint.spec.route53().into_iter().flat_map(|dns| &dns.records);
     let failovers = records.map(|(label, record)| record_failover(blueprint, label.as_str(), &record.health));
-    failovers.max_by_key(|failover| failover.time.worst).unwrap_or_default().into()
+    failovers
+        .max_by_key(|failover| failover.time.worst)
+        .unwrap_or_default()
+        .into()
 }
 
 /// Changed records reach Route 53's name servers. The names of regions, the pairs and the answers go one after the
@@ -199,6 +263,13 @@ pub(crate) fn risks_split_brain(blueprint: &Blueprint, cluster: &Postgres) -> bo
     operations.decision.is_automatic()
         && cluster.is_self_hosted()
         && cluster.on_kubernetes()
-        && blueprint.regions.iter().any(|region| cluster.role(region) == Some(PostgresRole::Standby))
-        && operations.recovery.steps.iter().all(|step| step.phase != OwnPhase::Fence)
+        && blueprint
+            .regions
+            .iter()
+            .any(|region| cluster.role(region) == Some(PostgresRole::Standby))
+        && operations
+            .recovery
+            .steps
+            .iter()
+            .all(|step| step.phase != OwnPhase::Fence)
 }

@@ -71,7 +71,14 @@ pub(crate) struct Requirement {
 
 impl RecoveryResource {
     fn requirement(self, status: RequirementStatus, at: &Path, reason: String, fix: Option<String>) -> Requirement {
-        Requirement { resource: self, status, reason, field: at.to_string(), fix, at: at.clone() }
+        Requirement {
+            resource: self,
+            status,
+            reason,
+            field: at.to_string(),
+            fix,
+            at: at.clone(),
+        }
     }
 
     pub(crate) fn met(self, at: &Path, evidence: impl Into<String>) -> Requirement {

@@ -17,7 +17,9 @@ use crate::plan::alerts::time::longest_gap;
 /// The longest time without a backup of any type.
 fn base_interval(backup: &PostgresBackup) -> Duration {
     let schedules = BackupType::made(backup).filter_map(|(_, cron)| Schedule::parse(cron.as_str()).ok());
-    let all = Schedule { boxes: schedules.flat_map(|schedule| schedule.boxes).collect() };
+    let all = Schedule {
+        boxes: schedules.flat_map(|schedule| schedule.boxes).collect(),
+    };
     all.longest_gap().unwrap_or_else(|| longest_gap(&backup.full))
 }
 
@@ -35,7 +37,10 @@ fn with_schedules(term: Term, cluster: &Postgres, backup: &PostgresBackup) -> Te
     if !cluster.uses_patroni() {
         return term;
     }
-    term.with_input(&at.key("incremental"), backup.incremental.as_ref().map_or(UNSET, |cron| cron.as_str()))
+    term.with_input(
+        &at.key("incremental"),
+        backup.incremental.as_ref().map_or(UNSET, |cron| cron.as_str()),
+    )
 }
 
 /// The most WAL files that a period leaves in the archive (X-PG-7).
@@ -48,14 +53,23 @@ fn wal_file_count(cluster: &Postgres, timeout: Duration, period: Duration) -> u6
     // A timeout of 0 closes no file early.
     let closed_early = period.millis().checked_div(timeout.millis()).unwrap_or(0);
     // Without `walPerHour`, the replay already makes the time of the restore unknown.
-    let per_hour = cluster.spec.data.as_ref().and_then(|data| data.wal_per_hour).map_or(0, Bytes::get);
+    let per_hour = cluster
+        .spec
+        .data
+        .as_ref()
+        .and_then(|data| data.wal_per_hour)
+        .map_or(0, Bytes::get);
     let filled = (u128::from(per_hour) * u128::from(period.millis())).div_ceil(FILE_BYTES * HOUR_MILLIS);
     closed_early.saturating_add(u64::try_from(filled).unwrap_or(u64::MAX))
 }
 
 /// The fetch of the WAL files of a period. At best a backup has just ended, and typically half the period has passed.
 fn fetch_time(blueprint: &Blueprint, cluster: &Postgres, backup: &PostgresBackup, period: Duration) -> Term {
-    let constant = if cluster.uses_patroni() { PGBACKREST_WAL_FETCH } else { BARMAN_WAL_FETCH };
+    let constant = if cluster.uses_patroni() {
+        PGBACKREST_WAL_FETCH
+    } else {
+        BARMAN_WAL_FETCH
+    };
     let one_file = constant.to_term(blueprint, &ItemRef::Postgres(&cluster.name).to_string());
     let (_, timeout) = archive_timeout(cluster, backup);
     let files = wal_file_count(cluster, timeout, period);

@@ -72,7 +72,12 @@ pub(crate) struct Time {
 impl Time {
     /// From milliseconds.
     pub(crate) const fn new(best: u64, typical: u64, worst: u64) -> Self {
-        Self { bound: Bound::Known, best: Millis(best), typical: Millis(typical), worst: Millis(worst) }
+        Self {
+            bound: Bound::Known,
+            best: Millis(best),
+            typical: Millis(typical),
+            worst: Millis(worst),
+        }
     }
 
     /// Anywhere between two times in milliseconds, and typically halfway.
@@ -89,19 +94,28 @@ impl Time {
     }
 
     pub(crate) const fn open_ended(bound: Bound) -> Self {
-        Self { bound, ..Self::between(0, 0) }
+        Self {
+            bound,
+            ..Self::between(0, 0)
+        }
     }
 
     /// A checker needs so many failures in a row. The fault may begin just before or just after a check.
     pub(crate) fn from_checks(period: Duration, failures: u32, timeout: Duration) -> Self {
         let times = |count: u32| period.millis().saturating_mul(count.into());
-        Self::between(times(failures.saturating_sub(1)), times(failures).saturating_add(timeout.millis()))
+        Self::between(
+            times(failures.saturating_sub(1)),
+            times(failures).saturating_add(timeout.millis()),
+        )
     }
 
     fn combine_with(self, other: Self, join: fn(u64, u64) -> u64) -> Self {
         let best = join(self.best.0, other.best.0);
         let typical = join(self.typical.0, other.typical.0);
-        Self { bound: self.bound.max(other.bound), ..Self::new(best, typical, join(self.worst.0, other.worst.0)) }
+        Self {
+            bound: self.bound.max(other.bound),
+            ..Self::new(best, typical, join(self.worst.0, other.worst.0))
+        }
     }
 
     pub(crate) fn then(self, next: Self) -> Self {

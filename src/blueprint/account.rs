@@ -69,7 +69,9 @@ impl AccountTargets {
     }
 
     fn take_below(&mut self, node: &mut Node, keys: &[&str], at: Path) -> Result<(), TypeError> {
-        let NodeKind::Map(entries) = &mut node.kind else { return Ok(()) };
+        let NodeKind::Map(entries) = &mut node.kind else {
+            return Ok(());
+        };
         if let [key, rest @ ..] = keys {
             for entry in entries.iter_mut().filter(|entry| *key == "*" || *entry.key == **key) {
                 self.take_below(&mut entry.value, rest, at.key(&*entry.key))?;

@@ -82,7 +82,10 @@ pub(super) fn fill_released_fields(spec: &mut raw::Blueprint) {
     if let Some(dns) = spec.dns.take_if(|dns| dns.provider == raw::DnsProvider::Google) {
         spec.cloud_dns = Some(dns);
     }
-    if let Some(monitoring) = spec.monitoring.take_if(|it| it.provider == raw::MonitoringProvider::Google) {
+    if let Some(monitoring) = spec
+        .monitoring
+        .take_if(|it| it.provider == raw::MonitoringProvider::Google)
+    {
         spec.cloud_monitoring = Some(monitoring);
     }
 }

@@ -63,12 +63,23 @@ fn object_store_id(destination: &Destination) -> Option<String> {
         // Only the machines know whether two directories of one name are one file system.
         DestinationKind::Directory => return None,
     };
-    let host = destination.endpoint.as_ref().map_or(default, |host| host.as_str()).to_ascii_lowercase();
+    let host = destination
+        .endpoint
+        .as_ref()
+        .map_or(default, |host| host.as_str())
+        .to_ascii_lowercase();
     // Regional, dual-stack and private endpoints reach the same buckets.
     let is_s3 =
         host.ends_with(".amazonaws.com") && host.split('.').any(|label| label == "s3" || label.starts_with("s3-"));
-    let account = destination.account.as_deref().filter(|_| destination.kind == DestinationKind::AzureBlob);
-    Some(format!("{} {}", if is_s3 { AWS } else { host.trim_end_matches(":443") }, account.unwrap_or_default()))
+    let account = destination
+        .account
+        .as_deref()
+        .filter(|_| destination.kind == DestinationKind::AzureBlob);
+    Some(format!(
+        "{} {}",
+        if is_s3 { AWS } else { host.trim_end_matches(":443") },
+        account.unwrap_or_default()
+    ))
 }
 
 /// The directories that these regions write to, and their replicas.
@@ -80,12 +91,25 @@ pub(crate) fn backup_directories<'a>(
 ) -> Vec<BackupDirectory<'a>> {
     let mut all = Vec::new();
     for name in to.iter().map(|reference| reference.parts().1) {
-        let Some(destination) = blueprint.spec.backup.get(name) else { continue };
-        let Some(service) = object_store_id(destination) else { continue };
+        let Some(destination) = blueprint.spec.backup.get(name) else {
+            continue;
+        };
+        let Some(service) = object_store_id(destination) else {
+            continue;
+        };
         for region in blueprint.regions.iter().filter(|region| runs_in(region)) {
-            for bucket in region.near(destination).bucket.into_iter().chain(destination.replica_bucket.as_deref()) {
+            for bucket in region
+                .near(destination)
+                .bucket
+                .into_iter()
+                .chain(destination.replica_bucket.as_deref())
+            {
                 let path = format!("{bucket}/{}", prefix(region, destination).trim_matches('/'));
-                all.push(BackupDirectory { destination: name, service: service.clone(), path });
+                all.push(BackupDirectory {
+                    destination: name,
+                    service: service.clone(),
+                    path,
+                });
             }
         }
     }
@@ -106,7 +130,11 @@ fn postgres_backup_set<'a>(blueprint: &'a Blueprint, cluster: &'a Postgres) -> O
         PostgresRuntime::Cnpg => (
             Method::Barman,
             backup_directories(blueprint, &backup.to, runs_in, |region, to| {
-                format!("{}/{}", cluster.archive_path(system, to), cluster.server_name(&region.name))
+                format!(
+                    "{}/{}",
+                    cluster.archive_path(system, to),
+                    cluster.server_name(&region.name)
+                )
             }),
         ),
         PostgresRuntime::External => return None,
@@ -126,20 +154,28 @@ fn postgres_backup_set<'a>(blueprint: &'a Blueprint, cluster: &'a Postgres) -> O
 
 /// The backups of self-hosted stores. `plan::backups` adds the copies of what providers run.
 pub(crate) fn self_hosted(blueprint: &Blueprint) -> impl Iterator<Item = BackupSet<'_>> {
-    let redis = blueprint.redis.iter().filter(|store| store.is_self_hosted()).filter_map(|store| {
-        let backup = store.spec.backup.as_ref()?;
-        let origin = path!["redis", store.name, "backup"];
-        let prefix = |region: &Region, to: &Destination| store.snapshots(&blueprint.name, region, to);
-        Some(BackupSet {
-            name: &store.name,
-            method: Method::RedisSnapshot,
-            to: &backup.to,
-            schedule: &backup.snapshot,
-            retention: backup.retention,
-            retention_field: origin.key("retention"),
-            origin,
-            directories: backup_directories(blueprint, &backup.to, |region| store.in_region(region), prefix),
-        })
-    });
-    blueprint.postgres.iter().filter_map(|cluster| postgres_backup_set(blueprint, cluster)).chain(redis)
+    let redis = blueprint
+        .redis
+        .iter()
+        .filter(|store| store.is_self_hosted())
+        .filter_map(|store| {
+            let backup = store.spec.backup.as_ref()?;
+            let origin = path!["redis", store.name, "backup"];
+            let prefix = |region: &Region, to: &Destination| store.snapshots(&blueprint.name, region, to);
+            Some(BackupSet {
+                name: &store.name,
+                method: Method::RedisSnapshot,
+                to: &backup.to,
+                schedule: &backup.snapshot,
+                retention: backup.retention,
+                retention_field: origin.key("retention"),
+                origin,
+                directories: backup_directories(blueprint, &backup.to, |region| store.in_region(region), prefix),
+            })
+        });
+    blueprint
+        .postgres
+        .iter()
+        .filter_map(|cluster| postgres_backup_set(blueprint, cluster))
+        .chain(redis)
 }

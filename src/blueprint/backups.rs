@@ -46,11 +46,17 @@ impl BackupType {
 
     /// The schedules of the larger types, which replace this one when they coincide.
     pub fn larger(self, backup: &PostgresBackup) -> Vec<&Cron> {
-        Self::ALL.into_iter().take_while(|other| *other != self).filter_map(|other| other.schedule(backup)).collect()
+        Self::ALL
+            .into_iter()
+            .take_while(|other| *other != self)
+            .filter_map(|other| other.schedule(backup))
+            .collect()
     }
 
     /// The scheduled types with their schedules.
     pub fn made(backup: &PostgresBackup) -> impl Iterator<Item = (Self, &Cron)> {
-        Self::ALL.into_iter().filter_map(|kind| Some((kind, kind.schedule(backup)?)))
+        Self::ALL
+            .into_iter()
+            .filter_map(|kind| Some((kind, kind.schedule(backup)?)))
     }
 }

@@ -56,7 +56,12 @@ impl<'a> Budget<'a> {
         cluster: &'a Postgres,
         (services, jobs): (&[Service], &[Service]),
     ) -> Option<Self> {
-        let most = match cluster.spec.parameters.iter().find(|(name, _)| name.as_str() == "max_connections") {
+        let most = match cluster
+            .spec
+            .parameters
+            .iter()
+            .find(|(name, _)| name.as_str() == "max_connections")
+        {
             Some((_, value)) => value.0.parse::<u64>().ok()?,
             None => MAX_CONNECTIONS,
         };
@@ -84,7 +89,10 @@ impl<'a> Budget<'a> {
     /// The largest pool size that fits the budget, if any does.
     pub fn fits(&self) -> Option<u64> {
         let others = self.wanted() - self.pools * self.size;
-        self.most.saturating_sub(others).checked_div(self.pools).filter(|fits| *fits > 0)
+        self.most
+            .saturating_sub(others)
+            .checked_div(self.pools)
+            .filter(|fits| *fits > 0)
     }
 }
 
@@ -115,7 +123,9 @@ fn connection_shares<'s>(
     let mut pooled = Vec::new();
     for service in services.filter(|service| service.on_kubernetes()) {
         let mut needs = service.needs.iter();
-        let Some(need) = needs.find(|n| n.target == NeedTarget::Postgres && n.name == cluster.name) else { continue };
+        let Some(need) = needs.find(|n| n.target == NeedTarget::Postgres && n.name == cluster.name) else {
+            continue;
+        };
         let share = Share {
             service: service.name.clone(),
             reference: need.reference.clone(),

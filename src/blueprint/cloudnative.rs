@@ -36,12 +36,36 @@ pub(crate) const MEMORY: Bytes = Bytes::new(1 << 30);
 const POOL_IMAGE: &str = "ghcr.io/cloudnative-pg/pgbouncer:1.26.1";
 /// The tags and digests of the project's catalog of 2026-08-17, by major version (F-CN-120).
 const IMAGES: [(u32, &str, &str); 6] = [
-    (13, "13.22-202511100817", "8252529362b12a451a18cb19fdec9174ea09709102a7e6cf2e2b24d140dbd181"),
-    (14, "14.24-202608170814", "2251ca32ca24152bad5d9ddbc9ac4e95e98d6cff4002e98a5484e542ce2cae36"),
-    (15, "15.19-202608170814", "613c7a0417887cd2626a2bfb31fa4e1d86c3088e575fd66bc227007dc69a5487"),
-    (16, "16.15-202608170814", "3df9103d7f89c8abc2870463d4d446944c81b5f1f4b707c590895dc003ecbb65"),
-    (17, "17.11-202608170816", "91e0de662d53895a45f1396f4ee1a75daeb0c26fc87853afc9c8f43e01fdaa21"),
-    (18, "18.6-202608170814", "771f9eab5225587af259d84680cc69a5b6e374ac32bb24effafde1f3368a1241"),
+    (
+        13,
+        "13.22-202511100817",
+        "8252529362b12a451a18cb19fdec9174ea09709102a7e6cf2e2b24d140dbd181",
+    ),
+    (
+        14,
+        "14.24-202608170814",
+        "2251ca32ca24152bad5d9ddbc9ac4e95e98d6cff4002e98a5484e542ce2cae36",
+    ),
+    (
+        15,
+        "15.19-202608170814",
+        "613c7a0417887cd2626a2bfb31fa4e1d86c3088e575fd66bc227007dc69a5487",
+    ),
+    (
+        16,
+        "16.15-202608170814",
+        "3df9103d7f89c8abc2870463d4d446944c81b5f1f4b707c590895dc003ecbb65",
+    ),
+    (
+        17,
+        "17.11-202608170816",
+        "91e0de662d53895a45f1396f4ee1a75daeb0c26fc87853afc9c8f43e01fdaa21",
+    ),
+    (
+        18,
+        "18.6-202608170814",
+        "771f9eab5225587af259d84680cc69a5b6e374ac32bb24effafde1f3368a1241",
+    ),
 ];
 /// That catalog is older than PostgreSQL 19, so this is the default image of operator 1.31.0, without a digest.
 const IMAGE_19: &str = "ghcr.io/cloudnative-pg/postgresql:19.0-system-trixie";
@@ -52,7 +76,9 @@ pub(crate) fn default_image(version: u32) -> Option<String> {
         return Some(IMAGE_19.to_owned());
     }
     let (_, tag, digest) = IMAGES.iter().find(|(major, ..)| *major == version)?;
-    Some(format!("ghcr.io/cloudnative-pg/postgresql:{tag}-standard-trixie@sha256:{digest}"))
+    Some(format!(
+        "ghcr.io/cloudnative-pg/postgresql:{tag}-standard-trixie@sha256:{digest}"
+    ))
 }
 
 /// The image of the pool: as written, or the operator's.
@@ -67,12 +93,18 @@ pub(crate) fn operator_schedule(time: &raw::Cron) -> String {
 
 /// The directory of a region's archive in one generation.
 pub(crate) fn server_name(region: &str, generation: u32) -> String {
-    if generation == 0 { region.to_owned() } else { format!("{region}-g{generation}") }
+    if generation == 0 {
+        region.to_owned()
+    } else {
+        format!("{region}-g{generation}")
+    }
 }
 
 /// The region and the generation of such a directory.
 pub(crate) fn split_server_name(name: &str) -> (&str, u32) {
-    let parts = name.rsplit_once("-g").and_then(|(region, generation)| Some((region, generation.parse().ok()?)));
+    let parts = name
+        .rsplit_once("-g")
+        .and_then(|(region, generation)| Some((region, generation.parse().ok()?)));
     parts.unwrap_or((name, 0))
 }
 
@@ -99,7 +131,11 @@ impl Postgres {
 
     /// The path in a bucket below which every region and generation has its directory.
     pub(crate) fn archive_path(&self, system: &str, destination: &raw::Destination) -> String {
-        let base = destination.path.as_ref().map_or("", |path| path.as_str()).trim_end_matches('/');
+        let base = destination
+            .path
+            .as_ref()
+            .map_or("", |path| path.as_str())
+            .trim_end_matches('/');
         format!("{base}/{system}/cloudnative-pg/{}", self.object())
     }
 
@@ -107,7 +143,11 @@ impl Postgres {
     pub fn pool_endpoint(&self, region: &str) -> Option<String> {
         let cross = self.spec.cross_region.as_ref().filter(|_| self.has_pool())?;
         let holds = region == self.primary_region || cross.to.iter().any(|to| to == region);
-        cross.pool_endpoints.get(region).filter(|_| holds).map(ToString::to_string)
+        cross
+            .pool_endpoints
+            .get(region)
+            .filter(|_| holds)
+            .map(ToString::to_string)
     }
 
     /// The schedule of its test restore.
@@ -153,7 +193,11 @@ impl Postgres {
 
     /// The Secrets that hold a role's name and password, each with the role.
     pub(crate) fn login_secrets(&self) -> impl Iterator<Item = (&raw::SecretRef, &str)> {
-        let replication = self.spec.cross_region.as_ref().map(|_| (&self.credentials.replication, REPLICATION));
+        let replication = self
+            .spec
+            .cross_region
+            .as_ref()
+            .map(|_| (&self.credentials.replication, REPLICATION));
         std::iter::once((&self.credentials.application, self.user.as_str())).chain(replication)
     }
 }
@@ -162,7 +206,11 @@ impl Blueprint {
     /// The CronJob that tests a cluster's backups. A user's job may have the usual name, but none with a dot.
     pub(crate) fn test_restore_name(&self, cluster: &str) -> String {
         let usual = names::postgres_backup(cluster, "verify");
-        if self.spec.services.contains_key(usual.as_str()) { format!("postgres-{cluster}.verify") } else { usual }
+        if self.spec.services.contains_key(usual.as_str()) {
+            format!("postgres-{cluster}.verify")
+        } else {
+            usual
+        }
     }
 
     /// The PostgreSQL clusters that hagen renders for the CloudNativePG operator.
@@ -177,12 +225,15 @@ impl Blueprint {
 
     /// The PostgreSQL clusters whose members are pods, under either manager.
     pub(crate) fn postgres_on_kubernetes(&self) -> impl Iterator<Item = &Postgres> {
-        self.postgres.iter().filter(|cluster| cluster.is_self_hosted() && cluster.on_kubernetes())
+        self.postgres
+            .iter()
+            .filter(|cluster| cluster.is_self_hosted() && cluster.on_kubernetes())
     }
 
     /// Those of them that a region has.
     pub(crate) fn postgres_on_kubernetes_in<'a>(&'a self, region: &'a Region) -> impl Iterator<Item = &'a Postgres> {
-        self.postgres_on_kubernetes().filter(|cluster| cluster.role(region).is_some())
+        self.postgres_on_kubernetes()
+            .filter(|cluster| cluster.role(region).is_some())
     }
 
     /// The Patroni cluster that a cluster follows in a region. Other regions get the rows from their own primary.
@@ -192,20 +243,34 @@ impl Blueprint {
 
     /// The namespace of the operator and its plugin.
     pub(crate) fn operator_namespace(&self) -> &str {
-        self.spec.platform.cloudnative_pg.as_ref().map_or("cnpg-system", |operator| operator.namespace.as_str())
+        self.spec
+            .platform
+            .cloudnative_pg
+            .as_ref()
+            .map_or("cnpg-system", |operator| operator.namespace.as_str())
     }
 
     /// The one destination of a cluster under the operator.
     pub(crate) fn archive_destination(&self, cluster: &Postgres) -> Option<&raw::Destination> {
-        self.spec.backup.get(cluster.spec.backup.as_ref()?.to.first()?.parts().1)
+        self.spec
+            .backup
+            .get(cluster.spec.backup.as_ref()?.to.first()?.parts().1)
     }
 
     /// The archive from which a cluster without data starts.
     pub(crate) fn restored_archive(&self, cluster: &Postgres) -> Option<String> {
         let backup = cluster.spec.backup.as_ref()?;
-        let mut lost = self.spec.lost_regions.iter().filter(|(_, region)| region.role == raw::RegionRole::Primary);
+        let mut lost = self
+            .spec
+            .lost_regions
+            .iter()
+            .filter(|(_, region)| region.role == raw::RegionRole::Primary);
         let lost = lost.next().filter(|_| lost.next().is_none()).map(|(name, _)| name);
-        let region = backup.restore_region.as_ref().or(lost).unwrap_or(&cluster.primary_region);
+        let region = backup
+            .restore_region
+            .as_ref()
+            .or(lost)
+            .unwrap_or(&cluster.primary_region);
         Some(server_name(region, backup.restore_generation?))
     }
 }

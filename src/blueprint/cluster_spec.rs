@@ -206,8 +206,16 @@ struct CnpgInitSql {
 impl CnpgFields {
     /// The lists of statements, each with its key in `bootstrap.initdb`.
     pub(crate) fn init_sql(&self) -> [(&'static str, &[String]); 3] {
-        let CnpgInitSql { postgres, template, application } = &self.bootstrap.initdb;
-        [("postInitSQL", postgres), ("postInitTemplateSQL", template), ("postInitApplicationSQL", application)]
+        let CnpgInitSql {
+            postgres,
+            template,
+            application,
+        } = &self.bootstrap.initdb;
+        [
+            ("postInitSQL", postgres),
+            ("postInitTemplateSQL", template),
+            ("postInitApplicationSQL", application),
+        ]
     }
 }
 
@@ -215,8 +223,9 @@ impl CnpgBlock {
     /// The allowed nodes in each zone of a region, if the blueprint counts any there.
     pub(crate) fn counted_nodes<'r>(&self, region: &'r Region) -> Option<BTreeMap<&'r str, usize>> {
         let zones = region.spec.zones.iter();
-        let counted: BTreeMap<_, _> =
-            zones.filter_map(|zone| Some((zone.as_str(), *self.eligible_nodes.get(zone)? as usize))).collect();
+        let counted: BTreeMap<_, _> = zones
+            .filter_map(|zone| Some((zone.as_str(), *self.eligible_nodes.get(zone)? as usize)))
+            .collect();
         (!counted.is_empty()).then_some(counted)
     }
 }
@@ -224,10 +233,24 @@ impl CnpgBlock {
 impl Blueprint {
     /// The password of every role that the operator keeps, with the role's name.
     pub(crate) fn cnpg_logins<'a>(&'a self, cluster: &'a Postgres) -> Vec<(SecretRef, &'a str)> {
-        let mut logins: Vec<_> = cluster.login_secrets().map(|(login, role)| (login.clone(), role)).collect();
-        for role in self.extensions.cnpg_block(&cluster.name).into_iter().flat_map(|block| &block.spec.managed.roles) {
+        let mut logins: Vec<_> = cluster
+            .login_secrets()
+            .map(|(login, role)| (login.clone(), role))
+            .collect();
+        for role in self
+            .extensions
+            .cnpg_block(&cluster.name)
+            .into_iter()
+            .flat_map(|block| &block.spec.managed.roles)
+        {
             if let Some(RoleSecret { name }) = &role.password_secret {
-                logins.push((SecretRef { secret: name.clone(), key: "password".to_owned() }, role.name.as_str()));
+                logins.push((
+                    SecretRef {
+                        secret: name.clone(),
+                        key: "password".to_owned(),
+                    },
+                    role.name.as_str(),
+                ));
             }
         }
         logins

@@ -182,7 +182,11 @@ impl Postgres {
 
     /// The number of members in a region.
     pub fn member_count(&self, region: &Region) -> usize {
-        if self.on_kubernetes() { self.spec.member_count() as usize } else { self.members(region).len() }
+        if self.on_kubernetes() {
+            self.spec.member_count() as usize
+        } else {
+            self.members(region).len()
+        }
     }
 
     /// The number of etcd members in a region; 0 with the Kubernetes API.
@@ -210,14 +214,20 @@ impl Postgres {
 
     /// Whether backups in a region read a standby's files: where there can be one, and members can read each other's.
     pub fn backs_up_from_standby(&self, region: &Region) -> bool {
-        let wanted = self.spec.backup.as_ref().is_some_and(|b| b.from != Some(raw::BackupSource::Primary));
+        let wanted = self
+            .spec
+            .backup
+            .as_ref()
+            .is_some_and(|b| b.from != Some(raw::BackupSource::Primary));
         wanted && self.member_count(region) > 1 && (self.on_kubernetes() || self.spec.tls.is_some())
     }
 
     /// The regions that replay the WAL of the primary region. Logical subscribers do not.
     pub(crate) fn standby_regions(&self) -> &[String] {
         let cross = self.spec.cross_region.as_ref();
-        cross.filter(|cross| cross.mode == raw::CrossRegionMode::StreamingStandby).map_or(&[], |cross| &cross.to)
+        cross
+            .filter(|cross| cross.mode == raw::CrossRegionMode::StreamingStandby)
+            .map_or(&[], |cross| &cross.to)
     }
 
     /// Whether a member in this region replays WAL, now or after a change of roles.
@@ -227,7 +237,9 @@ impl Postgres {
 
     /// The CronJobs of its backups on Kubernetes: the larger types first, then the restore that proves them.
     pub fn backup_jobs(&self) -> Vec<String> {
-        let Some(backup) = &self.spec.backup else { return Vec::new() };
+        let Some(backup) = &self.spec.backup else {
+            return Vec::new();
+        };
         let made = BackupType::made(backup).map(|(kind, _)| kind.field());
         made.chain(backup.verify.as_ref().map(|_| "verify"))
             .map(|job| names::postgres_backup(&self.name, job))
@@ -238,7 +250,11 @@ impl Postgres {
     pub fn members(&self, region: &Region) -> Vec<Member> {
         let version = self.spec.version;
         let name = &self.name;
-        let in_region = self.spec.hosts.iter().filter(|(_, host)| region.spec.zones.contains(&host.zone));
+        let in_region = self
+            .spec
+            .hosts
+            .iter()
+            .filter(|(_, host)| region.spec.zones.contains(&host.zone));
         let member = |(host_name, host): (&raw::Name, &raw::PostgresHost)| {
             let own = host.directories.as_ref().unwrap_or(&self.spec.directories);
             // Sibling paths append a suffix to the data directory; a trailing slash would put them inside it.
@@ -272,7 +288,11 @@ impl Postgres {
                     zone: host.zone.clone(),
                     ports: host.ports.unwrap_or(consensus.ports),
                     data: host.data.as_ref().unwrap_or(&consensus.data).to_string(),
-                    config: host.config.as_ref().unwrap_or(&self.spec.directories.config).to_string(),
+                    config: host
+                        .config
+                        .as_ref()
+                        .unwrap_or(&self.spec.directories.config)
+                        .to_string(),
                 })
                 .collect();
         }
@@ -293,8 +313,13 @@ impl Postgres {
     pub fn routers(&self, region: &Region) -> Vec<Router> {
         let own = &self.spec.router.hosts;
         if own.is_empty() {
-            let of_member =
-                |m: Member| Router { name: m.name, address: m.address, config: m.config, run: m.run, log: m.log };
+            let of_member = |m: Member| Router {
+                name: m.name,
+                address: m.address,
+                config: m.config,
+                run: m.run,
+                log: m.log,
+            };
             return self.members(region).into_iter().map(of_member).collect();
         }
         let here = |zone: Option<&String>| zone.map_or(region.is_primary(), |zone| region.spec.zones.contains(zone));
@@ -315,27 +340,58 @@ impl Postgres {
     /// The address at which other regions reach this region's primary.
     pub fn endpoint(&self, region: &str) -> Option<String> {
         let written = self.spec.cross_region.as_ref()?.endpoints.get(region);
-        written.map(ToString::to_string).or_else(|| self.virtual_address(region).map(|address| address.to_string()))
+        written
+            .map(ToString::to_string)
+            .or_else(|| self.virtual_address(region).map(|address| address.to_string()))
     }
 
     /// The address that keepalived moves between the routers of a region.
     pub fn virtual_address(&self, region: &str) -> Option<std::net::IpAddr> {
         let is_here = region == self.primary_region
-            || self.spec.cross_region.as_ref().is_some_and(|cross| cross.to.iter().any(|to| to == region));
-        self.spec.router.virtual_address.as_ref().filter(|_| is_here)?.of(region)?.as_str().parse().ok()
+            || self
+                .spec
+                .cross_region
+                .as_ref()
+                .is_some_and(|cross| cross.to.iter().any(|to| to == region));
+        self.spec
+            .router
+            .virtual_address
+            .as_ref()
+            .filter(|_| is_here)?
+            .of(region)?
+            .as_str()
+            .parse()
+            .ok()
     }
 
     /// The path in a repository: below the destination's own, by system, so that two systems may share a bucket. A
     /// subscriber is a cluster of its own, with its own history; a standby goes on with the history of its primary.
     pub fn repository(&self, system: &str, region: &Region, destination: &raw::Destination) -> String {
-        let base = destination.path.as_ref().map_or("", |path| path.as_str()).trim_end_matches('/');
-        let logical = self.spec.cross_region.as_ref().filter(|cross| cross.mode == raw::CrossRegionMode::Logical);
+        let base = destination
+            .path
+            .as_ref()
+            .map_or("", |path| path.as_str())
+            .trim_end_matches('/');
+        let logical = self
+            .spec
+            .cross_region
+            .as_ref()
+            .filter(|cross| cross.mode == raw::CrossRegionMode::Logical);
         let subscribes = match logical.and_then(|cross| cross.origin.as_ref()) {
             Some(origin) => *origin != region.name,
             None => self.role(region) == Some(PostgresRole::Subscriber),
         };
-        let own = if subscribes { format!("-{}", region.name) } else { String::new() };
-        let generation = self.spec.backup.as_ref().map(|backup| backup.generation).filter(|number| *number > 0);
+        let own = if subscribes {
+            format!("-{}", region.name)
+        } else {
+            String::new()
+        };
+        let generation = self
+            .spec
+            .backup
+            .as_ref()
+            .map(|backup| backup.generation)
+            .filter(|number| *number > 0);
         let generation = generation.map(|number| format!("-g{number}")).unwrap_or_default();
         format!("{base}/{system}/pgbackrest{own}{generation}")
     }
@@ -343,11 +399,18 @@ impl Postgres {
     /// The options that lead pgBackRest to another generation of the primary region's repositories.
     pub(crate) fn repository_options(&self, blueprint: &Blueprint, generation: u32) -> Vec<String> {
         let mut other = self.clone();
-        other.spec.backup.iter_mut().for_each(|backup| backup.generation = generation);
+        other
+            .spec
+            .backup
+            .iter_mut()
+            .for_each(|backup| backup.generation = generation);
         let to = self.spec.backup.iter().flat_map(|backup| &backup.to);
         let stores = to.filter_map(|to| blueprint.spec.backup.get(to.parts().1));
         let path = |store| other.repository(&blueprint.name, blueprint.primary(), store);
-        stores.zip(1..).map(|(store, number)| format!("--repo{number}-path={}", path(store))).collect()
+        stores
+            .zip(1..)
+            .map(|(store, number)| format!("--repo{number}-path={}", path(store)))
+            .collect()
     }
 
     /// Patroni's scope.
@@ -426,7 +489,9 @@ impl Redis {
     /// Memory of a node on Kubernetes: as written, or so that `maxmemory` is 0.6 of it (R-RD-15).
     pub fn node_memory(spec: &raw::Redis) -> Bytes {
         let derived = || Bytes::new((spec.memory.mebibytes() * 5).div_ceil(3) << 20);
-        spec.resources.as_ref().map_or_else(derived, |resources| resources.memory)
+        spec.resources
+            .as_ref()
+            .map_or_else(derived, |resources| resources.memory)
     }
 
     /// The number of nodes in a region.
@@ -439,7 +504,11 @@ impl Redis {
     pub fn pod_host(&self, blueprint: &Blueprint, node: &str) -> String {
         let pod = names::pod(node, 0);
         let host = format!("{pod}.{}.{}.svc", names::redis_nodes(&self.name), blueprint.namespace);
-        if self.spec.is_sentinel() { format!("{host}.{}", blueprint.spec.platform.kubernetes.domain) } else { host }
+        if self.spec.is_sentinel() {
+            format!("{host}.{}", blueprint.spec.platform.kubernetes.domain)
+        } else {
+            host
+        }
     }
 
     /// The URL at which redis_exporter queries the sentinel in its pod.
@@ -450,9 +519,17 @@ impl Redis {
 
     /// The snapshot prefix in a destination, without a leading slash: the destination's path, then system and region.
     pub fn snapshots(&self, system: &str, region: &Region, destination: &raw::Destination) -> String {
-        let base = destination.path.as_ref().map_or("", |path| path.as_str()).trim_matches('/');
+        let base = destination
+            .path
+            .as_ref()
+            .map_or("", |path| path.as_str())
+            .trim_matches('/');
         let parts = [base, "redis", system, &region.name, &self.name];
-        parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("/")
+        parts
+            .into_iter()
+            .filter(|part| !part.is_empty())
+            .collect::<Vec<_>>()
+            .join("/")
     }
 
     /// The longest pause of writes after the loss of a primary, if the first vote succeeds (X-RD-2). Under Sentinel it

@@ -23,7 +23,10 @@ pub struct Unknown {
 /// place in a list `[]` or a number.
 pub fn explain(path: &str) -> Result<String, Unknown> {
     if let Some(check) = registry::find(path) {
-        return Ok(format!("{}\n    {}\n\nfix:      {}\n", check.id, check.meaning, check.fix));
+        return Ok(format!(
+            "{}\n    {}\n\nfix:      {}\n",
+            check.id, check.meaning, check.fix
+        ));
     }
     if facts::is_id(path) {
         return facts::find(path).map(|fact| fact.describe()).ok_or_else(|| Unknown {
@@ -57,7 +60,10 @@ pub fn explain(path: &str) -> Result<String, Unknown> {
         }
         let schema = follow(outer);
         above = field_description(outer);
-        let names = outer.get("required").or_else(|| schema.get("required")).and_then(Value::as_array);
+        let names = outer
+            .get("required")
+            .or_else(|| schema.get("required"))
+            .and_then(Value::as_array);
         required = names.is_some_and(|names| names.iter().any(|name| name == step));
         outer = match child_schema(outer, schema, step) {
             Some(next) => next,
@@ -81,8 +87,12 @@ fn field_description(outer: &Value) -> &str {
 /// The steps of a path as messages print it; a reference such as `needs.postgres.main` is one key where the schema has
 /// one.
 fn parse_steps(path: &str) -> Result<Vec<String>, Unknown> {
-    let path: Path =
-        path.trim_matches('.').replace("[*]", ".*").replace("[]", "[0]").parse().map_err(|error| Unknown {
+    let path: Path = path
+        .trim_matches('.')
+        .replace("[*]", ".*")
+        .replace("[]", "[0]")
+        .parse()
+        .map_err(|error| Unknown {
             message: format!("`{}` is not a valid path: {error}", path.escape_debug()),
             fix: "write it as messages print it: `services.*.replicas.min`".to_owned(),
         })?;
@@ -92,10 +102,12 @@ fn parse_steps(path: &str) -> Result<Vec<String>, Unknown> {
             Step::Key(key) => key.clone(),
             Step::Index(_) => "[]".to_owned(),
         };
-        let after_needs = steps
-            .last()
-            .is_some_and(|last| matches!(last.as_str(), "services" | "postgres" | "redis" | "brokers" | "external"))
-            && steps.len() >= 2
+        let after_needs = steps.last().is_some_and(|last| {
+            matches!(
+                last.as_str(),
+                "services" | "postgres" | "redis" | "brokers" | "external"
+            )
+        }) && steps.len() >= 2
             && steps[steps.len() - 2] == "needs";
         match steps.last_mut().filter(|_| after_needs) {
             Some(section) => *section = format!("{section}.{name}"),
@@ -126,17 +138,33 @@ fn child_schema<'a>(outer: &'a Value, schema: &'a Value, step: &str) -> Option<&
 }
 
 fn unknown_field(outer: &Value, schema: &Value, walked: &[String], step: &str, rest: &[String]) -> Unknown {
-    let place = if walked.is_empty() { "a blueprint".to_owned() } else { format!("`{}`", walked.join(".")) };
+    let place = if walked.is_empty() {
+        "a blueprint".to_owned()
+    } else {
+        format!("`{}`", walked.join("."))
+    };
     let full: Vec<&str> = walked.iter().map(String::as_str).chain([step]).collect();
     let not_a_field = format!("`{}` is not a field", full.join(".").escape_debug());
-    let names: Vec<&str> =
-        keyword_object(outer, schema, "properties").into_iter().flat_map(|p| p.keys().map(String::as_str)).collect();
-    let values = outer.get("enum").or_else(|| schema.get("enum")).and_then(Value::as_array);
+    let names: Vec<&str> = keyword_object(outer, schema, "properties")
+        .into_iter()
+        .flat_map(|p| p.keys().map(String::as_str))
+        .collect();
+    let values = outer
+        .get("enum")
+        .or_else(|| schema.get("enum"))
+        .and_then(Value::as_array);
     if let Some(values) = values {
         let values: Vec<&str> = values.iter().filter_map(Value::as_str).collect();
-        let message =
-            if values.contains(&step) { format!("`{step}` is a value of {place}, not a field") } else { not_a_field };
-        let fix = format!("the values are: {}; `hagen explain {}` describes them", values.join(", "), walked.join("."));
+        let message = if values.contains(&step) {
+            format!("`{step}` is a value of {place}, not a field")
+        } else {
+            not_a_field
+        };
+        let fix = format!(
+            "the values are: {}; `hagen explain {}` describes them",
+            values.join(", "),
+            walked.join(".")
+        );
         return Unknown { message, fix };
     }
     let elsewhere = || {
@@ -147,8 +175,12 @@ fn unknown_field(outer: &Value, schema: &Value, walked: &[String], step: &str, r
     };
     let fix = match nearest(step, names.iter().copied()) {
         Some(near) => {
-            let whole: Vec<&str> =
-                walked.iter().map(String::as_str).chain([near]).chain(rest.iter().map(String::as_str)).collect();
+            let whole: Vec<&str> = walked
+                .iter()
+                .map(String::as_str)
+                .chain([near])
+                .chain(rest.iter().map(String::as_str))
+                .collect();
             format!("did you mean `{}`?", whole.join("."))
         }
         None if walked.is_empty() && rest.is_empty() && !elsewhere().is_empty() => {
@@ -158,7 +190,10 @@ fn unknown_field(outer: &Value, schema: &Value, walked: &[String], step: &str, r
         None if names.is_empty() => format!("{place} has no fields"),
         None => format!("use one of: {}", names.join(", ")),
     };
-    Unknown { message: not_a_field, fix }
+    Unknown {
+        message: not_a_field,
+        fix,
+    }
 }
 
 /// Every path that ends in a name.
@@ -184,7 +219,11 @@ fn describe_field(walked: &[String], outer: &Value, required: bool, above: &str)
     let schema = follow(outer);
     let get = |key: &str| outer.get(key).or_else(|| schema.get(key));
     let mut out = String::new();
-    let title = if walked.is_empty() { "the blueprint".to_owned() } else { walked.join(".") };
+    let title = if walked.is_empty() {
+        "the blueprint".to_owned()
+    } else {
+        walked.join(".")
+    };
     let _ = writeln!(out, "{title}");
     let mut words = get("description").and_then(Value::as_str).unwrap_or("").to_owned();
     if words.is_empty() && !above.is_empty() {
@@ -195,8 +234,10 @@ fn describe_field(walked: &[String], outer: &Value, required: bool, above: &str)
         let _ = writeln!(out, "{}", format!("    {line}").trim_end());
     }
     // Add the type's description if it differs.
-    if let Some(of_type) =
-        schema.get("description").and_then(Value::as_str).filter(|text| adds_information(text, &words))
+    if let Some(of_type) = schema
+        .get("description")
+        .and_then(Value::as_str)
+        .filter(|text| adds_information(text, &words))
     {
         for line in of_type.lines() {
             let _ = writeln!(out, "    {line}");
@@ -224,7 +265,11 @@ fn describe_field(walked: &[String], outer: &Value, required: bool, above: &str)
     }
     if let Some(examples) = get("examples").and_then(Value::as_array) {
         let written = |value: &Value| {
-            if value.is_object() || value.is_array() { to_flow_yaml(value) } else { format_scalar(value) }
+            if value.is_object() || value.is_array() {
+                to_flow_yaml(value)
+            } else {
+                format_scalar(value)
+            }
         };
         let examples: Vec<String> = examples.iter().map(written).collect();
         let _ = writeln!(out, "examples: {}", examples.join(", "));
@@ -254,7 +299,9 @@ fn adds_information(text: &str, shown: &str) -> bool {
     let words = |text: &str| -> Vec<String> {
         let words = text.split(|c: char| !c.is_alphanumeric()).filter(|word| word.len() > 3);
         // Singular and plural are one word.
-        words.map(|word| word.to_lowercase().trim_end_matches('s').to_owned()).collect()
+        words
+            .map(|word| word.to_lowercase().trim_end_matches('s').to_owned())
+            .collect()
     };
     let shown = words(shown);
     let all = words(text);
@@ -267,21 +314,34 @@ fn write_fields(out: &mut String, title: &str, outer: &Value) {
     let Some(fields) = keyword_object(outer, schema, "properties").filter(|properties| !properties.is_empty()) else {
         return;
     };
-    let required = outer.get("required").or_else(|| schema.get("required")).and_then(Value::as_array);
+    let required = outer
+        .get("required")
+        .or_else(|| schema.get("required"))
+        .and_then(Value::as_array);
     let required: Vec<&str> = required.into_iter().flatten().filter_map(Value::as_str).collect();
     let _ = writeln!(out, "\n{title}");
     let width = fields.keys().map(String::len).max().unwrap_or(0);
     for (name, field) in fields {
-        let meaning =
-            field.get("description").or_else(|| follow(field).get("description")).and_then(Value::as_str).unwrap_or("");
-        let note = if required.contains(&name.as_str()) { " (required)" } else { "" };
+        let meaning = field
+            .get("description")
+            .or_else(|| follow(field).get("description"))
+            .and_then(Value::as_str)
+            .unwrap_or("");
+        let note = if required.contains(&name.as_str()) {
+            " (required)"
+        } else {
+            ""
+        };
         let _ = writeln!(out, "    {name:width$}  {}{note}", first_sentence(meaning));
     }
 }
 
 /// The first lines of a text, up to one that ends a sentence.
 fn first_sentence(text: &str) -> String {
-    let last = text.lines().position(|line| line.trim_end().ends_with(['.', '!', '?'])).unwrap_or(usize::MAX - 1);
+    let last = text
+        .lines()
+        .position(|line| line.trim_end().ends_with(['.', '!', '?']))
+        .unwrap_or(usize::MAX - 1);
     text.lines().take(last + 1).map(str::trim).collect::<Vec<_>>().join(" ")
 }
 
@@ -362,9 +422,15 @@ mod tests {
         assert!(explain("services[*].replicas").is_ok_and(|text| text.contains("fields:")));
         assert!(explain("services.*.env.*").is_ok_and(|text| text.contains("Environment variables")));
         let patched = explain("environments.staging.objectives").unwrap_or_default();
-        assert!(patched.contains("environments.staging") && patched.contains("availability"), "{patched}");
+        assert!(
+            patched.contains("environments.staging") && patched.contains("availability"),
+            "{patched}"
+        );
         let stops = explain("services.*.shutdown").unwrap_or_default();
-        assert!(stops.contains("Shutdown settings.") && !stops.contains("Shutdown settings of a service"), "{stops}");
+        assert!(
+            stops.contains("Shutdown settings.") && !stops.contains("Shutdown settings of a service"),
+            "{stops}"
+        );
         assert!(explain("aéxy").is_err());
         assert!(explain("f-pt-02").is_ok_and(|text| text.contains("source:")));
         assert!(explain("R-PG-32").is_ok_and(|text| text.starts_with("R-PG-32\n")));
@@ -374,7 +440,10 @@ mod tests {
             ("replicas", "`services.*.replicas`"),
             ("strategy.active-active", "active-passive"),
         ] {
-            assert!(explain(asked).is_err_and(|unknown| unknown.fix.contains(meant)), "{asked}");
+            assert!(
+                explain(asked).is_err_and(|unknown| unknown.fix.contains(meant)),
+                "{asked}"
+            );
         }
         assert!(explain("BP048").is_ok_and(|text| text.contains("ttl")));
         assert!(explain("BP999").is_err());

@@ -175,7 +175,14 @@ pub(super) fn deserialize(root: &Node) -> Result<(raw::Blueprint, Extensions), T
     let mut spec = raw::Blueprint::deserialize(&released)?;
     extensions.edge.fill_released_fields(root, &mut spec.edge);
     extensions.fill_site_zones(&mut spec);
-    Ok((spec, Extensions { account_targets, independent_liveness, ..extensions }))
+    Ok((
+        spec,
+        Extensions {
+            account_targets,
+            independent_liveness,
+            ..extensions
+        },
+    ))
 }
 
 /// The schema of the released structs with the added fields.
@@ -193,9 +200,15 @@ static LANGUAGE: LazyLock<Language> = LazyLock::new(|| {
     let mut schema = generator.root_schema_for::<raw::Blueprint>().to_value();
     schema_form::normalize_schema(&mut schema);
     let inlining = SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
-    let mut additions = inlining.into_generator().into_root_schema_for::<Extensions>().to_value();
+    let mut additions = inlining
+        .into_generator()
+        .into_root_schema_for::<Extensions>()
+        .to_value();
     schema_form::normalize_schema(&mut additions);
-    let mut language = Language { schema, added_fields: Vec::new() };
+    let mut language = Language {
+        schema,
+        added_fields: Vec::new(),
+    };
     language.add_fields("", &additions, &[]);
     language
 });
@@ -216,13 +229,20 @@ impl Language {
         if let Some(addition) = entry_pointer(additions).and_then(|entry| additions.pointer(&entry))
             && let Some(entry) = self.schema.pointer(pointer).and_then(entry_pointer)
         {
-            self.add_fields(&format!("{pointer}{entry}"), addition, &[path, &["*".to_owned()]].concat());
+            self.add_fields(
+                &format!("{pointer}{entry}"),
+                addition,
+                &[path, &["*".to_owned()]].concat(),
+            );
         }
     }
 
     /// Other places may share a definition, and they must not gain the field.
     fn inline_reference(&mut self, pointer: &str) {
-        let reference = self.schema.pointer(pointer).and_then(|node| node["$ref"].as_str()?.strip_prefix('#'));
+        let reference = self
+            .schema
+            .pointer(pointer)
+            .and_then(|node| node["$ref"].as_str()?.strip_prefix('#'));
         let definition = reference.and_then(|target| self.schema.pointer(target)).cloned();
         if let Some(Value::Object(definition)) = definition
             && let Some(Value::Object(node)) = self.schema.pointer_mut(pointer)
@@ -237,10 +257,19 @@ impl Language {
 
 /// The relative JSON pointer to the schema of a map's or a list's entries.
 fn entry_pointer(schema: &Value) -> Option<String> {
-    if let Some(pattern) = schema["patternProperties"].as_object().and_then(|patterns| patterns.keys().next()) {
-        return Some(format!("/patternProperties/{}", pattern.replace('~', "~0").replace('/', "~1")));
+    if let Some(pattern) = schema["patternProperties"]
+        .as_object()
+        .and_then(|patterns| patterns.keys().next())
+    {
+        return Some(format!(
+            "/patternProperties/{}",
+            pattern.replace('~', "~0").replace('/', "~1")
+        ));
     }
-    ["items", "additionalProperties"].into_iter().find(|key| schema[key].is_object()).map(|key| format!("/{key}"))
+    ["items", "additionalProperties"]
+        .into_iter()
+        .find(|key| schema[key].is_object())
+        .map(|key| format!("/{key}"))
 }
 
 fn remove_field(node: &mut Node, path: &[&str]) {
@@ -267,7 +296,10 @@ fn copy_field(from: &Value, to: &mut Value, path: &[&str]) {
             }
         }
         (Value::Array(items), ["*", rest @ ..]) => {
-            items.iter_mut().enumerate().for_each(|(index, item)| copy_field(&from[index], item, rest));
+            items
+                .iter_mut()
+                .enumerate()
+                .for_each(|(index, item)| copy_field(&from[index], item, rest));
         }
         _ => {}
     }
@@ -295,7 +327,12 @@ environments:
   staging: {{platform: {{namespace: staging}}, services: {{api: {{metrics: {{enabled: true}}}}}}}}
 "
         );
-        load::parse(vec![Input { name: "shop.yaml".into(), text, directory: None }]).load(0, environment)
+        load::parse(vec![Input {
+            name: "shop.yaml".into(),
+            text,
+            directory: None,
+        }])
+        .load(0, environment)
     }
 
     #[test]

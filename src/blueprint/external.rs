@@ -8,7 +8,12 @@ use super::{Blueprint, Need};
 impl Blueprint {
     /// Whether a need is an external service with `critical: false`.
     pub(crate) fn is_optional(&self, need: &Need) -> bool {
-        need.is_external() && self.spec.external.get(need.name.as_str()).is_some_and(|it| !it.critical)
+        need.is_external()
+            && self
+                .spec
+                .external
+                .get(need.name.as_str())
+                .is_some_and(|it| !it.critical)
     }
 }
 

@@ -33,17 +33,37 @@ impl Postgres {
     pub(crate) fn fence_obstacle(&self) -> Option<(&'static str, &'static str)> {
         let cross = self.spec.cross_region.as_ref()?;
         Some(if !self.is_self_hosted() {
-            ("hagen does not render this cluster's servers", "remove `fence`, and stop an old primary at its provider")
+            (
+                "hagen does not render this cluster's servers",
+                "remove `fence`, and stop an old primary at its provider",
+            )
         } else if !self.on_kubernetes() {
-            ("it runs only on Kubernetes", "remove `fence`, and keep the hosts of a lost region off or cut off")
+            (
+                "it runs only on Kubernetes",
+                "remove `fence`, and keep the hosts of a lost region off or cut off",
+            )
         } else if cross.mode == raw::CrossRegionMode::Logical {
-            ("a subscriber always takes writes", "remove `fence`, or write `crossRegion.mode: streaming-standby`")
+            (
+                "a subscriber always takes writes",
+                "remove `fence`, or write `crossRegion.mode: streaming-standby`",
+            )
         } else if !self.has_pool() {
-            ("it runs in the pods of the pool", "write `pool.kind: pgbouncer`, or remove `fence`")
+            (
+                "it runs in the pods of the pool",
+                "write `pool.kind: pgbouncer`, or remove `fence`",
+            )
         } else if self.spec.pool.port == METRICS_PORT {
             ("its metrics need the port of the pool", "choose another `pool.port`")
-        } else if cross.to.iter().chain([&self.primary_region]).any(|region| self.endpoint(region).is_none()) {
-            ("it asks every region at its address", "give each region an entry in `crossRegion.endpoints`")
+        } else if cross
+            .to
+            .iter()
+            .chain([&self.primary_region])
+            .any(|region| self.endpoint(region).is_none())
+        {
+            (
+                "it asks every region at its address",
+                "give each region an entry in `crossRegion.endpoints`",
+            )
         } else {
             return None;
         })
@@ -58,18 +78,30 @@ impl Blueprint {
 
     /// Names this database of this environment, alike in all regions.
     pub(crate) fn fence_identity(&self, cluster: &Postgres) -> String {
-        format!("{}/{}/{}/{}", self.name, self.environment.as_deref().unwrap_or("-"), self.namespace, cluster.name)
+        format!(
+            "{}/{}/{}/{}",
+            self.name,
+            self.environment.as_deref().unwrap_or("-"),
+            self.namespace,
+            cluster.name
+        )
     }
 
     /// The value of [`SITE_PARAMETER`], if the cluster has a fence.
     pub(crate) fn fence_site(&self, cluster: &Postgres, region: &Region) -> Option<String> {
-        self.has_fence(cluster).then(|| format!("{}/{}", self.fence_identity(cluster), region.name))
+        self.has_fence(cluster)
+            .then(|| format!("{}/{}", self.fence_identity(cluster), region.name))
     }
 
     /// The regions that the fence of a region asks, with their addresses.
     pub(crate) fn fence_witnesses(&self, cluster: &Postgres, region: &Region) -> Vec<(&str, String)> {
-        let others = self.regions.iter().filter(|other| other.name != region.name && cluster.role(other).is_some());
+        let others = self
+            .regions
+            .iter()
+            .filter(|other| other.name != region.name && cluster.role(other).is_some());
         let asked = others.filter(|_| self.has_fence(cluster));
-        asked.filter_map(|other| Some((other.name.as_str(), cluster.endpoint(&other.name)?))).collect()
+        asked
+            .filter_map(|other| Some((other.name.as_str(), cluster.endpoint(&other.name)?)))
+            .collect()
     }
 }

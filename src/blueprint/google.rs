@@ -33,19 +33,26 @@ impl raw::Blueprint {
             && self.postgres.is_empty()
             && self.brokers.is_empty()
             && self.services.values().all(|service| self.creates_cloud_run(service))
-            && self.redis.values().all(|store| store.platform == StorePlatform::Memorystore)
+            && self
+                .redis
+                .values()
+                .all(|store| store.platform == StorePlatform::Memorystore)
     }
 }
 
 impl Blueprint {
     /// The services that Terraform creates on Cloud Run.
     pub(crate) fn cloud_run(&self) -> impl Iterator<Item = &Service> {
-        self.services.iter().filter(|service| self.spec.creates_cloud_run(&service.spec))
+        self.services
+            .iter()
+            .filter(|service| self.spec.creates_cloud_run(&service.spec))
     }
 
     /// The stores that Terraform creates on Memorystore.
     pub(crate) fn memorystore_instances(&self) -> impl Iterator<Item = &Redis> {
-        self.redis.iter().filter(|store| self.spec.creates_memorystore(&store.spec))
+        self.redis
+            .iter()
+            .filter(|store| self.spec.creates_memorystore(&store.spec))
     }
 }
 
@@ -67,19 +74,31 @@ pub(crate) fn secret_id(reference: &raw::SecretRef) -> String {
 
 /// The name of the zone in Cloud DNS.
 pub(crate) fn managed_zone(dns: &raw::Dns) -> String {
-    dns.managed_zone.as_ref().map_or_else(|| dns.zone.as_str().replace('.', "-"), ToString::to_string)
+    dns.managed_zone
+        .as_ref()
+        .map_or_else(|| dns.zone.as_str().replace('.', "-"), ToString::to_string)
 }
 
 /// A name of at most so many characters that ends in a digest of the whole, so that two names stay apart.
 pub(crate) fn with_digest(name: &str, most: usize) -> String {
-    let digest = name.bytes().fold(0x811c_9dc5_u32, |sum, byte| (sum ^ u32::from(byte)).wrapping_mul(0x0100_0193));
-    let start: String = name.chars().take(most - 9).map(|c| if c.is_ascii_alphanumeric() { c } else { '-' }).collect();
+    let digest = name.bytes().fold(0x811c_9dc5_u32, |sum, byte| {
+        (sum ^ u32::from(byte)).wrapping_mul(0x0100_0193)
+    });
+    let start: String = name
+        .chars()
+        .take(most - 9)
+        .map(|c| if c.is_ascii_alphanumeric() { c } else { '-' })
+        .collect();
     format!("{}-{digest:08x}", start.trim_end_matches('-'))
 }
 
 /// The CPU and memory of an instance. Cloud Run has no requests, so a request counts as the limit.
 pub(crate) fn instance_size(resources: &raw::Resources) -> (Cpu, Bytes) {
-    let cpu = resources.limits.cpu.or(resources.requests.cpu).unwrap_or(Cpu::from_millis(1000));
+    let cpu = resources
+        .limits
+        .cpu
+        .or(resources.requests.cpu)
+        .unwrap_or(Cpu::from_millis(1000));
     (cpu, resources.memory_limit().unwrap_or(Bytes::new(GIB / 2)))
 }
 

@@ -14,12 +14,18 @@ impl Supabase {
 
     /// The host that clients of the database connect to (F-MS-160).
     pub(crate) fn database_host(&self) -> String {
-        self.pooler.as_ref().map_or_else(|| format!("db.{}", self.host()), ToString::to_string)
+        self.pooler
+            .as_ref()
+            .map_or_else(|| format!("db.{}", self.host()), ToString::to_string)
     }
 
     /// The name under which a role logs in there. The shared pooler finds the project by it.
     pub(crate) fn login_name(&self, role: &str) -> String {
-        if self.pooler.is_some() { format!("{role}.{}", self.project) } else { role.to_owned() }
+        if self.pooler.is_some() {
+            format!("{role}.{}", self.project)
+        } else {
+            role.to_owned()
+        }
     }
 
     /// The address of an edge function.
@@ -61,23 +67,33 @@ impl Blueprint {
     /// The database of the Supabase project.
     pub(crate) fn supabase_database(&self) -> Option<&Postgres> {
         self.spec.platform.supabase.as_ref()?;
-        self.postgres.iter().find(|cluster| cluster.spec.manager == Manager::Supabase)
+        self.postgres
+            .iter()
+            .find(|cluster| cluster.spec.manager == Manager::Supabase)
     }
 
     /// The edge functions of the Supabase project.
     pub(crate) fn edge_functions(&self) -> impl Iterator<Item = &Service> {
-        self.hosted_services().filter(|service| service.spec.platform == ServicePlatform::EdgeFunction)
+        self.hosted_services()
+            .filter(|service| service.spec.platform == ServicePlatform::EdgeFunction)
     }
 
     /// The Vercel project with its service.
     pub(crate) fn on_vercel(&self) -> Option<(&Vercel, &Service)> {
         let project = self.spec.platform.vercel.as_ref()?;
-        Some((project, self.services.iter().find(|service| service.spec.platform == ServicePlatform::Vercel)?))
+        Some((
+            project,
+            self.services
+                .iter()
+                .find(|service| service.spec.platform == ServicePlatform::Vercel)?,
+        ))
     }
 
     /// The services in either project.
     pub(crate) fn hosted_services(&self) -> impl Iterator<Item = &Service> {
-        self.services.iter().filter(|service| service.spec.is_hosted(&self.spec.platform))
+        self.services
+            .iter()
+            .filter(|service| service.spec.is_hosted(&self.spec.platform))
     }
 
     /// Whether these two providers run everything, so that no recovery has a cluster or a host to work on.

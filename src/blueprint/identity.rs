@@ -12,8 +12,14 @@ pub(crate) struct IamRoleArn<'a> {
 impl<'a> IamRoleArn<'a> {
     /// Reads `arn:aws:iam::ACCOUNT:role/PATH/NAME`.
     pub(crate) fn parse(arn: &'a str) -> Option<Self> {
-        let (account, rest) = arn.strip_prefix("arn:aws")?.split_once(":iam::")?.1.split_once(":role/")?;
-        let (path, name) = rest.rsplit_once('/').map_or((None, rest), |(path, name)| (Some(path), name));
+        let (account, rest) = arn
+            .strip_prefix("arn:aws")?
+            .split_once(":iam::")?
+            .1
+            .split_once(":role/")?;
+        let (path, name) = rest
+            .rsplit_once('/')
+            .map_or((None, rest), |(path, name)| (Some(path), name));
         let is_account = account.len() == 12 && account.bytes().all(|b| b.is_ascii_digit());
         let is_name = (1..=64).contains(&name.len()) && !name.contains([':', '~']);
         (is_account && is_name).then_some(Self { account, path, name })
@@ -28,7 +34,10 @@ pub(crate) fn is_azure_client_id(identity: &str) -> bool {
 
 impl super::Service {
     pub(crate) fn azure_client_id(&self) -> Option<&str> {
-        self.spec.workload_identity.as_deref().filter(|identity| is_azure_client_id(identity))
+        self.spec
+            .workload_identity
+            .as_deref()
+            .filter(|identity| is_azure_client_id(identity))
     }
 }
 

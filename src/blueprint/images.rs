@@ -38,7 +38,9 @@ impl RegionExtensions {
 /// The host of an image. A first segment that is not a host is an account at Docker Hub.
 pub(crate) fn registry_host(image: &str) -> &str {
     let first = image.split_once('/').map(|(first, _)| first);
-    first.filter(|first| first.contains(['.', ':']) || *first == "localhost").unwrap_or(DOCKER_HUB)
+    first
+        .filter(|first| first.contains(['.', ':']) || *first == "localhost")
+        .unwrap_or(DOCKER_HUB)
 }
 
 /// The rest of an image after a host and any number of whole path segments.
@@ -52,12 +54,19 @@ pub(crate) fn strip_registry(image: &str, prefix: &str) -> Option<String> {
         return strip(image);
     }
     let name = image.strip_prefix("docker.io/").unwrap_or(image);
-    strip(&format!("{DOCKER_HUB}/{}{name}", if name.contains('/') { "" } else { "library/" }))
+    strip(&format!(
+        "{DOCKER_HUB}/{}{name}",
+        if name.contains('/') { "" } else { "library/" }
+    ))
 }
 
 /// Whether an image means the most recent push: it has no digest, and no tag but `latest`.
 pub(crate) fn follows_latest(image: &str) -> bool {
-    let tag = image.rsplit('/').next().and_then(|name| name.split_once(':')).map(|(_, tag)| tag);
+    let tag = image
+        .rsplit('/')
+        .next()
+        .and_then(|name| name.split_once(':'))
+        .map(|(_, tag)| tag);
     !image.contains('@') && tag.is_none_or(|tag| tag == "latest")
 }
 
@@ -65,21 +74,31 @@ pub(crate) fn follows_latest(image: &str) -> bool {
 pub(crate) type WrittenImage<'a> = (&'a str, Path);
 
 fn written<'a>(fields: impl IntoIterator<Item = (Option<&'a Image>, Path)>) -> Vec<WrittenImage<'a>> {
-    fields.into_iter().filter_map(|(image, at)| Some((image?.as_str(), at))).collect()
+    fields
+        .into_iter()
+        .filter_map(|(image, at)| Some((image?.as_str(), at)))
+        .collect()
 }
 
 impl Service {
     /// The images of all its containers.
     pub(crate) fn images(&self, region: Option<&Region>) -> Vec<WrittenImage<'_>> {
         let mut all = written([(self.spec.image.as_ref(), path!["services", self.name, "image"])]);
-        let Some(fields) = self.pod_fields(region) else { return all };
+        let Some(fields) = self.pod_fields(region) else {
+            return all;
+        };
         let adopted = self.spec.adopted.as_ref().and_then(|adopted| adopted.image.as_deref());
         all.extend(adopted.map(|image| (image, fields.source(&path!["image"]))));
         if fields.container.field("image").is_string() {
             all.clear();
         }
         for (container, at) in fields.containers() {
-            all.extend(container.field("image").as_str().map(|image| (image, fields.source(&at.key("image")))));
+            all.extend(
+                container
+                    .field("image")
+                    .as_str()
+                    .map(|image| (image, fields.source(&at.key("image")))),
+            );
         }
         all
     }
@@ -88,13 +107,19 @@ impl Service {
 impl Blueprint {
     /// The address from which a region pulls an image.
     pub(crate) fn image_in(&self, region: &Region, image: &str) -> String {
-        let mirrored = self.extensions.regions.get(&region.name).and_then(|own| own.mirrored_image(image));
+        let mirrored = self
+            .extensions
+            .regions
+            .get(&region.name)
+            .and_then(|own| own.mirrored_image(image));
         mirrored.map_or_else(|| image.to_owned(), |(_, address)| address)
     }
 
     /// The same for an optional field, which validation requires wherever it is rendered.
     pub(crate) fn required_image_in(&self, region: &Region, image: Option<&Image>) -> String {
-        image.map(|image| self.image_in(region, image.as_str())).unwrap_or_default()
+        image
+            .map(|image| self.image_in(region, image.as_str()))
+            .unwrap_or_default()
     }
 
     /// The images without which a cluster serves no client. A pod is not ready without its exporters.
@@ -106,13 +131,23 @@ impl Blueprint {
         let spec = &cluster.spec;
         let mut all = written([(spec.image.as_ref(), at.key("image"))]);
         if cluster.uses_cnpg() {
-            all.extend(cluster.has_pool().then(|| (cloudnative::pool_image(spec), at.key("pool").key("image"))));
+            all.extend(
+                cluster
+                    .has_pool()
+                    .then(|| (cloudnative::pool_image(spec), at.key("pool").key("image"))),
+            );
             return all;
         }
         let has_etcd = spec.consensus.kind == ConsensusKind::Etcd;
         all.extend(written([
-            (spec.consensus.image.as_ref().filter(|_| has_etcd), at.key("consensus").key("image")),
-            (spec.pool.image.as_ref().filter(|_| cluster.has_pool()), at.key("pool").key("image")),
+            (
+                spec.consensus.image.as_ref().filter(|_| has_etcd),
+                at.key("consensus").key("image"),
+            ),
+            (
+                spec.pool.image.as_ref().filter(|_| cluster.has_pool()),
+                at.key("pool").key("image"),
+            ),
             (spec.router.image.as_ref(), at.key("router").key("image")),
         ]));
         if let Some(monitoring) = self.spec.prometheus() {
@@ -120,8 +155,14 @@ impl Blueprint {
             let exporters = &monitoring.exporters;
             all.extend(written([
                 (exporters.postgres.as_ref(), at.key("postgres")),
-                (exporters.pgbouncer.as_ref().filter(|_| cluster.has_pool()), at.key("pgbouncer")),
-                (exporters.pgbackrest.as_ref().filter(|_| spec.backup.is_some()), at.key("pgbackrest")),
+                (
+                    exporters.pgbouncer.as_ref().filter(|_| cluster.has_pool()),
+                    at.key("pgbouncer"),
+                ),
+                (
+                    exporters.pgbackrest.as_ref().filter(|_| spec.backup.is_some()),
+                    at.key("pgbackrest"),
+                ),
             ]));
         }
         all
@@ -129,7 +170,10 @@ impl Blueprint {
 
     /// The images of a Redis node.
     pub(crate) fn redis_images<'a>(&'a self, store: &'a Redis) -> Vec<WrittenImage<'a>> {
-        let exporter = self.spec.prometheus().and_then(|monitoring| monitoring.exporters.redis.as_ref());
+        let exporter = self
+            .spec
+            .prometheus()
+            .and_then(|monitoring| monitoring.exporters.redis.as_ref());
         let fields = [
             (store.spec.image.as_ref(), path!["redis", store.name, "image"]),
             (exporter, path!["monitoring", "exporters", "redis"]),
@@ -139,14 +183,22 @@ impl Blueprint {
 
     /// Every image of every region. An image occurs once for each use.
     pub(crate) fn all_images(&self) -> impl Iterator<Item = WrittenImage<'_>> {
-        let with_block = self.services.iter().chain(&self.jobs).filter(|service| service.block.is_some());
+        let with_block = self
+            .services
+            .iter()
+            .chain(&self.jobs)
+            .filter(|service| service.block.is_some());
         let elsewhere = with_block.flat_map(|it| self.regions[1..].iter().flat_map(|region| it.images(Some(region))));
         self.images_in(self.primary()).chain(elsewhere)
     }
 
     /// The images that a region needs to run everything.
     pub(crate) fn images_in(&self, region: &Region) -> impl Iterator<Item = WrittenImage<'_>> {
-        self.services.iter().chain(&self.jobs).flat_map(|it| it.images(Some(region))).chain(self.store_images())
+        self.services
+            .iter()
+            .chain(&self.jobs)
+            .flat_map(|it| it.images(Some(region)))
+            .chain(self.store_images())
     }
 
     /// The images of data stores, their exporters and their backup jobs.

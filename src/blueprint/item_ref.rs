@@ -40,27 +40,47 @@ impl<'a> ItemRef<'a> {
 
     /// The name in `services.NAME`.
     pub(crate) fn service_name(text: &'a str) -> Option<&'a str> {
-        if let Self::Service(name) = Self::parse(text)? { Some(name) } else { None }
+        if let Self::Service(name) = Self::parse(text)? {
+            Some(name)
+        } else {
+            None
+        }
     }
 
     /// The name in `brokers.NAME`.
     pub(crate) fn broker_name(text: &'a str) -> Option<&'a str> {
-        if let Self::Broker(name) = Self::parse(text)? { Some(name) } else { None }
+        if let Self::Broker(name) = Self::parse(text)? {
+            Some(name)
+        } else {
+            None
+        }
     }
 
     /// The name in `storage.NAME`.
     pub(crate) fn storage_name(text: &'a str) -> Option<&'a str> {
-        if let Self::Storage(name) = Self::parse(text)? { Some(name) } else { None }
+        if let Self::Storage(name) = Self::parse(text)? {
+            Some(name)
+        } else {
+            None
+        }
     }
 
     /// The name in `stores.NAME`.
     pub(crate) fn store_name(text: &'a str) -> Option<&'a str> {
-        if let Self::Store(name) = Self::parse(text)? { Some(name) } else { None }
+        if let Self::Store(name) = Self::parse(text)? {
+            Some(name)
+        } else {
+            None
+        }
     }
 
     /// The name in `external.NAME`.
     pub(crate) fn external_name(text: &'a str) -> Option<&'a str> {
-        if let Self::External(name) = Self::parse(text)? { Some(name) } else { None }
+        if let Self::External(name) = Self::parse(text)? {
+            Some(name)
+        } else {
+            None
+        }
     }
 }
 
@@ -87,7 +107,9 @@ mod tests {
 
     #[test]
     fn every_section_round_trips() {
-        for section in ["services", "postgres", "redis", "brokers", "storage", "external", "backup", "platform"] {
+        for section in [
+            "services", "postgres", "redis", "brokers", "storage", "external", "backup", "platform",
+        ] {
             let text = format!("{section}.main");
             assert_eq!(ItemRef::parse(&text).unwrap().to_string(), text);
         }

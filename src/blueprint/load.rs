@@ -62,7 +62,10 @@ impl Decoded {
                 Err(broken) => (broken.text, Some(Fault::NotUtf8 { at: broken.at, wide })),
             }
         };
-        Self { input: Input { name, text, directory }, fault }
+        Self {
+            input: Input { name, text, directory },
+            fault,
+        }
     }
 }
 
@@ -110,7 +113,16 @@ pub fn parse_decoded(inputs: Vec<Decoded>) -> Files {
 
 /// Parses a base that hagen wrote, which may be larger than a blueprint's file, and its overlays.
 pub(crate) fn parse_generated(base: Input, overlays: &[Decoded]) -> Files {
-    parse_inputs([Decoded { input: base, fault: None }].into_iter().chain(overlays.iter().cloned()).collect(), true)
+    parse_inputs(
+        [Decoded {
+            input: base,
+            fault: None,
+        }]
+        .into_iter()
+        .chain(overlays.iter().cloned())
+        .collect(),
+        true,
+    )
 }
 
 fn parse_inputs(inputs: Vec<Decoded>, is_first_generated: bool) -> Files {
@@ -163,8 +175,17 @@ fn parse_inputs(inputs: Vec<Decoded>, is_first_generated: bool) -> Files {
 
 /// Reports the first invalid byte of a file; the text has U+FFFD there.
 fn not_utf8(source: &Source, file: u32, at: usize, wide: bool) -> Diagnostic {
-    let end = at + source.text.get(at..).and_then(|rest| rest.chars().next()).map_or(0, char::len_utf8);
-    let span = Span { file, start: at as u32, end: end as u32 };
+    let end = at
+        + source
+            .text
+            .get(at..)
+            .and_then(|rest| rest.chars().next())
+            .map_or(0, char::len_utf8);
+    let span = Span {
+        file,
+        start: at as u32,
+        end: end as u32,
+    };
     let problem = |title: &str| Diagnostic::error("BP001", Place::Span(span), title).fix("save the file as UTF-8");
     if wide {
         problem("the file is not UTF-16 from here on").because("its byte-order mark declares UTF-16")
@@ -180,7 +201,10 @@ fn check_overlay_version(overlay: &Node) -> Option<Diagnostic> {
         Some(node) if node.scalar().is_some_and(|version| &*version.text == "hagen.dev/v1") => return None,
         Some(node) => Diagnostic::error("BP017", Place::Span(node.span), "this `apiVersion` is not supported"),
         None => {
-            let start = Span { end: overlay.span.start, ..overlay.span };
+            let start = Span {
+                end: overlay.span.start,
+                ..overlay.span
+            };
             Diagnostic::error("BP008", Place::Span(start), "`apiVersion` is missing in this overlay")
         }
     };
@@ -189,7 +213,10 @@ fn check_overlay_version(overlay: &Node) -> Option<Diagnostic> {
 
 /// A file beside a base that is neither base nor overlay.
 fn unclear_kind(node: &Node) -> Diagnostic {
-    let start = Span { end: node.span.start, ..node.span };
+    let start = Span {
+        end: node.span.start,
+        ..node.span
+    };
     let (place, title) = match node.get("kind") {
         Some(kind) => (kind.span, "this file is neither a blueprint nor an overlay"),
         None => (start, "this file has no `kind`"),
@@ -202,7 +229,11 @@ fn unclear_kind(node: &Node) -> Diagnostic {
 impl Files {
     /// The environments that a base with its overlays has.
     pub fn environments(&self, base: usize) -> Vec<String> {
-        let nodes = self.bases.get(base).into_iter().chain(self.overlays.iter().map(|(node, _)| node));
+        let nodes = self
+            .bases
+            .get(base)
+            .into_iter()
+            .chain(self.overlays.iter().map(|(node, _)| node));
         let maps = nodes.filter_map(|node| node.get("environments").and_then(Node::map));
         let mut names: Vec<String> = maps.flatten().map(|entry| entry.key.to_string()).collect();
         names.sort_unstable();
@@ -238,7 +269,10 @@ impl Files {
 
     fn load_environment(&self, base: usize, environment: Option<&str>, beside: bool) -> Loaded {
         let mut problems = self.problems.clone();
-        let empty = Node { span: Span::default(), kind: NodeKind::Map(Vec::new()) };
+        let empty = Node {
+            span: Span::default(),
+            kind: NodeKind::Map(Vec::new()),
+        };
         let mut root = self.bases.get(base).cloned();
         if root.is_none() && !self.unreadable {
             let span = self
@@ -264,7 +298,10 @@ impl Files {
             }
             problems.append(&mut merge.problems);
         }
-        let document = Document { sources: self.sources.clone(), root: root.unwrap_or(empty) };
+        let document = Document {
+            sources: self.sources.clone(),
+            root: root.unwrap_or(empty),
+        };
         let mut blueprint = None;
         let mut misspellings = SideTable::default();
         if let Some(problem) = check_section_sizes(&document.root) {
@@ -289,7 +326,12 @@ impl Files {
                 && let Some(name) = environment
                 && let Some(base) = &target
             {
-                problems.extend(environment::shared(blueprint, name, base, &environment::Target::of(&document.root)));
+                problems.extend(environment::shared(
+                    blueprint,
+                    name,
+                    base,
+                    &environment::Target::of(&document.root),
+                ));
             }
         }
         limit::truncate(&mut problems);
@@ -300,15 +342,27 @@ impl Files {
             explain_lookalike(&document.sources, &misspellings, problem);
         }
         sort(&document, &mut problems);
-        Loaded { environment: environment.map(str::to_owned), document, blueprint, problems }
+        Loaded {
+            environment: environment.map(str::to_owned),
+            document,
+            blueprint,
+            problems,
+        }
     }
 
     fn merge_overlays(&self, root: &mut Node, merge: &mut Merge) {
         for (at, (overlay, directory)) in self.overlays.iter().enumerate() {
             let Some(directory) = directory else { continue };
-            let beside = self.overlays[..at].iter().filter(|(_, other)| other.as_ref() == Some(directory));
+            let beside = self.overlays[..at]
+                .iter()
+                .filter(|(_, other)| other.as_ref() == Some(directory));
             for (other, _) in beside {
-                conflicts(&strip_header(other), &strip_header(overlay), &Path::root(), &mut merge.problems);
+                conflicts(
+                    &strip_header(other),
+                    &strip_header(overlay),
+                    &Path::root(),
+                    &mut merge.problems,
+                );
             }
         }
         for (overlay, _) in &self.overlays {
@@ -348,9 +402,15 @@ const MAX_RELATED: usize = 100;
 /// An entry takes kilobytes once it is resolved, even if it is empty. So many valid ones do not fit into a file.
 fn check_section_sizes(root: &Node) -> Option<Diagnostic> {
     const MAX_ENTRIES: usize = 50_000;
-    let mut sizes = root.map()?.iter().filter_map(|section| Some((section, section.value.map()?.len())));
+    let mut sizes = root
+        .map()?
+        .iter()
+        .filter_map(|section| Some((section, section.value.map()?.len())));
     let (section, size) = sizes.find(|(_, size)| *size > MAX_ENTRIES)?;
-    let title = format!("`{}` has {size} entries, but the limit is {MAX_ENTRIES}", section.key.escape_debug());
+    let title = format!(
+        "`{}` has {size} entries, but the limit is {MAX_ENTRIES}",
+        section.key.escape_debug()
+    );
     let problem = Diagnostic::error("BP307", Place::Span(section.key_span), title)
         .because("hagen stopped here, and checked none of them")
         .fix("split the system into several blueprints, or correct the program that wrote this file");
@@ -362,8 +422,11 @@ fn check_not_empty(blueprint: &Blueprint) -> Option<Diagnostic> {
     let spec = &blueprint.spec;
     let empty =
         spec.services.is_empty() && spec.postgres.is_empty() && spec.redis.is_empty() && spec.storage.is_empty();
-    let problem =
-        Diagnostic::warning("BP136", Place::Key(Path::root().key("regions")), "nothing runs in these regions");
+    let problem = Diagnostic::warning(
+        "BP136",
+        Place::Key(Path::root().key("regions")),
+        "nothing runs in these regions",
+    );
     (empty && blueprint.extensions.stores.is_empty()).then(|| {
         problem
             .because("the blueprint has no `services`, `postgres` or `redis`, so there is almost nothing to render")
@@ -381,10 +444,16 @@ fn resolve_repaired(
     repaired: &validate::Repaired,
     schema_errors: &[Diagnostic],
 ) -> Vec<Diagnostic> {
-    let Some(root) = schema_errors.is_empty().then_some(&written.root).or(repaired.root.as_ref()) else {
+    let Some(root) = schema_errors
+        .is_empty()
+        .then_some(&written.root)
+        .or(repaired.root.as_ref())
+    else {
         return Vec::new();
     };
-    let Ok((spec, extensions)) = extensions::deserialize(root) else { return Vec::new() };
+    let Ok((spec, extensions)) = extensions::deserialize(root) else {
+        return Vec::new();
+    };
     let (_, problems) = resolve::resolve_extended(spec, extensions, None, &repaired.dropped);
     let stand_ins: BTreeSet<&Path> = repaired.stand_ins.iter().collect();
     let dropped: BTreeSet<&Path> = repaired.dropped.iter().collect();
@@ -393,7 +462,9 @@ fn resolve_repaired(
         !set.is_empty() && std::iter::successors(Some(path.clone()), Path::parent).any(|part| set.contains(&part))
     };
     let below = |set: &BTreeSet<&Path>, path: &Path| {
-        set.range::<Path, _>(path..).next().is_some_and(|next| next.starts_with(path))
+        set.range::<Path, _>(path..)
+            .next()
+            .is_some_and(|next| next.starts_with(path))
     };
     let touched = |place: &Place| {
         let path = match place {
@@ -402,10 +473,19 @@ fn resolve_repaired(
         };
         above(&stand_ins, path) || below(&stand_ins, path) || above(&dropped, path)
     };
-    let unknown = |path: &Path| [&stand_ins, &dropped].iter().any(|set| above(set, path) || below(set, path));
-    let document = Document { sources: written.sources.clone(), root: root.clone() };
+    let unknown = |path: &Path| {
+        [&stand_ins, &dropped]
+            .iter()
+            .any(|set| above(set, path) || below(set, path))
+    };
+    let document = Document {
+        sources: written.sources.clone(),
+        root: root.clone(),
+    };
     // A missing field is reported at its parent, which must not hide the parent's other problems.
-    let present = schema_errors.iter().filter(|problem| problem.id != "BP008" || problem.rests_on.is_empty());
+    let present = schema_errors
+        .iter()
+        .filter(|problem| problem.id != "BP008" || problem.rests_on.is_empty());
     let reported: HashSet<Span> = present.map(|problem| document.span(&problem.primary.place)).collect();
     let is_independent = |p: &Diagnostic| {
         !touched(&p.primary.place)
@@ -431,12 +511,15 @@ fn label_defaults(document: &Document, problem: &mut Diagnostic) {
 /// Explains a rejected key or value that contains a lookalike character.
 fn explain_lookalike(sources: &[Source], misspellings: &SideTable<()>, problem: &mut Diagnostic) {
     const SCHEMA_CHECKS: [&str; 7] = ["BP006", "BP007", "BP009", "BP015", "BP017", "BP018", "BP019"];
-    let Place::Span(span) = problem.primary.place else { return };
+    let Place::Span(span) = problem.primary.place else {
+        return;
+    };
     if !SCHEMA_CHECKS.contains(&&*problem.id) {
         return;
     }
-    let text =
-        sources.get(span.file as usize).and_then(|source| source.text.get(span.start as usize..span.end as usize));
+    let text = sources
+        .get(span.file as usize)
+        .and_then(|source| source.text.get(span.start as usize..span.end as usize));
     if let Some(lookalike) = text.and_then(alike::in_value) {
         problem.why = Some(lookalike.said);
         if !misspellings.contains(problem) {

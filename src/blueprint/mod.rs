@@ -150,9 +150,20 @@ impl Region {
     /// or its own name.
     pub fn aws_region(&self) -> &str {
         let own = std::iter::once(self.name.as_str());
-        let of_zones = self.spec.zones.iter().filter_map(|zone| zone.strip_suffix(|c: char| c.is_ascii_lowercase()));
-        let of_balancer = self.spec.load_balancer.iter().flat_map(|balancer| balancer.dns_name.as_str().split('.'));
-        own.chain(of_zones).chain(of_balancer).find(|word| is_aws_region(word)).unwrap_or(&self.name)
+        let of_zones = self
+            .spec
+            .zones
+            .iter()
+            .filter_map(|zone| zone.strip_suffix(|c: char| c.is_ascii_lowercase()));
+        let of_balancer = self
+            .spec
+            .load_balancer
+            .iter()
+            .flat_map(|balancer| balancer.dns_name.as_str().split('.'));
+        own.chain(of_zones)
+            .chain(of_balancer)
+            .find(|word| is_aws_region(word))
+            .unwrap_or(&self.name)
     }
 
     /// Whether a provider's region, as destinations of backups name it, is this one: by its name here, or by AWS's.
@@ -167,7 +178,9 @@ impl Region {
                 let near = destination.near(to);
                 // Bucket clients need the provider's name for the region.
                 raw::Near {
-                    region: near.region.map(|region| if region == to { self.aws_region() } else { region }),
+                    region: near
+                        .region
+                        .map(|region| if region == to { self.aws_region() } else { region }),
                     ..near
                 }
             }
@@ -182,7 +195,11 @@ impl Region {
 
     /// The share of the primary's replicas that always runs here.
     pub fn warm(&self) -> Percent {
-        if self.is_primary() { Percent::whole(100) } else { self.spec.warm.unwrap_or(Percent::whole(100)) }
+        if self.is_primary() {
+            Percent::whole(100)
+        } else {
+            self.spec.warm.unwrap_or(Percent::whole(100))
+        }
     }
 }
 
@@ -224,7 +241,11 @@ impl Blueprint {
     /// The level that the pods of services and jobs must meet.
     pub(crate) fn pod_security_level(&self) -> PodSecurityLevel {
         let is_shared = self.spec.platform.shared_namespace;
-        let usual = if is_shared { PodSecurityLevel::Privileged } else { PodSecurityLevel::Restricted };
+        let usual = if is_shared {
+            PodSecurityLevel::Privileged
+        } else {
+            PodSecurityLevel::Restricted
+        };
         self.extensions.platform.pod_security.unwrap_or(usual)
     }
 
@@ -235,7 +256,10 @@ impl Blueprint {
 
     /// The service of that name.
     pub fn service(&self, name: &str) -> Option<&Service> {
-        self.services.binary_search_by(|s| s.name.as_str().cmp(name)).ok().map(|i| &self.services[i])
+        self.services
+            .binary_search_by(|s| s.name.as_str().cmp(name))
+            .ok()
+            .map(|i| &self.services[i])
     }
 
     /// The PostgreSQL cluster of that name.

@@ -3,8 +3,17 @@
 use super::{Region, raw};
 
 /// The placeholders without a name of the user's in them.
-pub(crate) const KNOWN: [&str; 9] =
-    ["name", "namespace", "region", "context", "kubernetes", "zones", "nodes.count", "nodes.cpu", "nodes.memory"];
+pub(crate) const KNOWN: [&str; 9] = [
+    "name",
+    "namespace",
+    "region",
+    "context",
+    "kubernetes",
+    "zones",
+    "nodes.count",
+    "nodes.cpu",
+    "nodes.memory",
+];
 
 /// A part of an input's value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,7 +30,9 @@ pub(crate) enum InputSegment<'a> {
 /// Whether Terraform takes a word as the name of a variable or an output.
 pub(crate) fn is_identifier(word: &str) -> bool {
     word.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_')
-        && word.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '-'))
+        && word
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '-'))
 }
 
 /// Splits a value at its placeholders. Braces around anything but dotted names stay text, so JSON passes unchanged.
@@ -30,7 +41,10 @@ pub(crate) fn split_placeholders(value: &str) -> Vec<InputSegment<'_>> {
     let mut done = 0;
     for (at, _) in value.match_indices('{') {
         let rest = &value[at + 1..];
-        let Some(inside) = rest.find(['{', '}']).filter(|end| rest[*end..].starts_with('}')).map(|end| &rest[..end])
+        let Some(inside) = rest
+            .find(['{', '}'])
+            .filter(|end| rest[*end..].starts_with('}'))
+            .map(|end| &rest[..end])
         else {
             continue;
         };
@@ -63,8 +77,13 @@ pub(crate) fn placeholder_value<'a>(
     region: &'a Region,
     name: &str,
 ) -> Result<PlaceholderValue<'a>, &'static str> {
-    let primary = spec.regions.values().find(|other| other.role == raw::RegionRole::Primary);
-    let inherited = primary.filter(|_| region.spec.role == raw::RegionRole::Reserve).and_then(|other| other.nodes);
+    let primary = spec
+        .regions
+        .values()
+        .find(|other| other.role == raw::RegionRole::Primary);
+    let inherited = primary
+        .filter(|_| region.spec.role == raw::RegionRole::Reserve)
+        .and_then(|other| other.nodes);
     let nodes = region.spec.nodes.or(inherited).ok_or("nodes");
     Ok(match name {
         "name" => PlaceholderValue::Text(spec.metadata.name.as_str()),
@@ -91,7 +110,10 @@ mod tests {
             split_placeholders("{name}-{var.a}{module.b.c}"),
             [Value("name"), Text("-"), Variable("a"), Output("b", "c")]
         );
-        assert_eq!(split_placeholders(r#"{"a": "{region}"}"#), [Text(r#"{"a": ""#), Value("region"), Text(r#""}"#)]);
+        assert_eq!(
+            split_placeholders(r#"{"a": "{region}"}"#),
+            [Text(r#"{"a": ""#), Value("region"), Text(r#""}"#)]
+        );
         assert_eq!(split_placeholders(""), [Text("")]);
     }
 }

@@ -90,8 +90,16 @@ pub fn postgres_backup_tls(name: &str) -> String {
 /// 63.
 fn bounded_name(name: &str, kind: &str) -> String {
     let long = format!("postgres-{name}-{kind}");
-    let kind = if long.len() > 52 { &kind[..kind.len().min(8)] } else { kind };
-    if long.len() > 52 { format!("pg-{name}-{kind}") } else { long }
+    let kind = if long.len() > 52 {
+        &kind[..kind.len().min(8)]
+    } else {
+        kind
+    };
+    if long.len() > 52 {
+        format!("pg-{name}-{kind}")
+    } else {
+        long
+    }
 }
 /// Patroni's scope. No Service may have this name: with the Kubernetes DCS Patroni keeps its leader key there.
 pub fn patroni_scope(name: &str) -> String {
@@ -99,7 +107,10 @@ pub fn patroni_scope(name: &str) -> String {
 }
 /// The ConfigMaps that Patroni keeps of a scope, where the Kubernetes API is its store.
 pub fn patroni_config_maps(scope: &str) -> Vec<String> {
-    ["config", "failover", "leader", "sync"].iter().map(|key| format!("{scope}-{key}")).collect()
+    ["config", "failover", "leader", "sync"]
+        .iter()
+        .map(|key| format!("{scope}-{key}"))
+        .collect()
 }
 /// The pgBackRest stanza of a PostgreSQL cluster.
 pub fn stanza(name: &str) -> String {
@@ -147,7 +158,11 @@ pub fn env_prefix(name: &str) -> String {
 }
 /// The host name of a DNS record: `@` is the zone itself.
 pub fn record_host(label: &str, zone: &str) -> String {
-    if label == "@" { zone.to_owned() } else { format!("{label}.{zone}") }
+    if label == "@" {
+        zone.to_owned()
+    } else {
+        format!("{label}.{zone}")
+    }
 }
 /// The name of one region's share of a public host: it leads to that region whatever DNS answers for the host itself.
 /// Health checks ask for it, and so do people; the region's routes and certificate must accept it beside the host.
@@ -238,7 +253,13 @@ pub fn subscriber_slot(region: &str) -> String {
 }
 /// A slot's name: lower-case letters, digits and `_` only, at most 63.
 fn slot_name(kind: &str, region: &str) -> String {
-    let plain = |c: char| if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { '_' };
+    let plain = |c: char| {
+        if c.is_ascii_alphanumeric() {
+            c.to_ascii_lowercase()
+        } else {
+            '_'
+        }
+    };
     format!("{kind}_{region}").chars().map(plain).take(63).collect()
 }
 /// A PrometheusRule or ScrapeConfig of a topic.
@@ -274,7 +295,9 @@ pub(crate) fn is_dns_label(text: &str) -> bool {
 }
 
 pub(crate) fn is_label_key(text: &str) -> bool {
-    let (prefix, name) = text.split_once('/').map_or((None, text), |(prefix, name)| (Some(prefix), name));
+    let (prefix, name) = text
+        .split_once('/')
+        .map_or((None, text), |(prefix, name)| (Some(prefix), name));
     !name.is_empty() && is_label_value(name) && prefix.is_none_or(|prefix| prefix.split('.').all(is_dns_label))
 }
 
@@ -308,7 +331,12 @@ pub(crate) fn default_port(scheme: &str) -> Option<u16> {
 pub fn host_and_port(url: &str) -> (&str, u16) {
     let url = UrlParts::split(url);
     let (host, port) = url.host_and_port();
-    (host, port.and_then(|port| port.parse().ok()).or_else(|| default_port(url.scheme?)).unwrap_or(443))
+    (
+        host,
+        port.and_then(|port| port.parse().ok())
+            .or_else(|| default_port(url.scheme?))
+            .unwrap_or(443),
+    )
 }
 
 /// A systemd unit of a PostgreSQL cluster, without the suffix.

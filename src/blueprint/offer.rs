@@ -168,8 +168,15 @@ pub(crate) struct CopyLimit {
 /// The exporter that brings a store's metrics to Prometheus (F-MS-149).
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum MetricSource {
-    CloudWatch { namespace: &'static str, dimension: &'static str, per_node: bool },
-    Stackdriver { prefix: &'static str, label: &'static str },
+    CloudWatch {
+        namespace: &'static str,
+        dimension: &'static str,
+        per_node: bool,
+    },
+    Stackdriver {
+        prefix: &'static str,
+        label: &'static str,
+    },
 }
 
 /// What a metric says.
@@ -197,7 +204,12 @@ pub(crate) struct ProviderMetric {
 }
 
 const fn metric(gauge: Gauge, name: &'static str, statistic: &'static str, unit: u64) -> ProviderMetric {
-    ProviderMetric { gauge, name, statistic, unit }
+    ProviderMetric {
+        gauge,
+        name,
+        statistic,
+        unit,
+    }
 }
 
 const CPU: ProviderMetric = metric(Gauge::Cpu, "CPUUtilization", "Maximum", 100);
@@ -225,7 +237,10 @@ const RDS: Offer = Offer {
         metric(Gauge::Lag, "ReplicaLag", "Maximum", 1),
     ],
     shard_lag_metric: None,
-    min_lag_threshold: Some((Duration::from_secs(360), "an idle RDS replica reports up to 5 min (F-MS-140)")),
+    min_lag_threshold: Some((
+        Duration::from_secs(360),
+        "an idle RDS replica reports up to 5 min (F-MS-140)",
+    )),
     reader_infix: None,
     copy_limit: None,
     backup_location: BackupLocation::StoreRegion,
@@ -360,7 +375,11 @@ const ELASTICACHE: Offer = Offer {
         dimension: "CacheClusterId",
         per_node: true,
     }),
-    metrics: &[ENGINE_CPU, MEMORY, metric(Gauge::Lag, "GlobalDatastoreReplicationLag", "Maximum", 1)],
+    metrics: &[
+        ENGINE_CPU,
+        MEMORY,
+        metric(Gauge::Lag, "GlobalDatastoreReplicationLag", "Maximum", 1),
+    ],
     shard_lag_metric: None,
     min_lag_threshold: None,
     reader_infix: None,

@@ -65,7 +65,12 @@ const TIMES: [&str; 15] = [
 
 /// Whether PostgreSQL, run by Patroni, can start with this value.
 pub fn check(name: &str, value: &str) -> Result<(), UnitError> {
-    let error = |problem: &str, fix: String| Err(UnitError { problem: problem.to_owned(), fix });
+    let error = |problem: &str, fix: String| {
+        Err(UnitError {
+            problem: problem.to_owned(),
+            fix,
+        })
+    };
     let text = value.trim();
     if name == "wal_level" {
         return match text {
@@ -80,12 +85,17 @@ pub fn check(name: &str, value: &str) -> Result<(), UnitError> {
             ),
         };
     }
-    let end = text.find(|c: char| !(c.is_ascii_digit() || c == '.' || c == '-' || c == '+')).unwrap_or(text.len());
+    let end = text
+        .find(|c: char| !(c.is_ascii_digit() || c == '.' || c == '-' || c == '+'))
+        .unwrap_or(text.len());
     let number = &text[..end];
     let unit = text[end..].trim_start();
     let is_number = number.parse::<f64>().is_ok();
     if COUNTS.contains(&name) && !(is_number && unit.is_empty()) {
-        return error("PostgreSQL requires a whole number here", "write digits only: `100`".to_owned());
+        return error(
+            "PostgreSQL requires a whole number here",
+            "write digits only: `100`".to_owned(),
+        );
     }
     if SIZES.contains(&name) && !(is_number && postgres_size_unit(unit, 1).is_some()) {
         let near = match unit.to_ascii_lowercase().trim_end_matches('b') {
@@ -95,10 +105,14 @@ pub fn check(name: &str, value: &str) -> Result<(), UnitError> {
             "t" | "ti" => Some("TB"),
             _ => None,
         };
-        let fix = near
-            .filter(|_| is_number)
-            .map_or_else(|| "write an amount as `256MB` or `4GB`".to_owned(), |unit| format!("write `{number}{unit}`"));
-        return error("PostgreSQL accepts only the units B, kB, MB, GB and TB, which are case-sensitive", fix);
+        let fix = near.filter(|_| is_number).map_or_else(
+            || "write an amount as `256MB` or `4GB`".to_owned(),
+            |unit| format!("write `{number}{unit}`"),
+        );
+        return error(
+            "PostgreSQL accepts only the units B, kB, MB, GB and TB, which are case-sensitive",
+            fix,
+        );
     }
     if TIMES.contains(&name) && !(is_number && postgres_time_unit(unit, 1).is_some()) {
         let near = matches!(unit, "m" | "minute" | "minutes").then(|| format!("write `{number}min`"));
@@ -137,7 +151,10 @@ mod tests {
             ("checkpoint_timeout", "15m", "`15min`"),
             ("wal_level", "minimal", "replica"),
         ] {
-            assert!(check(name, value).is_err_and(|error| error.fix.contains(fix)), "{name} = {value}");
+            assert!(
+                check(name, value).is_err_and(|error| error.fix.contains(fix)),
+                "{name} = {value}"
+            );
         }
     }
 }

@@ -88,20 +88,42 @@ pub fn zone_losses(nodes: &[Node], zones: &[String]) -> Vec<ZoneLoss> {
         let primaries_lost = primaries.iter().filter(|p| p.zone == *zone).count();
         let shard_of = |p: &&Node| p.shard;
         let survivor = |shard: u32| nodes.iter().find(|n| n.shard == shard && n.zone != *zone);
-        let shards_lost: Vec<u32> = primaries.iter().map(shard_of).filter(|shard| survivor(*shard).is_none()).collect();
+        let shards_lost: Vec<u32> = primaries
+            .iter()
+            .map(shard_of)
+            .filter(|shard| survivor(*shard).is_none())
+            .collect();
         // A primary elsewhere goes on; of a lost one any replica may be elected: the offset decides, and then chance
         // (F-RD-05). So a zone counts all primaries that it can come to hold.
         let successors = |p: &Node| -> Vec<&Node> {
             let here = |n: &&Node| n.shard == p.shard && n.zone != *zone && (p.zone == *zone || n.is_primary());
             nodes.iter().filter(here).collect()
         };
-        let after: Vec<Vec<&Node>> =
-            primaries.iter().map(|p| successors(p)).filter(|successors| !successors.is_empty()).collect();
-        let left_by =
-            |next: &String| after.iter().filter(|successors| successors.iter().all(|n| n.zone != *next)).count();
-        let next_stops = zones.iter().filter(|next| *next != zone && left_by(next) < majority).cloned().collect();
+        let after: Vec<Vec<&Node>> = primaries
+            .iter()
+            .map(|p| successors(p))
+            .filter(|successors| !successors.is_empty())
+            .collect();
+        let left_by = |next: &String| {
+            after
+                .iter()
+                .filter(|successors| successors.iter().all(|n| n.zone != *next))
+                .count()
+        };
+        let next_stops = zones
+            .iter()
+            .filter(|next| *next != zone && left_by(next) < majority)
+            .cloned()
+            .collect();
         let primaries_left = primaries.len() - primaries_lost;
-        ZoneLoss { zone: zone.clone(), primaries_lost, primaries_left, majority, shards_lost, next_stops }
+        ZoneLoss {
+            zone: zone.clone(),
+            primaries_lost,
+            primaries_left,
+            majority,
+            shards_lost,
+            next_stops,
+        }
     };
     zones.iter().map(lose).collect()
 }
@@ -131,7 +153,11 @@ pub fn sentinels(redis: &Redis, region: &Region) -> Vec<Sentinel> {
     if !spec.is_sentinel() {
         return Vec::new();
     }
-    let own = spec.sentinel.as_ref().map(|sentinel| &sentinel.hosts).filter(|hosts| !hosts.is_empty());
+    let own = spec
+        .sentinel
+        .as_ref()
+        .map(|sentinel| &sentinel.hosts)
+        .filter(|hosts| !hosts.is_empty());
     let Some(hosts) = own else {
         let beside = |node: Node| Sentinel {
             name: node.name,
@@ -154,7 +180,11 @@ pub fn sentinels(redis: &Redis, region: &Region) -> Vec<Sentinel> {
             config: directories.config.to_string(),
         }
     };
-    hosts.iter().filter(|(_, host)| region.spec.zones.contains(&host.zone)).map(of_host).collect()
+    hosts
+        .iter()
+        .filter(|(_, host)| region.spec.zones.contains(&host.zone))
+        .map(of_host)
+        .collect()
 }
 
 /// The nodes of a Redis cluster in a region, in the order of their index.
@@ -178,12 +208,17 @@ pub fn place(redis: &Redis, region: &Region) -> Vec<Node> {
             })
             .collect();
     }
-    let mut free: Vec<(&raw::Name, &raw::RedisHost)> =
-        spec.hosts.iter().filter(|(_, host)| zones.contains(&host.zone)).collect();
+    let mut free: Vec<(&raw::Name, &raw::RedisHost)> = spec
+        .hosts
+        .iter()
+        .filter(|(_, host)| zones.contains(&host.zone))
+        .collect();
     let mut nodes: Vec<Node> = Vec::new();
     for (index, (shard, rank)) in wanted.enumerate() {
         let preferred = &zones[preferred_zone(zones.len(), shard, rank)];
-        let Some(choice) = choose_host(&free, &nodes, preferred, (shard, rank)) else { break };
+        let Some(choice) = choose_host(&free, &nodes, preferred, (shard, rank)) else {
+            break;
+        };
         let (name, host) = free.remove(choice);
         let directories = host.directories.as_ref().unwrap_or(&spec.directories);
         nodes.push(Node {
@@ -209,7 +244,11 @@ pub(super) fn preferred_zone(zones: usize, shard: u32, rank: u32) -> usize {
     let count = u32::try_from(zones).unwrap_or(u32::MAX).max(1);
     let others = count - 1;
     let turn = rank.saturating_sub(1) % count;
-    let step = if rank == 0 || turn == others { 0 } else { 1 + (turn + shard / count) % others };
+    let step = if rank == 0 || turn == others {
+        0
+    } else {
+        1 + (turn + shard / count) % others
+    };
     ((shard + step) % count) as usize
 }
 
@@ -224,7 +263,12 @@ fn choose_host(
     if let Some(wished) = free.iter().position(|(_, host)| host.zone == *preferred) {
         return Some(wished);
     }
-    let there = |zone: &str| nodes.iter().filter(|n| n.zone == zone && (rank == 0 || n.shard == shard)).count();
+    let there = |zone: &str| {
+        nodes
+            .iter()
+            .filter(|n| n.zone == zone && (rank == 0 || n.shard == shard))
+            .count()
+    };
     (0..free.len()).min_by_key(|at| (there(&free[*at].1.zone), *at))
 }
 
@@ -233,18 +277,25 @@ fn choose_host(
 fn separate_replicas(nodes: &mut [Node]) {
     let together = |nodes: &[Node], shard: u32| {
         let members: Vec<&Node> = nodes.iter().filter(|n| n.shard == shard).collect();
-        let pairs =
-            members.iter().enumerate().flat_map(|(at, a)| members[at + 1..].iter().filter(move |b| a.zone == b.zone));
+        let pairs = members
+            .iter()
+            .enumerate()
+            .flat_map(|(at, a)| members[at + 1..].iter().filter(move |b| a.zone == b.zone));
         // A replica beside its primary is worse than two replicas together: the zone takes them at once.
         pairs.count()
-            + members.iter().filter(|n| n.rank > 0 && members.iter().any(|p| p.rank == 0 && p.zone == n.zone)).count()
+            + members
+                .iter()
+                .filter(|n| n.rank > 0 && members.iter().any(|p| p.rank == 0 && p.zone == n.zone))
+                .count()
     };
     loop {
         let bad: Vec<usize> = (0..nodes.len())
             .filter(|at| {
                 let node = &nodes[*at];
                 node.rank > 0
-                    && nodes.iter().any(|n| n.index != node.index && n.shard == node.shard && n.zone == node.zone)
+                    && nodes
+                        .iter()
+                        .any(|n| n.index != node.index && n.shard == node.shard && n.zone == node.zone)
             })
             .collect();
         let mut improved = false;
@@ -343,8 +394,11 @@ mod tests {
                     );
                 }
                 for shard in 0..shards {
-                    let mut zones: Vec<&str> =
-                        nodes.iter().filter(|n| n.shard == shard).map(|n| n.zone.as_str()).collect();
+                    let mut zones: Vec<&str> = nodes
+                        .iter()
+                        .filter(|n| n.shard == shard)
+                        .map(|n| n.zone.as_str())
+                        .collect();
                     zones.sort_unstable();
                     zones.dedup();
                     assert_eq!(zones.len(), 1 + replicas as usize, "{shards}+{replicas}: shard {shard}");
@@ -363,7 +417,10 @@ mod tests {
             let replica = |p: &Node| nodes.iter().any(|n| n.shard == p.shard && n.rank == 1 && n.zone == to);
             nodes.iter().filter(there).filter(|p| replica(p)).count()
         };
-        assert_eq!((into("a", "b"), into("a", "c"), into("b", "a"), into("b", "c")), (1, 1, 1, 1));
+        assert_eq!(
+            (into("a", "b"), into("a", "c"), into("b", "a"), into("b", "c")),
+            (1, 1, 1, 1)
+        );
     }
 
     #[test]
@@ -395,16 +452,27 @@ mod tests {
             &["a", "a", "a", "b", "b", "b"],
         ] {
             let (nodes, losses) = nodes_and_losses(&redis_blueprint(3, 1, &zones, hosts));
-            assert!(losses.iter().all(|loss| loss.shards_lost.is_empty()), "{hosts:?}: {nodes:#?}");
+            assert!(
+                losses.iter().all(|loss| loss.shards_lost.is_empty()),
+                "{hosts:?}: {nodes:#?}"
+            );
             let mut names: Vec<&str> = nodes.iter().map(|n| n.name.as_str()).collect();
             names.sort_unstable();
             names.dedup();
             assert_eq!(names.len(), 6);
-            assert!(nodes.iter().enumerate().all(|(at, n)| n.index == at && n.rank == (at / 3) as u32));
+            assert!(
+                nodes
+                    .iter()
+                    .enumerate()
+                    .all(|(at, n)| n.index == at && n.rank == (at / 3) as u32)
+            );
         }
         let (_, losses) = nodes_and_losses(&redis_blueprint(3, 1, &zones, &["a", "a", "a", "a", "b", "c"]));
         assert!(losses.iter().any(|loss| !loss.shards_lost.is_empty()));
-        for hosts in [&["a", "b", "c", "a", "b", "c", "a", "b", "c"], &["a", "a", "a", "b", "b", "b", "c", "c", "c"]] {
+        for hosts in [
+            &["a", "b", "c", "a", "b", "c", "a", "b", "c"],
+            &["a", "a", "a", "b", "b", "b", "c", "c", "c"],
+        ] {
             let (_, losses) = nodes_and_losses(&redis_blueprint(3, 2, &zones, hosts));
             assert!(losses.iter().all(ZoneLoss::survives));
         }

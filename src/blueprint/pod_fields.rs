@@ -95,7 +95,11 @@ impl<'a> PodFields<'a> {
 
     /// The containers that run beside the main one.
     pub(crate) fn sidecars(self) -> impl Iterator<Item = &'a Value> {
-        let native = self.pod.list("initContainers").iter().filter(|it| it["restartPolicy"] == "Always");
+        let native = self
+            .pod
+            .list("initContainers")
+            .iter()
+            .filter(|it| it["restartPolicy"] == "Always");
         self.pod.list("containers").iter().chain(native)
     }
 
@@ -108,9 +112,19 @@ impl<'a> PodFields<'a> {
         let mut all = Vec::new();
         let mut add = |kind, holder: FieldMap<'a>, key: &str, at: &Path| {
             let Some(name) = holder.field(key).as_str() else { return };
-            let keys = holder.list("items").iter().map(|item| &item["key"]).chain([holder.field("key")]);
+            let keys = holder
+                .list("items")
+                .iter()
+                .map(|item| &item["key"])
+                .chain([holder.field("key")]);
             let keys = keys.filter_map(Value::as_str).collect();
-            all.push(PodReference { kind, name, keys, is_optional: holder.field("optional") == true, at: at.clone() });
+            all.push(PodReference {
+                kind,
+                name,
+                keys,
+                is_optional: holder.field("optional") == true,
+                at: at.clone(),
+            });
         };
         for (container, at) in self.containers() {
             for (index, source) in container.list("envFrom").iter().enumerate() {
@@ -120,8 +134,18 @@ impl<'a> PodFields<'a> {
             }
             for (index, variable) in container.list("env").iter().enumerate() {
                 let at = at.key("env").index(index);
-                add(Kind::ConfigMap, FieldMap::new(&variable["valueFrom"]["configMapKeyRef"]), "name", &at);
-                add(Kind::Secret, FieldMap::new(&variable["valueFrom"]["secretKeyRef"]), "name", &at);
+                add(
+                    Kind::ConfigMap,
+                    FieldMap::new(&variable["valueFrom"]["configMapKeyRef"]),
+                    "name",
+                    &at,
+                );
+                add(
+                    Kind::Secret,
+                    FieldMap::new(&variable["valueFrom"]["secretKeyRef"]),
+                    "name",
+                    &at,
+                );
             }
         }
         for (index, volume) in self.pod.list("volumes").iter().enumerate() {
@@ -132,12 +156,22 @@ impl<'a> PodFields<'a> {
             }
             add(Kind::ConfigMap, FieldMap::new(&volume["configMap"]), "name", &at);
             add(Kind::Secret, FieldMap::new(&volume["secret"]), "secretName", &at);
-            add(Kind::PersistentVolumeClaim, FieldMap::new(&volume["persistentVolumeClaim"]), "claimName", &at);
+            add(
+                Kind::PersistentVolumeClaim,
+                FieldMap::new(&volume["persistentVolumeClaim"]),
+                "claimName",
+                &at,
+            );
             let attributes = FieldMap::new(&volume["csi"]["volumeAttributes"]);
             add(Kind::SecretProviderClass, attributes, "secretProviderClass", &at);
         }
         for login in self.pod.list("imagePullSecrets") {
-            add(Kind::Secret, FieldMap::new(login), "name", &path!["pod", "imagePullSecrets"]);
+            add(
+                Kind::Secret,
+                FieldMap::new(login),
+                "name",
+                &path!["pod", "imagePullSecrets"],
+            );
         }
         for (kind, key) in [
             (Kind::ServiceAccount, "serviceAccountName"),
@@ -153,7 +187,11 @@ impl<'a> PodFields<'a> {
 impl Service {
     /// The `kubernetes` block with the platform's defaults. `None` stands for a region without values of its own.
     pub(crate) fn block_in(&self, region: Option<&Region>) -> Option<&MergedBlock> {
-        Some(self.block.as_ref()?.in_region(region.map(|region| region.name.as_str())))
+        Some(
+            self.block
+                .as_ref()?
+                .in_region(region.map(|region| region.name.as_str())),
+        )
     }
 
     /// The fields of that block.
@@ -173,7 +211,9 @@ impl Service {
 
     /// The fields of that block or of `adopted`.
     pub(crate) fn pod_fields(&self, region: Option<&Region>) -> Option<PodFields<'_>> {
-        let Some(adopted) = &self.spec.adopted else { return self.block_fields(region) };
+        let Some(adopted) = &self.spec.adopted else {
+            return self.block_fields(region);
+        };
         Some(PodFields {
             kind: adopted.kind,
             spec: FieldMap(&adopted.spec.0),
@@ -188,7 +228,9 @@ impl Service {
 
     /// The objects that its block names in a region.
     pub(crate) fn block_references(&self, region: &Region) -> Vec<PodReference<'_>> {
-        self.block_fields(Some(region)).map(PodFields::references).unwrap_or_default()
+        self.block_fields(Some(region))
+            .map(PodFields::references)
+            .unwrap_or_default()
     }
 
     /// Whether hagen leaves a part as it was. An adopted workload keeps everything.
@@ -203,12 +245,19 @@ impl Service {
 
     /// Whether it is a job that only people start.
     pub(crate) fn is_suspended(&self, region: &Region) -> bool {
-        self.pod_fields(Some(region)).is_some_and(|fields| fields.spec.field("suspend") == true)
+        self.pod_fields(Some(region))
+            .is_some_and(|fields| fields.spec.field("suspend") == true)
     }
 
     /// Whether its block may mount a token for the API server.
     pub(crate) fn calls_api_server(&self, region: &Region) -> bool {
-        let Some(fields) = self.block_fields(Some(region)) else { return false };
-        fields.pod.field("automountServiceAccountToken").as_bool().unwrap_or(self.keeps(KeptPart::Token))
+        let Some(fields) = self.block_fields(Some(region)) else {
+            return false;
+        };
+        fields
+            .pod
+            .field("automountServiceAccountToken")
+            .as_bool()
+            .unwrap_or(self.keeps(KeptPart::Token))
     }
 }

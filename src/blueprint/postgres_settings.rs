@@ -9,7 +9,11 @@ pub(crate) use crate::knowledge::quantities::{Unlimited, postgres_size as size, 
 use crate::path;
 
 pub(crate) fn parameter_value<'a>(cluster: &'a Postgres, name: &str) -> Option<&'a str> {
-    let found = cluster.spec.parameters.iter().find(|(parameter, _)| parameter.as_str() == name)?;
+    let found = cluster
+        .spec
+        .parameters
+        .iter()
+        .find(|(parameter, _)| parameter.as_str() == name)?;
     Some(found.1.0.trim())
 }
 
@@ -22,7 +26,10 @@ pub(crate) fn archive_timeout(cluster: &Postgres, backup: &PostgresBackup) -> (P
     const NAME: &str = "archive_timeout";
     match parameter_value(cluster, NAME).and_then(|value| time(value, 1000)?.ok()) {
         Some(timeout) => (parameter_path(cluster, NAME), timeout),
-        None => (path!["postgres", cluster.name, "backup", "archiveTimeout"], backup.archive_timeout),
+        None => (
+            path!["postgres", cluster.name, "backup", "archiveTimeout"],
+            backup.archive_timeout,
+        ),
     }
 }
 
@@ -52,13 +59,26 @@ pub(crate) enum Archiver<'a> {
 
 /// Reads an `archive_command`.
 pub(crate) fn parse_archiver(command: &str) -> Archiver<'_> {
-    let words = command.split(|c: char| c.is_whitespace() || ";&|\"'".contains(c)).filter(|w| !w.is_empty());
+    let words = command
+        .split(|c: char| c.is_whitespace() || ";&|\"'".contains(c))
+        .filter(|w| !w.is_empty());
     let words: Vec<&str> = words.collect();
     // Programs without their directories.
-    let programs: Vec<&str> = words.iter().map(|word| word.rsplit('/').next().unwrap_or(word)).collect();
+    let programs: Vec<&str> = words
+        .iter()
+        .map(|word| word.rsplit('/').next().unwrap_or(word))
+        .collect();
     let called = |names: &[&str]| programs.iter().copied().find(|program| names.contains(program));
-    let archivers = ["wal-g", "wal-e", "barman-wal-archive", "barman-cloud-wal-archive", "pgmoneta"];
-    if programs.iter().all(|word| matches!(*word, "true" | ":" | "exit" | "0" | "(disabled)"))
+    let archivers = [
+        "wal-g",
+        "wal-e",
+        "barman-wal-archive",
+        "barman-cloud-wal-archive",
+        "pgmoneta",
+    ];
+    if programs
+        .iter()
+        .all(|word| matches!(*word, "true" | ":" | "exit" | "0" | "(disabled)"))
         || matches!(words.as_slice(), ["cd", _])
     {
         return Archiver::Nothing;
@@ -104,8 +124,14 @@ mod tests {
             ("", Archiver::Nothing),
             ("/bin/true", Archiver::Nothing),
             ("exit 0", Archiver::Nothing),
-            ("pgbackrest --stanza=main archive-push %p", Archiver::Pgbackrest(Some("main"))),
-            ("/usr/bin/pgbackrest --stanza main archive-push %p", Archiver::Pgbackrest(Some("main"))),
+            (
+                "pgbackrest --stanza=main archive-push %p",
+                Archiver::Pgbackrest(Some("main")),
+            ),
+            (
+                "/usr/bin/pgbackrest --stanza main archive-push %p",
+                Archiver::Pgbackrest(Some("main")),
+            ),
             ("pgbackrest archive-push %p", Archiver::Pgbackrest(None)),
             ("envdir /etc/wal-g wal-g wal-push \"%p\"", Archiver::Other("wal-g")),
             ("cp %p /archive/%f", Archiver::Copy("cp")),
@@ -113,7 +139,10 @@ mod tests {
             ("test ! -f /archive/%f && cp %p /archive/%f", Archiver::Unknown),
             ("rsync --ignore-existing %p backup:/archive/%f", Archiver::Unknown),
             ("/opt/archive.sh %p", Archiver::Unknown),
-            ("rsync -a %p barman@backup:/var/lib/barman/main/incoming/%f", Archiver::Unknown),
+            (
+                "rsync -a %p barman@backup:/var/lib/barman/main/incoming/%f",
+                Archiver::Unknown,
+            ),
         ] {
             assert_eq!(parse_archiver(command), expected, "{command}");
         }

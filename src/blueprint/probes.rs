@@ -46,14 +46,16 @@ pub(crate) fn probed_items(probes: &Probes) -> impl Iterator<Item = ProbedItem<'
         (ProbePurpose::Liveness, &probes.liveness),
         (ProbePurpose::Startup, &probes.startup),
     ];
-    all.into_iter().filter_map(|(purpose, probe)| Some((purpose, probe.as_ref()?))).flat_map(|(purpose, probe)| {
-        probe.asks.iter().enumerate().map(move |(index, item)| ProbedItem {
-            purpose,
-            probe,
-            item: item.as_str(),
-            index,
+    all.into_iter()
+        .filter_map(|(purpose, probe)| Some((purpose, probe.as_ref()?)))
+        .flat_map(|(purpose, probe)| {
+            probe.asks.iter().enumerate().map(move |(index, item)| ProbedItem {
+                purpose,
+                probe,
+                item: item.as_str(),
+                index,
+            })
         })
-    })
 }
 
 /// The services whose liveness probe says `asks: []`. The released [`Probe`] cannot tell that from no `asks` at all.
@@ -62,10 +64,17 @@ pub(crate) struct IndependentLiveness(BTreeSet<String>);
 
 impl IndependentLiveness {
     pub(super) fn from_tree(root: &Node) -> Self {
-        let services = root.get("services").and_then(Node::map).unwrap_or_default().iter().filter(|service| {
-            let asks = ["probes", "liveness", "asks"].into_iter().try_fold(&service.value, Node::get);
-            asks.is_some_and(|asks| matches!(&asks.kind, NodeKind::List(items) if items.is_empty()))
-        });
+        let services = root
+            .get("services")
+            .and_then(Node::map)
+            .unwrap_or_default()
+            .iter()
+            .filter(|service| {
+                let asks = ["probes", "liveness", "asks"]
+                    .into_iter()
+                    .try_fold(&service.value, Node::get);
+                asks.is_some_and(|asks| matches!(&asks.kind, NodeKind::List(items) if items.is_empty()))
+            });
         Self(services.map(|service| service.key.to_string()).collect())
     }
 

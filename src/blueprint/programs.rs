@@ -97,8 +97,20 @@ pub(crate) struct InstalledProgram {
 }
 
 fn install_on(host: &str, address: &str, program: Program, ports: Vec<(u16, &'static str, Path)>) -> InstalledProgram {
-    let ports = ports.into_iter().map(|(port, what, field)| ListenPort { port, label: what, field }).collect();
-    InstalledProgram { host: host.to_owned(), address: address.to_owned(), program, ports }
+    let ports = ports
+        .into_iter()
+        .map(|(port, what, field)| ListenPort {
+            port,
+            label: what,
+            field,
+        })
+        .collect();
+    InstalledProgram {
+        host: host.to_owned(),
+        address: address.to_owned(),
+        program,
+        ports,
+    }
 }
 
 /// The number by which VRRP tells virtual addresses apart, from 1 to 255: the last byte, which differs within a small
@@ -113,7 +125,11 @@ pub(crate) fn virtual_router_id(address: IpAddr) -> u8 {
 
 /// The field with the ports of a host: its own where it has one, else the shared one.
 fn ports_field(parent: &Path, host: &str, own: bool) -> Path {
-    if own { parent.key("hosts").key(host).key("ports") } else { parent.key("ports") }
+    if own {
+        parent.key("hosts").key(host).key("ports")
+    } else {
+        parent.key("ports")
+    }
 }
 
 /// The programs of a PostgreSQL cluster on the hosts of a region.
@@ -122,12 +138,21 @@ pub(crate) fn postgres_programs(cluster: &Postgres, region: &Region) -> Vec<Inst
     let spec = &cluster.spec;
     let members = cluster.members(region);
     let serves_backups = cluster.backs_up_from_standby(region);
-    let mut all: Vec<_> = members.iter().flat_map(|member| member_programs(cluster, member, serves_backups)).collect();
+    let mut all: Vec<_> = members
+        .iter()
+        .flat_map(|member| member_programs(cluster, member, serves_backups))
+        .collect();
     // One member runs the test restore, or every member would.
-    let verifier = members.last().filter(|_| spec.backup.as_ref().is_some_and(|backup| backup.verify.is_some()));
+    let verifier = members
+        .last()
+        .filter(|_| spec.backup.as_ref().is_some_and(|backup| backup.verify.is_some()));
     all.extend(verifier.map(|member| install_on(&member.name, &member.address, Program::VerifyBackup, Vec::new())));
     for member in cluster.etcd(region) {
-        let own = spec.consensus.hosts.get(member.name.as_str()).is_some_and(|host| host.ports.is_some());
+        let own = spec
+            .consensus
+            .hosts
+            .get(member.name.as_str())
+            .is_some_and(|host| host.ports.is_some());
         let at = ports_field(&store.key("consensus"), &member.name, own);
         let ports = vec![
             (member.ports.client, "clients of etcd", at.key("client")),
@@ -152,8 +177,14 @@ pub(crate) fn postgres_programs(cluster: &Postgres, region: &Region) -> Vec<Inst
             add(Program::Keepalived, Vec::new());
         }
         if cluster.has_pool() {
-            add(Program::Pgbouncer, vec![(spec.pool.port, "PgBouncer", store.key("pool").key("port"))]);
-            add(Program::PoolExporter, vec![(names::PORT_PGBOUNCER_EXPORTER, "pgbouncer_exporter", store.key("pool"))]);
+            add(
+                Program::Pgbouncer,
+                vec![(spec.pool.port, "PgBouncer", store.key("pool").key("port"))],
+            );
+            add(
+                Program::PoolExporter,
+                vec![(names::PORT_PGBOUNCER_EXPORTER, "pgbouncer_exporter", store.key("pool"))],
+            );
         }
     }
     all
@@ -162,22 +193,39 @@ pub(crate) fn postgres_programs(cluster: &Postgres, region: &Region) -> Vec<Inst
 fn member_programs(cluster: &Postgres, member: &Member, serves_backups: bool) -> Vec<InstalledProgram> {
     let store = path!["postgres", &cluster.name];
     let ports = member.ports;
-    let own = cluster.spec.hosts.get(member.name.as_str()).is_some_and(|host| host.ports.is_some());
+    let own = cluster
+        .spec
+        .hosts
+        .get(member.name.as_str())
+        .is_some_and(|host| host.ports.is_some());
     let at = ports_field(&store, &member.name, own);
     let mut all = Vec::new();
     let mut add = |program, ports| all.push(install_on(&member.name, &member.address, program, ports));
     add(
         Program::Patroni,
-        vec![(ports.postgres, "PostgreSQL", at.key("postgres")), (ports.rest, "Patroni", at.key("rest"))],
+        vec![
+            (ports.postgres, "PostgreSQL", at.key("postgres")),
+            (ports.rest, "Patroni", at.key("rest")),
+        ],
     );
-    add(Program::PostgresExporter, vec![(ports.exporter, "postgres_exporter", at.key("exporter"))]);
+    add(
+        Program::PostgresExporter,
+        vec![(ports.exporter, "postgres_exporter", at.key("exporter"))],
+    );
     if let Some(backup) = &cluster.spec.backup {
         add(
             Program::BackupExporter,
-            vec![(names::PORT_PGBACKREST_EXPORTER, "pgbackrest_exporter", store.key("backup"))],
+            vec![(
+                names::PORT_PGBACKREST_EXPORTER,
+                "pgbackrest_exporter",
+                store.key("backup"),
+            )],
         );
         if serves_backups {
-            add(Program::BackupServer, vec![(ports.backup, "pgBackRest's server", at.key("backup"))]);
+            add(
+                Program::BackupServer,
+                vec![(ports.backup, "pgBackRest's server", at.key("backup"))],
+            );
         }
         BackupType::made(backup).for_each(|(kind, _)| add(Program::Backup(kind), Vec::new()));
     }
@@ -189,26 +237,48 @@ pub(crate) fn redis_programs(redis: &Redis, region: &Region) -> Vec<InstalledPro
     let store = path!["redis", &redis.name];
     let spec = &redis.spec;
     let mut all = Vec::new();
-    for (name, host) in spec.hosts.iter().filter(|(_, host)| region.spec.zones.contains(&host.zone)) {
+    for (name, host) in spec
+        .hosts
+        .iter()
+        .filter(|(_, host)| region.spec.zones.contains(&host.zone))
+    {
         let mut add = |program, ports| all.push(install_on(name.as_str(), &host.address.canonical(), program, ports));
         let ports = host.ports.unwrap_or(spec.ports);
         let at = ports_field(&store, name.as_str(), host.ports.is_some());
         // Under Sentinel there is no bus.
-        let bus = ports.bus.or(ports.redis.checked_add(10_000)).filter(|_| !spec.is_sentinel());
+        let bus = ports
+            .bus
+            .or(ports.redis.checked_add(10_000))
+            .filter(|_| !spec.is_sentinel());
         let mut own = vec![(ports.redis, "Redis", at.key("redis"))];
         own.extend(bus.map(|bus| (bus, "the Redis cluster bus", at.key("bus"))));
         add(Program::Redis, own);
-        add(Program::RedisExporter, vec![(ports.exporter, "redis_exporter", at.key("exporter"))]);
+        add(
+            Program::RedisExporter,
+            vec![(ports.exporter, "redis_exporter", at.key("exporter"))],
+        );
         if spec.backup.is_some() {
             add(Program::RedisBackup, Vec::new());
         }
     }
     for sentinel in redis.sentinels(region) {
-        let host = spec.sentinel.as_ref().and_then(|own| own.hosts.get(sentinel.name.as_str()));
+        let host = spec
+            .sentinel
+            .as_ref()
+            .and_then(|own| own.hosts.get(sentinel.name.as_str()));
         let own = host.is_some_and(|host| host.ports.is_some());
-        let at = if own { ports_field(&store.key("sentinel"), &sentinel.name, own) } else { store.key("ports") };
+        let at = if own {
+            ports_field(&store.key("sentinel"), &sentinel.name, own)
+        } else {
+            store.key("ports")
+        };
         let ports = vec![(sentinel.port, "Sentinel", at.key("sentinel"))];
-        all.push(install_on(&sentinel.name, &sentinel.address.unwrap_or_default(), Program::Sentinel, ports));
+        all.push(install_on(
+            &sentinel.name,
+            &sentinel.address.unwrap_or_default(),
+            Program::Sentinel,
+            ports,
+        ));
     }
     all
 }

@@ -31,7 +31,10 @@ pub(crate) fn mentions_region(text: &str, region: &Region) -> bool {
 pub(crate) fn mentions_cloud_name(text: &str, name: &str) -> bool {
     let short_name = || {
         let directions = ["north", "south", "east", "west", "central"];
-        directions.iter().fold(name.to_owned(), |name, word| name.replace(word, &word[..1])).replace('-', "")
+        directions
+            .iter()
+            .fold(name.to_owned(), |name, word| name.replace(word, &word[..1]))
+            .replace('-', "")
     };
     contains_word(text, name)
         || (text.contains(ELASTICACHE) && text.contains(&format!(".{}{ELASTICACHE}", short_name())))
@@ -40,7 +43,9 @@ pub(crate) fn mentions_cloud_name(text: &str, name: &str) -> bool {
 /// Whether a region only signs the requests to an object store. MinIO and its like take any word there.
 pub(crate) fn is_signing_region(region: &str, endpoint: &str) -> bool {
     !contains_word(endpoint, region)
-        && ![".amazonaws.com", ".googleapis.com", ".windows.net"].iter().any(|end| endpoint.contains(end))
+        && ![".amazonaws.com", ".googleapis.com", ".windows.net"]
+            .iter()
+            .any(|end| endpoint.contains(end))
 }
 
 pub(crate) fn contains_word(text: &str, word: &str) -> bool {

@@ -23,9 +23,13 @@ pub(crate) struct ResidencyViolation<'a> {
 /// Whether a list allows one of the names of a place.
 pub(crate) fn is_allowed(allowed: &[String], names: &[&str]) -> bool {
     let fits = |pattern: &String, name: &str| {
-        pattern.strip_suffix('*').map_or(pattern == name, |start| name.starts_with(start))
+        pattern
+            .strip_suffix('*')
+            .map_or(pattern == name, |start| name.starts_with(start))
     };
-    allowed.iter().any(|pattern| names.iter().any(|name| fits(pattern, name)))
+    allowed
+        .iter()
+        .any(|pattern| names.iter().any(|name| fits(pattern, name)))
 }
 
 struct ResidencySearch<'a> {
@@ -50,7 +54,9 @@ impl<'a> ResidencySearch<'a> {
     }
 
     fn find_region(&self, name: &str) -> Option<&Region> {
-        self.blueprint.region(name).or_else(|| self.reserves.iter().find(|region| region.name == name))
+        self.blueprint
+            .region(name)
+            .or_else(|| self.reserves.iter().find(|region| region.name == name))
     }
 
     /// Every item may have to be rebuilt in a reserve region, so those count too.
@@ -60,20 +66,36 @@ impl<'a> ResidencySearch<'a> {
         (own, tier): (&'a Tier, &Option<Name>),
         places: impl FnOnce() -> Vec<CopyLocation<'a>>,
     ) {
-        let Some((allowed, written)) = self.allowed_regions(&item, own, tier.as_ref()) else { return };
+        let Some((allowed, written)) = self.allowed_regions(&item, own, tier.as_ref()) else {
+            return;
+        };
         let reserves = self.blueprint.spec.reserve_regions.keys();
-        for location in places().into_iter().chain(reserves.map(String::as_str).map(region_location)) {
+        for location in places()
+            .into_iter()
+            .chain(reserves.map(String::as_str).map(region_location))
+        {
             let region = location.region.and_then(|name| self.find_region(name));
-            let names: Vec<&str> = location.region.into_iter().chain(region.map(Region::aws_region)).collect();
+            let names: Vec<&str> = location
+                .region
+                .into_iter()
+                .chain(region.map(Region::aws_region))
+                .collect();
             if is_allowed(allowed, &names) {
                 continue;
             }
             // A custom region name can only be compared with other regions of the blueprint.
             let is_comparable = region.is_some() && allowed.iter().all(|name| self.find_region(name).is_some());
             let is_outside = is_comparable || names.iter().any(|name| is_cloud_region(name));
-            let violation = self.found.entry((location.at.clone(), written.clone())).or_insert_with(|| {
-                ResidencyViolation { location, is_outside, allowed, declared_at: written.clone(), items: Vec::new() }
-            });
+            let violation = self
+                .found
+                .entry((location.at.clone(), written.clone()))
+                .or_insert_with(|| ResidencyViolation {
+                    location,
+                    is_outside,
+                    allowed,
+                    declared_at: written.clone(),
+                    items: Vec::new(),
+                });
             if violation.items.last() != Some(&item) {
                 violation.items.push(item.clone());
             }
@@ -87,17 +109,29 @@ fn region_location(region: &str) -> CopyLocation<'_> {
 
 /// The entries of a list of regions.
 fn list_locations<'a>(regions: &'a [String], at: &Path) -> Vec<CopyLocation<'a>> {
-    regions.iter().enumerate().map(|(index, name)| CopyLocation::new(Some(name), at.index(index))).collect()
+    regions
+        .iter()
+        .enumerate()
+        .map(|(index, name)| CopyLocation::new(Some(name), at.index(index)))
+        .collect()
 }
 
 /// All such copies, each once for each list that it misses.
 pub(crate) fn find_violations(blueprint: &Blueprint) -> Vec<ResidencyViolation<'_>> {
     let spec = &blueprint.spec;
-    let mut search = ResidencySearch { blueprint, reserves: storage::reserve_regions(spec), found: BTreeMap::new() };
+    let mut search = ResidencySearch {
+        blueprint,
+        reserves: storage::reserve_regions(spec),
+        found: BTreeMap::new(),
+    };
     for (name, cluster) in &spec.postgres {
         let at = path!["postgres", name];
         search.check_item(at.clone(), (&cluster.objectives, &cluster.tier), || {
-            let project = spec.platform.supabase.as_ref().filter(|_| cluster.manager == super::raw::Manager::Supabase);
+            let project = spec
+                .platform
+                .supabase
+                .as_ref()
+                .filter(|_| cluster.manager == super::raw::Manager::Supabase);
             let of_project =
                 project.map(|entry| CopyLocation::new(Some(&entry.region), path!["platform", "supabase", "region"]));
             let mut all = vec![of_project.unwrap_or_else(|| region_location(&blueprint.primary().name))];
@@ -107,9 +141,17 @@ pub(crate) fn find_violations(blueprint: &Blueprint) -> Vec<ResidencyViolation<'
                     .iter()
                     .flat_map(|cross| list_locations(&cross.to, &at.key("crossRegion").key("to"))),
             );
-            let replica = cluster.instance.as_ref().and_then(|instance| instance.backups_to.as_deref());
+            let replica = cluster
+                .instance
+                .as_ref()
+                .and_then(|instance| instance.backups_to.as_deref());
             all.extend(replica.map(|to| CopyLocation::new(Some(to), at.key("instance").key("backupsTo"))));
-            all.extend(cluster.backup.iter().flat_map(|backup| storage::backup_locations(spec, &backup.to)));
+            all.extend(
+                cluster
+                    .backup
+                    .iter()
+                    .flat_map(|backup| storage::backup_locations(spec, &backup.to)),
+            );
             all
         });
     }
@@ -125,9 +167,15 @@ pub(crate) fn find_violations(blueprint: &Blueprint) -> Vec<ResidencyViolation<'
                     .map(|entry| region_location(&entry.name))
                     .collect()
             };
-            let mut all: Vec<_> =
-                own.regions.as_ref().map_or_else(running, |all| list_locations(all, &at.key("regions")));
-            all.extend(own.backup.iter().flat_map(|backup| storage::backup_locations(spec, &backup.to)));
+            let mut all: Vec<_> = own
+                .regions
+                .as_ref()
+                .map_or_else(running, |all| list_locations(all, &at.key("regions")));
+            all.extend(
+                own.backup
+                    .iter()
+                    .flat_map(|backup| storage::backup_locations(spec, &backup.to)),
+            );
             all
         });
     }
@@ -145,8 +193,18 @@ pub(crate) fn find_violations(blueprint: &Blueprint) -> Vec<ResidencyViolation<'
         });
     }
     for (name, service) in &spec.services {
-        let everywhere = || blueprint.regions.iter().map(|region| region_location(&region.name)).collect();
-        search.check_item(path!["services", name], (&service.objectives, &service.tier), everywhere);
+        let everywhere = || {
+            blueprint
+                .regions
+                .iter()
+                .map(|region| region_location(&region.name))
+                .collect()
+        };
+        search.check_item(
+            path!["services", name],
+            (&service.objectives, &service.tier),
+            everywhere,
+        );
     }
     search.found.into_values().collect()
 }

@@ -94,7 +94,12 @@ impl Resolver<'_> {
     fn report_missing(&mut self, at: &Path, field: &str, example: &str, why: &str, decides: Path) {
         if !self.is_dropped(&at.key(field)) {
             let problem = Diagnostic::error("BP008", Place::Key(at.key(field)), format!("`{field}` is missing"));
-            self.problems.push(problem.rests_on(decides).because(why).fix(format!("add `{field}: {example}`")));
+            self.problems.push(
+                problem
+                    .rests_on(decides)
+                    .because(why)
+                    .fix(format!("add `{field}: {example}`")),
+            );
         }
     }
 
@@ -102,20 +107,43 @@ impl Resolver<'_> {
     fn reject_ignored(&mut self, at: Path, decides: Path, why: &str) {
         let title = format!("`{at}` has no effect here");
         let fix = format!("leave it out, or change `{decides}`");
-        self.problems.push(Diagnostic::error("BP660", Place::Key(at), title).rests_on(decides).because(why).fix(fix));
+        self.problems.push(
+            Diagnostic::error("BP660", Place::Key(at), title)
+                .rests_on(decides)
+                .because(why)
+                .fix(fix),
+        );
     }
 
     fn record_derived(&mut self, path: &Path, value: impl ToString, because: impl Into<String>) {
-        self.derived.insert(path.to_string(), Derived { value: value.to_string(), because: because.into() });
+        self.derived.insert(
+            path.to_string(),
+            Derived {
+                value: value.to_string(),
+                because: because.into(),
+            },
+        );
     }
 }
 
 /// Maps each need and fallback to the services on Kubernetes that call it.
 fn index_callers(services: &[Service]) -> BTreeMap<String, Vec<usize>> {
     let mut callers: BTreeMap<String, Vec<usize>> = BTreeMap::new();
-    for (at, service) in services.iter().enumerate().filter(|(_, service)| service.on_kubernetes()) {
-        let fallbacks = service.needs.iter().filter_map(|need| Some(need.spec.fallback.as_ref()?.as_str()));
-        for reference in service.needs.iter().map(|need| need.reference.as_str()).chain(fallbacks) {
+    for (at, service) in services
+        .iter()
+        .enumerate()
+        .filter(|(_, service)| service.on_kubernetes())
+    {
+        let fallbacks = service
+            .needs
+            .iter()
+            .filter_map(|need| Some(need.spec.fallback.as_ref()?.as_str()));
+        for reference in service
+            .needs
+            .iter()
+            .map(|need| need.reference.as_str())
+            .chain(fallbacks)
+        {
             let known = callers.entry(reference.to_owned()).or_default();
             if known.last() != Some(&at) {
                 known.push(at);
@@ -216,13 +244,22 @@ pub(crate) fn resolve_extended(
     resolver.check_virtual_addresses(&postgres);
     resolver.record_defaults();
     resolver.check_unrendered(&postgres);
-    let Resolver { regions, derived, problems, .. } = resolver;
+    let Resolver {
+        regions,
+        derived,
+        problems,
+        ..
+    } = resolver;
     let mut problems = problems.into_vec();
     if problems.iter().any(|p| p.level == crate::diagnostics::Level::Error) {
         return (None, problems);
     }
     let name = spec.metadata.name.to_string();
-    let namespace = spec.platform.namespace.as_ref().map_or_else(|| name.clone(), ToString::to_string);
+    let namespace = spec
+        .platform
+        .namespace
+        .as_ref()
+        .map_or_else(|| name.clone(), ToString::to_string);
     let calling_jobs = index_callers(&jobs);
     let callers = index_callers(&services);
     let blueprint = Blueprint {
@@ -249,5 +286,8 @@ pub(crate) fn resolve_extended(
 }
 
 fn check_hagen_version(spec: &raw::Blueprint) -> Option<Diagnostic> {
-    version::problem(spec.metadata.hagen_version.as_ref()?, Place::Value(crate::path!["metadata", "hagenVersion"]))
+    version::problem(
+        spec.metadata.hagen_version.as_ref()?,
+        Place::Value(crate::path!["metadata", "hagenVersion"]),
+    )
 }

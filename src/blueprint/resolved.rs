@@ -28,10 +28,14 @@ pub fn json(blueprint: &Blueprint, document: &Document) -> Value {
 fn visit_leaves(value: &Value, path: &Path, visit: &mut dyn FnMut(&Path)) {
     match value {
         Value::Object(map) if !map.is_empty() => {
-            map.iter().for_each(|(key, value)| visit_leaves(value, &path.key(key), visit));
+            map.iter()
+                .for_each(|(key, value)| visit_leaves(value, &path.key(key), visit));
         }
         Value::Array(items) if items.iter().any(Value::is_object) => {
-            items.iter().enumerate().for_each(|(index, item)| visit_leaves(item, &path.index(index), visit));
+            items
+                .iter()
+                .enumerate()
+                .for_each(|(index, item)| visit_leaves(item, &path.index(index), visit));
         }
         _ => visit(path),
     }
@@ -66,7 +70,11 @@ fn resolved_values(blueprint: &Blueprint) -> Value {
 /// The blueprint as YAML, with a comment on the origin of each value that is not in the base.
 pub fn print(blueprint: &Blueprint, document: &Document) -> String {
     let value = resolved_values(blueprint);
-    let mut printer = Printer { out: String::new(), document, blueprint };
+    let mut printer = Printer {
+        out: String::new(),
+        document,
+        blueprint,
+    };
     printer.write_map(&value, &Path::root(), 0);
     printer.out
 }
@@ -78,9 +86,10 @@ fn insert_derived(value: &mut Value, path: &str, derived: &Derived) {
     let Ok(path) = path.parse::<Path>() else { return };
     for step in path.steps() {
         let next = match (at, step) {
-            (Value::Object(map), Step::Key(key)) => {
-                Some(map.entry(key.clone()).or_insert_with(|| Value::Object(serde_json::Map::new())))
-            }
+            (Value::Object(map), Step::Key(key)) => Some(
+                map.entry(key.clone())
+                    .or_insert_with(|| Value::Object(serde_json::Map::new())),
+            ),
             (Value::Array(items), Step::Index(index)) => items.get_mut(*index),
             _ => None,
         };
@@ -88,7 +97,10 @@ fn insert_derived(value: &mut Value, path: &str, derived: &Derived) {
         at = next;
     }
     // A count is a number where it is written, too; everything else has a unit or is a text.
-    *at = derived.value.parse::<u64>().map_or_else(|_| Value::String(derived.value.clone()), Value::from);
+    *at = derived
+        .value
+        .parse::<u64>()
+        .map_or_else(|_| Value::String(derived.value.clone()), Value::from);
 }
 
 struct Printer<'a> {

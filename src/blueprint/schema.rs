@@ -10,7 +10,9 @@ use super::extensions;
 /// The schema of a base blueprint, JSON Schema 2020-12.
 pub static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
     // Deriving it would take half of the time of a short command.
-    include_str!("../../docs/hagen.schema.json").parse().expect("a test compares it with the types")
+    include_str!("../../docs/hagen.schema.json")
+        .parse()
+        .expect("a test compares it with the types")
 });
 
 /// The same from the types themselves. `just bless` stores it.
@@ -73,7 +75,13 @@ pub fn follow(schema: &Value) -> &Value {
     let mut at = schema;
     // Reference chains are short and acyclic, because the types are not recursive.
     for _ in 0..8 {
-        let Some(name) = at.get("$ref").and_then(Value::as_str).and_then(|r| r.strip_prefix("#/$defs/")) else { break };
+        let Some(name) = at
+            .get("$ref")
+            .and_then(Value::as_str)
+            .and_then(|r| r.strip_prefix("#/$defs/"))
+        else {
+            break;
+        };
         match SCHEMA.get("$defs").and_then(|defs| defs.get(name)) {
             Some(next) => at = next,
             None => break,

@@ -26,7 +26,9 @@ fn remove_null_type(map: &mut Map<String, Value>) {
             map.insert("type".to_owned(), only);
         }
     }
-    let Some(Value::Array(options)) = map.get_mut("anyOf") else { return };
+    let Some(Value::Array(options)) = map.get_mut("anyOf") else {
+        return;
+    };
     options.retain(|option| option.get("type") != Some(&json!("null")));
     if let [Value::Object(only)] = options.as_slice() {
         let only = only.clone();
@@ -41,7 +43,9 @@ fn remove_null_type(map: &mut Map<String, Value>) {
 }
 
 fn fold_constants(map: &mut Map<String, Value>) {
-    let Some(Value::Array(options)) = map.get("oneOf") else { return };
+    let Some(Value::Array(options)) = map.get("oneOf") else {
+        return;
+    };
     let mut values = Vec::new();
     let mut meanings = Map::new();
     for option in options {
@@ -66,10 +70,13 @@ fn fold_constants(map: &mut Map<String, Value>) {
 
 /// The example of a list or of a map shows what stands in it, too.
 fn share_examples(map: &mut Map<String, Value>) {
-    let Some(example) = map.get("examples").and_then(|examples| examples.get(0)).cloned() else { return };
+    let Some(example) = map.get("examples").and_then(|examples| examples.get(0)).cloned() else {
+        return;
+    };
     let share = |inner: &mut Value, examples: Vec<Value>| {
-        if let Some(inner) =
-            inner.as_object_mut().filter(|inner| !inner.contains_key("examples") && !examples.is_empty())
+        if let Some(inner) = inner
+            .as_object_mut()
+            .filter(|inner| !inner.contains_key("examples") && !examples.is_empty())
         {
             inner.insert("examples".to_owned(), Value::Array(examples));
         }

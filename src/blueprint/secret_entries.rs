@@ -120,8 +120,15 @@ impl SecretEntry {
         match self {
             Self::Fields(fields) => Cow::Borrowed(fields),
             Self::Path(path) => {
-                let extract = RemoteRef { key: path.clone(), property: None, version: None };
-                Cow::Owned(ExternalSecretFields { data_from: vec![FetchedEntry { extract }], ..Default::default() })
+                let extract = RemoteRef {
+                    key: path.clone(),
+                    property: None,
+                    version: None,
+                };
+                Cow::Owned(ExternalSecretFields {
+                    data_from: vec![FetchedEntry { extract }],
+                    ..Default::default()
+                })
             }
         }
     }
@@ -129,7 +136,10 @@ impl SecretEntry {
 
 impl ExternalSecretFields {
     pub(crate) fn remote_refs(&self) -> impl Iterator<Item = &RemoteRef> {
-        self.data.iter().map(|value| &value.remote_ref).chain(self.data_from.iter().map(|entry| &entry.extract))
+        self.data
+            .iter()
+            .map(|value| &value.remote_ref)
+            .chain(self.data_from.iter().map(|entry| &entry.extract))
     }
 
     fn key_source(&self, key: &str) -> SecretKeySource {
@@ -146,9 +156,10 @@ impl ExternalSecretFields {
         }
         match self.data_from.as_slice() {
             [] => SecretKeySource::Missing,
-            [FetchedEntry { extract }] if extract.property.is_none() => {
-                SecretKeySource::Store(RemoteRef { property: Some(key.to_owned()), ..extract.clone() })
-            }
+            [FetchedEntry { extract }] if extract.property.is_none() => SecretKeySource::Store(RemoteRef {
+                property: Some(key.to_owned()),
+                ..extract.clone()
+            }),
             _ => SecretKeySource::Indirect,
         }
     }

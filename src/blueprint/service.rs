@@ -17,11 +17,20 @@ pub struct ProbeDefault {
 }
 
 /// The default startup probe: 60 attempts, 5 s apart.
-pub const STARTUP: ProbeDefault = ProbeDefault { period: 5, failures: 60 };
+pub const STARTUP: ProbeDefault = ProbeDefault {
+    period: 5,
+    failures: 60,
+};
 /// The readiness probe where none is written.
-pub const READINESS: ProbeDefault = ProbeDefault { period: 10, failures: 3 };
+pub const READINESS: ProbeDefault = ProbeDefault {
+    period: 10,
+    failures: 3,
+};
 /// The liveness probe where none is written. It must be slower than readiness (R-K8-16).
-pub const LIVENESS: ProbeDefault = ProbeDefault { period: 10, failures: 6 };
+pub const LIVENESS: ProbeDefault = ProbeDefault {
+    period: 10,
+    failures: 6,
+};
 /// The default probe timeout, in seconds (F-K8-04).
 pub const PROBE_TIMEOUT: u32 = 2;
 
@@ -148,7 +157,11 @@ impl Service {
 
     /// The most pods that the autoscaler may start.
     pub fn max(&self) -> u32 {
-        self.spec.replicas.max.unwrap_or(self.spec.replicas.min).max(self.spec.replicas.min)
+        self.spec
+            .replicas
+            .max
+            .unwrap_or(self.spec.replicas.min)
+            .max(self.spec.replicas.min)
     }
 
     /// Whether a HorizontalPodAutoscaler owns its replicas in a region.
@@ -175,9 +188,15 @@ impl Service {
 
     /// The name and the port of its Service.
     pub(crate) fn service_address(&self) -> (&str, u16) {
-        let own = self.spec.adopted.as_ref().and_then(|adopted| adopted.service_name.as_ref());
-        let kept =
-            self.block.as_ref().and_then(|block| block.in_region(None).value["serviceMetadata"]["name"].as_str());
+        let own = self
+            .spec
+            .adopted
+            .as_ref()
+            .and_then(|adopted| adopted.service_name.as_ref());
+        let kept = self
+            .block
+            .as_ref()
+            .and_then(|block| block.in_region(None).value["serviceMetadata"]["name"].as_str());
         let name = own.map(|name| name.as_str()).or(kept).unwrap_or(&self.name);
         (name, self.spec.service_port.unwrap_or(self.spec.port))
     }
@@ -187,13 +206,21 @@ impl Service {
         let spec = &self.spec;
         let mut all = Vec::from_iter((spec.port != 0).then_some(("http", spec.port)));
         all.extend(spec.ports.iter().map(|(name, port)| (name.as_str(), *port)));
-        all.extend(spec.metrics.port.filter(|port| *port != spec.port).map(|port| ("metrics", port)));
+        all.extend(
+            spec.metrics
+                .port
+                .filter(|port| *port != spec.port)
+                .map(|port| ("metrics", port)),
+        );
         all
     }
 
     /// The ports of its pods that callers may reach.
     pub(crate) fn exposed_ports(&self) -> Vec<u16> {
-        std::iter::once(self.spec.port).filter(|port| *port != 0).chain(self.spec.ports.values().copied()).collect()
+        std::iter::once(self.spec.port)
+            .filter(|port| *port != 0)
+            .chain(self.spec.ports.values().copied())
+            .collect()
     }
 
     /// The kind and name of its workload, if hagen only assesses it.
@@ -203,7 +230,11 @@ impl Service {
 
     /// Whether it is a Job that runs only while Helm installs or upgrades a release.
     pub(crate) fn is_helm_hook(&self) -> bool {
-        let annotations = self.spec.adopted.as_ref().map(|rest| rest.metadata.field("annotations"));
+        let annotations = self
+            .spec
+            .adopted
+            .as_ref()
+            .map(|rest| rest.metadata.field("annotations"));
         self.spec.is_job()
             && self.spec.schedule.is_none()
             && annotations.is_some_and(|all| all["helm.sh/hook"].is_string())
@@ -212,12 +243,20 @@ impl Service {
     /// Whether a Deployment runs it.
     pub(crate) fn is_deployment(&self) -> bool {
         self.on_kubernetes()
-            && self.spec.adopted.as_ref().is_none_or(|adopted| adopted.kind == raw::WorkloadKind::Deployment)
+            && self
+                .spec
+                .adopted
+                .as_ref()
+                .is_none_or(|adopted| adopted.kind == raw::WorkloadKind::Deployment)
     }
 
     /// The time after which a run of this job is stopped.
     pub(crate) fn job_deadline(&self) -> Duration {
-        self.spec.job.as_ref().and_then(|job| job.deadline).unwrap_or(Duration::from_secs(3600))
+        self.spec
+            .job
+            .as_ref()
+            .and_then(|job| job.deadline)
+            .unwrap_or(Duration::from_secs(3600))
     }
 }
 

@@ -97,38 +97,64 @@ pub(crate) fn replicated_buckets(spec: &raw::Blueprint) -> impl Iterator<Item = 
 }
 
 pub(crate) fn reserve_regions(spec: &raw::Blueprint) -> Vec<Region> {
-    spec.reserve_regions.iter().map(|(name, spec)| Region { name: name.clone(), spec: spec.clone() }).collect()
+    spec.reserve_regions
+        .iter()
+        .map(|(name, spec)| Region {
+            name: name.clone(),
+            spec: spec.clone(),
+        })
+        .collect()
 }
 
 /// Whether a name is that of one region of AWS or Google Cloud: `eu-west-1`, `europe-west1`.
 pub(crate) fn is_cloud_region(name: &str) -> bool {
-    const GOOGLE: [&str; 8] = ["africa", "asia", "australia", "europe", "me", "northamerica", "southamerica", "us"];
+    const GOOGLE: [&str; 8] = [
+        "africa",
+        "asia",
+        "australia",
+        "europe",
+        "me",
+        "northamerica",
+        "southamerica",
+        "us",
+    ];
     let numbered = |rest: &str| {
         let word = rest.trim_end_matches(|c: char| c.is_ascii_digit());
         !word.is_empty() && word != rest && word.bytes().all(|b| b.is_ascii_lowercase())
     };
-    is_aws_region(name) || name.split_once('-').is_some_and(|(area, rest)| GOOGLE.contains(&area) && numbered(rest))
+    is_aws_region(name)
+        || name
+            .split_once('-')
+            .is_some_and(|(area, rest)| GOOGLE.contains(&area) && numbered(rest))
 }
 
 /// The region in the address of an image in ECR or Artifact Registry. Such an address fails with its region (F-MS-172).
 pub(crate) fn registry_region(image: &str) -> Option<&str> {
     let host = image.split('/').next()?;
     let of_aws = || host.split_once(".dkr.ecr.")?.1.strip_suffix(".amazonaws.com");
-    host.strip_suffix("-docker.pkg.dev").or_else(of_aws).filter(|region| is_cloud_region(region))
+    host.strip_suffix("-docker.pkg.dev")
+        .or_else(of_aws)
+        .filter(|region| is_cloud_region(region))
 }
 
 /// A destination of backups, and its replica.
 pub(crate) fn destination_locations<'a>(spec: &'a raw::Blueprint, name: &str) -> Vec<CopyLocation<'a>> {
-    let Some(destination) = spec.backup.get(name) else { return Vec::new() };
+    let Some(destination) = spec.backup.get(name) else {
+        return Vec::new();
+    };
     let own = CopyLocation::new(destination.region.as_deref(), path!["backup", name, "region"]);
-    let replica =
-        destination.replicate_to.as_deref().map(|to| CopyLocation::new(Some(to), path!["backup", name, "replicateTo"]));
+    let replica = destination
+        .replicate_to
+        .as_deref()
+        .map(|to| CopyLocation::new(Some(to), path!["backup", name, "replicateTo"]));
     std::iter::once(own).chain(replica).collect()
 }
 
 /// Several destinations, and their replicas.
 pub(crate) fn backup_locations<'a>(spec: &'a raw::Blueprint, to: &[raw::Reference]) -> Vec<CopyLocation<'a>> {
-    to.iter().flat_map(|reference| destination_locations(spec, reference.parts().1)).collect()
+    to.iter()
+        .flat_map(|reference| destination_locations(spec, reference.parts().1))
+        .collect()
 }
 
 /// A bucket, its replica and its copies.
@@ -143,7 +169,10 @@ pub(crate) fn bucket_locations<'a>(
     };
     let mut all = vec![CopyLocation::new(Some(bucket.home_region(blueprint)), at)];
     all.extend(
-        bucket.replicate_to.as_deref().map(|to| CopyLocation::new(Some(to), path!["storage", name, "replicateTo"])),
+        bucket
+            .replicate_to
+            .as_deref()
+            .map(|to| CopyLocation::new(Some(to), path!["storage", name, "replicateTo"])),
     );
     all.extend(backup_locations(&blueprint.spec, &bucket.to));
     all
@@ -152,7 +181,11 @@ pub(crate) fn bucket_locations<'a>(
 /// A source, its replicas and its copies.
 pub(crate) fn source_locations<'a>(spec: &'a raw::Blueprint, name: &str, source: &'a Source) -> Vec<CopyLocation<'a>> {
     let at = path!["sources", name];
-    let mut all = match (source.destination_name(), source.region.as_deref(), registry_region(&source.at)) {
+    let mut all = match (
+        source.destination_name(),
+        source.region.as_deref(),
+        registry_region(&source.at),
+    ) {
         (Some(destination), ..) => destination_locations(spec, destination),
         (None, None, Some(region)) => vec![CopyLocation::new(Some(region), at.key("at"))],
         (None, region, _) => vec![CopyLocation::new(region, at.key("region"))],
@@ -169,9 +202,19 @@ mod tests {
 
     #[test]
     fn only_a_regional_registry_has_a_region() {
-        assert_eq!(registry_region("123456789012.dkr.ecr.eu-west-1.amazonaws.com/a:1"), Some("eu-west-1"));
-        assert_eq!(registry_region("europe-west1-docker.pkg.dev/shop/a/b:1"), Some("europe-west1"));
-        for image in ["europe-docker.pkg.dev/shop/a/b:1", "public.ecr.aws/a/b:1", "ghcr.io/us-east1-docker.pkg.dev"] {
+        assert_eq!(
+            registry_region("123456789012.dkr.ecr.eu-west-1.amazonaws.com/a:1"),
+            Some("eu-west-1")
+        );
+        assert_eq!(
+            registry_region("europe-west1-docker.pkg.dev/shop/a/b:1"),
+            Some("europe-west1")
+        );
+        for image in [
+            "europe-docker.pkg.dev/shop/a/b:1",
+            "public.ecr.aws/a/b:1",
+            "ghcr.io/us-east1-docker.pkg.dev",
+        ] {
             assert_eq!(registry_region(image), None, "{image}");
         }
     }

@@ -9,7 +9,10 @@ use crate::knowledge::engines::KnownEngine;
 impl Blueprint {
     /// The entries of `stores`, by name.
     pub(crate) fn declared_stores(&self) -> impl Iterator<Item = (&str, &DeclaredStore)> {
-        self.extensions.stores.iter().map(|(name, store)| (name.as_str(), store))
+        self.extensions
+            .stores
+            .iter()
+            .map(|(name, store)| (name.as_str(), store))
     }
 
     pub(crate) fn declared_store(&self, name: &str) -> Option<&DeclaredStore> {
@@ -26,15 +29,24 @@ impl Blueprint {
 impl DeclaredStore {
     /// The reference under which it is assessed: its own, or that of its first service.
     pub(crate) fn item(&self, name: &str) -> String {
-        self.services.first().map_or(ItemRef::Store(name), |writer| ItemRef::Service(writer.as_str())).to_string()
+        self.services
+            .first()
+            .map_or(ItemRef::Store(name), |writer| ItemRef::Service(writer.as_str()))
+            .to_string()
     }
 
     pub(crate) fn home_region<'a>(&self, blueprint: &'a Blueprint) -> &'a Region {
-        blueprint.regions.iter().find(|region| self.lies_in(region)).unwrap_or(blueprint.primary())
+        blueprint
+            .regions
+            .iter()
+            .find(|region| self.lies_in(region))
+            .unwrap_or(blueprint.primary())
     }
 
     pub(crate) fn lies_in(&self, region: &Region) -> bool {
-        self.region.as_ref().map_or(region.is_primary(), |name| region.is_called(name))
+        self.region
+            .as_ref()
+            .map_or(region.is_primary(), |name| region.is_called(name))
     }
 
     /// Whether every member and helper is known to run in a zone that passes the test.
@@ -44,7 +56,10 @@ impl DeclaredStore {
         };
         !self.stopped
             && all_pass(&self.places, self.members.unwrap_or(1) as usize * self.shard_count())
-            && self.helpers.values().all(|helper| all_pass(&helper.places, helper.members.unwrap_or(1) as usize))
+            && self
+                .helpers
+                .values()
+                .all(|helper| all_pass(&helper.places, helper.members.unwrap_or(1) as usize))
     }
 
     pub(crate) fn vendor(&self) -> Option<Vendor> {
@@ -72,7 +87,10 @@ impl DeclaredStore {
 
     /// Whether an operator runs its members as pods.
     pub(crate) const fn is_operated(&self) -> bool {
-        matches!(self.run_by, Some(RunBy::CloudnativePg | RunBy::Zalando | RunBy::Crunchy | RunBy::Operator))
+        matches!(
+            self.run_by,
+            Some(RunBy::CloudnativePg | RunBy::Zalando | RunBy::Crunchy | RunBy::Operator)
+        )
     }
 
     const fn has_failover_manager(&self) -> bool {
@@ -82,7 +100,8 @@ impl DeclaredStore {
     /// Whether the members are known to copy their data to each other.
     pub(crate) fn replicates(&self) -> bool {
         let is_implied = self.has_failover_manager() || self.lag.is_some() || self.failover.time.is_some();
-        self.replication.map_or(is_implied, |mode| mode != ReplicationMode::None)
+        self.replication
+            .map_or(is_implied, |mode| mode != ReplicationMode::None)
     }
 
     pub(crate) fn failover_mode(&self) -> Option<FailoverMode> {
@@ -93,7 +112,10 @@ impl DeclaredStore {
     /// Whether more than half of the members must run. A provider fails over without their votes.
     pub(crate) fn needs_majority(&self) -> bool {
         self.majority.unwrap_or_else(|| {
-            let engine = self.engine.as_ref().and_then(|name| KnownEngine::from_name(&name.to_ascii_lowercase()));
+            let engine = self
+                .engine
+                .as_ref()
+                .and_then(|name| KnownEngine::from_name(&name.to_ascii_lowercase()));
             self.vendor().is_none()
                 && self.failover_mode() == Some(FailoverMode::Automatic)
                 && (self.run_by == Some(RunBy::Quorum) || engine.is_some_and(|engine| engine.elects_by_majority))

@@ -23,12 +23,19 @@ impl Strategy {
 
 /// The strategy of an item: its own, its tier's or the blueprint's.
 pub(crate) fn for_item(spec: &raw::Blueprint, own: &raw::Tier, tier: Option<&raw::Name>) -> Strategy {
-    own.strategy.or_else(|| spec.objectives.tiers.get(tier?)?.strategy).unwrap_or(spec.strategy)
+    own.strategy
+        .or_else(|| spec.objectives.tiers.get(tier?)?.strategy)
+        .unwrap_or(spec.strategy)
 }
 
 /// The field that sets the strategy of the item at this path.
 pub(crate) fn field_path(spec: &raw::Blueprint, item: &Path, own: &raw::Tier, tier: Option<&raw::Name>) -> Path {
-    match tier.filter(|tier| spec.objectives.tiers.get(*tier).is_some_and(|tier| tier.strategy.is_some())) {
+    match tier.filter(|tier| {
+        spec.objectives
+            .tiers
+            .get(*tier)
+            .is_some_and(|tier| tier.strategy.is_some())
+    }) {
         _ if own.strategy.is_some() => item.key("objectives").key("strategy"),
         Some(tier) => path!["objectives", "tiers", tier, "strategy"],
         None => path!["strategy"],
@@ -48,12 +55,22 @@ pub(crate) fn serves_host(spec: &raw::Blueprint, service: &raw::Service, host: &
 
 /// The coldest strategy among the services of a host. DNS cannot tell their clients apart.
 pub(crate) fn for_host(spec: &raw::Blueprint, host: &str) -> Strategy {
-    let behind = spec.services.values().filter(|service| serves_host(spec, service, host));
-    behind.map(|service| for_service(spec, service)).max_by_key(|strategy| *strategy as u8).unwrap_or(spec.strategy)
+    let behind = spec
+        .services
+        .values()
+        .filter(|service| serves_host(spec, service, host));
+    behind
+        .map(|service| for_service(spec, service))
+        .max_by_key(|strategy| *strategy as u8)
+        .unwrap_or(spec.strategy)
 }
 
 /// Whether the blueprint's own strategy is the only one.
 pub(crate) fn is_uniform(spec: &raw::Blueprint) -> bool {
     let own = spec.services.values().map(|service| &service.objectives);
-    spec.objectives.tiers.values().chain(own).all(|tier| tier.strategy.is_none())
+    spec.objectives
+        .tiers
+        .values()
+        .chain(own)
+        .all(|tier| tier.strategy.is_none())
 }

@@ -45,11 +45,19 @@ pub(crate) fn validate_with_misspellings(root: &Node) -> (Vec<Diagnostic>, Repai
         file_label: "a blueprint",
     };
     walker.check_node(root, &SCHEMA, &Path::root(), None);
-    let mut repaired = Repaired { root: None, stand_ins: Vec::new(), dropped: Vec::new() };
+    let mut repaired = Repaired {
+        root: None,
+        stand_ins: Vec::new(),
+        dropped: Vec::new(),
+    };
     // A walk that stopped has left values unchecked.
     if !walker.problems.is_empty() && !limit::truncate(&mut walker.problems) {
         let bad = repair::problem_spans(&walker.problems);
-        let mut repair = repair::Repair { bad, placeholders: Vec::new(), dropped: Vec::new() };
+        let mut repair = repair::Repair {
+            bad,
+            placeholders: Vec::new(),
+            dropped: Vec::new(),
+        };
         repaired.root = repair.repair_node(root, &SCHEMA, &Path::root());
         repaired.stand_ins = repair.placeholders;
         repaired.dropped = repair.dropped;
@@ -59,8 +67,12 @@ pub(crate) fn validate_with_misspellings(root: &Node) -> (Vec<Diagnostic>, Repai
 
 /// Validates another kind of file against a schema without references. `file_label` names the file in messages.
 pub(crate) fn validate_against(root: &Node, schema: &Value, file_label: &'static str) -> Vec<Diagnostic> {
-    let mut walker =
-        Walker { problems: Vec::new(), misspellings: SideTable::default(), patterns: HashMap::new(), file_label };
+    let mut walker = Walker {
+        problems: Vec::new(),
+        misspellings: SideTable::default(),
+        patterns: HashMap::new(),
+        file_label,
+    };
     walker.check_node(root, schema, &Path::root(), None);
     limit::truncate(&mut walker.problems);
     walker.problems
@@ -82,7 +94,10 @@ struct Field<'a> {
 
 impl<'a> Field<'a> {
     fn new(outer: &'a Value) -> Self {
-        Self { outer, schema: follow(outer) }
+        Self {
+            outer,
+            schema: follow(outer),
+        }
     }
 
     fn get(&self, key: &str) -> Option<&'a Value> {
@@ -92,7 +107,10 @@ impl<'a> Field<'a> {
 
 impl Walker {
     pub(super) fn matches_pattern(&mut self, pattern: &str, text: &str) -> bool {
-        let compiled = self.patterns.entry(pattern.to_owned()).or_insert_with(|| regex_lite::Regex::new(pattern).ok());
+        let compiled = self
+            .patterns
+            .entry(pattern.to_owned())
+            .or_insert_with(|| regex_lite::Regex::new(pattern).ok());
         compiled.as_ref().is_none_or(|regex| regex.is_match(text))
     }
 
@@ -107,9 +125,13 @@ impl Walker {
         }
         if node.is_null() && field.get("type").is_some() {
             self.problems.push(
-                Diagnostic::error("BP003", Place::Span(key.unwrap_or(node.span)), format!("`{path}` has no value"))
-                    .because("`null` is allowed only in overlays and environments, where it deletes a value")
-                    .fix("write a value, or leave the key out"),
+                Diagnostic::error(
+                    "BP003",
+                    Place::Span(key.unwrap_or(node.span)),
+                    format!("`{path}` has no value"),
+                )
+                .because("`null` is allowed only in overlays and environments, where it deletes a value")
+                .fix("write a value, or leave the key out"),
             );
             return;
         }
@@ -133,8 +155,11 @@ impl Walker {
             }
             _ => node.describe().to_owned(),
         };
-        let problem =
-            Diagnostic::error("BP006", Place::Span(node.span), format!("`{path}` must be {wanted}, not {got}"));
+        let problem = Diagnostic::error(
+            "BP006",
+            Place::Span(node.span),
+            format!("`{path}` must be {wanted}, not {got}"),
+        );
         let name = match path.steps().last() {
             Some(crate::document::Step::Key(key)) => format!("{key}: "),
             _ => String::new(),
@@ -164,7 +189,9 @@ impl Walker {
             }
             let here = path.key(&entry.key);
             let schema = properties.get(&*entry.key).or_else(|| {
-                let matching = patterns.iter().find(|(pattern, _)| self.matches_pattern(pattern, &entry.key));
+                let matching = patterns
+                    .iter()
+                    .find(|(pattern, _)| self.matches_pattern(pattern, &entry.key));
                 matching.map(|(_, schema)| schema)
             });
             if properties.is_empty() {
@@ -220,31 +247,49 @@ impl Walker {
     fn drop_type_error(&mut self, from: usize, entry: &Entry) {
         let place = Place::Span(entry.value.span);
         let of_value = self.problems.split_off(from);
-        let kept = of_value.into_iter().filter(|problem| problem.id != "BP006" || problem.primary.place != place);
+        let kept = of_value
+            .into_iter()
+            .filter(|problem| problem.id != "BP006" || problem.primary.place != place);
         self.problems.extend(kept);
     }
 
     fn check_required(&mut self, node: &Node, field: &Field<'_>, entries: &[Entry], path: &Path) {
-        for required in field.get("required").and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str)
+        for required in field
+            .get("required")
+            .and_then(Value::as_array)
+            .into_iter()
+            .flatten()
+            .filter_map(Value::as_str)
         {
             let properties = field.get("properties").and_then(Value::as_object);
             let is_present = |entry: &Entry| {
                 let unknown = |known: &&Map<String, Value>| !known.contains_key(&*entry.key);
-                let intended = properties.filter(unknown).and_then(|known| intended_field(&entry.key, known, entries));
+                let intended = properties
+                    .filter(unknown)
+                    .and_then(|known| intended_field(&entry.key, known, entries));
                 &*entry.key == required || intended == Some(required)
             };
             if entries.iter().any(is_present) {
                 continue;
             }
-            let schema = field.get("properties").and_then(|p| p.get(required)).unwrap_or(&Value::Null);
+            let schema = field
+                .get("properties")
+                .and_then(|p| p.get(required))
+                .unwrap_or(&Value::Null);
             let about = Field::new(schema);
             let what = about.get("description").and_then(Value::as_str).map(first_sentence);
             let example = example::for_schema(schema).unwrap_or_else(|| "…".to_owned());
-            let mut problem =
-                Diagnostic::error("BP008", Place::Key(path.clone()), format!("`{required}` is missing in {path}"))
-                    .fix(format!("write `{required}: {example}`"));
+            let mut problem = Diagnostic::error(
+                "BP008",
+                Place::Key(path.clone()),
+                format!("`{required}` is missing in {path}"),
+            )
+            .fix(format!("write `{required}: {example}`"));
             if path.steps().is_empty() {
-                problem.primary.place = Place::Span(Span { end: node.span.start, ..node.span });
+                problem.primary.place = Place::Span(Span {
+                    end: node.span.start,
+                    ..node.span
+                });
             }
             problem.why = what.map(str::to_owned);
             problem.rests_on.push(path.key(required));
@@ -276,7 +321,11 @@ impl Walker {
             (None, Some(near)) => format!("did you mean `{near}`?"),
             (None, None) => format!("use one of: {}", known.join(", ")),
         };
-        let of_file = if path.steps().is_empty() { format!(" of {}", self.file_label) } else { String::new() };
+        let of_file = if path.steps().is_empty() {
+            format!(" of {}", self.file_label)
+        } else {
+            String::new()
+        };
         self.report_unknown_word(
             Diagnostic::error(
                 "BP007",
@@ -299,7 +348,10 @@ impl Walker {
                     |near| format!("did you mean `{near}`?"),
                 );
                 let title = format!("`{}` is not a valid key in {path}", entry.key.escape_debug());
-                self.report_unknown_word(Diagnostic::error("BP007", Place::Span(entry.key_span), title).fix(fix), near);
+                self.report_unknown_word(
+                    Diagnostic::error("BP007", Place::Span(entry.key_span), title).fix(fix),
+                    near,
+                );
             }
         }
         if let Some(pattern) = names.get("pattern").and_then(Value::as_str)
@@ -327,8 +379,11 @@ impl Walker {
     fn report_bad_key(&mut self, entry: &Entry, path: &Path, pattern: &str) {
         let (what, fix) = forms::describe_pattern(pattern);
         let title = format!("`{}` is not a valid key in {path}", entry.key.escape_debug());
-        self.problems
-            .push(Diagnostic::error("BP009", Place::Span(entry.key_span), title).because(what).fix(fix.text(None)));
+        self.problems.push(
+            Diagnostic::error("BP009", Place::Span(entry.key_span), title)
+                .because(what)
+                .fix(fix.text(None)),
+        );
     }
 
     fn check_list(&mut self, node: &Node, field: &Field<'_>, path: &Path) {
@@ -372,11 +427,14 @@ impl Walker {
     fn check_secrets(&mut self, node: &Node, path: &Path) {
         match &node.kind {
             _ if limit::is_exceeded(&self.problems) => {}
-            NodeKind::Map(entries) => {
-                entries.iter().for_each(|entry| self.check_secrets(&entry.value, &path.key(&entry.key)))
-            }
+            NodeKind::Map(entries) => entries
+                .iter()
+                .for_each(|entry| self.check_secrets(&entry.value, &path.key(&entry.key))),
             NodeKind::List(items) => {
-                items.iter().enumerate().for_each(|(index, item)| self.check_secrets(item, &path.index(index)));
+                items
+                    .iter()
+                    .enumerate()
+                    .for_each(|(index, item)| self.check_secrets(item, &path.index(index)));
             }
             NodeKind::Scalar(scalar) => {
                 self.reject_forbidden_value(node, scalar, path);
@@ -406,5 +464,7 @@ pub(super) fn intended_field<'a>(key: &str, properties: &'a Map<String, Value>, 
 }
 
 pub(super) fn first_sentence(text: &str) -> &str {
-    text.split_once(". ").map_or(text, |(first, _)| first).trim_end_matches('.')
+    text.split_once(". ")
+        .map_or(text, |(first, _)| first)
+        .trim_end_matches('.')
 }

@@ -34,8 +34,15 @@ pub(crate) struct ManagedStore<'a> {
 
 /// Every store that a provider runs: PostgreSQL, then Redis.
 pub(crate) fn managed_stores(spec: &raw::Blueprint) -> impl Iterator<Item = ManagedStore<'_>> {
-    let postgres = spec.postgres.keys().filter_map(|name| ManagedStore::find_postgres(spec, name.as_str()));
-    postgres.chain(spec.redis.keys().filter_map(|name| ManagedStore::find_redis(spec, name.as_str())))
+    let postgres = spec
+        .postgres
+        .keys()
+        .filter_map(|name| ManagedStore::find_postgres(spec, name.as_str()));
+    postgres.chain(
+        spec.redis
+            .keys()
+            .filter_map(|name| ManagedStore::find_redis(spec, name.as_str())),
+    )
 }
 
 impl Region {
@@ -63,12 +70,22 @@ impl<'a> ManagedStore<'a> {
 
     pub(crate) fn find_postgres(spec: &'a raw::Blueprint, name: &str) -> Option<Self> {
         let (name, own) = spec.postgres.get_key_value(name)?;
-        Some(Self { vendor: Vendor::for_postgres(own)?, name: name.as_str(), engine: StoreSpec::Postgres(own), spec })
+        Some(Self {
+            vendor: Vendor::for_postgres(own)?,
+            name: name.as_str(),
+            engine: StoreSpec::Postgres(own),
+            spec,
+        })
     }
 
     pub(crate) fn find_redis(spec: &'a raw::Blueprint, name: &str) -> Option<Self> {
         let (name, own) = spec.redis.get_key_value(name)?;
-        Some(Self { vendor: Vendor::for_redis(own)?, name: name.as_str(), engine: StoreSpec::Redis(own), spec })
+        Some(Self {
+            vendor: Vendor::for_redis(own)?,
+            name: name.as_str(),
+            engine: StoreSpec::Redis(own),
+            spec,
+        })
     }
 
     pub(crate) const fn section(&self) -> &'static str {
@@ -92,7 +109,12 @@ impl<'a> ManagedStore<'a> {
 
     /// The field that names the provider.
     pub(crate) fn vendor_field(&self) -> Path {
-        self.blueprint_path().key(if matches!(self.engine, StoreSpec::Postgres(_)) { "manager" } else { "platform" })
+        self.blueprint_path()
+            .key(if matches!(self.engine, StoreSpec::Postgres(_)) {
+                "manager"
+            } else {
+                "platform"
+            })
     }
 
     pub(crate) const fn instance(&self) -> Option<&'a raw::Instance> {
@@ -109,15 +131,22 @@ impl<'a> ManagedStore<'a> {
 
     /// Whether the rendered Terraform creates it.
     pub(crate) fn is_created(&self) -> bool {
-        let on_memorystore =
-            || self.spec.redis.get(self.name).is_some_and(|store| self.spec.creates_memorystore(store));
+        let on_memorystore = || {
+            self.spec
+                .redis
+                .get(self.name)
+                .is_some_and(|store| self.spec.creates_memorystore(store))
+        };
         self.instance_class().is_some() || (self.vendor == Vendor::Memorystore && on_memorystore())
     }
 
     /// The identifier without a region suffix.
     pub(crate) fn base_id(&self) -> String {
         let own = self.instance().and_then(|instance| instance.id.as_ref());
-        own.map_or_else(|| format!("{}-{}", self.spec.metadata.name, self.name), ToString::to_string)
+        own.map_or_else(
+            || format!("{}-{}", self.spec.metadata.name, self.name),
+            ToString::to_string,
+        )
     }
 
     /// The identifier in a region. A copy includes the region, because some providers' names are global.
@@ -167,7 +196,9 @@ impl<'a> ManagedStore<'a> {
 
     /// The region whose store the services of a region write to.
     pub(crate) fn writer_region<'r>(&self, regions: &'r [Region], from: &'r Region) -> Option<&'r Region> {
-        std::iter::once(from).chain(regions).find(|region| self.writes_in(region))
+        std::iter::once(from)
+            .chain(regions)
+            .find(|region| self.writes_in(region))
     }
 
     pub(crate) const fn endpoint(&self) -> Option<&'a Host> {
@@ -193,13 +224,19 @@ impl<'a> ManagedStore<'a> {
 
     /// The address of the store in a region that has one.
     pub(crate) fn address_in(&self, region: &Region) -> Option<&'a Host> {
-        self.endpoints().and_then(|all| all.get(&region.name)).or(self.endpoint())
+        self.endpoints()
+            .and_then(|all| all.get(&region.name))
+            .or(self.endpoint())
     }
 
     /// The field that holds that address.
     pub(crate) fn address_field(&self, region: &Region) -> Path {
         match self.endpoints() {
-            Some(_) => self.blueprint_path().key("crossRegion").key("endpoints").key(&region.name),
+            Some(_) => self
+                .blueprint_path()
+                .key("crossRegion")
+                .key("endpoints")
+                .key(&region.name),
             None => self.blueprint_path().key("endpoint"),
         }
     }
@@ -221,11 +258,12 @@ impl<'a> ManagedStore<'a> {
 
     /// The field that sets that number.
     pub(crate) fn standbys_field(&self) -> Path {
-        self.blueprint_path().key(if matches!(self.engine, StoreSpec::Postgres(_)) {
-            "members"
-        } else {
-            "replicasPerShard"
-        })
+        self.blueprint_path()
+            .key(if matches!(self.engine, StoreSpec::Postgres(_)) {
+                "members"
+            } else {
+                "replicasPerShard"
+            })
     }
 
     /// The retention of the provider's backups, as written.
@@ -238,7 +276,8 @@ impl<'a> ManagedStore<'a> {
 
     /// The same, with what Terraform sets where nothing is written.
     pub(crate) fn retention(&self) -> Option<Duration> {
-        self.written_retention().or(self.instance_class().map(|_| DEFAULT_RETENTION))
+        self.written_retention()
+            .or(self.instance_class().map(|_| DEFAULT_RETENTION))
     }
 
     pub(crate) fn retention_days(&self) -> Option<u64> {
@@ -263,7 +302,9 @@ impl<'a> ManagedStore<'a> {
 
     /// The name of its runbook, if hagen knows its provider's commands.
     pub(crate) fn runbook_name(&self) -> Option<String> {
-        self.vendor.has_commands().then(|| format!("provider-{}", self.object_name()))
+        self.vendor
+            .has_commands()
+            .then(|| format!("provider-{}", self.object_name()))
     }
 
     /// The name that Terraform gives to what joins its regions.

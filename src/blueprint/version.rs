@@ -13,9 +13,15 @@ pub fn problem(wanted: &str, place: Place) -> Option<Diagnostic> {
     match meets_requirement(wanted, VERSION) {
         Some(true) => None,
         Some(false) => Some(
-            Diagnostic::error("BP302", place, format!("this file requires hagen {shown}, but this is hagen {VERSION}"))
-                .because("another version may render different files and report different findings")
-                .fix(format!("install hagen {shown}; or, to upgrade, write `{VERSION}` and render again")),
+            Diagnostic::error(
+                "BP302",
+                place,
+                format!("this file requires hagen {shown}, but this is hagen {VERSION}"),
+            )
+            .because("another version may render different files and report different findings")
+            .fix(format!(
+                "install hagen {shown}; or, to upgrade, write `{VERSION}` and render again"
+            )),
         ),
         None => Some(
             Diagnostic::error("BP302", place, format!("`{shown}` is not a valid version of hagen"))
@@ -28,8 +34,16 @@ pub fn problem(wanted: &str, place: Place) -> Option<Diagnostic> {
 fn meets_requirement(wanted: &str, version: &str) -> Option<bool> {
     let wanted = wanted.trim().trim_start_matches(['v', 'V']);
     // Cargo lets a bare version match later ones. Here it pins the rendered bytes.
-    let exactly = if wanted.starts_with(|c: char| c.is_ascii_digit()) { "=" } else { "" };
-    Some(VersionReq::parse(&format!("{exactly}{wanted}")).ok()?.matches(&Version::parse(version).ok()?))
+    let exactly = if wanted.starts_with(|c: char| c.is_ascii_digit()) {
+        "="
+    } else {
+        ""
+    };
+    Some(
+        VersionReq::parse(&format!("{exactly}{wanted}"))
+            .ok()?
+            .matches(&Version::parse(version).ok()?),
+    )
 }
 
 #[cfg(test)]
@@ -37,11 +51,15 @@ mod tests {
     #[test]
     fn a_bare_version_means_itself_and_no_later_one() {
         for (verdict, all) in [
-            (Some(true), &["1.4.2", "v1.4.2", "1.4", "1", "1.4.x", ">=1.2, <2", "^1.1"][..]),
+            (
+                Some(true),
+                &["1.4.2", "v1.4.2", "1.4", "1", "1.4.x", ">=1.2, <2", "^1.1"][..],
+            ),
             (Some(false), &["1.4.1", "1.3", "2", "<1.4"]),
             (None, &["", "latest", "1.4.2.1"]),
         ] {
-            all.iter().for_each(|wanted| assert_eq!(super::meets_requirement(wanted, "1.4.2"), verdict, "{wanted}"));
+            all.iter()
+                .for_each(|wanted| assert_eq!(super::meets_requirement(wanted, "1.4.2"), verdict, "{wanted}"));
         }
     }
 }

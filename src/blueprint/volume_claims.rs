@@ -99,24 +99,31 @@ pub(crate) fn own_claim_name(volume: &str, service: &str) -> String {
 impl VolumeClaim {
     /// The narrowest scope that it may have, if anything is known.
     pub(crate) fn narrowest_scope(&self) -> Option<VolumeScope> {
-        self.scope.or(self.assumed_scope).or(self.replicated.then_some(VolumeScope::Zone))
+        self.scope
+            .or(self.assumed_scope)
+            .or(self.replicated.then_some(VolumeScope::Zone))
     }
 
     /// Whether the loss of one zone takes it.
     pub(crate) fn is_zonal(&self) -> bool {
-        self.scope.or(self.assumed_scope).is_some_and(|scope| scope <= VolumeScope::Zone)
+        self.scope
+            .or(self.assumed_scope)
+            .is_some_and(|scope| scope <= VolumeScope::Zone)
     }
 }
 
 impl VolumeAccess {
     /// The widest access mode in the `spec` of a claim.
     pub(crate) fn from_claim_spec(spec: &Value) -> Option<Self> {
-        let modes = spec["accessModes"].as_array()?.iter().filter_map(|mode| match mode.as_str()? {
-            "ReadWriteOncePod" => Some(Self::OnePod),
-            "ReadWriteOnce" => Some(Self::OneNode),
-            "ReadWriteMany" | "ReadOnlyMany" => Some(Self::Shared),
-            _ => None,
-        });
+        let modes = spec["accessModes"]
+            .as_array()?
+            .iter()
+            .filter_map(|mode| match mode.as_str()? {
+                "ReadWriteOncePod" => Some(Self::OnePod),
+                "ReadWriteOnce" => Some(Self::OneNode),
+                "ReadWriteMany" | "ReadOnlyMany" => Some(Self::Shared),
+                _ => None,
+            });
         modes.max()
     }
 }
@@ -134,8 +141,14 @@ impl VolumeScope {
             (&["nfs", "smb", "ceph", "cephfs", "longhorn"], None),
             (&["zonal", "onezone", "lrs"], Some(VolumeScope::Zone)),
             (&["regional", "zrs", "efs"], Some(VolumeScope::Region)),
-            (&["local", "localpv", "hostpath", "lvm", "topolvm"], Some(VolumeScope::Node)),
-            (&["ebs", "gp2", "gp3", "io1", "io2", "st1", "sc1", "pd", "rwo", "cinder"], Some(VolumeScope::Zone)),
+            (
+                &["local", "localpv", "hostpath", "lvm", "topolvm"],
+                Some(VolumeScope::Node),
+            ),
+            (
+                &["ebs", "gp2", "gp3", "io1", "io2", "st1", "sc1", "pd", "rwo", "cinder"],
+                Some(VolumeScope::Zone),
+            ),
         ];
         let name = name.to_ascii_lowercase();
         WORDS

@@ -5,7 +5,9 @@ use super::{Blueprint, Region, raw};
 
 impl Extensions {
     pub(crate) fn has_zone_labels(&self, region: &str) -> bool {
-        self.regions.get(region).is_none_or(|own| own.zone_labels != Some(false))
+        self.regions
+            .get(region)
+            .is_none_or(|own| own.zone_labels != Some(false))
     }
 
     /// Names the only zone of each such site after its region.
@@ -25,6 +27,10 @@ impl Blueprint {
 
     /// The spread over zones to render. The scheduler skips a node that lacks the label of a constraint.
     pub(crate) fn zone_spread(&self, region: &Region, wanted: raw::SpreadMode) -> raw::SpreadMode {
-        if self.has_zone_labels(region) { wanted } else { raw::SpreadMode::None }
+        if self.has_zone_labels(region) {
+            wanted
+        } else {
+            raw::SpreadMode::None
+        }
     }
 }

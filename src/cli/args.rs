@@ -401,15 +401,24 @@ pub struct Endpoint {
 
 fn parse_endpoint(text: &str) -> Result<Endpoint, String> {
     let (source, address) = text.split_once('=').ok_or("write KIND/NAME=ADDRESS")?;
-    let (kind, name) = source.split_once('/').map_or((source, None), |(kind, name)| (kind, Some(name.to_owned())));
-    let kind = LiveKind::from_str(kind, false).ok().filter(|kind| *kind != LiveKind::Redis).ok_or(
-        "the kind is one of kubernetes, route53, prometheus, patroni; the addresses of Redis nodes come from the \
+    let (kind, name) = source
+        .split_once('/')
+        .map_or((source, None), |(kind, name)| (kind, Some(name.to_owned())));
+    let kind = LiveKind::from_str(kind, false)
+        .ok()
+        .filter(|kind| *kind != LiveKind::Redis)
+        .ok_or(
+            "the kind is one of kubernetes, route53, prometheus, patroni; the addresses of Redis nodes come from the \
          blueprint",
-    )?;
+        )?;
     if address.is_empty() {
         return Err("the address is empty".to_owned());
     }
-    let address = if address.contains("://") { parse_url(address)? } else { address.to_owned() };
+    let address = if address.contains("://") {
+        parse_url(address)?
+    } else {
+        address.to_owned()
+    };
     Ok(Endpoint { kind, name, address })
 }
 
@@ -421,27 +430,43 @@ fn parse_url(text: &str) -> Result<String, String> {
         return Err(FORM.to_owned());
     }
     if url.authority().contains('@') {
-        return Err("the address contains credentials; put the value of the Authorization header into \
+        return Err(
+            "the address contains credentials; put the value of the Authorization header into \
              HAGEN_PROMETHEUS_AUTHORIZATION, HAGEN_PATRONI_AUTHORIZATION or HAGEN_PUSH_AUTHORIZATION"
-            .to_owned());
+                .to_owned(),
+        );
     }
     Ok(text.to_owned())
 }
 
 fn parse_percent(text: &str) -> Result<u8, String> {
-    let number = text.strip_suffix('%').unwrap_or(text).trim().parse::<u8>().ok().filter(|percent| *percent <= 100);
+    let number = text
+        .strip_suffix('%')
+        .unwrap_or(text)
+        .trim()
+        .parse::<u8>()
+        .ok()
+        .filter(|percent| *percent <= 100);
     number.ok_or_else(|| "write a percentage from 0% to 100%".to_owned())
 }
 
 fn parse_duration(text: &str) -> Result<std::time::Duration, String> {
     let duration: Duration = text.parse().map_err(|error: UnitError| error.to_string())?;
     let duration = std::time::Duration::from_millis(duration.millis());
-    if duration.is_zero() { Err("the duration must be greater than zero".to_owned()) } else { Ok(duration) }
+    if duration.is_zero() {
+        Err("the duration must be greater than zero".to_owned())
+    } else {
+        Ok(duration)
+    }
 }
 
 /// A number of seconds, or a duration.
 fn parse_seconds(text: &str) -> Result<u64, String> {
-    let unit = if text.bytes().all(|b| b.is_ascii_digit()) { "s" } else { "" };
+    let unit = if text.bytes().all(|b| b.is_ascii_digit()) {
+        "s"
+    } else {
+        ""
+    };
     parse_duration(&format!("{text}{unit}")).map(|time| time.as_secs().max(1))
 }
 

@@ -20,25 +20,44 @@ impl Excluded {
         let mut builder = GitignoreBuilder::new(normalize(directory));
         for pattern in patterns {
             // To git `./k8s` matches nothing; people mean `/k8s`.
-            let pattern = if pattern.starts_with("./") { &pattern[1..] } else { pattern };
+            let pattern = if pattern.starts_with("./") {
+                &pattern[1..]
+            } else {
+                pattern
+            };
             builder.add_line(None, pattern).map_err(|error| error.to_string())?;
         }
-        builder.build().map(|patterns| Self(Some(patterns))).map_err(|error| error.to_string())
+        builder
+            .build()
+            .map(|patterns| Self(Some(patterns)))
+            .map_err(|error| error.to_string())
     }
 
     /// Whether a path is left out, or lies in a directory that is.
     pub fn has(&self, path: &Path) -> bool {
-        let Some(patterns) = self.0.as_ref().filter(|patterns| !patterns.is_empty()) else { return false };
+        let Some(patterns) = self.0.as_ref().filter(|patterns| !patterns.is_empty()) else {
+            return false;
+        };
         let whole = normalize(path);
         // Of a path elsewhere, the names count that it does not share with the directory.
-        let below = patterns.path().ancestors().find_map(|start| whole.strip_prefix(start).ok());
+        let below = patterns
+            .path()
+            .ancestors()
+            .find_map(|start| whole.strip_prefix(start).ok());
         below.is_some_and(|below| patterns.matched_path_or_any_parents(below, path.is_dir()).is_ignore())
     }
 }
 
 /// Directories of these names hold test data, examples or the files of other projects.
-const DEFAULT_NAMES: [&str; 7] =
-    ["examples", "fixtures", "node_modules", "samples", "testdata", "third_party", "vendor"];
+const DEFAULT_NAMES: [&str; 7] = [
+    "examples",
+    "fixtures",
+    "node_modules",
+    "samples",
+    "testdata",
+    "third_party",
+    "vendor",
+];
 
 /// Whole directory names that are left out below the paths that the user named.
 #[derive(Debug, Clone, Default)]
@@ -68,8 +87,17 @@ impl ExcludedNames {
     /// Whether a path is, or lies in, such a directory below the nearest root.
     pub(crate) fn has(&self, path: &Path) -> bool {
         let whole = normalize(path);
-        let depth = whole.ancestors().position(|above| self.roots.contains(above)).unwrap_or_default();
-        let is_listed = |part: &Path| part.file_name().is_some_and(|own| self.names.iter().any(|name| own == &**name));
-        whole.ancestors().take(depth).any(|part| is_listed(part) && !part.is_file())
+        let depth = whole
+            .ancestors()
+            .position(|above| self.roots.contains(above))
+            .unwrap_or_default();
+        let is_listed = |part: &Path| {
+            part.file_name()
+                .is_some_and(|own| self.names.iter().any(|name| own == &**name))
+        };
+        whole
+            .ancestors()
+            .take(depth)
+            .any(|part| is_listed(part) && !part.is_file())
     }
 }

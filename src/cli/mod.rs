@@ -39,7 +39,10 @@ pub struct Failure {
 
 impl Failure {
     fn new(message: impl ToString) -> Self {
-        Self { message: message.to_string(), hint: None }
+        Self {
+            message: message.to_string(),
+            hint: None,
+        }
     }
 
     /// Describes an I/O error, with a hint.
@@ -47,8 +50,9 @@ impl Failure {
         use std::io::ErrorKind;
         if doing == "write"
             && error.kind() == ErrorKind::NotFound
-            && let Some(directory) =
-                path.parent().filter(|directory| !directory.exists() && *directory != Path::new(""))
+            && let Some(directory) = path
+                .parent()
+                .filter(|directory| !directory.exists() && *directory != Path::new(""))
         {
             let path = path.display();
             let directory = directory.display();
@@ -57,17 +61,20 @@ impl Failure {
         }
         let (words, hint) = match error.kind() {
             ErrorKind::NotFound => ("it does not exist", "check the name"),
-            ErrorKind::PermissionDenied => {
-                ("permission denied", "check the owner and the mode of the file and its directory")
-            }
-            ErrorKind::AlreadyExists => {
-                ("it already exists", "hagen did not change it; name another directory, or move it away")
-            }
+            ErrorKind::PermissionDenied => (
+                "permission denied",
+                "check the owner and the mode of the file and its directory",
+            ),
+            ErrorKind::AlreadyExists => (
+                "it already exists",
+                "hagen did not change it; name another directory, or move it away",
+            ),
             ErrorKind::IsADirectory => ("it is a directory", "name a file in it"),
             ErrorKind::NotADirectory => ("a part of the path is a file", "name another directory"),
-            ErrorKind::ReadOnlyFilesystem => {
-                ("the file system is read-only", "name a directory on a writable file system")
-            }
+            ErrorKind::ReadOnlyFilesystem => (
+                "the file system is read-only",
+                "name a directory on a writable file system",
+            ),
             ErrorKind::StorageFull | ErrorKind::QuotaExceeded => {
                 ("no space is left", "free some space, and run the command again")
             }
@@ -94,7 +101,11 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> ExitStatus {
         Ok(cli) => cli,
         Err(error) => {
             // Help and version are not failures; clap prints them to stdout, usage errors to stderr.
-            let status = if error.use_stderr() { ExitStatus::CouldNotRun } else { ExitStatus::Ok };
+            let status = if error.use_stderr() {
+                ExitStatus::CouldNotRun
+            } else {
+                ExitStatus::Ok
+            };
             return match error.print() {
                 Err(failed) if failed.kind() != std::io::ErrorKind::BrokenPipe => ExitStatus::CouldNotRun,
                 _ => status,

@@ -22,12 +22,22 @@ pub(crate) struct Console {
 impl Console {
     /// The streams of this process.
     pub(crate) fn new(global: &Global) -> Self {
-        Self { color: global.color, quiet: global.quiet, verbose: global.verbose, failed: false }
+        Self {
+            color: global.color,
+            quiet: global.quiet,
+            verbose: global.verbose,
+            failed: false,
+        }
     }
 
     /// Suppresses notes and details.
     pub(crate) const fn silent() -> Self {
-        Self { color: Color::Never, quiet: true, verbose: false, failed: false }
+        Self {
+            color: Color::Never,
+            quiet: true,
+            verbose: false,
+            failed: false,
+        }
     }
 
     /// The number of locations to list for each kind of finding.
@@ -54,7 +64,9 @@ impl Console {
     /// A long result: through a pager on a terminal, as git does it, with the same defaults.
     pub(crate) fn print_paged(&mut self, text: &str) {
         let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
-        let pager = variable("HAGEN_PAGER").or_else(|| variable("PAGER")).unwrap_or_else(|| "less".to_owned());
+        let pager = variable("HAGEN_PAGER")
+            .or_else(|| variable("PAGER"))
+            .unwrap_or_else(|| "less".to_owned());
         if !std::io::stdout().is_terminal() || pager == "cat" {
             return self.print_result(text);
         }
@@ -65,7 +77,9 @@ impl Console {
                 command.env(name, value);
             }
         }
-        let Ok(mut child) = command.spawn() else { return self.print_result(text) };
+        let Ok(mut child) = command.spawn() else {
+            return self.print_result(text);
+        };
         // The user may quit the pager early.
         if let Some(mut input) = child.stdin.take() {
             let _ = input.write_all(text.as_bytes());
@@ -114,9 +128,15 @@ impl Console {
         self.print_human(sections, |sections, look| {
             let [errors, warnings, _] = count(sections);
             let plural = |n: usize, word: &str| format!("{n} {word}{}", if n == 1 { "" } else { "s" });
-            let parts = [(errors, "error"), (warnings, "warning")].into_iter().filter(|(n, _)| *n > 0);
+            let parts = [(errors, "error"), (warnings, "warning")]
+                .into_iter()
+                .filter(|(n, _)| *n > 0);
             let parts: Vec<String> = parts.map(|(n, word)| plural(n, word)).collect();
-            let end = if parts.is_empty() { String::new() } else { format!("{}\n", parts.join(", ")) };
+            let end = if parts.is_empty() {
+                String::new()
+            } else {
+                format!("{}\n", parts.join(", "))
+            };
             render(sections, Format::Human, look) + &end
         });
     }
@@ -132,7 +152,9 @@ impl Console {
     pub(crate) fn print_report(&mut self, sections: &[Section<'_>], gaps: &[LocatedGap]) {
         let places = self.location_limit();
         let listed = if self.quiet { &[][..] } else { gaps };
-        self.print_human(sections, |sections, look| with_gaps(sections, listed, CheckFormat::Human, look, places));
+        self.print_human(sections, |sections, look| {
+            with_gaps(sections, listed, CheckFormat::Human, look, places)
+        });
         if self.quiet {
             self.print_gap_summary(gaps);
         }
@@ -153,14 +175,24 @@ impl Console {
         }
         let failing = failing(sections);
         if failing.iter().any(|findings| !findings.is_empty()) {
-            let kept = sections.iter().zip(&failing).map(|(section, findings)| Section { findings, ..*section });
+            let kept = sections
+                .iter()
+                .zip(&failing)
+                .map(|(section, findings)| Section { findings, ..*section });
             self.write_stderr(&text(&kept.collect::<Vec<_>>(), look));
         }
     }
 
     pub(crate) fn print_failure(&mut self, failure: &Failure) {
-        let hint = failure.hint.as_ref().map(|hint| format!("help: {}\n", sanitize_message(hint))).unwrap_or_default();
-        self.write_stderr(&format!("hagen could not do its work: {}\n{hint}", sanitize_message(&failure.message)));
+        let hint = failure
+            .hint
+            .as_ref()
+            .map(|hint| format!("help: {}\n", sanitize_message(hint)))
+            .unwrap_or_default();
+        self.write_stderr(&format!(
+            "hagen could not do its work: {}\n{hint}",
+            sanitize_message(&failure.message)
+        ));
     }
 
     /// Prints to stderr, even with `--quiet`.

@@ -28,7 +28,10 @@ pub struct PathLevels {
 impl PathLevels {
     /// Gives findings in hand-written files their configured levels, and drops those that are turned off.
     pub(crate) fn apply(&self, document: &Document, flags: &Flags, found: Vec<Diagnostic>) -> Vec<Diagnostic> {
-        found.into_iter().filter_map(|finding| self.set_level(document, flags, finding)).collect()
+        found
+            .into_iter()
+            .filter_map(|finding| self.set_level(document, flags, finding))
+            .collect()
     }
 
     fn set_level(&self, document: &Document, flags: &Flags, finding: Diagnostic) -> Option<Diagnostic> {
@@ -36,23 +39,37 @@ impl PathLevels {
         if policy::is_fixed(&finding) || self.flags.iter().any(|(name, _)| policy::names_finding(name, &finding)) {
             return by_default(finding);
         }
-        let source = document.sources.get(document.span(&finding.primary.place).file as usize);
+        let source = document
+            .sources
+            .get(document.span(&finding.primary.place).file as usize);
         let matches = |entry: &&PathOverride| source.is_some_and(|source| entry.paths.has(Path::new(&source.name)));
         let default = finding.level;
         let decide = |finding: Diagnostic, level: Level, place: &str| {
             let decided = format!("{} by {place}; {} by default", level.name(), default.name());
-            Diagnostic { level, decided: if level == default { None } else { Some(decided) }, ..finding }
+            Diagnostic {
+                level,
+                decided: if level == default { None } else { Some(decided) },
+                ..finding
+            }
         };
         for entry in self.overrides.iter().rev().filter(matches) {
             if let Some((_, level, place)) = entry.levels.iter().rfind(|own| policy::names_finding(&own.0, &finding)) {
                 let level = Option::<Level>::from(*level)?;
-                return Some(if level == default { finding } else { decide(finding, level, place) });
+                return Some(if level == default {
+                    finding
+                } else {
+                    decide(finding, level, place)
+                });
             }
             if let Some((level, place)) = &entry.max_level {
                 let level = Option::<Level>::from(*level)?;
                 let finding = by_default(finding)?;
                 // The more severe level sorts first.
-                return Some(if finding.level < level { decide(finding, level, place) } else { finding });
+                return Some(if finding.level < level {
+                    decide(finding, level, place)
+                } else {
+                    finding
+                });
             }
         }
         by_default(finding)

@@ -22,12 +22,19 @@ pub(crate) fn normalize(path: &Path) -> PathBuf {
 
 /// A path with `/` between its parts, on every system.
 pub(crate) fn with_slashes(path: &Path) -> String {
-    path.components().map(|part| part.as_os_str().to_string_lossy()).collect::<Vec<_>>().join("/")
+    path.components()
+        .map(|part| part.as_os_str().to_string_lossy())
+        .collect::<Vec<_>>()
+        .join("/")
 }
 
 /// The path of `file` relative to `directory`.
 pub(crate) fn relative_to(directory: &Path, file: &Path) -> String {
-    let common = directory.components().zip(file.components()).take_while(|(part, other)| part == other).count();
+    let common = directory
+        .components()
+        .zip(file.components())
+        .take_while(|(part, other)| part == other)
+        .count();
     // There is no relative path to another drive.
     if common == 0 {
         return file.display().to_string();
@@ -58,10 +65,14 @@ pub(crate) fn in_repository(name: &str) -> String {
     }
     let written = normalize(Path::new(name));
     // git knows no file behind a link, so the real place counts first. The file itself may be missing.
-    let real =
-        written.ancestors().find_map(|part| Some(part.canonicalize().ok()?.join(written.strip_prefix(part).ok()?)));
+    let real = written
+        .ancestors()
+        .find_map(|part| Some(part.canonicalize().ok()?.join(written.strip_prefix(part).ok()?)));
     let below_top = |path: &PathBuf| {
-        Some(with_slashes(path.strip_prefix(path.ancestors().find(|part| is_repository_root(part))?).ok()?))
+        Some(with_slashes(
+            path.strip_prefix(path.ancestors().find(|part| is_repository_root(part))?)
+                .ok()?,
+        ))
     };
     // A runner without git unpacks an archive.
     let below_workspace = |variable: &str| {
@@ -69,7 +80,11 @@ pub(crate) fn in_repository(name: &str) -> String {
         Some(with_slashes(real.as_ref()?.strip_prefix(workspace).ok()?))
     };
     let found = real.iter().chain([&written]).find_map(below_top);
-    let found = found.or_else(|| ["GITHUB_WORKSPACE", "CI_PROJECT_DIR"].into_iter().find_map(below_workspace));
+    let found = found.or_else(|| {
+        ["GITHUB_WORKSPACE", "CI_PROJECT_DIR"]
+            .into_iter()
+            .find_map(below_workspace)
+    });
     found.unwrap_or_else(|| name.to_owned())
 }
 
@@ -84,7 +99,13 @@ pub(crate) fn with_repository_paths(document: &Document) -> Document {
 
 /// A report of findings whose files have the names of [`in_repository`].
 pub(crate) fn for_forge(sections: &[Section<'_>], report: impl Fn(&[Section<'_>]) -> String) -> String {
-    let documents: Vec<Document> = sections.iter().map(|section| with_repository_paths(section.document)).collect();
-    let sections = sections.iter().zip(&documents).map(|(section, document)| Section { document, ..*section });
+    let documents: Vec<Document> = sections
+        .iter()
+        .map(|section| with_repository_paths(section.document))
+        .collect();
+    let sections = sections
+        .iter()
+        .zip(&documents)
+        .map(|(section, document)| Section { document, ..*section });
     report(&sections.collect::<Vec<_>>())
 }

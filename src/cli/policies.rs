@@ -51,11 +51,16 @@ pub(crate) fn read_data(paths: &[PathBuf], on_file: impl Fn(&str)) -> Result<Vec
                 .flat_map(Path::components)
                 .map(|part| part.as_os_str().to_string_lossy().into_owned())
                 .collect();
-            let value: serde_json::Value =
-                keys.iter().rev().fold(value, |value, key| serde_json::json!({ key.as_str(): value }));
+            let value: serde_json::Value = keys
+                .iter()
+                .rev()
+                .fold(value, |value, key| serde_json::json!({ key.as_str(): value }));
             if !value.is_object() {
-                return Err(Failure::new(format!("{}: it is not a map, so its values have no names", file.display()))
-                    .hint("`data` is a map: put the content under a key, or the file into a subdirectory"));
+                return Err(Failure::new(format!(
+                    "{}: it is not a map, so its values have no names",
+                    file.display()
+                ))
+                .hint("`data` is a map: put the content under a key, or the file into a subdirectory"));
             }
             values.push(value);
         }
@@ -83,13 +88,18 @@ fn parse_data(file: &Path, text: String) -> Result<serde_json::Value, Failure> {
             Place::Span(span) => format!(":{}", source.position(span.start).line),
             _ => String::new(),
         };
-        return Err(Failure::new(format!("{}{line}: invalid YAML data: {}", source.name, problem.title)));
+        return Err(Failure::new(format!(
+            "{}{line}: invalid YAML data: {}",
+            source.name, problem.title
+        )));
     }
     match documents.as_slice() {
         [] => Ok(serde_json::Value::Null),
         [document] => Ok(json(document)),
-        more => Err(Failure::new(format!("{}: it holds {} documents", source.name, more.len()))
-            .hint("put each into a file of its own: `data` is one map")),
+        more => Err(
+            Failure::new(format!("{}: it holds {} documents", source.name, more.len()))
+                .hint("put each into a file of its own: `data` is one map"),
+        ),
     }
 }
 
@@ -98,13 +108,19 @@ fn list_files(path: &Path, endings: &[&str]) -> Result<Vec<PathBuf>, Failure> {
     let visible =
         |entry: &walkdir::DirEntry| entry.depth() == 0 || !entry.file_name().to_string_lossy().starts_with('.');
     let mut files = Vec::new();
-    for entry in walkdir::WalkDir::new(path).sort_by_file_name().into_iter().filter_entry(visible) {
+    for entry in walkdir::WalkDir::new(path)
+        .sort_by_file_name()
+        .into_iter()
+        .filter_entry(visible)
+    {
         let entry = entry.map_err(|error| match error.io_error() {
             Some(system) => Failure::from_io("read", error.path().unwrap_or(path), system),
             None => Failure::new(error.to_string()),
         })?;
-        let wanted =
-            entry.path().extension().is_some_and(|extension| endings.iter().any(|ending| extension == *ending));
+        let wanted = entry
+            .path()
+            .extension()
+            .is_some_and(|extension| endings.iter().any(|ending| extension == *ending));
         let metadata = std::fs::metadata(entry.path());
         // A named path may be a pipe; a pipe inside a directory would block forever.
         let readable = metadata.is_ok_and(|file| file.is_file() || (entry.depth() == 0 && !file.is_dir()));
@@ -121,8 +137,10 @@ fn read_text(file: &Path, left: &mut u64) -> Result<String, Failure> {
     let bytes = super::inputs::read_limited(file, most + 1).map_err(|error| Failure::from_io("read", file, &error))?;
     let read = bytes.len() as u64;
     if read > most {
-        return Err(Failure::new(format!("{}: the size limit for policies is exceeded", file.display()))
-            .hint("the limits are 1 MiB per file and 16 MiB in total"));
+        return Err(
+            Failure::new(format!("{}: the size limit for policies is exceeded", file.display()))
+                .hint("the limits are 1 MiB per file and 16 MiB in total"),
+        );
     }
     *left -= read;
     text::decode(bytes).map_err(|_| Failure::new(format!("{}: not UTF-8 text", file.display())))

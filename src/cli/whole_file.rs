@@ -17,9 +17,17 @@ fn replace(path: &Path, content: &[u8]) -> io::Result<()> {
         return fs::write(path, content);
     }
     let path = fs::canonicalize(path)?;
-    let mut sibling = match tempfile::Builder::new().prefix(".hagen-new").tempfile_in(path.parent().unwrap_or(&path)) {
+    let mut sibling = match tempfile::Builder::new()
+        .prefix(".hagen-new")
+        .tempfile_in(path.parent().unwrap_or(&path))
+    {
         // Only the file itself may be writable, as when a container mounts it.
-        Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem) => {
+        Err(error)
+            if matches!(
+                error.kind(),
+                ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem
+            ) =>
+        {
             return fs::write(path, content);
         }
         created => created?,

@@ -22,23 +22,33 @@ pub struct Fact {
 pub fn facts() -> impl Iterator<Item = Fact> {
     TABLE.lines().filter_map(|line| {
         let mut parts = line.splitn(3, '\t');
-        Some(Fact { id: parts.next()?, statement: parts.next()?, source: parts.next()? })
+        Some(Fact {
+            id: parts.next()?,
+            statement: parts.next()?,
+            source: parts.next()?,
+        })
     })
 }
 
 /// The keys that sources begin with, and what they stand for.
 fn source_keys() -> impl Iterator<Item = (&'static str, &'static str)> {
-    TABLE.lines().filter_map(|line| line.split_once('\t').filter(|(_, meaning)| !meaning.contains('\t')))
+    TABLE
+        .lines()
+        .filter_map(|line| line.split_once('\t').filter(|(_, meaning)| !meaning.contains('\t')))
 }
 
 /// Whether a text has the form of an id.
 pub fn is_id(text: &str) -> bool {
     let mut parts = text.split('-');
-    let kind = parts.next().is_some_and(|kind| matches!(kind, "F" | "X" | "R" | "f" | "x" | "r"));
+    let kind = parts
+        .next()
+        .is_some_and(|kind| matches!(kind, "F" | "X" | "R" | "f" | "x" | "r"));
     let area = parts
         .next()
         .is_some_and(|area| (2..=3).contains(&area.len()) && area.bytes().all(|b| b.is_ascii_alphanumeric()));
-    let number = parts.next().is_some_and(|n| !n.is_empty() && n.len() <= 3 && n.bytes().all(|b| b.is_ascii_digit()));
+    let number = parts
+        .next()
+        .is_some_and(|n| !n.is_empty() && n.len() <= 3 && n.bytes().all(|b| b.is_ascii_digit()));
     kind && area && number && parts.next().is_none()
 }
 
@@ -75,14 +85,27 @@ pub fn page() -> String {
     let cell = |text: &str| text.replace('|', "\\|");
     // A rule that only follows from other entries or from reasoning adds nothing to the page of rules.
     let repeats_a_rule = |fact: &Fact| {
-        let derived =
-            |part: &str| ["F-", "X-", "R-", "arithmetic", "reasoning"].iter().any(|start| part.starts_with(start));
+        let derived = |part: &str| {
+            ["F-", "X-", "R-", "arithmetic", "reasoning"]
+                .iter()
+                .any(|start| part.starts_with(start))
+        };
         fact.id.starts_with("R-") && fact.source.split("; ").all(derived)
     };
-    for (kind, title) in [("F-", "Facts and constants"), ("X-", "Formulas"), ("R-", "Sources of rules")] {
+    for (kind, title) in [
+        ("F-", "Facts and constants"),
+        ("X-", "Formulas"),
+        ("R-", "Sources of rules"),
+    ] {
         let _ = write!(out, "\n## {title}\n\n| id | statement | source |\n|---|---|---|\n");
         for fact in facts().filter(|fact| fact.id.starts_with(kind) && !repeats_a_rule(fact)) {
-            let _ = writeln!(out, "| {} | {} | {} |", fact.id, cell(fact.statement), cell(fact.source));
+            let _ = writeln!(
+                out,
+                "| {} | {} | {} |",
+                fact.id,
+                cell(fact.statement),
+                cell(fact.source)
+            );
         }
     }
     out.push_str("\n## Sources\n\n| key | source |\n|---|---|\n");
@@ -106,14 +129,18 @@ mod tests {
         for part in ["src", "templates", "README.md", "CONTRIBUTING.md"] {
             for entry in walkdir::WalkDir::new(Path::new(env!("CARGO_MANIFEST_DIR")).join(part)) {
                 let entry = entry.unwrap();
-                let Ok(text) = std::fs::read_to_string(entry.path()) else { continue };
+                let Ok(text) = std::fs::read_to_string(entry.path()) else {
+                    continue;
+                };
                 let text = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
                 let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
                 let cited = words
                     .map(|word| word.trim_matches('-'))
                     .filter(|word| is_id(word) && word.starts_with(['F', 'X', 'R']));
                 unknown.extend(
-                    cited.filter(|id| !known.contains(id)).map(|id| format!("{id} in {}", entry.path().display())),
+                    cited
+                        .filter(|id| !known.contains(id))
+                        .map(|id| format!("{id} in {}", entry.path().display())),
                 );
             }
         }
@@ -125,7 +152,10 @@ mod tests {
         let all: Vec<_> = facts().collect();
         let ids: BTreeSet<&str> = all.iter().map(|fact| fact.id).collect();
         assert_eq!(ids.len(), all.len(), "an id stands twice");
-        assert!(all.iter().all(|fact| is_id(fact.id) && !fact.statement.is_empty() && !fact.source.is_empty()));
+        assert!(
+            all.iter()
+                .all(|fact| is_id(fact.id) && !fact.statement.is_empty() && !fact.source.is_empty())
+        );
         assert!(source_keys().count() > 15);
         assert!(find("f-pt-02").is_some_and(|fact| fact.describe().contains("PT: patroni/patroni")));
     }

@@ -122,7 +122,11 @@ impl GapReason {
 
     /// One gap as a sentence: `object not judged: Kafka.kafka.strimzi.io`.
     pub(crate) fn title(self, subject: &str) -> String {
-        format!("{} not judged{}{subject}", self.noun(1), if subject.is_empty() { "" } else { ": " })
+        format!(
+            "{} not judged{}{subject}",
+            self.noun(1),
+            if subject.is_empty() { "" } else { ": " }
+        )
     }
 }
 
@@ -139,7 +143,12 @@ pub(crate) struct CoverageGap {
 
 impl CoverageGap {
     pub(crate) fn new(reason: GapReason, span: Span, subject: impl Into<String>) -> Self {
-        Self { reason, span, subject: subject.into(), patch_file: None }
+        Self {
+            reason,
+            span,
+            subject: subject.into(),
+            patch_file: None,
+        }
     }
 
     pub(crate) fn whole_file(reason: GapReason, file: u32, subject: impl Into<String>) -> Self {
@@ -148,8 +157,11 @@ impl CoverageGap {
 
     /// The finding under `--require-coverage`.
     pub(crate) fn to_error(&self) -> Option<Diagnostic> {
-        let error =
-            Diagnostic::error(self.reason.error_id()?, Place::Span(self.span), self.reason.title(&self.subject));
+        let error = Diagnostic::error(
+            self.reason.error_id()?,
+            Place::Span(self.span),
+            self.reason.title(&self.subject),
+        );
         let why = "coverage is required, and a fault here would pass; `exclude` or a baseline accepts the gap";
         Some(error.because(why).fix(self.reason.next_step()))
     }

@@ -35,12 +35,23 @@ pub(crate) fn truncate_after(earlier: usize, problems: &mut Vec<Diagnostic>) -> 
     let mut errors = std::mem::take(problems);
     errors.retain(|problem| problem.level == Level::Error);
     // The excerpt of another place could show a credential whose error is left out, so one error always stays.
-    problems.extend(errors.into_iter().filter(|problem| problem.id != STOPPED).take(room.max(1)));
-    let place = problems.last().map_or(Place::Span(Span::default()), |last| last.primary.place.clone());
+    problems.extend(
+        errors
+            .into_iter()
+            .filter(|problem| problem.id != STOPPED)
+            .take(room.max(1)),
+    );
+    let place = problems
+        .last()
+        .map_or(Place::Span(Span::default()), |last| last.primary.place.clone());
     problems.push(
-        Diagnostic::error("BP306", place, format!("hagen stopped after {MAX_ERRORS} errors; there are more"))
-            .because("so many errors usually share a cause, such as a wrong file or a faulty generator")
-            .fix("correct the reported errors, and run the command again"),
+        Diagnostic::error(
+            "BP306",
+            place,
+            format!("hagen stopped after {MAX_ERRORS} errors; there are more"),
+        )
+        .because("so many errors usually share a cause, such as a wrong file or a faulty generator")
+        .fix("correct the reported errors, and run the command again"),
     );
     true
 }

@@ -143,7 +143,10 @@ impl Diagnostic {
 
     /// A finding at a place.
     pub fn new(id: impl Into<Cow<'static, str>>, level: Level, place: Place, title: impl Into<String>) -> Self {
-        let primary = Label { place, text: String::new() };
+        let primary = Label {
+            place,
+            text: String::new(),
+        };
         Self {
             id: id.into(),
             level,
@@ -181,7 +184,10 @@ impl Diagnostic {
     /// Another place that takes part.
     #[must_use]
     pub fn also(mut self, place: Place, text: impl Into<String>) -> Self {
-        self.related.push(Label { place, text: text.into() });
+        self.related.push(Label {
+            place,
+            text: text.into(),
+        });
         self
     }
 
@@ -195,7 +201,10 @@ impl Diagnostic {
     /// The one right value, for `hagen check --fix`.
     #[must_use]
     pub fn edit(mut self, path: Path, value: impl std::fmt::Display) -> Self {
-        self.edit = Some(Edit { path, value: value.to_string() });
+        self.edit = Some(Edit {
+            path,
+            value: value.to_string(),
+        });
         self
     }
 

@@ -21,7 +21,11 @@ pub struct Check {
 pub fn checks() -> impl Iterator<Item = Check> {
     TABLE.lines().filter_map(|line| {
         let mut parts = line.splitn(3, " | ");
-        Some(Check { id: parts.next()?, meaning: parts.next()?, fix: parts.next()? })
+        Some(Check {
+            id: parts.next()?,
+            meaning: parts.next()?,
+            fix: parts.next()?,
+        })
     })
 }
 

@@ -65,7 +65,11 @@ pub struct RiskRating {
 impl RiskRating {
     /// A risk and its reason.
     pub fn new(risk: Risk, why: impl Into<Cow<'static, str>>) -> Self {
-        Self { risk, why: why.into(), how: None }
+        Self {
+            risk,
+            why: why.into(),
+            how: None,
+        }
     }
 
     /// The rating of a tree that makes a live primary follow another region.
@@ -74,8 +78,10 @@ impl RiskRating {
             Risk::DataLoss,
             "this region holds the primary, but the tree makes it a standby of another region, which may lack its data",
         )
-        .by("do not apply this tree: write `role: primary` in this region, or move the primary with `hagen \
-                      recover plan --planned`")
+        .by(
+            "do not apply this tree: write `role: primary` in this region, or move the primary with `hagen \
+                      recover plan --planned`",
+        )
     }
 
     /// Sets the instructions.
@@ -164,7 +170,11 @@ pub struct Hunk {
 impl Difference {
     /// The highest risk of its changes.
     pub fn risk(&self) -> Risk {
-        self.changes.iter().map(|change| change.graded.risk).max().unwrap_or(Risk::None)
+        self.changes
+            .iter()
+            .map(|change| change.graded.risk)
+            .max()
+            .unwrap_or(Risk::None)
     }
 
     pub(super) fn is_alert_rules(&self) -> bool {

@@ -24,7 +24,12 @@ pub(super) fn restore_groups(
     let is_elsewhere = |name: &&str| {
         region.is_some_and(|own| own != *name) && rendered.iter().all(|rule| rule["labels"]["region"] != *name)
     };
-    let elsewhere: Vec<&str> = blueprint.regions.iter().map(|item| item.name.as_str()).filter(is_elsewhere).collect();
+    let elsewhere: Vec<&str> = blueprint
+        .regions
+        .iter()
+        .map(|item| item.name.as_str())
+        .filter(is_elsewhere)
+        .collect();
     for rules in rule_lists(&mut groups) {
         rules.retain(|rule| !is_from_api(rule) || elsewhere.iter().all(|name| rule["labels"]["region"] != *name));
     }
@@ -32,16 +37,24 @@ pub(super) fn restore_groups(
     let external = find_external_labels(&originals, &groups);
     for rule in rule_lists(&mut groups).flatten().filter(|rule| is_from_api(rule)) {
         let original = originals.get(&rule_identity(rule));
-        let Some(labels) = rule.get_mut("labels").and_then(Value::as_object_mut) else { continue };
+        let Some(labels) = rule.get_mut("labels").and_then(Value::as_object_mut) else {
+            continue;
+        };
         labels.retain(|name, _| !external.contains(name));
         // `cluster` is a common external label, and also names the store of an alert.
-        labels.extend(external.iter().filter_map(|name| Some((name.clone(), original?["labels"].get(name)?.clone()))));
+        labels.extend(
+            external
+                .iter()
+                .filter_map(|name| Some((name.clone(), original?["labels"].get(name)?.clone()))),
+        );
     }
     RestoredGroups { groups, external }
 }
 
 fn rule_lists(groups: &mut [Value]) -> impl Iterator<Item = &mut Vec<Value>> {
-    groups.iter_mut().filter_map(|group| group.get_mut("rules")?.as_array_mut())
+    groups
+        .iter_mut()
+        .filter_map(|group| group.get_mut("rules")?.as_array_mut())
 }
 
 fn is_from_api(rule: &Value) -> bool {
@@ -54,7 +67,10 @@ type RuleIdentity = (String, BTreeSet<String>);
 fn rule_identity(rule: &Value) -> RuleIdentity {
     let text = |keys: &[&str]| keys.iter().find_map(|key| rule[*key].as_str()).unwrap_or_default();
     let strings = text(&["expr", "query"]).split('"').skip(1).step_by(2);
-    (text(&["alert", "record", "name"]).to_owned(), strings.map(str::to_owned).collect())
+    (
+        text(&["alert", "record", "name"]).to_owned(),
+        strings.map(str::to_owned).collect(),
+    )
 }
 
 /// The API does not mark external labels. They have one value on all rules, even on those rendered without them.
@@ -62,8 +78,15 @@ fn find_external_labels(originals: &BTreeMap<RuleIdentity, &Value>, groups: &[Va
     let mut loaded = BTreeSet::new();
     let mut carriers: BTreeMap<(&String, Option<&str>), BTreeSet<&RuleIdentity>> = BTreeMap::new();
     let mut added = BTreeSet::new();
-    for rule in groups.iter().filter_map(|group| group["rules"].as_array()).flatten().filter(|rule| is_from_api(rule)) {
-        let Some((identity, original)) = originals.get_key_value(&rule_identity(rule)) else { continue };
+    for rule in groups
+        .iter()
+        .filter_map(|group| group["rules"].as_array())
+        .flatten()
+        .filter(|rule| is_from_api(rule))
+    {
+        let Some((identity, original)) = originals.get_key_value(&rule_identity(rule)) else {
+            continue;
+        };
         loaded.insert(identity);
         for (name, value) in rule["labels"].as_object().into_iter().flat_map(Map::iter) {
             carriers.entry((name, value.as_str())).or_default().insert(identity);

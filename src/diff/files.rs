@@ -30,7 +30,10 @@ pub(crate) fn compare_tree(
     let mut all = super::kubernetes::compare_manifests(blueprint, set, selection, tree)?;
     all.add(super::terraform::compare_roots(set, selection, tree)?);
     let trees = TreePair::new(tree, set);
-    for artifact in set.values().filter(|artifact| is_compared(&artifact.path, artifact.kind.name())) {
+    for artifact in set
+        .values()
+        .filter(|artifact| is_compared(&artifact.path, artifact.kind.name()))
+    {
         match tree.files.get(&artifact.path) {
             Some((_, text)) if *text == artifact.text => all.same += 1,
             Some((_, text)) => all.differences.push(text_difference(&trees, artifact, text)),
@@ -44,21 +47,34 @@ pub(crate) fn compare_tree(
                     owner: None,
                     graded: rating,
                 };
-                all.differences.push(file_difference(artifact, ChangeKind::Missing, vec![change]));
+                all.differences
+                    .push(file_difference(artifact, ChangeKind::Missing, vec![change]));
             }
         }
     }
     // Files outside the selection were not rendered, so they are not leftovers.
-    let is_selected =
-        |file: &LockedFile| file.family().is_none_or(|family| selection.picks(family, file.region.as_deref()));
+    let is_selected = |file: &LockedFile| {
+        file.family()
+            .is_none_or(|family| selection.picks(family, file.region.as_deref()))
+    };
     let is_left = |file: &LockedFile| !set.contains_key(&file.path) && is_compared(&file.path, &file.kind);
-    for (path, (file, text)) in tree.files.iter().filter(|(_, (file, _))| is_left(file) && is_selected(file)) {
+    for (path, (file, text)) in tree
+        .files
+        .iter()
+        .filter(|(_, (file, _))| is_left(file) && is_selected(file))
+    {
         let kind = ArtifactKind::from_name(&file.kind);
         let format = kind.map_or(FileFormat::Unknown, |kind| FileFormat::of_file(kind, path, text));
         let rating = trees.rate_removed_file(format, path, text);
         let before = Some(Value::from(text.clone()));
-        let change =
-            Change { at: String::new(), what: ChangeKind::Left, before, after: None, owner: None, graded: rating };
+        let change = Change {
+            at: String::new(),
+            what: ChangeKind::Left,
+            before,
+            after: None,
+            owner: None,
+            graded: rating,
+        };
         all.differences.push(Difference {
             region: file.region.clone(),
             artifact: path.clone(),
@@ -83,7 +99,9 @@ pub(crate) fn provenance_notes(blueprint: &Blueprint, tree: &Tree) -> Comparison
     let ours = named(&blueprint.name, &blueprint.environment);
     let mut comparison = Comparison::default();
     match &tree.written {
-        Written::Later => comparison.notes.push(format!("{source} has no tree of {ours} yet: everything is new")),
+        Written::Later => comparison
+            .notes
+            .push(format!("{source} has no tree of {ours} yet: everything is new")),
         Written::InsteadOf(lock) => comparison.unknown.push(format!(
             "{source} has no tree of {ours}, but it has {lock}, which no longer exists here. If this tree replaces \
              that one, compare them: `--against git:REVISION:DIRECTORY`"
@@ -127,8 +145,12 @@ fn text_difference(trees: &TreePair<'_>, artifact: &Artifact, before: &str) -> D
     let diff = TextDiff::from_lines(before, &artifact.text);
     let mut hunks = Vec::new();
     for hunk in diff.unified_diff().context_radius(2).iter_hunks() {
-        let without =
-            |tag: ChangeTag| hunk.iter_changes().filter(|line| line.tag() != tag).map(|line| line.value()).collect();
+        let without = |tag: ChangeTag| {
+            hunk.iter_changes()
+                .filter(|line| line.tag() != tag)
+                .map(|line| line.value())
+                .collect()
+        };
         hunks.push(Hunk {
             header: hunk.header().to_string(),
             before: without(ChangeTag::Insert),
@@ -136,7 +158,10 @@ fn text_difference(trees: &TreePair<'_>, artifact: &Artifact, before: &str) -> D
         });
     }
     let changes = compare_file(file_format(artifact), before, &artifact.text, trees);
-    Difference { hunks, ..file_difference(artifact, ChangeKind::Changed, changes) }
+    Difference {
+        hunks,
+        ..file_difference(artifact, ChangeKind::Changed, changes)
+    }
 }
 
 fn file_format(artifact: &Artifact) -> FileFormat {

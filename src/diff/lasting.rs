@@ -33,11 +33,18 @@ pub(super) fn rate_lasting_effects(
         if !has_alerts && are_rendered && difference.what == ChangeKind::Left && difference.is_alert_rules() {
             let rating = RiskRating::new(Risk::Outage, "no alert is left, so nobody is told of a failure")
                 .by("keep `monitoring`, or put other alerts in place first");
-            difference.changes.iter_mut().for_each(|change| change.graded = rating.clone());
+            difference
+                .changes
+                .iter_mut()
+                .for_each(|change| change.graded = rating.clone());
         }
         variables.rate_other_stores(difference);
         variables.rate_lost_hosts(difference);
-        for change in difference.changes.iter_mut().filter(|change| is_routine(change) && !is_database_tool(change)) {
+        for change in difference
+            .changes
+            .iter_mut()
+            .filter(|change| is_routine(change) && !is_database_tool(change))
+        {
             if let Some(versions) = MajorVersions::from_change(&difference.subject, change) {
                 change.graded = versions.rating();
             }
@@ -53,13 +60,22 @@ fn is_routine(change: &Change) -> bool {
 /// Whether the change is to a container that has PostgreSQL's image only for its programs. Such a container keeps no
 /// data, and the upgrade of the database has its own rating.
 fn is_database_tool(change: &Change) -> bool {
-    [fence::SIDECAR, fence::GATE, "test-restore"].iter().any(|name| change.at.ends_with(&format!("[{name}].image")))
+    [fence::SIDECAR, fence::GATE, "test-restore"]
+        .iter()
+        .any(|name| change.at.ends_with(&format!("[{name}].image")))
 }
 
 /// A tag with one number, such as `api:41`, is a version only for a store.
 fn major_version(image: &str, is_store: bool) -> Option<u32> {
-    let version = ImageName::parse(image).tag.trim_start_matches('v').split(['-', '_']).next()?;
-    let major = version.split_once('.').map(|(major, _)| major).or(is_store.then_some(version))?;
+    let version = ImageName::parse(image)
+        .tag
+        .trim_start_matches('v')
+        .split(['-', '_'])
+        .next()?;
+    let major = version
+        .split_once('.')
+        .map(|(major, _)| major)
+        .or(is_store.then_some(version))?;
     major.parse().ok().filter(|major| *major <= MAX_MAJOR_VERSION)
 }
 
@@ -72,11 +88,19 @@ struct MajorVersions {
 
 impl MajorVersions {
     fn from_change(subject: &str, change: &Change) -> Option<Self> {
-        let before = change.before.as_ref()?.as_str().filter(|_| change.at.ends_with(".image"))?;
+        let before = change
+            .before
+            .as_ref()?
+            .as_str()
+            .filter(|_| change.at.ends_with(".image"))?;
         let is_store = subject.starts_with("StatefulSet ") || KnownEngine::from_image(before).is_some();
         let deployed = major_version(before, is_store)?;
         let rendered = major_version(change.after.as_ref()?.as_str()?, is_store)?;
-        (deployed != rendered).then_some(Self { deployed, rendered, is_store })
+        (deployed != rendered).then_some(Self {
+            deployed,
+            rendered,
+            is_store,
+        })
     }
 
     fn rating(&self) -> RiskRating {
@@ -95,7 +119,9 @@ impl Comparison {
     pub(crate) fn keep_newer_images(&mut self) {
         for Difference { subject, changes, .. } in &mut self.differences {
             for change in changes.iter_mut().filter(|change| !change.graded.is_rated()) {
-                let Some(versions) = MajorVersions::from_change(subject, change) else { continue };
+                let Some(versions) = MajorVersions::from_change(subject, change) else {
+                    continue;
+                };
                 if !versions.is_store && versions.deployed > versions.rendered {
                     change.graded = RiskRating::new(Risk::RollingRestart, "a newer release runs");
                 }
@@ -121,12 +147,17 @@ fn has_prefix(prefixes: &BTreeSet<String>, name: &str) -> bool {
 
 /// The variable that a change sets, in a ConfigMap or a container.
 fn variable_name(change: &Change) -> Option<&str> {
-    let in_container = change.at.split_once(".env[").and_then(|(_, rest)| rest.split(']').next());
+    let in_container = change
+        .at
+        .split_once(".env[")
+        .and_then(|(_, rest)| rest.split(']').next());
     in_container.or_else(|| change.at.strip_prefix("data."))
 }
 
 fn text_of(value: Option<&Value>) -> &str {
-    value.and_then(|value| value.as_str().or(value["value"].as_str())).unwrap_or_default()
+    value
+        .and_then(|value| value.as_str().or(value["value"].as_str()))
+        .unwrap_or_default()
 }
 
 /// The host and the database of an address. Logins, ports and options do not say whose data it is.
@@ -138,15 +169,32 @@ fn location(value: Option<&Value>) -> (&str, &str) {
 
 impl StoreVariables {
     fn new(blueprint: &Blueprint) -> Self {
-        let postgres = blueprint.postgres.iter().filter(|store| store.is_self_hosted()).map(|store| &store.name);
-        let redis = blueprint.redis.iter().filter(|store| store.is_self_hosted()).map(|store| &store.name);
+        let postgres = blueprint
+            .postgres
+            .iter()
+            .filter(|store| store.is_self_hosted())
+            .map(|store| &store.name);
+        let redis = blueprint
+            .redis
+            .iter()
+            .filter(|store| store.is_self_hosted())
+            .map(|store| &store.name);
         let self_hosted = BTreeSet::from_iter(postgres.chain(redis));
         let mut variables = Self::default();
         for service in blueprint.services.iter().chain(&blueprint.jobs) {
-            variables.written.extend(service.spec.env.keys().map(ToString::to_string));
-            variables.written.extend(service.spec.secrets.keys().map(ToString::to_string));
+            variables
+                .written
+                .extend(service.spec.env.keys().map(ToString::to_string));
+            variables
+                .written
+                .extend(service.spec.secrets.keys().map(ToString::to_string));
             for need in service.needs.iter().filter(|need| !need.is_external()) {
-                let names = need.spec.env.iter().map(ToString::to_string).chain([env_prefix(&need.name)]);
+                let names = need
+                    .spec
+                    .env
+                    .iter()
+                    .map(ToString::to_string)
+                    .chain([env_prefix(&need.name)]);
                 if need.target == NeedTarget::Service || self_hosted.contains(&need.name) {
                     variables.rendered.extend(names.clone());
                 }
@@ -159,7 +207,9 @@ impl StoreVariables {
     }
 
     fn selects_store(&self, change: &Change) -> bool {
-        let Some(name) = variable_name(change) else { return false };
+        let Some(name) = variable_name(change) else {
+            return false;
+        };
         if has_prefix(&self.rendered, name) && !self.written.contains(name) {
             return false;
         }
@@ -171,11 +221,19 @@ impl StoreVariables {
     /// too.
     fn rate_lost_hosts(&self, difference: &mut Difference) {
         let is_removed = |change: &Change| change.after.is_none() && is_routine(change);
-        let removed = difference.changes.iter().filter(|change| is_removed(change)).filter_map(variable_name);
+        let removed = difference
+            .changes
+            .iter()
+            .filter(|change| is_removed(change))
+            .filter_map(variable_name);
         let removed: BTreeSet<String> = removed.map(str::to_owned).collect();
         for change in difference.changes.iter_mut().filter(|change| is_removed(change)) {
-            let Some(name) = variable_name(change).filter(|name| !self.written.contains(*name)) else { continue };
-            let Some(prefix) = name.strip_suffix("_HOST") else { continue };
+            let Some(name) = variable_name(change).filter(|name| !self.written.contains(*name)) else {
+                continue;
+            };
+            let Some(prefix) = name.strip_suffix("_HOST") else {
+                continue;
+            };
             if self.stores.contains(prefix) && !removed.contains(&format!("{prefix}_PORT")) {
                 change.graded = RiskRating::new(Risk::Outage, "new pods no longer get the address of their datastore")
                     .by("keep the datastore's address in the blueprint");
@@ -185,7 +243,10 @@ impl StoreVariables {
 
     /// Rates an address that changes, or that goes while another one comes.
     fn rate_other_stores(&self, difference: &mut Difference) {
-        let addresses = difference.changes.iter_mut().filter(|change| is_routine(change) && self.selects_store(change));
+        let addresses = difference
+            .changes
+            .iter_mut()
+            .filter(|change| is_routine(change) && self.selects_store(change));
         let (old, added): (Vec<_>, Vec<_>) = addresses.partition(|change| change.before.is_some());
         for change in old {
             let before = location(change.before.as_ref());
@@ -231,9 +292,16 @@ mod tests {
                 moved_from: None,
                 hunks: Vec::new(),
             };
-            let mut comparison = Comparison { differences: vec![difference], ..Comparison::default() };
+            let mut comparison = Comparison {
+                differences: vec![difference],
+                ..Comparison::default()
+            };
             comparison.keep_newer_images();
-            assert_eq!(!comparison.differences[0].exceeds(Risk::RollingRestart), is_kept, "{deployed}");
+            assert_eq!(
+                !comparison.differences[0].exceeds(Risk::RollingRestart),
+                is_kept,
+                "{deployed}"
+            );
         }
     }
 }

@@ -36,12 +36,19 @@ enum MaskedSide<'a> {
 impl Masks {
     /// The masks for `--show-variables`.
     pub(crate) fn showing_variables(shows_variables: bool) -> Self {
-        Self { shows_variables, ..Self::default() }
+        Self {
+            shows_variables,
+            ..Self::default()
+        }
     }
 
     /// Hides the credentials in a difference, and the values of variables that are only deployed.
     pub fn hide(&mut self, difference: &mut Difference) {
-        for text in difference.hunks.iter_mut().flat_map(|hunk| [&mut hunk.before, &mut hunk.after]) {
+        for text in difference
+            .hunks
+            .iter_mut()
+            .flat_map(|hunk| [&mut hunk.before, &mut hunk.after])
+        {
             *text = self.text(text);
         }
         self.recent.clear();
@@ -49,10 +56,22 @@ impl Masks {
             let position = ValuePosition::of_change(&difference.subject, &change.at);
             let is_added = change.before.is_none() && change.at.is_empty();
             if let Some(before) = &mut change.before {
-                self.mask_value(before, position, MaskedSide::Deployed(change.after.as_ref().unwrap_or(&Value::Null)));
+                self.mask_value(
+                    before,
+                    position,
+                    MaskedSide::Deployed(change.after.as_ref().unwrap_or(&Value::Null)),
+                );
             }
             if let Some(after) = &mut change.after {
-                self.mask_value(after, position, if is_added { MaskedSide::Added } else { MaskedSide::Rendered });
+                self.mask_value(
+                    after,
+                    position,
+                    if is_added {
+                        MaskedSide::Added
+                    } else {
+                        MaskedSide::Rendered
+                    },
+                );
             }
             // A server's error message may quote the value.
             change.graded.why = self.text(&change.graded.why).into();
@@ -72,9 +91,17 @@ impl Masks {
         if values.is_empty() {
             return;
         }
-        let Ok(search) = AhoCorasick::builder().match_kind(MatchKind::LeftmostLongest).build(&values) else { return };
+        let Ok(search) = AhoCorasick::builder()
+            .match_kind(MatchKind::LeftmostLongest)
+            .build(&values)
+        else {
+            return;
+        };
         let placeholders: Vec<String> = values.iter().map(|value| self.placeholder_for(value)).collect();
-        let lines = difference.hunks.iter_mut().flat_map(|hunk| [&mut hunk.before, &mut hunk.after]);
+        let lines = difference
+            .hunks
+            .iter_mut()
+            .flat_map(|hunk| [&mut hunk.before, &mut hunk.after]);
         for rating in difference.changes.iter_mut().map(|change| &mut change.graded) {
             rating.why = search.replace_all(&rating.why, &placeholders).into();
             if let Some(how) = &rating.how {
@@ -92,7 +119,11 @@ impl Masks {
             .split_inclusive('\n')
             .map(|line| line.split_at(usize::from(line.starts_with([' ', '+', '-']))))
             .unzip();
-        markers.into_iter().zip(self.text(&lines).split_inclusive('\n')).flat_map(<[&str; 2]>::from).collect()
+        markers
+            .into_iter()
+            .zip(self.text(&lines).split_inclusive('\n'))
+            .flat_map(<[&str; 2]>::from)
+            .collect()
     }
 
     /// A text that others wrote, without the credentials in it and with as many lines.
@@ -133,7 +164,10 @@ impl Masks {
                         side
                     };
                     // `{name: DB_PASSWORD, value: …}`
-                    let parent = ValuePosition { name: name.as_deref().unwrap_or(position.name), ..position };
+                    let parent = ValuePosition {
+                        name: name.as_deref().unwrap_or(position.name),
+                        ..position
+                    };
                     self.mask_value(value, parent.enter_key(key), side);
                 }
             }
@@ -179,7 +213,11 @@ impl Masks {
     }
 
     fn mask_items(&mut self, items: &mut [Value], position: ValuePosition<'_>, side: MaskedSide<'_>) {
-        let rendered = if let MaskedSide::Deployed(rendered) = side { Some(rendered) } else { None };
+        let rendered = if let MaskedSide::Deployed(rendered) = side {
+            Some(rendered)
+        } else {
+            None
+        };
         let by_name: HashMap<&str, &Value> = (rendered.and_then(Value::as_array).into_iter().flatten())
             .filter_map(|item| Some((item["name"].as_str()?, item)))
             .collect();
@@ -191,9 +229,22 @@ impl Masks {
             });
             let own = item.as_str().filter(|word| word.starts_with('-')).map(str::to_owned);
             // `["--password", "…"]`
-            let name = option.as_deref().filter(|option: &&str| own.is_none() && !option.contains('='));
-            let inner = if item.is_object() { position.enter_item() } else { position };
-            self.mask_value(item, ValuePosition { name: name.unwrap_or(position.name), ..inner }, side);
+            let name = option
+                .as_deref()
+                .filter(|option: &&str| own.is_none() && !option.contains('='));
+            let inner = if item.is_object() {
+                position.enter_item()
+            } else {
+                position
+            };
+            self.mask_value(
+                item,
+                ValuePosition {
+                    name: name.unwrap_or(position.name),
+                    ..inner
+                },
+                side,
+            );
             option = own;
         }
         self.mask_command(items);
@@ -201,7 +252,9 @@ impl Masks {
 
     /// Hides the words of a command that are credentials only by the words before them: `redis-cli -a WORD`.
     fn mask_command(&mut self, words: &mut [Value]) {
-        let Some(all) = words.iter().map(Value::as_str).collect::<Option<Vec<_>>>() else { return };
+        let Some(all) = words.iter().map(Value::as_str).collect::<Option<Vec<_>>>() else {
+            return;
+        };
         let line = all.join(" ");
         let found = secrets::find(&line, 0..line.len(), &[]);
         let mut start = 0;
@@ -291,16 +344,36 @@ mod tests {
             hunks: Vec::new(),
         };
         Masks::default().hide(&mut difference);
-        difference.changes[0].before.as_ref().map(Value::to_string).unwrap_or_default()
+        difference.changes[0]
+            .before
+            .as_ref()
+            .map(Value::to_string)
+            .unwrap_or_default()
     }
 
     #[test]
     fn credentials_are_masked_by_name_and_form() {
         for (subject, at, value) in [
-            ("Deployment a/b", "spec.containers[c].env[DB_PASSWORD].value", json!("/c4nary")),
-            ("Deployment a/b", "spec.containers[c].env[DB_PASSWORD].value", json!("/c4nary/+x==")),
-            ("Deployment a/b", "spec.containers[c].env[DB_PASSWORD].value", json!("c4nary.txt")),
-            ("Deployment a/b", "spec.containers[c].args", json!(["--password", "c4nary"])),
+            (
+                "Deployment a/b",
+                "spec.containers[c].env[DB_PASSWORD].value",
+                json!("/c4nary"),
+            ),
+            (
+                "Deployment a/b",
+                "spec.containers[c].env[DB_PASSWORD].value",
+                json!("/c4nary/+x=="),
+            ),
+            (
+                "Deployment a/b",
+                "spec.containers[c].env[DB_PASSWORD].value",
+                json!("c4nary.txt"),
+            ),
+            (
+                "Deployment a/b",
+                "spec.containers[c].args",
+                json!(["--password", "c4nary"]),
+            ),
             ("ConfigMap a/b", "data[\"password.txt\"]", json!("c4nary")),
             ("ConfigMap a/b", "data[\".pgpass\"]", json!("db:5432:*:app:c4nary")),
             (
@@ -311,7 +384,10 @@ mod tests {
             ("Secret a/b", "stringData.pin", json!("c4nary")),
         ] {
             let output = masked_value(subject, at, value);
-            assert!(!output.contains("c4nary") && output.contains("(secret "), "{at}: {output}");
+            assert!(
+                !output.contains("c4nary") && output.contains("(secret "),
+                "{at}: {output}"
+            );
         }
         assert!(!masked_value("Deployment a/b", "spec.env[PIN_PASSWORD].value", json!(1_234_567)).contains("1234567"));
         for (at, value) in [

@@ -30,9 +30,18 @@ pub(super) struct ValuePosition<'a> {
 impl<'a> ValuePosition<'a> {
     /// Follows a path such as `containers[api].env[db.url].value` or `data["redis.conf"].requirepass`.
     pub(super) fn of_change(subject: &str, at: &'a str) -> Self {
-        let scope = if subject.ends_with(".env") { MaskScope::Variables } else { MaskScope::Field };
+        let scope = if subject.ends_with(".env") {
+            MaskScope::Variables
+        } else {
+            MaskScope::Field
+        };
         let kind = subject.split_once(' ').unwrap_or_default().0;
-        let mut position = Self { scope, name: "", parent: "" }.with_kind(kind);
+        let mut position = Self {
+            scope,
+            name: "",
+            parent: "",
+        }
+        .with_kind(kind);
         let mut rest = at;
         while !rest.is_empty() {
             let (step, behind) = match rest.strip_prefix('[') {
@@ -40,7 +49,11 @@ impl<'a> ValuePosition<'a> {
                 None => rest.split_at(rest.find(['.', '[']).unwrap_or(rest.len())),
             };
             let is_index = step.bytes().all(|byte| byte.is_ascii_digit());
-            position = if is_index { position.enter_item() } else { position.enter_key(step.trim_matches('"')) };
+            position = if is_index {
+                position.enter_item()
+            } else {
+                position.enter_key(step.trim_matches('"'))
+            };
             rest = behind.trim_start_matches(['.', ':', ' ']);
         }
         position
@@ -49,8 +62,14 @@ impl<'a> ValuePosition<'a> {
     /// The position of a Kubernetes object of this kind.
     pub(super) fn with_kind(self, kind: &str) -> Self {
         match (self.scope, kind) {
-            (MaskScope::Field, "Secret") => Self { scope: MaskScope::Secret, ..self },
-            (MaskScope::Field, "ConfigMap") => Self { scope: MaskScope::ConfigMap, ..self },
+            (MaskScope::Field, "Secret") => Self {
+                scope: MaskScope::Secret,
+                ..self
+            },
+            (MaskScope::Field, "ConfigMap") => Self {
+                scope: MaskScope::ConfigMap,
+                ..self
+            },
             _ => self,
         }
     }
@@ -69,11 +88,22 @@ impl<'a> ValuePosition<'a> {
             (_, "env" | "environment" | "Environment") => MaskScope::Variables,
             _ => MaskScope::Field,
         };
-        Self { scope, name: key, parent: self.name }
+        Self {
+            scope,
+            name: key,
+            parent: self.name,
+        }
     }
 
     pub(super) fn enter_item(self) -> Self {
-        if self.scope == MaskScope::Variables { Self { scope: MaskScope::Variable, ..self } } else { self }
+        if self.scope == MaskScope::Variables {
+            Self {
+                scope: MaskScope::Variable,
+                ..self
+            }
+        } else {
+            self
+        }
     }
 
     /// Whether a text here is the value of a variable, or assigns some.

@@ -112,7 +112,11 @@ impl Comparison {
 /// line.
 fn origin_field(artifact: &Artifact) -> Option<Path> {
     let gathers = artifact.family == Family::Alerts && artifact.origins.len() > 1;
-    if gathers { Some(Path::root().key("monitoring")) } else { artifact.origins.first().cloned() }
+    if gathers {
+        Some(Path::root().key("monitoring"))
+    } else {
+        artifact.origins.first().cloned()
+    }
 }
 
 /// Collects the Route 53 records and health checks of all sources.
@@ -121,10 +125,14 @@ fn route53_state(state: &State) -> route53::Route53State<'_> {
     for deployed in &state.deployed {
         match deployed {
             Deployed::Records(source, records) => {
-                live.records.get_or_insert_default().extend(records.iter().map(|record| (source.as_str(), record)));
+                live.records
+                    .get_or_insert_default()
+                    .extend(records.iter().map(|record| (source.as_str(), record)));
             }
             Deployed::HealthChecks(source, checks) => {
-                live.checks.get_or_insert_default().extend(checks.iter().map(|check| (source.as_str(), check)));
+                live.checks
+                    .get_or_insert_default()
+                    .extend(checks.iter().map(|check| (source.as_str(), check)));
             }
             Deployed::Tree(_)
             | Deployed::Kubernetes(_)
@@ -160,7 +168,11 @@ pub fn compare_as(
     previous: Option<&crate::state::Tree>,
     (options, manager): (Options, &str),
 ) -> Comparison {
-    let sources = DiffSources { state, terraform: &[], previous };
+    let sources = DiffSources {
+        state,
+        terraform: &[],
+        previous,
+    };
     compare_all(blueprint, set, selection, sources, (options, manager), Masks::default())
 }
 
@@ -176,7 +188,11 @@ pub(crate) fn compare_all(
     blueprint: &Blueprint,
     set: &ArtifactSet,
     selection: &Selection,
-    DiffSources { state, terraform, previous }: DiffSources<'_>,
+    DiffSources {
+        state,
+        terraform,
+        previous,
+    }: DiffSources<'_>,
     (options, manager): (Options, &str),
     mut masks: Masks,
 ) -> Comparison {
@@ -201,9 +217,19 @@ pub(crate) fn compare_all(
     let kubernetes::ByRegion { dumps, refused, notes } =
         kubernetes::by_region(blueprint, state.deployed.iter().filter_map(Deployed::dump));
     refused.into_iter().for_each(|why| take(Err(why)));
-    take(Ok(Comparison { notes, ..Comparison::default() }));
+    take(Ok(Comparison {
+        notes,
+        ..Comparison::default()
+    }));
     for (region, dumps) in &dumps {
-        take(kubernetes::compare_region(blueprint, set, selection, (region, dumps), previous, (options, manager)));
+        take(kubernetes::compare_region(
+            blueprint,
+            set,
+            selection,
+            (region, dumps),
+            previous,
+            (options, manager),
+        ));
     }
     let regions: BTreeSet<&str> = dumps.keys().map(String::as_str).collect();
     let dns = route53_state(state);
@@ -218,21 +244,37 @@ pub(crate) fn compare_all(
     if !terraform.is_empty() {
         take(terraform_state::compare_sources(set, selection, terraform, previous));
     }
-    state.trees().for_each(|tree| all.add(files::provenance_notes(blueprint, tree)));
-    match state.trees().next().or(previous).map_or(Ok(Vec::new()), |tree| times::compare_times(set, tree)) {
+    state
+        .trees()
+        .for_each(|tree| all.add(files::provenance_notes(blueprint, tree)));
+    match state
+        .trees()
+        .next()
+        .or(previous)
+        .map_or(Ok(Vec::new()), |tree| times::compare_times(set, tree))
+    {
         Ok(times) => all.times = times,
         Err(why) => all.notes.push(why),
     }
-    all.unknown.extend(previous.into_iter().flat_map(|tree| files::provenance_notes(blueprint, tree).unknown));
+    all.unknown.extend(
+        previous
+            .into_iter()
+            .flat_map(|tree| files::provenance_notes(blueprint, tree).unknown),
+    );
     let is_added = |deployed: &Deployed| matches!(deployed, Deployed::Tree(tree) if tree.written == Written::Later);
     all.is_first = state.deployed.iter().all(is_added) && terraform.iter().all(TerraformSource::is_plan);
     let unseen = uncompared_note(set, state, &regions, has_dns, !terraform.is_empty());
     all.unknown.extend(unseen);
     if manager != HAGEN {
-        let changes = all.differences.iter_mut().flat_map(|difference| &mut difference.changes);
+        let changes = all
+            .differences
+            .iter_mut()
+            .flat_map(|difference| &mut difference.changes);
         changes.for_each(|change| kubernetes::pruned_by(manager, change));
     }
-    all.differences.iter_mut().for_each(|difference| standby_limits::add_order(blueprint, difference));
+    all.differences
+        .iter_mut()
+        .for_each(|difference| standby_limits::add_order(blueprint, difference));
     lasting::rate_lasting_effects(blueprint, set, terraform.is_empty(), &mut all.differences);
     all.differences = renames::merge_renames(all.differences);
     all.differences.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
@@ -248,11 +290,16 @@ fn uncompared_note(
     dns: bool,
     terraform: bool,
 ) -> Option<String> {
-    if state.deployed.iter().any(|deployed| matches!(deployed, Deployed::Tree(_))) {
+    if state
+        .deployed
+        .iter()
+        .any(|deployed| matches!(deployed, Deployed::Tree(_)))
+    {
         return None;
     }
-    let of_objects =
-        set.values().filter(|artifact| artifact.kind == ArtifactKind::Kubernetes && !artifact.is_stopped());
+    let of_objects = set
+        .values()
+        .filter(|artifact| artifact.kind == ArtifactKind::Kubernetes && !artifact.is_stopped());
     let rendered: BTreeSet<&String> = of_objects.filter_map(|artifact| artifact.region.as_ref()).collect();
     let mut parts: Vec<String> = rendered
         .into_iter()
@@ -262,7 +309,11 @@ fn uncompared_note(
     if !terraform && set.values().any(|artifact| artifact.kind == ArtifactKind::Terraform) {
         parts.push("what Terraform manages (pass `terraform show -json`)".to_owned());
     }
-    if !dns && set.values().any(|artifact| artifact.kind == ArtifactKind::Route53Changes) {
+    if !dns
+        && set
+            .values()
+            .any(|artifact| artifact.kind == ArtifactKind::Route53Changes)
+    {
         parts.push("Route 53".to_owned());
     }
     let shows = |matches: fn(&Deployed) -> bool| state.deployed.iter().any(matches);

@@ -33,7 +33,10 @@ pub(crate) fn format_path(steps: &[Step]) -> String {
 }
 
 fn is_plain(key: &str) -> bool {
-    !key.is_empty() && key.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-' | b'$'))
+    !key.is_empty()
+        && key
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-' | b'$'))
 }
 
 /// The map keys of a path, without list items, for table lookups.
@@ -54,9 +57,18 @@ mod tests {
     #[test]
     fn a_path_reads_as_people_write_it() {
         let key = |key: &str| Step::Key(key.to_owned());
-        let path = [key("spec"), key("containers"), Step::Item("api".to_owned()), key("env"), Step::Index(0)];
+        let path = [
+            key("spec"),
+            key("containers"),
+            Step::Item("api".to_owned()),
+            key("env"),
+            Step::Index(0),
+        ];
         assert_eq!(format_path(&path), "spec.containers[api].env[0]");
         assert_eq!(map_keys(&path), ["spec", "containers", "env"]);
-        assert_eq!(format_path(&[key("metadata"), key("labels"), key("a.b/c")]), "metadata.labels[\"a.b/c\"]");
+        assert_eq!(
+            format_path(&[key("metadata"), key("labels"), key("a.b/c")]),
+            "metadata.labels[\"a.b/c\"]"
+        );
     }
 }

@@ -26,8 +26,9 @@ pub(crate) fn compare_config(set: &ArtifactSet, live: &Dynamic) -> Result<Compar
     let all = rendered_configs(set);
     let fits = |rendered: &&RenderedPatroniConfig| {
         live.name.as_ref().is_none_or(|name| {
-            let (region, scope) =
-                name.split_once('/').map_or((name.as_str(), None), |(region, scope)| (region, Some(scope)));
+            let (region, scope) = name
+                .split_once('/')
+                .map_or((name.as_str(), None), |(region, scope)| (region, Some(scope)));
             let by_region =
                 rendered.region.as_deref() == Some(region) && scope.is_none_or(|scope| scope == rendered.scope);
             by_region || scope.is_none() && rendered.scope == *name
@@ -38,21 +39,38 @@ pub(crate) fn compare_config(set: &ArtifactSet, live: &Dynamic) -> Result<Compar
         let names: Vec<String> = all
             .iter()
             .map(|rendered| {
-                format!("{}/{}={}", rendered.region.as_deref().unwrap_or_default(), rendered.scope, live.source)
+                format!(
+                    "{}/{}={}",
+                    rendered.region.as_deref().unwrap_or_default(),
+                    rendered.scope,
+                    live.source
+                )
             })
             .collect();
         return Err(match names.len() {
             0 => format!("{}: this is a Patroni configuration, but none is rendered", live.source),
-            _ => format!("{}: hagen cannot tell which cluster this is; pass one of: {}", live.source, names.join(", ")),
+            _ => format!(
+                "{}: hagen cannot tell which cluster this is; pass one of: {}",
+                live.source,
+                names.join(", ")
+            ),
         });
     };
     let [deployed, wanted] = [&live.config, &rendered.dcs].map(|config| without_nulls(config.clone()));
     let mut changes = compare_settings(&deployed, &wanted, &rate_dynamic_setting);
-    changes
-        .retain(|change| !change.before.as_ref().zip(change.after.as_ref()).is_some_and(|(a, b)| values_equal(a, b)));
+    changes.retain(|change| {
+        !change
+            .before
+            .as_ref()
+            .zip(change.after.as_ref())
+            .is_some_and(|(a, b)| values_equal(a, b))
+    });
     changes.iter_mut().for_each(add_command);
     if changes.is_empty() {
-        return Ok(Comparison { same: 1, ..Comparison::default() });
+        return Ok(Comparison {
+            same: 1,
+            ..Comparison::default()
+        });
     }
     let difference = Difference {
         region: rendered.region.clone(),
@@ -64,7 +82,10 @@ pub(crate) fn compare_config(set: &ArtifactSet, live: &Dynamic) -> Result<Compar
         moved_from: None,
         hunks: Vec::new(),
     };
-    Ok(Comparison { differences: vec![difference], ..Comparison::default() })
+    Ok(Comparison {
+        differences: vec![difference],
+        ..Comparison::default()
+    })
 }
 
 /// A rendered cluster as a live source.
@@ -92,12 +113,23 @@ pub(crate) fn rest_endpoints(set: &ArtifactSet) -> Vec<Rest> {
             *region == rendered.region.as_deref() && text(config, "/scope").as_ref() == Some(&rendered.scope)
         });
         let address = |config: &Value| {
-            let scheme = if config.pointer("/restapi/certfile").is_some() { "https" } else { "http" };
+            let scheme = if config.pointer("/restapi/certfile").is_some() {
+                "https"
+            } else {
+                "http"
+            };
             Some(format!("{scheme}://{}", text(config, "/restapi/connect_address")?))
         };
         let addresses = own.filter_map(|(_, config)| address(config)).collect();
         let name = format!("{}/{}", rendered.region.as_deref().unwrap_or_default(), rendered.scope);
-        Rest { shown: format!("Patroni of {name}"), server: Server { name, addresses, tls: false } }
+        Rest {
+            shown: format!("Patroni of {name}"),
+            server: Server {
+                name,
+                addresses,
+                tls: false,
+            },
+        }
     };
     rendered_configs(set).into_iter().map(rest).collect()
 }
@@ -129,7 +161,10 @@ fn add_config(artifact: &Artifact, text: &str, all: &mut Vec<RenderedPatroniConf
         let Some(dcs) = config.pointer("/bootstrap/dcs") else {
             continue;
         };
-        if all.iter().any(|known| known.region == artifact.region && known.scope == scope) {
+        if all
+            .iter()
+            .any(|known| known.region == artifact.region && known.scope == scope)
+        {
             continue;
         }
         all.push(RenderedPatroniConfig {
@@ -169,7 +204,9 @@ fn add_command(change: &mut Change) {
     }
     let at = &change.at;
     // Keep shell and terminal metacharacters out of suggested commands.
-    let plain = at.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-'));
+    let plain = at
+        .chars()
+        .all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-'));
     let command = match &change.after {
         Some(value) if plain && !value.is_object() => {
             format!("`patronictl edit-config --set {at}={}`", command_value(value))
@@ -197,10 +234,18 @@ mod tests {
 
     #[test]
     fn truths_and_numbers_are_compared_as_patroni_reads_them() {
-        for (a, b) in [(json!("on"), json!(true)), (json!(10), json!("10")), (json!("off"), json!(false))] {
+        for (a, b) in [
+            (json!("on"), json!(true)),
+            (json!(10), json!("10")),
+            (json!("off"), json!(false)),
+        ] {
             assert!(values_equal(&a, &b), "{a} {b}");
         }
-        for (a, b) in [(json!("1GB"), json!("2GB")), (json!({}), json!("{}")), (json!(1), json!(true))] {
+        for (a, b) in [
+            (json!("1GB"), json!("2GB")),
+            (json!({}), json!("{}")),
+            (json!(1), json!(true)),
+        ] {
             assert!(!values_equal(&a, &b), "{a} {b}");
         }
     }

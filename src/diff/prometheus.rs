@@ -56,8 +56,13 @@ pub(crate) fn compare_rules(blueprint: &Blueprint, set: &ArtifactSet, live: &[&L
 
 /// The name and the labels of each rule that is rendered for a region.
 pub(super) fn rendered_alerts(set: &ArtifactSet, region: &str) -> Vec<(String, Value)> {
-    let rules = rendered_groups(set, Some(region)).into_values().flat_map(|group| group.rules);
-    rules.filter(|rule| !rule.name.contains(':')).map(|rule| (rule.name, rule.labels.into())).collect()
+    let rules = rendered_groups(set, Some(region))
+        .into_values()
+        .flat_map(|group| group.rules);
+    rules
+        .filter(|rule| !rule.name.contains(':'))
+        .map(|rule| (rule.name, rule.labels.into()))
+        .collect()
 }
 
 /// The groups that these sources have loaded for a region, without external labels.
@@ -72,7 +77,12 @@ fn restore_sources(
     sources: &[&Loaded],
 ) -> RestoredGroups {
     let written: Vec<Value> = rendered.values().flat_map(|group| &group.written).cloned().collect();
-    restore_groups(blueprint, region, &written, sources.iter().flat_map(|loaded| &loaded.groups).cloned().collect())
+    restore_groups(
+        blueprint,
+        region,
+        &written,
+        sources.iter().flat_map(|loaded| &loaded.groups).cloned().collect(),
+    )
 }
 
 /// The rules and the interval of each loaded group. Equal rules of several replicas count once.
@@ -98,13 +108,20 @@ fn infer_region(blueprint: &Blueprint, set: &ArtifactSet, loaded: &Loaded) -> Re
         .filter(|artifact| artifact.kind == ArtifactKind::PrometheusRules)
         .map(|artifact| artifact.region.clone())
         .collect();
-    let named = loaded.name.as_ref().map(|name| (name != "global").then(|| name.clone()));
+    let named = loaded
+        .name
+        .as_ref()
+        .map(|name| (name != "global").then(|| name.clone()));
     if let Some(named) = named {
         let known = rendered.contains(&named);
         return if known {
             Ok(named)
         } else {
-            Err(format!("{}: no rules are rendered for `{}`", loaded.source, named.unwrap_or_default()))
+            Err(format!(
+                "{}: no rules are rendered for `{}`",
+                loaded.source,
+                named.unwrap_or_default()
+            ))
         };
     }
     let labels: BTreeSet<&str> = loaded
@@ -114,8 +131,10 @@ fn infer_region(blueprint: &Blueprint, set: &ArtifactSet, loaded: &Loaded) -> Re
         .filter(|rule| rule.pointer("/labels/system").and_then(Value::as_str) == Some(blueprint.name.as_str()))
         .filter_map(|rule| rule.pointer("/labels/region").and_then(Value::as_str))
         .collect();
-    let labelled: Vec<&Option<String>> =
-        rendered.iter().filter(|region| region.as_deref().is_some_and(|region| labels.contains(region))).collect();
+    let labelled: Vec<&Option<String>> = rendered
+        .iter()
+        .filter(|region| region.as_deref().is_some_and(|region| labels.contains(region)))
+        .collect();
     match (&labelled[..], rendered.len()) {
         ([only], _) => Ok((*only).clone()),
         (_, 1) => Ok(rendered.into_iter().next().flatten()),
@@ -167,17 +186,22 @@ fn compare_region(
             && wanted != has
         {
             let change = field_change("interval", Some(has.into()), Some(wanted.into()));
-            all.differences.push(difference(format!("Group {name}"), ChangeKind::Changed, vec![change]));
+            all.differences
+                .push(difference(format!("Group {name}"), ChangeKind::Changed, vec![change]));
         }
         for wanted in &group.rules {
             let subject = format!("Rule {name}/{}", wanted.name);
             // A replica that is up to date must not hide one that is not.
-            let copies = found.iter().filter(|other| other.name == wanted.name && other.labels == wanted.labels);
+            let copies = found
+                .iter()
+                .filter(|other| other.name == wanted.name && other.labels == wanted.labels);
             let exact = copies.min_by_key(|other| other.fields == wanted.fields);
             // Fall back to the only unmatched alert of the same name, whose labels have changed.
             let named = || {
                 let is_another = |other: &&NormalizedRule| group.rules.iter().any(|rule| rule.key() == other.key());
-                let mut others = found.iter().filter(|other| other.name == wanted.name && !is_another(other));
+                let mut others = found
+                    .iter()
+                    .filter(|other| other.name == wanted.name && !is_another(other));
                 others.next().filter(|_| others.next().is_none())
             };
             let Some(other) = exact.or_else(named) else {
@@ -191,7 +215,8 @@ fn compare_region(
                     owner: None,
                     graded: rating,
                 };
-                all.differences.push(difference(subject, ChangeKind::Missing, vec![change]));
+                all.differences
+                    .push(difference(subject, ChangeKind::Missing, vec![change]));
                 continue;
             };
             let mut changes = Vec::new();
@@ -211,12 +236,17 @@ fn compare_region(
         }
     }
     // Alerts of this system that are rendered no more; what others load beside them is theirs.
-    let known: BTreeSet<&str> =
-        rendered.values().flat_map(|group| &group.rules).map(|rule| rule.name.as_str()).collect();
+    let known: BTreeSet<&str> = rendered
+        .values()
+        .flat_map(|group| &group.rules)
+        .map(|rule| rule.name.as_str())
+        .collect();
     for (name, (rules, _)) in live {
         for rule in rules {
             let own = rule.labels.get("system").and_then(Value::as_str) == Some(blueprint.name.as_str())
-                && region.as_deref().is_none_or(|region| rule.labels.get("region").is_none_or(|own| own == region));
+                && region
+                    .as_deref()
+                    .is_none_or(|region| rule.labels.get("region").is_none_or(|own| own == region));
             if own && !known.contains(rule.name.as_str()) {
                 let rating = RiskRating::new(Risk::Reload, "this rule can still fire until its file is removed");
                 let before = Some(Value::Object(rule.fields));
@@ -258,7 +288,16 @@ fn rendered_groups(set: &ArtifactSet, region: Option<&str>) -> BTreeMap<String, 
                 let origin = artifact.origins.first().cloned();
                 let artifact = artifact.path.clone();
                 let written = rules_of(group).to_vec();
-                groups.insert(name.to_owned(), ComparedRuleGroup { rules, written, interval, artifact, origin });
+                groups.insert(
+                    name.to_owned(),
+                    ComparedRuleGroup {
+                        rules,
+                        written,
+                        interval,
+                        artifact,
+                        origin,
+                    },
+                );
             }
         }
     }
@@ -266,7 +305,11 @@ fn rendered_groups(set: &ArtifactSet, region: Option<&str>) -> BTreeMap<String, 
 }
 
 fn rules_of(group: &Value) -> &[Value] {
-    group.get("rules").and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default()
+    group
+        .get("rules")
+        .and_then(Value::as_array)
+        .map(Vec::as_slice)
+        .unwrap_or_default()
 }
 
 /// Parses a rule from a file or from the Prometheus API.
@@ -277,26 +320,50 @@ fn parse_rule(rule: &Value) -> Option<NormalizedRule> {
         Some(Value::Object(map)) => {
             // Key order is irrelevant.
             let sorted: BTreeMap<&String, &Value> = map.iter().collect();
-            sorted.into_iter().map(|(key, value)| (key.clone(), value.clone())).collect()
+            sorted
+                .into_iter()
+                .map(|(key, value)| (key.clone(), value.clone()))
+                .collect()
         }
         _ => Map::new(),
     };
     let labels = map("labels");
     let mut fields = Map::new();
-    fields.insert("expr".to_owned(), Value::from(normalize_expression(text(&["expr", "query"])?)));
-    for (key, others) in [("for", ["for", "duration"]), ("keep_firing_for", ["keep_firing_for", "keepFiringFor"])] {
-        let time = others.iter().find_map(|key| parse_seconds(rule.get(*key))).unwrap_or_default();
+    fields.insert(
+        "expr".to_owned(),
+        Value::from(normalize_expression(text(&["expr", "query"])?)),
+    );
+    for (key, others) in [
+        ("for", ["for", "duration"]),
+        ("keep_firing_for", ["keep_firing_for", "keepFiringFor"]),
+    ] {
+        let time = others
+            .iter()
+            .find_map(|key| parse_seconds(rule.get(*key)))
+            .unwrap_or_default();
         fields.insert(key.to_owned(), time.into());
     }
-    fields.extend(labels.iter().map(|(key, value)| (format!("labels.{key}"), value.clone())));
-    fields.extend(map("annotations").into_iter().map(|(key, value)| (format!("annotations.{key}"), value)));
+    fields.extend(
+        labels
+            .iter()
+            .map(|(key, value)| (format!("labels.{key}"), value.clone())),
+    );
+    fields.extend(
+        map("annotations")
+            .into_iter()
+            .map(|(key, value)| (format!("annotations.{key}"), value)),
+    );
     Some(NormalizedRule { name, labels, fields })
 }
 
 /// A time in seconds: `5m`, or a number, which is one already.
 fn parse_seconds(value: Option<&Value>) -> Option<u64> {
     match value? {
-        #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a time is not negative, and fits")]
+        #[allow(
+            clippy::cast_possible_truncation,
+            clippy::cast_sign_loss,
+            reason = "a time is not negative, and fits"
+        )]
         Value::Number(number) => number.as_f64().map(|seconds| seconds as u64),
         Value::String(text) => text.parse().ok().or_else(|| Some(prometheus_duration(text)?.as_secs())),
         _ => None,
@@ -325,14 +392,18 @@ fn reprint_expression(text: &str) -> Option<String> {
         deepest = deepest.max(open);
     }
     // A chain of operators is as deep a tree as nested brackets are.
-    let operators =
-        outside_strings(text).filter(|byte| matches!(byte, b'+' | b'-' | b'*' | b'/' | b'%' | b'^')).count();
-    let words =
-        text.split_whitespace().filter(|word| matches!(word.to_ascii_lowercase().as_str(), "and" | "or" | "unless"));
+    let operators = outside_strings(text)
+        .filter(|byte| matches!(byte, b'+' | b'-' | b'*' | b'/' | b'%' | b'^'))
+        .count();
+    let words = text
+        .split_whitespace()
+        .filter(|word| matches!(word.to_ascii_lowercase().as_str(), "and" | "or" | "unless"));
     if text.len() > LENGTH || deepest > DEPTH || operators + words.count() > OPERATORS {
         return None;
     }
-    promql_parser::parser::parse(text).ok().map(|expression| expression.to_string())
+    promql_parser::parser::parse(text)
+        .ok()
+        .map(|expression| expression.to_string())
 }
 
 /// The bytes of an expression outside its strings and comments: a hyphen in a list of services is not an operator.
@@ -366,9 +437,19 @@ fn field_change(at: &str, before: Option<Value>, after: Option<Value>) -> Change
     };
     let rating = match at {
         at if at.starts_with("annotations.") => RiskRating::new(Risk::Metadata, "only descriptive text changes"),
-        _ => RiskRating::new(Risk::Reload, "the change takes effect when Prometheus reloads its rules"),
+        _ => RiskRating::new(
+            Risk::Reload,
+            "the change takes effect when Prometheus reloads its rules",
+        ),
     };
-    Change { at: at.to_owned(), what: kind, before, after, owner: None, graded: rating }
+    Change {
+        at: at.to_owned(),
+        what: kind,
+        before,
+        after,
+        owner: None,
+        graded: rating,
+    }
 }
 
 #[cfg(test)]
@@ -383,7 +464,10 @@ mod tests {
         let hyphens = "-".repeat(600);
         assert!(reprint_expression(&format!("up{{pod=~\"{hyphens}\"}}")).is_some());
         for before in ["", "up{a=\"\\\"\"} ", "up{a='\"'} ", "# \"\n"] {
-            assert!(reprint_expression(&format!("{before}{hyphens}up")).is_none(), "{before}");
+            assert!(
+                reprint_expression(&format!("{before}{hyphens}up")).is_none(),
+                "{before}"
+            );
         }
     }
 

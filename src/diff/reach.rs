@@ -24,20 +24,36 @@ pub fn reach(
     kinds: &[LiveKind],
     endpoints: &BTreeMap<(LiveKind, Option<String>), Vec<String>>,
 ) -> Result<Reach, String> {
-    let mut reach = Reach { wanted: Wanted::default(), unreached: Vec::new() };
+    let mut reach = Reach {
+        wanted: Wanted::default(),
+        unreached: Vec::new(),
+    };
     let is_requested = |kind: LiveKind| kinds.contains(&kind);
     for (kind, name) in endpoints.keys() {
         let known = source_names(blueprint, set, *kind);
         if let Some(name) = name.as_ref().filter(|name| !known.contains(name)) {
-            let known = if known.is_empty() { "nothing".to_owned() } else { known.join(", ") };
-            return Err(format!("--endpoint {}/{name}: this name is unknown; the blueprint has: {known}", kind.name()));
+            let known = if known.is_empty() {
+                "nothing".to_owned()
+            } else {
+                known.join(", ")
+            };
+            return Err(format!(
+                "--endpoint {}/{name}: this name is unknown; the blueprint has: {known}",
+                kind.name()
+            ));
         }
     }
     let given = |kind: LiveKind, name: &str| {
-        endpoints.get(&(kind, Some(name.to_owned()))).or_else(|| endpoints.get(&(kind, None))).cloned()
+        endpoints
+            .get(&(kind, Some(name.to_owned())))
+            .or_else(|| endpoints.get(&(kind, None)))
+            .cloned()
     };
     if is_requested(LiveKind::Kubernetes) {
-        let with_objects = blueprint.regions.iter().filter(|region| kubernetes::has_objects(set, &region.name));
+        let with_objects = blueprint
+            .regions
+            .iter()
+            .filter(|region| kubernetes::has_objects(set, &region.name));
         let several = with_objects.count() > 1;
         for region in &blueprint.regions {
             let objects: Vec<Value> = kubernetes::rendered_values(set, &region.name)?;
@@ -122,15 +138,22 @@ fn source_names(blueprint: &Blueprint, set: &ArtifactSet, kind: LiveKind) -> Vec
     match kind {
         LiveKind::Kubernetes => regions().collect(),
         LiveKind::Prometheus => regions().chain(["global".to_owned()]).collect(),
-        LiveKind::Patroni => patroni::rest_endpoints(set).into_iter().map(|rest| rest.server.name).collect(),
+        LiveKind::Patroni => patroni::rest_endpoints(set)
+            .into_iter()
+            .map(|rest| rest.server.name)
+            .collect(),
         LiveKind::Route53 | LiveKind::Redis => Vec::new(),
     }
 }
 
 /// The hosted zone that records are rendered for; health checks may be rendered alone.
 fn hosted_zone(set: &ArtifactSet) -> Option<Zone> {
-    let batch = set.values().find(|artifact| artifact.kind == ArtifactKind::Route53Changes);
-    let checks = set.values().any(|artifact| artifact.kind == ArtifactKind::Route53HealthCheck);
+    let batch = set
+        .values()
+        .find(|artifact| artifact.kind == ArtifactKind::Route53Changes);
+    let checks = set
+        .values()
+        .any(|artifact| artifact.kind == ArtifactKind::Route53HealthCheck);
     let id = batch.and_then(|artifact| {
         let batch: Value = serde_json::from_str(&artifact.text).ok()?;
         batch.get("HostedZoneId").and_then(Value::as_str).map(str::to_owned)
@@ -145,15 +168,27 @@ fn add_prometheus(
     given: &dyn Fn(LiveKind, &str) -> Option<Vec<String>>,
     reach: &mut Reach,
 ) {
-    let rendered = set.values().filter(|artifact| artifact.kind == ArtifactKind::PrometheusRules);
-    let mut names: Vec<&str> = rendered.map(|artifact| artifact.region.as_deref().unwrap_or("global")).collect();
+    let rendered = set
+        .values()
+        .filter(|artifact| artifact.kind == ArtifactKind::PrometheusRules);
+    let mut names: Vec<&str> = rendered
+        .map(|artifact| artifact.region.as_deref().unwrap_or("global"))
+        .collect();
     names.sort_unstable();
     names.dedup();
     for name in names {
-        let known = blueprint.spec.prometheus().and_then(|m| m.prometheus.endpoints.get(name)).cloned();
+        let known = blueprint
+            .spec
+            .prometheus()
+            .and_then(|m| m.prometheus.endpoints.get(name))
+            .cloned();
         match given(LiveKind::Prometheus, name).or_else(|| known.map(|address| vec![address])) {
             Some(addresses) => {
-                reach.wanted.prometheus.push(Server { name: name.to_owned(), addresses, tls: false });
+                reach.wanted.prometheus.push(Server {
+                    name: name.to_owned(),
+                    addresses,
+                    tls: false,
+                });
             }
             None => reach.unreached.push(format!(
                 "the Prometheus address of {name} is unknown: set it with `--endpoint prometheus/{name}=URL`"

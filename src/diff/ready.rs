@@ -73,12 +73,17 @@ pub(crate) fn check_stores(
 ) -> Vec<StoreReadiness> {
     let dumps = by_region(blueprint, state.deployed.iter().filter_map(Deployed::dump)).dumps;
     let mut all = Vec::new();
-    for region in
-        blueprint.regions.iter().filter(|item| selection.regions.is_empty() || selection.regions.contains(&item.name))
+    for region in blueprint
+        .regions
+        .iter()
+        .filter(|item| selection.regions.is_empty() || selection.regions.contains(&item.name))
     {
         let loaded = state.deployed.iter().filter_map(Deployed::rules);
-        let loaded =
-            loaded.filter(|item| item.name.as_ref().map_or(blueprint.regions.len() == 1, |name| *name == region.name));
+        let loaded = loaded.filter(|item| {
+            item.name
+                .as_ref()
+                .map_or(blueprint.regions.len() == 1, |name| *name == region.name)
+        });
         let groups = prometheus::loaded_groups(blueprint, set, &region.name, &loaded.collect::<Vec<_>>());
         let snapshot = RegionSnapshot {
             blueprint,
@@ -94,8 +99,18 @@ pub(crate) fn check_stores(
             alerts: prometheus::rendered_alerts(set, &region.name),
             rules: groups
                 .iter()
-                .flat_map(|group| group["rules"].as_array().into_iter().flatten().map(move |rule| (rule, group)))
-                .filter(|(rule, _)| rule["labels"]["system"].as_str().is_none_or(|system| system == blueprint.name))
+                .flat_map(|group| {
+                    group["rules"]
+                        .as_array()
+                        .into_iter()
+                        .flatten()
+                        .map(move |rule| (rule, group))
+                })
+                .filter(|(rule, _)| {
+                    rule["labels"]["system"]
+                        .as_str()
+                        .is_none_or(|system| system == blueprint.name)
+                })
                 .collect(),
             now,
         };
@@ -109,20 +124,30 @@ pub(crate) fn check_stores(
             .iter()
             .filter(|item| item.in_region(region))
             .map(|item| ("redis", &item.name, item.object()));
-        all.extend(postgres.chain(redis).map(|(section, name, object)| snapshot.check_store(section, name, &object)));
+        all.extend(
+            postgres
+                .chain(redis)
+                .map(|(section, name, object)| snapshot.check_store(section, name, &object)),
+        );
     }
     all
 }
 
 /// The seconds since 1970 of a time such as `2026-01-31T14:05:00Z`.
 fn parse_timestamp(time: &Value) -> Option<u64> {
-    chrono::DateTime::parse_from_rfc3339(time.as_str()?).ok()?.timestamp().try_into().ok()
+    chrono::DateTime::parse_from_rfc3339(time.as_str()?)
+        .ok()?
+        .timestamp()
+        .try_into()
+        .ok()
 }
 
 /// The longest time between two runs. The operator's schedules have a field for the seconds.
 fn schedule_gap(schedule: &Value) -> Option<Duration> {
     let fields: Vec<&str> = schedule.as_str()?.split(' ').collect();
-    Schedule::parse(&fields[fields.len().saturating_sub(5)..].join(" ")).ok()?.longest_gap()
+    Schedule::parse(&fields[fields.len().saturating_sub(5)..].join(" "))
+        .ok()?
+        .longest_gap()
 }
 
 fn whole_minutes(seconds: u64) -> Duration {
@@ -136,26 +161,42 @@ fn check_evaluation(subject: &str, rule: &Value, group: &Value, now: u64) -> Opt
         Some("ok") if rule["state"] != "unknown" => {}
         Some("err") => return Some(format!("Prometheus cannot evaluate {subject}")),
         Some(_) => return Some(never()),
-        None => return Some(format!("the source shows no `health` of {subject}; pass all of /api/v1/rules")),
+        None => {
+            return Some(format!(
+                "the source shows no `health` of {subject}; pass all of /api/v1/rules"
+            ));
+        }
     }
     // Prometheus gives the year 1 for "never".
     let Some(time) = parse_timestamp(rule.get("lastEvaluation").or_else(|| group.get("lastEvaluation"))?) else {
         return Some(never());
     };
-    let limit = group["interval"].as_u64().unwrap_or(0).saturating_mul(3).max(MAX_EVALUATION_AGE_SECONDS);
+    let limit = group["interval"]
+        .as_u64()
+        .unwrap_or(0)
+        .saturating_mul(3)
+        .max(MAX_EVALUATION_AGE_SECONDS);
     let age = now.saturating_sub(time);
     (age > limit).then(|| {
-        format!("{subject} was last evaluated {:#} ago; take a new dump, or check Prometheus", whole_minutes(age))
+        format!(
+            "{subject} was last evaluated {:#} ago; take a new dump, or check Prometheus",
+            whole_minutes(age)
+        )
     })
 }
 
 impl<'a> RegionSnapshot<'a> {
     /// Reports an alert that is active, or whose silence proves nothing.
     fn check_alert(&self, alert: &str, rule: &Value, group: &Value) -> Option<String> {
-        let words =
-            rule["query"].as_str().unwrap_or_default().split(|c: char| !c.is_alphanumeric() && !"_:".contains(c));
+        let words = rule["query"]
+            .as_str()
+            .unwrap_or_default()
+            .split(|c: char| !c.is_alphanumeric() && !"_:".contains(c));
         let mut inputs = words.filter(|word| word.contains(':')).flat_map(|series| {
-            self.rules.iter().filter(move |(input, _)| input["name"] == series).map(move |input| (series, input))
+            self.rules
+                .iter()
+                .filter(move |(input, _)| input["name"] == series)
+                .map(move |input| (series, input))
         });
         check_evaluation(&format!("the alert {alert}"), rule, group, self.now)
             .or_else(|| (rule["state"] != "inactive").then(|| format!("the alert {alert} is active")))
@@ -184,23 +225,32 @@ impl<'a> RegionSnapshot<'a> {
         };
         let rules = self.rules.iter().filter(|(rule, _)| rule["state"].is_string());
         let rules = rules.filter_map(|(rule, group)| Some((rule["name"].as_str()?, *rule, *group)));
-        let rules: Vec<_> = rules.filter(|(alert, rule, _)| is_gating(alert, &rule["labels"])).collect();
-        let mut obstacles: Vec<String> =
-            rules.iter().filter_map(|(alert, rule, group)| self.check_alert(alert, rule, group)).collect();
+        let rules: Vec<_> = rules
+            .filter(|(alert, rule, _)| is_gating(alert, &rule["labels"]))
+            .collect();
+        let mut obstacles: Vec<String> = rules
+            .iter()
+            .filter_map(|(alert, rule, group)| self.check_alert(alert, rule, group))
+            .collect();
         obstacles.dedup();
         let is_in_cluster = self.live.is_some() && !members.is_empty();
         if is_in_cluster {
             obstacles.extend(members.iter().filter_map(|manifest| self.check_members(manifest)));
             obstacles.extend(self.check_backups(&own));
         } else if rules.is_empty() {
-            let source =
-                if members.is_empty() { "the alerts of the region's Prometheus" } else { "the region's cluster" };
+            let source = if members.is_empty() {
+                "the alerts of the region's Prometheus"
+            } else {
+                "the region's cluster"
+            };
             obstacles.push(format!("no source shows its state; add {source}"));
         } else {
             let wanted = self.alerts.iter().filter(|(alert, labels)| is_gating(alert, labels));
             let mut absent = wanted.filter(|(alert, _)| rules.iter().all(|(loaded, ..)| loaded != alert));
             obstacles.extend(
-                absent.next().map(|(alert, _)| format!("Prometheus has not loaded this store's alert {alert}")),
+                absent
+                    .next()
+                    .map(|(alert, _)| format!("Prometheus has not loaded this store's alert {alert}")),
             );
         }
         StoreReadiness {
@@ -218,9 +268,14 @@ impl<'a> RegionSnapshot<'a> {
     /// A StatefulSet or a Cluster must have all its members ready.
     fn check_members(&self, rendered: &Value) -> Option<String> {
         let shown = ObjectId::of(rendered)?.shown();
-        let Some(live) = self.find_deployed(rendered) else { return Some(format!("{shown} is not in the sources")) };
-        let (wanted, ready) =
-            if rendered["kind"] == "Cluster" { ("instances", "readyInstances") } else { ("replicas", "readyReplicas") };
+        let Some(live) = self.find_deployed(rendered) else {
+            return Some(format!("{shown} is not in the sources"));
+        };
+        let (wanted, ready) = if rendered["kind"] == "Cluster" {
+            ("instances", "readyInstances")
+        } else {
+            ("replicas", "readyReplicas")
+        };
         // A deployment may add members. But a store that was scaled below the majority of its members has no standby or
         // quorum.
         let majority = rendered["spec"][wanted].as_u64().unwrap_or(1) / 2 + 1;
@@ -243,18 +298,29 @@ impl<'a> RegionSnapshot<'a> {
         let name = |object: &Value| object["metadata"]["name"].as_str().unwrap_or_default().to_owned();
         let is_backup = |object: &&&Value| {
             let is_job = object["kind"] == "CronJob"
-                && ["full", "differential", "incremental", "-backup"].iter().any(|end| name(object).ends_with(end));
+                && ["full", "differential", "incremental", "-backup"]
+                    .iter()
+                    .any(|end| name(object).ends_with(end));
             (is_job || object["kind"] == "ScheduledBackup") && object["spec"]["suspend"] != true
         };
         let schedules: Vec<&&Value> = own.iter().filter(is_backup).collect();
-        let limit =
-            schedules.iter().filter_map(|object| schedule_gap(&object["spec"]["schedule"])).min()?.secs() * 3 / 2;
+        let limit = schedules
+            .iter()
+            .filter_map(|object| schedule_gap(&object["spec"]["schedule"]))
+            .min()?
+            .secs()
+            * 3
+            / 2;
         let of_jobs = schedules
             .iter()
             .filter_map(|object| parse_timestamp(&self.find_deployed(object)?["status"]["lastSuccessfulTime"]));
-        let stores =
-            own.iter().filter(|object| object["kind"] == "ObjectStore").filter_map(|object| self.find_deployed(object));
-        let windows = stores.filter_map(|object| object["status"]["serverRecoveryWindow"].as_object()).flatten();
+        let stores = own
+            .iter()
+            .filter(|object| object["kind"] == "ObjectStore")
+            .filter_map(|object| self.find_deployed(object));
+        let windows = stores
+            .filter_map(|object| object["status"]["serverRecoveryWindow"].as_object())
+            .flatten();
         let own_archive =
             windows.filter(|(server, _)| server.starts_with(&self.region.name) || self.blueprint.regions.len() == 1);
         let newest = of_jobs
@@ -264,7 +330,11 @@ impl<'a> RegionSnapshot<'a> {
             return Some("the sources show no successful backup".to_owned());
         };
         (age > limit).then(|| {
-            format!("its newest backup is {:#} old, but the limit is {:#}", whole_minutes(age), whole_minutes(limit))
+            format!(
+                "its newest backup is {:#} old, but the limit is {:#}",
+                whole_minutes(age),
+                whole_minutes(limit)
+            )
         })
     }
 }
@@ -273,9 +343,11 @@ impl<'a> RegionSnapshot<'a> {
 mod tests {
     #[test]
     fn a_time_becomes_its_seconds() {
-        for (time, seconds) in
-            [("1970-01-01T00:00:01Z", Some(1)), ("2024-02-29T12:00:00Z", Some(1_709_208_000)), ("soon", None)]
-        {
+        for (time, seconds) in [
+            ("1970-01-01T00:00:01Z", Some(1)),
+            ("2024-02-29T12:00:00Z", Some(1_709_208_000)),
+            ("soon", None),
+        ] {
             assert_eq!(super::parse_timestamp(&time.into()), seconds);
         }
     }

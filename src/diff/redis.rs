@@ -32,16 +32,28 @@ const IDENTITY: [&str; 7] = [
 ];
 
 /// Directives that `CONFIG GET` does not show as they are written.
-const UNSEEN: [&str; 6] = ["include", "loadmodule", "masterauth", "rename-command", "requirepass", "user"];
+const UNSEEN: [&str; 6] = [
+    "include",
+    "loadmodule",
+    "masterauth",
+    "rename-command",
+    "requirepass",
+    "user",
+];
 
 /// Compares a living node with the rendered one of the same address.
 pub(crate) fn compare_node(set: &ArtifactSet, live: &Node) -> Result<Comparison, String> {
     let all = rendered_nodes(set);
     let fits = |rendered: &&RenderedRedisConfig| {
-        IDENTITY
-            .iter()
-            .all(|key| rendered.settings.get(*key).is_none_or(|value| live.settings.get(*key) == Some(value)))
-            && live.name.as_ref().is_none_or(|name| rendered.region.as_deref() == Some(name))
+        IDENTITY.iter().all(|key| {
+            rendered
+                .settings
+                .get(*key)
+                .is_none_or(|value| live.settings.get(*key) == Some(value))
+        }) && live
+            .name
+            .as_ref()
+            .is_none_or(|name| rendered.region.as_deref() == Some(name))
     };
     let found: Vec<&RenderedRedisConfig> = all.iter().filter(fits).collect();
     let [rendered] = found[..] else {
@@ -49,7 +61,11 @@ pub(crate) fn compare_node(set: &ArtifactSet, live: &Node) -> Result<Comparison,
         return Err(format!(
             "{}: {} rendered Redis nodes announce `{}` and listen at `{}` port {}{}",
             live.source,
-            if found.is_empty() { "no".to_owned() } else { found.len().to_string() },
+            if found.is_empty() {
+                "no".to_owned()
+            } else {
+                found.len().to_string()
+            },
             if setting("cluster-announce-hostname").is_empty() {
                 setting("cluster-announce-ip")
             } else {
@@ -62,7 +78,10 @@ pub(crate) fn compare_node(set: &ArtifactSet, live: &Node) -> Result<Comparison,
     };
     let changes = setting_changes(&rendered.settings, &live.settings);
     if changes.is_empty() {
-        return Ok(Comparison { same: 1, ..Comparison::default() });
+        return Ok(Comparison {
+            same: 1,
+            ..Comparison::default()
+        });
     }
     let node = ["cluster-announce-hostname", "cluster-announce-ip", "bind"]
         .into_iter()
@@ -76,7 +95,8 @@ pub(crate) fn compare_node(set: &ArtifactSet, live: &Node) -> Result<Comparison,
         subject: format!(
             "Redis node {}:{}",
             node.map_or("", String::as_str),
-            port.or_else(|| rendered.settings.get("tls-port")).map_or("", String::as_str)
+            port.or_else(|| rendered.settings.get("tls-port"))
+                .map_or("", String::as_str)
         ),
         what: ChangeKind::Changed,
         changes,
@@ -84,12 +104,19 @@ pub(crate) fn compare_node(set: &ArtifactSet, live: &Node) -> Result<Comparison,
         moved_from: None,
         hunks: Vec::new(),
     };
-    Ok(Comparison { differences: vec![difference], ..Comparison::default() })
+    Ok(Comparison {
+        differences: vec![difference],
+        ..Comparison::default()
+    })
 }
 
 fn setting_changes(rendered: &BTreeMap<String, String>, live: &BTreeMap<String, String>) -> Vec<Change> {
     let is_seen = |(name, _): &(&String, &String)| !UNSEEN.contains(&name.as_str());
-    let wanted: Value = rendered.iter().filter(is_seen).map(|(name, value)| (name.as_str(), value.as_str())).collect();
+    let wanted: Value = rendered
+        .iter()
+        .filter(is_seen)
+        .map(|(name, value)| (name.as_str(), value.as_str()))
+        .collect();
     let deployed = live.iter().filter(is_seen).filter_map(|(name, found)| {
         let value = match rendered.get(name) {
             Some(value) if normalize_value(name, found) == normalize_value(name, value) => value,
@@ -126,20 +153,36 @@ pub(crate) fn node_addresses(set: &ArtifactSet) -> (Vec<Server>, Vec<String>) {
             }
             continue;
         }
-        let setting = |key: &str| node.settings.get(key).filter(|value| !matches!(value.as_str(), "" | "0"));
-        let host = ["cluster-announce-hostname", "replica-announce-ip", "cluster-announce-ip"]
-            .into_iter()
-            .find_map(setting)
-            .or_else(|| setting("bind"))
-            .and_then(|hosts| hosts.split_whitespace().next());
+        let setting = |key: &str| {
+            node.settings
+                .get(key)
+                .filter(|value| !matches!(value.as_str(), "" | "0"))
+        };
+        let host = [
+            "cluster-announce-hostname",
+            "replica-announce-ip",
+            "cluster-announce-ip",
+        ]
+        .into_iter()
+        .find_map(setting)
+        .or_else(|| setting("bind"))
+        .and_then(|hosts| hosts.split_whitespace().next());
         let port = setting("tls-port").or_else(|| setting("port"));
         let tls = setting("tls-port").is_some();
         if let Some(host) = host
             && let Some(port) = port
         {
-            let bracketed = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
+            let bracketed = if host.contains(':') {
+                format!("[{host}]")
+            } else {
+                host.to_owned()
+            };
             let name = node.region.clone().unwrap_or_default();
-            servers.push(Server { name, addresses: vec![format!("{bracketed}:{port}")], tls });
+            servers.push(Server {
+                name,
+                addresses: vec![format!("{bracketed}:{port}")],
+                tls,
+            });
         }
     }
     (servers, inside)
@@ -169,7 +212,11 @@ fn rendered_nodes(set: &ArtifactSet) -> Vec<RenderedRedisConfig> {
 /// Parses a node's directives. Repeated ones, such as `save`, are joined.
 fn parse_config(artifact: &Artifact, text: &str) -> RenderedRedisConfig {
     let mut settings: BTreeMap<String, String> = BTreeMap::new();
-    for line in text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
+    for line in text
+        .lines()
+        .map(str::trim)
+        .filter(|line| !line.is_empty() && !line.starts_with('#'))
+    {
         let (name, value) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
         let value = value.trim().trim_matches('"');
         settings
@@ -190,19 +237,26 @@ fn parse_config(artifact: &Artifact, text: &str) -> RenderedRedisConfig {
 
 /// A value as it is compared: sizes in bytes, classes of clients by name.
 fn normalize_value(name: &str, value: &str) -> String {
-    let words: Vec<String> =
-        value.split_whitespace().map(|word| size_in_bytes(word).unwrap_or_else(|| word.to_owned())).collect();
+    let words: Vec<String> = value
+        .split_whitespace()
+        .map(|word| size_in_bytes(word).unwrap_or_else(|| word.to_owned()))
+        .collect();
     if name != "client-output-buffer-limit" {
         return words.join(" ");
     }
-    let mut classes: Vec<String> = words.chunks(4).map(|class| class.join(" ").replace("slave ", "replica ")).collect();
+    let mut classes: Vec<String> = words
+        .chunks(4)
+        .map(|class| class.join(" ").replace("slave ", "replica "))
+        .collect();
     classes.sort();
     classes.join(" ")
 }
 
 fn size_in_bytes(word: &str) -> Option<String> {
     // A number without a unit may be a name or a file mode, whose leading zeros count.
-    redis_size(word).filter(|_| word.ends_with(char::is_alphabetic)).map(|size| size.to_string())
+    redis_size(word)
+        .filter(|_| word.ends_with(char::is_alphabetic))
+        .map(|size| size.to_string())
 }
 
 #[cfg(test)]

@@ -51,14 +51,27 @@ pub(crate) fn find_regressions(
     let unreadable = || format!("{} has no readable {}", tree.source, record::PATH);
     if let Some((_, text)) = tree.files.get(record::PATH) {
         let before = TargetRecord::parse(text).ok_or_else(unreadable)?;
-        return Ok(compare_records(&before, &TargetRecord::with_unjudged(blueprint, assessed.assessment())));
+        return Ok(compare_records(
+            &before,
+            &TargetRecord::with_unjudged(blueprint, assessed.assessment()),
+        ));
     }
-    let times = tree.files.get(times::PATH).and_then(|(_, text)| parse_times(text)).ok_or_else(unreadable)?;
+    let times = tree
+        .files
+        .get(times::PATH)
+        .and_then(|(_, text)| parse_times(text))
+        .ok_or_else(unreadable)?;
     let before = TargetRecord::from_times(&times);
     if before.targets().next().is_some() {
-        notes.push(format!("{}, so only the worst verdict of each tier and store is compared", unreadable()));
+        notes.push(format!(
+            "{}, so only the worst verdict of each tier and store is compared",
+            unreadable()
+        ));
     }
-    Ok(compare_records(&before, &TargetRecord::from_times(&RecoveryTimes::new(blueprint, assessed.assessment()))))
+    Ok(compare_records(
+        &before,
+        &TargetRecord::from_times(&RecoveryTimes::new(blueprint, assessed.assessment())),
+    ))
 }
 
 #[derive(Default)]
@@ -68,10 +81,19 @@ impl RegressionGroups {
     fn add(&mut self, what: RegressionKind, item: &str, figure: &RecordedTarget, targets: [Option<f64>; 2]) {
         let [before, after] = targets;
         let objective = figure.objective;
-        let empty = Regression { what, objective, before, after, scenarios: BTreeSet::new(), items: BTreeSet::new() };
+        let empty = Regression {
+            what,
+            objective,
+            before,
+            after,
+            scenarios: BTreeSet::new(),
+            items: BTreeSet::new(),
+        };
         let key = (what, objective, targets.map(|target| target.map(f64::to_bits)));
         let group = self.0.entry(key).or_insert(empty);
-        group.scenarios.extend((!figure.scenario.is_empty()).then(|| figure.scenario.clone()));
+        group
+            .scenarios
+            .extend((!figure.scenario.is_empty()).then(|| figure.scenario.clone()));
         group.items.insert(item.to_owned());
     }
 }
@@ -83,7 +105,14 @@ fn compare_records(before: &TargetRecord, after: &TargetRecord) -> Vec<Regressio
     let missed = BTreeSet::from_iter(missed.map(|old| (&old.source, old.key())));
     let mut groups = RegressionGroups::default();
     for (item, figures) in &after.items {
-        let former = Vec::from_iter(before.items.get(item).into_iter().flatten().filter(|old| old.target.is_some()));
+        let former = Vec::from_iter(
+            before
+                .items
+                .get(item)
+                .into_iter()
+                .flatten()
+                .filter(|old| old.target.is_some()),
+        );
         for old in &former {
             let new = figures.iter().find(|new| new.key() == old.key());
             let what = match new {
@@ -95,7 +124,10 @@ fn compare_records(before: &TargetRecord, after: &TargetRecord) -> Vec<Regressio
             }
         }
         // A new service or dependency can break a target that held for all others.
-        for new in figures.iter().filter(|new| former.iter().all(|old| old.key() != new.key())) {
+        for new in figures
+            .iter()
+            .filter(|new| former.iter().all(|old| old.key() != new.key()))
+        {
             let held = sources.contains(&(&new.source, new.objective)) && !missed.contains(&(&new.source, new.key()));
             if let Some(what) = new_miss(new, &BTreeMap::new()).filter(|_| held) {
                 groups.add(what, item, new, [None, new.target]);
@@ -113,16 +145,26 @@ fn compare_target(old: &RecordedTarget, new: &RecordedTarget) -> Option<Regressi
         RecordedObjective::Rto | RecordedObjective::Rpo | RecordedObjective::Latency => new.target > old.target,
         RecordedObjective::Availability | RecordedObjective::LatencyShare => new.target < old.target,
     };
-    let gains_condition = new.conditional.difference(&old.conditional).any(|case| !old.misses.contains_key(case));
+    let gains_condition = new
+        .conditional
+        .difference(&old.conditional)
+        .any(|case| !old.misses.contains_key(case));
     new_miss(new, &old.misses)
         .or(gains_condition.then_some(RegressionKind::Unknown))
         .or(is_looser.then_some(RegressionKind::Loosened))
 }
 
 fn new_miss(new: &RecordedTarget, known: &BTreeMap<String, Verdict>) -> Option<RegressionKind> {
-    let worse = new.misses.iter().filter(|(case, verdict)| known.get(*case).is_none_or(|old| old < *verdict));
+    let worse = new
+        .misses
+        .iter()
+        .filter(|(case, verdict)| known.get(*case).is_none_or(|old| old < *verdict));
     let worst = worse.map(|(_, verdict)| *verdict).max()?;
-    Some(if worst == Verdict::Fails { RegressionKind::Fails } else { RegressionKind::Unknown })
+    Some(if worst == Verdict::Fails {
+        RegressionKind::Fails
+    } else {
+        RegressionKind::Unknown
+    })
 }
 
 /// It is no regression if a fault no longer affects the item at all.

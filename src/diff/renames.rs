@@ -27,19 +27,35 @@ pub(crate) fn merge_renames(differences: Vec<Difference>) -> Vec<Difference> {
     }
     let new: Vec<BTreeSet<String>> = missing
         .iter()
-        .map(|d| flatten_fields(d.changes.first().and_then(|change| change.after.as_ref()), subject_name(d)))
+        .map(|d| {
+            flatten_fields(
+                d.changes.first().and_then(|change| change.after.as_ref()),
+                subject_name(d),
+            )
+        })
         .collect();
     let old: Vec<BTreeSet<String>> = left
         .iter()
         .flatten()
-        .map(|d| flatten_fields(d.changes.first().and_then(|change| change.before.as_ref()), subject_name(d)))
+        .map(|d| {
+            flatten_fields(
+                d.changes.first().and_then(|change| change.before.as_ref()),
+                subject_name(d),
+            )
+        })
         .collect();
     // Match large items first; small ones follow their renames.
     for few in [false, true] {
         let mut found: Vec<(usize, usize, usize)> = Vec::new();
-        for (to, wanted) in missing.iter().enumerate().filter(|(_, wanted)| wanted.moved_from.is_none()) {
+        for (to, wanted) in missing
+            .iter()
+            .enumerate()
+            .filter(|(_, wanted)| wanted.moved_from.is_none())
+        {
             for (from, gone) in left.iter().enumerate() {
-                let Some(gone) = gone.as_ref().filter(|gone| is_same_kind(wanted, gone)) else { continue };
+                let Some(gone) = gone.as_ref().filter(|gone| is_same_kind(wanted, gone)) else {
+                    continue;
+                };
                 let names = (subject_name(gone).to_owned(), subject_name(wanted).to_owned());
                 let enough = new[to].len() >= MIN_FIELDS || few && (names.0 == names.1 || renamed.contains(&names));
                 let share = new[to].intersection(&old[from]).count() * 100 / new[to].len().max(1);
@@ -83,7 +99,10 @@ fn is_same_kind(first: &Difference, other: &Difference) -> bool {
 
 /// `shop/api` of `Deployment shop/api`: `api`.
 fn subject_name(difference: &Difference) -> &str {
-    let subject = difference.subject.split_once(' ').map_or(&*difference.subject, |(_, name)| name);
+    let subject = difference
+        .subject
+        .split_once(' ')
+        .map_or(&*difference.subject, |(_, name)| name);
     subject.rsplit('/').next().unwrap_or(subject)
 }
 
@@ -105,7 +124,9 @@ fn collect_fields(value: &Value, at: &str, name: &str, all: &mut BTreeSet<String
             })
             .for_each(|(key, value)| collect_fields(value, &format!("{at}.{key}"), name, all)),
         // In whatever order.
-        Value::Array(items) => items.iter().for_each(|item| collect_fields(item, &format!("{at}[]"), name, all)),
+        Value::Array(items) => items
+            .iter()
+            .for_each(|item| collect_fields(item, &format!("{at}[]"), name, all)),
         Value::String(text) if text.contains('\n') => {
             all.extend(text.lines().map(|line| format!("{at}={}", line.replace(name, "@"))));
         }
@@ -122,9 +143,20 @@ mod tests {
     use crate::diff::{Change, Risk, RiskRating};
 
     fn difference(subject: &str, what: ChangeKind, value: Value) -> Difference {
-        let (before, after) = if what == ChangeKind::Missing { (None, Some(value)) } else { (Some(value), None) };
+        let (before, after) = if what == ChangeKind::Missing {
+            (None, Some(value))
+        } else {
+            (Some(value), None)
+        };
         let rating = RiskRating::new(Risk::None, "");
-        let change = Change { at: String::new(), what: what.clone(), before, after, owner: None, graded: rating };
+        let change = Change {
+            at: String::new(),
+            what: what.clone(),
+            before,
+            after,
+            owner: None,
+            graded: rating,
+        };
         Difference {
             region: Some("home".to_owned()),
             artifact: String::new(),
@@ -144,10 +176,22 @@ mod tests {
             difference("Service shop/api", ChangeKind::Left, spec("api", 80)),
             difference("Service shop/web", ChangeKind::Missing, spec("web", 80)),
             difference("ServiceAccount shop/api", ChangeKind::Left, json!({"automount": false})),
-            difference("ServiceAccount shop/web", ChangeKind::Missing, json!({"automount": false})),
-            difference("ServiceAccount shop/other", ChangeKind::Left, json!({"automount": false})),
+            difference(
+                "ServiceAccount shop/web",
+                ChangeKind::Missing,
+                json!({"automount": false}),
+            ),
+            difference(
+                "ServiceAccount shop/other",
+                ChangeKind::Left,
+                json!({"automount": false}),
+            ),
             difference("Deployment shop/x", ChangeKind::Left, spec("x", 1)),
-            difference("Deployment shop/y", ChangeKind::Missing, json!({"spec": {"c": 1, "d": 2, "e": 3}})),
+            difference(
+                "Deployment shop/y",
+                ChangeKind::Missing,
+                json!({"spec": {"c": 1, "d": 2, "e": 3}}),
+            ),
         ]);
         let subjects: Vec<(&str, Option<&str>)> =
             joined.iter().map(|d| (&*d.subject, d.moved_from.as_deref())).collect();

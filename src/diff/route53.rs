@@ -48,7 +48,8 @@ pub(crate) fn compare_zone(set: &ArtifactSet, live: &Route53State<'_>, budget: u
     }
     if let Some(there) = &live.records {
         compare_records(&records, (live, there), &references, &mut all);
-        all.over_budget.extend(check_change_budget(&records, there, &all.differences, budget));
+        all.over_budget
+            .extend(check_change_budget(&records, there, &all.differences, budget));
     } else if !records.is_empty() {
         all.unknown.push(
             "no source shows record sets (`aws route53 list-resource-record-sets`), so they were not compared"
@@ -71,9 +72,16 @@ fn check_change_budget(
 ) -> Option<String> {
     let own: BTreeSet<(&str, &str)> = rendered.keys().map(|(name, kind, _)| (&**name, &**kind)).collect();
     let keys: BTreeSet<RecordSetKey> = there.iter().map(|(_, record)| record_key(record)).collect();
-    let there = keys.iter().filter(|(name, kind, _)| own.contains(&(&**name, &**kind))).count();
-    let of_record =
-        |what: &ChangeKind| differences.iter().filter(|d| d.subject.starts_with("Record ") && d.what == *what).count();
+    let there = keys
+        .iter()
+        .filter(|(name, kind, _)| own.contains(&(&**name, &**kind)))
+        .count();
+    let of_record = |what: &ChangeKind| {
+        differences
+            .iter()
+            .filter(|d| d.subject.starts_with("Record ") && d.what == *what)
+            .count()
+    };
     let changed = of_record(&ChangeKind::Changed);
     let gone = of_record(&ChangeKind::Left);
     let touched = changed + gone;
@@ -89,7 +97,10 @@ fn check_change_budget(
 }
 
 /// The rendered record sets, and the rendered health checks by their references.
-type RecordsAndChecks = (BTreeMap<RecordSetKey, RenderedDnsResource>, BTreeMap<String, RenderedDnsResource>);
+type RecordsAndChecks = (
+    BTreeMap<RecordSetKey, RenderedDnsResource>,
+    BTreeMap<String, RenderedDnsResource>,
+);
 
 fn rendered_resources(set: &ArtifactSet) -> Result<RecordsAndChecks, String> {
     let mut records = BTreeMap::new();
@@ -108,7 +119,11 @@ fn rendered_resources(set: &ArtifactSet) -> Result<RecordsAndChecks, String> {
                 let batch = parse()?;
                 let zone = string_field(&batch, "HostedZoneId").unwrap_or_default();
                 let changes = batch.pointer("/ChangeBatch/Changes").and_then(Value::as_array);
-                for record in changes.into_iter().flatten().filter_map(|change| change.get("ResourceRecordSet")) {
+                for record in changes
+                    .into_iter()
+                    .flatten()
+                    .filter_map(|change| change.get("ResourceRecordSet"))
+                {
                     records.insert(record_key(record), whole(record.clone(), zone));
                 }
             }
@@ -130,14 +145,19 @@ fn compare_checks(
     references: &BTreeMap<&str, String>,
     all: &mut Comparison,
 ) {
-    let by_reference: BTreeMap<&str, &Value> =
-        live.iter().filter_map(|(_, check)| Some((caller_reference(check)?, *check))).collect();
+    let by_reference: BTreeMap<&str, &Value> = live
+        .iter()
+        .filter_map(|(_, check)| Some((caller_reference(check)?, *check)))
+        .collect();
     let subject = |check: &Value| {
         let config = check.get("HealthCheckConfig").unwrap_or(&Value::Null);
         let about = string_field(config, "FullyQualifiedDomainName")
             .or_else(|| string_field(config, "Type"))
             .unwrap_or_default();
-        format!("Health check of {about} ({})", string_field(check, "CallerReference").unwrap_or_default())
+        format!(
+            "Health check of {about} ({})",
+            string_field(check, "CallerReference").unwrap_or_default()
+        )
     };
     for (reference, wanted) in rendered {
         let difference = |what, changes| Difference {
@@ -152,7 +172,13 @@ fn compare_checks(
         };
         let Some(found) = by_reference.get(reference.as_str()) else {
             let rating = dns::new_check();
-            let change = build_change(String::new(), ChangeKind::Missing, None, Some(wanted.value.clone()), rating);
+            let change = build_change(
+                String::new(),
+                ChangeKind::Missing,
+                None,
+                Some(wanted.value.clone()),
+                rating,
+            );
             all.differences.push(difference(ChangeKind::Missing, vec![change]));
             continue;
         };
@@ -161,7 +187,13 @@ fn compare_checks(
         let mut changes = Vec::new();
         diff_leaves("", &config(&wanted.value), &config(found), &mut |at, before, after| {
             let rating = dns::rate_check_field(&at);
-            changes.push(build_change(at, change_kind(before, after), before.cloned(), after.cloned(), rating));
+            changes.push(build_change(
+                at,
+                change_kind(before, after),
+                before.cloned(),
+                after.cloned(),
+                rating,
+            ));
         });
         if changes.is_empty() {
             all.same += 1;
@@ -170,9 +202,14 @@ fn compare_checks(
         }
     }
     // The reference prefixes of this blueprint and environment, such as `hagen-4f47376f-`.
-    let prefixes: BTreeSet<&str> = rendered.keys().filter_map(|reference| reference_prefix(reference)).collect();
+    let prefixes: BTreeSet<&str> = rendered
+        .keys()
+        .filter_map(|reference| reference_prefix(reference))
+        .collect();
     for (source, check) in live {
-        let Some(reference) = caller_reference(check) else { continue };
+        let Some(reference) = caller_reference(check) else {
+            continue;
+        };
         let own = reference_prefix(reference).is_some_and(|prefix| prefixes.contains(prefix));
         if own && !rendered.contains_key(reference) {
             let rating = dns::leftover_check();
@@ -213,17 +250,34 @@ fn compare_records(
         };
         let Some(found) = by_key.get(known) else {
             let rating = dns::new_record(names.contains(&(&*known.0, &*known.1)));
-            let change = build_change(String::new(), ChangeKind::Missing, None, Some(wanted.value.clone()), rating);
+            let change = build_change(
+                String::new(),
+                ChangeKind::Missing,
+                None,
+                Some(wanted.value.clone()),
+                rating,
+            );
             all.differences.push(difference(ChangeKind::Missing, vec![change]));
             continue;
         };
         let side =
             |record: &Value, own: bool| normalize_record(record, &wanted.zone, own, live.checks.is_some(), references);
         let mut changes = Vec::new();
-        diff_leaves("", &side(&wanted.value, true), &side(found, false), &mut |at, before, after| {
-            let rating = dns::rate_record_field(found, &at, before.is_none() || after.is_none());
-            changes.push(build_change(at, change_kind(before, after), before.cloned(), after.cloned(), rating));
-        });
+        diff_leaves(
+            "",
+            &side(&wanted.value, true),
+            &side(found, false),
+            &mut |at, before, after| {
+                let rating = dns::rate_record_field(found, &at, before.is_none() || after.is_none());
+                changes.push(build_change(
+                    at,
+                    change_kind(before, after),
+                    before.cloned(),
+                    after.cloned(),
+                    rating,
+                ));
+            },
+        );
         if changes.is_empty() {
             all.same += 1;
         } else {
@@ -266,7 +320,14 @@ fn build_change(
     after: Option<Value>,
     rating: RiskRating,
 ) -> Change {
-    Change { at, what, before, after, owner: None, graded: rating }
+    Change {
+        at,
+        what,
+        before,
+        after,
+        owner: None,
+        graded: rating,
+    }
 }
 
 fn record_subject((name, kind, identifier): &RecordSetKey) -> String {
@@ -287,14 +348,22 @@ fn normalize_name(text: &str) -> String {
 
 fn record_key(record: &Value) -> RecordSetKey {
     let part = |key| string_field(record, key).unwrap_or_default();
-    (normalize_name(part("Name")), part("Type").to_owned(), part("SetIdentifier").to_owned())
+    (
+        normalize_name(part("Name")),
+        part("Type").to_owned(),
+        part("SetIdentifier").to_owned(),
+    )
 }
 
 /// The caller reference without the numeric suffix of a recreated check. Route 53 accepts each reference only once.
 fn caller_reference(check: &Value) -> Option<&str> {
     let whole = string_field(check, "CallerReference")?;
     let end = whole.match_indices('-').nth(2).map_or(whole.len(), |(at, _)| at);
-    if whole.starts_with("hagen-") { whole.get(..end) } else { Some(whole) }
+    if whole.starts_with("hagen-") {
+        whole.get(..end)
+    } else {
+        Some(whole)
+    }
 }
 
 fn reference_prefix(reference: &str) -> Option<&str> {
@@ -311,7 +380,9 @@ fn normalize_record(
     references: &BTreeMap<&str, String>,
 ) -> Value {
     let mut record = record.clone();
-    let Some(map) = record.as_object_mut() else { return record };
+    let Some(map) = record.as_object_mut() else {
+        return record;
+    };
     for key in ["Name", "Type", "SetIdentifier"] {
         map.remove(key);
     }
@@ -334,8 +405,10 @@ fn normalize_record(
             *target = normalize_name(target).trim_start_matches("dualstack.").to_owned();
         }
         // An alias within the zone: a rehearsal zone has a different id.
-        let inside =
-            alias.get("DNSName").and_then(Value::as_str).is_some_and(|target| !target.ends_with(".amazonaws.com"));
+        let inside = alias
+            .get("DNSName")
+            .and_then(Value::as_str)
+            .is_some_and(|target| !target.ends_with(".amazonaws.com"));
         let own = alias.get("HostedZoneId").and_then(Value::as_str) == Some(zone);
         if inside && (own || !rendered) {
             alias.insert("HostedZoneId".to_owned(), Value::from("its own zone"));
@@ -346,7 +419,9 @@ fn normalize_record(
 
 /// The configuration of a check with what Route 53 fills in, and its children by hagen's references.
 fn normalize_check(mut config: Value, references: &BTreeMap<&str, String>) -> Value {
-    let Some(map) = config.as_object_mut() else { return config };
+    let Some(map) = config.as_object_mut() else {
+        return config;
+    };
     let kind = map.get("Type").and_then(Value::as_str).unwrap_or_default().to_owned();
     let sends_requests = kind.starts_with("HTTP") || kind == "TCP";
     let mut put = |key: &str, value: Value| {
@@ -385,7 +460,13 @@ fn diff_leaves(at: &str, wanted: &Value, live: &Value, found: &mut impl FnMut(St
         }
         return;
     };
-    let below = |key: &str| if at.is_empty() { key.to_owned() } else { format!("{at}.{key}") };
+    let below = |key: &str| {
+        if at.is_empty() {
+            key.to_owned()
+        } else {
+            format!("{at}.{key}")
+        }
+    };
     for (key, value) in a {
         match b.get(key) {
             Some(other) => diff_leaves(&below(key), value, other, found),

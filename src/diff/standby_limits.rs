@@ -19,18 +19,45 @@ const LIMITS: [(&str, u64, u64); 5] = [
 
 /// Adds the order to the advice of every change that moves such a limit.
 pub(super) fn add_order(blueprint: &Blueprint, difference: &mut Difference) {
-    let Some(origin) = difference.origin.as_ref().filter(|_| difference.what == ChangeKind::Changed) else { return };
-    let cluster = blueprint.postgres.iter().find(|cluster| origin.starts_with(&path!["postgres", &cluster.name]));
+    let Some(origin) = difference
+        .origin
+        .as_ref()
+        .filter(|_| difference.what == ChangeKind::Changed)
+    else {
+        return;
+    };
+    let cluster = blueprint
+        .postgres
+        .iter()
+        .find(|cluster| origin.starts_with(&path!["postgres", &cluster.name]));
     let region = difference.region.as_deref().and_then(|name| blueprint.region(name));
-    let Some((cluster, region)) = cluster.zip(region) else { return };
+    let Some((cluster, region)) = cluster.zip(region) else {
+        return;
+    };
     // Within one region, the operator keeps the order itself.
     if !cluster.has_standbys(region) || cluster.uses_cnpg() && cluster.standby_regions().is_empty() {
         return;
     }
-    let moves: Vec<_> = difference.changes.iter().map(|change| moved_limits(cluster, change)).collect();
-    let Some(order) = ordering_advice(cluster, &moves.concat()) else { return };
-    for (change, _) in difference.changes.iter_mut().zip(moves).filter(|(_, moves)| !moves.is_empty()) {
-        let how = change.graded.how.as_ref().map(|how| format!("{how}; ")).unwrap_or_default();
+    let moves: Vec<_> = difference
+        .changes
+        .iter()
+        .map(|change| moved_limits(cluster, change))
+        .collect();
+    let Some(order) = ordering_advice(cluster, &moves.concat()) else {
+        return;
+    };
+    for (change, _) in difference
+        .changes
+        .iter_mut()
+        .zip(moves)
+        .filter(|(_, moves)| !moves.is_empty())
+    {
+        let how = change
+            .graded
+            .how
+            .as_ref()
+            .map(|how| format!("{how}; "))
+            .unwrap_or_default();
         change.graded.set_how(format!("{how}{order}"));
     }
 }
@@ -42,11 +69,15 @@ fn moved_limits(cluster: &Postgres, change: &Change) -> Vec<(&'static str, Order
         return Vec::new();
     }
     // A Cluster, a file and a ConfigMap each have their own path above the parameters.
-    let Some(at) = change.at.rfind("postgresql").map(|start| &change.at[start..]) else { return Vec::new() };
+    let Some(at) = change.at.rfind("postgresql").map(|start| &change.at[start..]) else {
+        return Vec::new();
+    };
     let parse = |text: &str| text.trim().trim_matches(['"', '\'']).parse::<u64>().ok();
     let read = |value: &Value, name: &str| {
         // The change may hold the parameter itself, or a map above it.
-        let below = format!("postgresql.parameters.{name}").strip_prefix(at)?.replace('.', "/");
+        let below = format!("postgresql.parameters.{name}")
+            .strip_prefix(at)?
+            .replace('.', "/");
         parse(&value.pointer(&below)?.to_string())
     };
     let compare = |(name, patroni, cnpg)| {
@@ -70,16 +101,32 @@ fn ordering_advice(cluster: &Postgres, moves: &[(&str, Ordering)]) -> Option<Str
             format!("change the primary region ({primary}) first, and {standbys} when it has restarted"),
         ]
     });
-    let members = (!cluster.uses_cnpg())
-        .then_some(["restart the replicas before their leader", "restart the leader in place before its replicas"]);
+    let members = (!cluster.uses_cnpg()).then_some([
+        "restart the replicas before their leader",
+        "restart the leader in place before its replicas",
+    ]);
     let mut steps = Vec::new();
-    for (at, (verb, direction)) in [("raise", Ordering::Greater), ("lower", Ordering::Less)].into_iter().enumerate() {
-        let names: Vec<_> = moves.iter().filter(|(_, moved)| *moved == direction).map(|(name, _)| *name).collect();
-        let order: Vec<_> =
-            regions.iter().map(|orders| orders[at].as_str()).chain(members.map(|orders| orders[at])).collect();
+    for (at, (verb, direction)) in [("raise", Ordering::Greater), ("lower", Ordering::Less)]
+        .into_iter()
+        .enumerate()
+    {
+        let names: Vec<_> = moves
+            .iter()
+            .filter(|(_, moved)| *moved == direction)
+            .map(|(name, _)| *name)
+            .collect();
+        let order: Vec<_> = regions
+            .iter()
+            .map(|orders| orders[at].as_str())
+            .chain(members.map(|orders| orders[at]))
+            .collect();
         steps.extend((!names.is_empty()).then(|| format!("to {verb} {}, {}", names.join(" and "), order.join("; "))));
     }
-    let split = if steps.len() > 1 { "split this into two changes: " } else { "" };
+    let split = if steps.len() > 1 {
+        "split this into two changes: "
+    } else {
+        ""
+    };
     let why = "A standby with a lower value than its primary stops replaying, and a promotion shuts it down (F-PG-20)";
     (!steps.is_empty()).then(|| format!("{split}{}. {why}", steps.join("; then, ")))
 }

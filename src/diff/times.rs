@@ -40,7 +40,9 @@ impl TimeChange {
 }
 
 pub(super) fn parse_times(text: &str) -> Option<RecoveryTimes> {
-    serde_json::from_str::<RecoveryTimes>(text).ok().filter(|times| times.schema == SCHEMA)
+    serde_json::from_str::<RecoveryTimes>(text)
+        .ok()
+        .filter(|times| times.schema == SCHEMA)
 }
 
 /// The changes since a tree, or a note that says why they are not known.
@@ -49,29 +51,57 @@ pub(crate) fn compare_times(set: &ArtifactSet, tree: &Tree) -> Result<Vec<TimeCh
         return Ok(Vec::new());
     };
     let lacks = |whose: &str| format!("recovery times are not compared, because {whose} has no readable {PATH}");
-    let before = tree.files.get(PATH).and_then(|(_, text)| parse_times(text)).ok_or_else(|| lacks(&tree.source))?;
-    Ok(time_changes(&before, &parse_times(&rendered.text).ok_or_else(|| lacks("the new tree"))?))
+    let before = tree
+        .files
+        .get(PATH)
+        .and_then(|(_, text)| parse_times(text))
+        .ok_or_else(|| lacks(&tree.source))?;
+    Ok(time_changes(
+        &before,
+        &parse_times(&rendered.text).ok_or_else(|| lacks("the new tree"))?,
+    ))
 }
 
 /// Verdicts that turn come first, the worst on top. Only numbers come from the former tree, which anybody may have edited.
 fn time_changes(former: &RecoveryTimes, now: &RecoveryTimes) -> Vec<TimeChange> {
-    let former: BTreeMap<_, _> = former.times.iter().map(|old| ((&old.scenario, &old.of, &old.hits), old)).collect();
+    let former: BTreeMap<_, _> = former
+        .times
+        .iter()
+        .map(|old| ((&old.scenario, &old.of, &old.hits), old))
+        .collect();
     let mut all: Vec<TimeChange> = Vec::new();
     for new in &now.times {
         let old = former.get(&(&new.scenario, &new.of, &new.hits));
-        let figures =
-            [("outage", old.map(|old| old.outage), Some(new.outage)), ("loss", old.and_then(|old| old.loss), new.loss)];
+        let figures = [
+            ("outage", old.map(|old| old.outage), Some(new.outage)),
+            ("loss", old.and_then(|old| old.loss), new.loss),
+        ];
         for (figure, before, after) in figures {
             let differs = |after: &Worst| {
-                before
-                    .map_or(after.verdict > Verdict::Holds, |before| *after != Worst { target: after.target, ..before })
+                before.map_or(after.verdict > Verdict::Holds, |before| {
+                    *after
+                        != Worst {
+                            target: after.target,
+                            ..before
+                        }
+                })
             };
             let Some(after) = after.filter(differs) else { continue };
             let scenario = new.scenario.clone();
             let of = new.of.clone();
             let hits = vec![new.hits.clone()];
-            let change = TimeChange { scenario, of, figure, hits, before, after };
-            match all.iter().position(|known| known.grouping_key() == change.grouping_key()) {
+            let change = TimeChange {
+                scenario,
+                of,
+                figure,
+                hits,
+                before,
+                after,
+            };
+            match all
+                .iter()
+                .position(|known| known.grouping_key() == change.grouping_key())
+            {
                 Some(at) => all[at].hits.extend(change.hits),
                 None => all.push(change),
             }

@@ -50,7 +50,10 @@ impl Difference {
 
     /// The highest risk that a rule found.
     pub(crate) fn rated_risk(&self) -> Option<Risk> {
-        self.ratings().filter(|rating| rating.is_rated()).map(|rating| rating.risk).max()
+        self.ratings()
+            .filter(|rating| rating.is_rated())
+            .map(|rating| rating.risk)
+            .max()
     }
 
     /// Whether it fails a gate with this `--max-risk`.
@@ -68,13 +71,25 @@ impl Comparison {
     pub(crate) fn accept_unrated(&mut self, names: &[String]) {
         let names: BTreeSet<&str> = names.iter().map(String::as_str).collect();
         let mut unused = names.clone();
-        for Difference { subject, artifact, changes, .. } in &mut self.differences {
+        for Difference {
+            subject,
+            artifact,
+            changes,
+            ..
+        } in &mut self.differences
+        {
             let file_name = artifact.rsplit('/').next().unwrap_or(artifact);
             for change in changes.iter_mut().filter(|change| !change.graded.is_rated()) {
                 let qualified = format!("{subject}:{}", change.at);
                 // A file inside a ConfigMap, as in `data["probe.sh"].commands`.
-                let inner_file = change.at.strip_prefix("data[\"").and_then(|rest| rest.split('"').next());
-                for name in [file_name, artifact, subject, &change.at, &qualified].into_iter().chain(inner_file) {
+                let inner_file = change
+                    .at
+                    .strip_prefix("data[\"")
+                    .and_then(|rest| rest.split('"').next());
+                for name in [file_name, artifact, subject, &change.at, &qualified]
+                    .into_iter()
+                    .chain(inner_file)
+                {
                     if names.contains(name) {
                         unused.remove(name);
                         change.graded.how = Some(ACCEPTED.into());
@@ -82,6 +97,10 @@ impl Comparison {
                 }
             }
         }
-        self.notes.extend(unused.iter().map(|name| format!("`--accept-unrated {name}` matches no unrated change")));
+        self.notes.extend(
+            unused
+                .iter()
+                .map(|name| format!("`--accept-unrated {name}` matches no unrated change")),
+        );
     }
 }

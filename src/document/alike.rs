@@ -31,7 +31,10 @@ const WIDE: &str = "replace it with the ASCII character";
 
 /// Whether a character looks like a space or is invisible.
 fn is_blank(c: char) -> bool {
-    matches!(c, '\u{a0}' | '\u{2000}'..='\u{200d}' | '\u{202f}' | '\u{205f}' | '\u{2060}' | '\u{3000}' | '\u{feff}')
+    matches!(
+        c,
+        '\u{a0}' | '\u{2000}'..='\u{200d}' | '\u{202f}' | '\u{205f}' | '\u{2060}' | '\u{3000}' | '\u{feff}'
+    )
 }
 
 fn is_quote(c: char) -> bool {
@@ -46,27 +49,51 @@ fn is_wide(c: char) -> bool {
 fn describe_char(at: usize, c: char) -> Alike {
     let number = u32::from(c);
     let (description, fix) = match c {
-        '\u{a0}' | '\u{202f}' => (format!("a no-break space (U+{number:04X}) is not whitespace in YAML"), BLANK),
-        c if is_blank(c) => {
-            (format!("the character U+{number:04X} is invisible, but is not whitespace in YAML"), BLANK)
-        }
-        c if is_quote(c) => (format!("`{c}` is a typographic quote, which YAML reads as part of the text"), QUOTE),
-        c if is_wide(c) => {
-            (format!("`{c}` is a full-width character, which YAML does not read as its ASCII form"), WIDE)
-        }
-        _ => (format!("`{c}` is a typographic dash, which YAML reads as part of the text"), "write `- `"),
+        '\u{a0}' | '\u{202f}' => (
+            format!("a no-break space (U+{number:04X}) is not whitespace in YAML"),
+            BLANK,
+        ),
+        c if is_blank(c) => (
+            format!("the character U+{number:04X} is invisible, but is not whitespace in YAML"),
+            BLANK,
+        ),
+        c if is_quote(c) => (
+            format!("`{c}` is a typographic quote, which YAML reads as part of the text"),
+            QUOTE,
+        ),
+        c if is_wide(c) => (
+            format!("`{c}` is a full-width character, which YAML does not read as its ASCII form"),
+            WIDE,
+        ),
+        _ => (
+            format!("`{c}` is a typographic dash, which YAML reads as part of the text"),
+            "write `- `",
+        ),
     };
-    Alike { range: at..at + c.len_utf8(), said: description, fix }
+    Alike {
+        range: at..at + c.len_utf8(),
+        said: description,
+        fix,
+    }
 }
 
 /// Returns the first lookalike in a syntactic position, and the line with all of them replaced.
 fn fix_line(line: &str) -> Option<(Alike, String)> {
-    let indent = line.find(|c: char| !c.is_ascii_whitespace() && !is_blank(c)).unwrap_or(line.len());
+    let indent = line
+        .find(|c: char| !c.is_ascii_whitespace() && !is_blank(c))
+        .unwrap_or(line.len());
     let (before, rest) = line.split_at(indent);
     if rest.starts_with("```") {
         let description = "a Markdown code fence is not YAML".to_owned();
         let fix = "remove this line and the one that closes the block";
-        return Some((Alike { range: indent..indent + 3, said: description, fix }, String::new()));
+        return Some((
+            Alike {
+                range: indent..indent + 3,
+                said: description,
+                fix,
+            },
+            String::new(),
+        ));
     }
     if rest.starts_with('#') {
         return None;
@@ -131,10 +158,17 @@ pub fn cause(text: &str, at: usize, stops: impl Fn(&str) -> Option<usize>) -> Op
 /// Finds a lookalike at either end of a rejected key or value, or after its colon.
 pub fn in_value(text: &str) -> Option<Alike> {
     let ends = [text.char_indices().next(), text.char_indices().next_back()];
-    let at_end = ends.into_iter().flatten().find(|(_, c)| is_blank(*c) || is_quote(*c) || is_wide(*c));
+    let at_end = ends
+        .into_iter()
+        .flatten()
+        .find(|(_, c)| is_blank(*c) || is_quote(*c) || is_wide(*c));
     let inside = || {
         let colon = text.find(':')? + 1;
-        text[colon..].chars().next().filter(|c| is_blank(*c)).map(|c| (colon, c))
+        text[colon..]
+            .chars()
+            .next()
+            .filter(|c| is_blank(*c))
+            .map(|c| (colon, c))
     };
     at_end.or_else(inside).map(|(at, c)| describe_char(at, c))
 }
@@ -157,7 +191,8 @@ mod tests {
 
     /// A fake parser that fails at the first line with a lookalike.
     fn error_line(text: &str) -> Option<usize> {
-        text.lines().position(|line| line.contains(['\u{a0}', '“', '`', '：', '–']))
+        text.lines()
+            .position(|line| line.contains(['\u{a0}', '“', '`', '：', '–']))
     }
 
     #[test]

@@ -41,7 +41,12 @@ impl Index {
             maps.clear();
         }
         let places = maps.entry(map).or_insert_with(|| {
-            entries.iter().enumerate().rev().map(|(at, entry)| (hasher.hash_one(key_of(entry)), at)).collect()
+            entries
+                .iter()
+                .enumerate()
+                .rev()
+                .map(|(at, entry)| (hasher.hash_one(key_of(entry)), at))
+                .collect()
         });
         places.get(&hasher.hash_one(key)).copied()
     }
@@ -54,14 +59,21 @@ mod tests {
 
     #[test]
     fn stale_cache_entries_are_harmless() {
-        let text = |from: usize| (from..from + 2 * MIN_ENTRIES).map(|n| format!("k{n}: {n}\n")).collect::<String>();
+        let text = |from: usize| {
+            (from..from + 2 * MIN_ENTRIES)
+                .map(|n| format!("k{n}: {n}\n"))
+                .collect::<String>()
+        };
         for from in [0, 1, MIN_ENTRIES, 0] {
             let source = Source::new("a", text(from));
             let root = yaml::parse(&source, 0).0.unwrap();
             for n in [0, from, from + 5, from + 2 * MIN_ENTRIES - 1, from + 2 * MIN_ENTRIES] {
                 let found = root.get(&format!("k{n}")).and_then(|node| node.scalar());
                 let there = (from..from + 2 * MIN_ENTRIES).contains(&n);
-                assert_eq!(found.map(|scalar| scalar.text.to_string()), there.then(|| n.to_string()));
+                assert_eq!(
+                    found.map(|scalar| scalar.text.to_string()),
+                    there.then(|| n.to_string())
+                );
             }
         }
     }

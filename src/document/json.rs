@@ -17,7 +17,10 @@ pub(crate) struct JsonMembers<'a>(pub Vec<(JsonSlice<'a>, JsonSlice<'a>)>);
 
 impl<'a> JsonMembers<'a> {
     pub(crate) fn entry(&self, name: &str) -> Option<(JsonSlice<'a>, JsonSlice<'a>)> {
-        self.0.iter().find(|(key, _)| key.text.trim_matches('"') == name).copied()
+        self.0
+            .iter()
+            .find(|(key, _)| key.text.trim_matches('"') == name)
+            .copied()
     }
 
     pub(crate) fn get(&self, name: &str) -> JsonSlice<'a> {
@@ -32,7 +35,14 @@ impl<'a> JsonSlice<'a> {
 
     pub(crate) fn within(text: &'a str, range: std::ops::Range<usize>, file: u32) -> Self {
         let value = text[range.clone()].trim_start();
-        Self { text: value, span: Span { file, start: (range.end - value.len()) as u32, end: range.end as u32 } }
+        Self {
+            text: value,
+            span: Span {
+                file,
+                start: (range.end - value.len()) as u32,
+                end: range.end as u32,
+            },
+        }
     }
 
     pub(crate) fn parse<T: DeserializeOwned>(self) -> Option<T> {
@@ -98,7 +108,14 @@ impl<'a> JsonSlice<'a> {
             values.next()?.ok()?;
             let (text, behind) = rest.split_at_checked(values.byte_offset())?;
             rest = behind;
-            Some(Self { text, span: Span { start, end: start + text.len() as u32, ..self.span } })
+            Some(Self {
+                text,
+                span: Span {
+                    start,
+                    end: start + text.len() as u32,
+                    ..self.span
+                },
+            })
         })
     }
 }

@@ -30,15 +30,25 @@ pub(super) fn join_quoted_lines(text: &str) -> String {
     let mut from = 0;
     let mut spent = 0;
     while spent < MAX_REREAD_BYTES {
-        let error =
-            new_parser(&text[from..]).find_map(Result::err).filter(|error| error.info().ends_with(UNDER_INDENTED));
-        let Some(at) = error.and_then(|error| error.marker().byte_offset()) else { break };
-        let Some(end) = text.get(from..from + at).and_then(|read| read.rfind('\n')).map(|end| from + end) else {
+        let error = new_parser(&text[from..])
+            .find_map(Result::err)
+            .filter(|error| error.info().ends_with(UNDER_INDENTED));
+        let Some(at) = error.and_then(|error| error.marker().byte_offset()) else {
+            break;
+        };
+        let Some(end) = text
+            .get(from..from + at)
+            .and_then(|read| read.rfind('\n'))
+            .map(|end| from + end)
+        else {
             break;
         };
         let start = end - usize::from(text[..end].ends_with('\r'));
         // Only the current document is read again.
-        from += ["\n---\n", "\n---\r\n"].iter().find_map(|line| text[from..end].rfind(line)).unwrap_or(0);
+        from += ["\n---\n", "\n---\r\n"]
+            .iter()
+            .find_map(|line| text[from..end].rfind(line))
+            .unwrap_or(0);
         text.replace_range(start..=end, &" ".repeat(end + 1 - start));
         spent += at;
     }

@@ -21,7 +21,10 @@ const MAX_CANDIDATES: usize = 200;
 impl Merge {
     /// Applies a patch: maps are merged, lists and scalars replaced, `null` deletes.
     pub fn apply(&mut self, base: &mut Node, patch: &Node) {
-        let start = Span { end: base.span.start, ..base.span };
+        let start = Span {
+            end: base.span.start,
+            ..base.span
+        };
         self.merge_node(base, start, patch, &Path::root());
     }
 
@@ -80,7 +83,10 @@ impl Merge {
                 if slots.len() <= MAX_CANDIDATES {
                     self.added.extend(near(slots).map(|near| (path.clone(), near)));
                 }
-                slots.push(Entry { value: strip_nulls(&change.value), ..change.clone() });
+                slots.push(Entry {
+                    value: strip_nulls(&change.value),
+                    ..change.clone()
+                });
             }
             Some(_) if change.value.is_null() => {
                 self.deleted.insert(path.clone(), change.key_span);
@@ -102,8 +108,13 @@ impl Merge {
         let paths = missing.into_iter().chain(&problem.rests_on);
         let places: BTreeSet<Span> = paths.filter_map(|path| self.deleted.get(path)).copied().collect();
         let above = |path: &Path| std::iter::successors(Some(path.clone()), Path::parent);
-        let required = problem.rests_on.iter().filter(|_| problem.id == "BP008" && !self.added.is_empty());
-        let added = required.flat_map(above).find_map(|path| Some((self.added.get(&path)?.clone(), path)));
+        let required = problem
+            .rests_on
+            .iter()
+            .filter(|_| problem.id == "BP008" && !self.added.is_empty());
+        let added = required
+            .flat_map(above)
+            .find_map(|path| Some((self.added.get(&path)?.clone(), path)));
         if let Some((near, path)) = added {
             problem.fix = Some(format!(
                 "did you mean `{near}`? `{path}` is new here; to patch an existing entry, use its exact name"
@@ -128,7 +139,10 @@ impl Slots {
         for (at, entry) in entries.iter().enumerate() {
             places.entry(entry.key.clone()).or_insert(at);
         }
-        Self { entries: entries.into_iter().map(Some).collect(), places }
+        Self {
+            entries: entries.into_iter().map(Some).collect(),
+            places,
+        }
     }
 
     fn len(&self) -> usize {
@@ -164,8 +178,16 @@ fn strip_nulls(node: &Node) -> Node {
     match &node.kind {
         NodeKind::Map(entries) => {
             let kept = entries.iter().filter(|entry| !entry.value.is_null());
-            let entries = kept.map(|entry| Entry { value: strip_nulls(&entry.value), ..entry.clone() }).collect();
-            Node { span: node.span, kind: NodeKind::Map(entries) }
+            let entries = kept
+                .map(|entry| Entry {
+                    value: strip_nulls(&entry.value),
+                    ..entry.clone()
+                })
+                .collect();
+            Node {
+                span: node.span,
+                kind: NodeKind::Map(entries),
+            }
         }
         _ => node.clone(),
     }

@@ -62,7 +62,10 @@ impl Document {
 }
 
 fn start_of(span: Span) -> Span {
-    Span { end: span.start, ..span }
+    Span {
+        end: span.start,
+        ..span
+    }
 }
 
 /// The path of these keys.

@@ -94,7 +94,9 @@ fn strip_plus_minus(text: &str) -> &str {
 fn is_integer(text: &str) -> bool {
     let digits = strip_plus_minus(text);
     let based = |prefix: &str, radix: u32| {
-        digits.strip_prefix(prefix).is_some_and(|d| !d.is_empty() && d.chars().all(|c| c.is_digit(radix)))
+        digits
+            .strip_prefix(prefix)
+            .is_some_and(|d| !d.is_empty() && d.chars().all(|c| c.is_digit(radix)))
     };
     (!digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit())) || based("0o", 8) || based("0x", 16)
 }
@@ -148,7 +150,9 @@ impl Node {
             (NodeKind::List(a), NodeKind::List(b)) => a.len() == b.len() && a.iter().zip(b).all(|(a, b)| a.same(b)),
             (NodeKind::Map(a), NodeKind::Map(b)) => {
                 let others = by_key(b);
-                a.len() == b.len() && a.iter().all(|e| others.get(&*e.key).is_some_and(|value| e.value.same(value)))
+                a.len() == b.len()
+                    && a.iter()
+                        .all(|e| others.get(&*e.key).is_some_and(|value| e.value.same(value)))
             }
             _ => false,
         }
@@ -170,17 +174,28 @@ impl Node {
 
     /// Finds the node at a path, or else its nearest ancestor.
     pub fn locate(&self, path: &Path) -> Located<'_> {
-        let mut located = Located { node: self, key: None, whole: true };
+        let mut located = Located {
+            node: self,
+            key: None,
+            whole: true,
+        };
         for step in path.steps() {
             let next = match (&located.node.kind, step) {
-                (NodeKind::Map(_), Step::Key(key)) => {
-                    located.node.entry(key).map(|entry| (&entry.value, Some(entry.key_span)))
-                }
+                (NodeKind::Map(_), Step::Key(key)) => located
+                    .node
+                    .entry(key)
+                    .map(|entry| (&entry.value, Some(entry.key_span))),
                 (NodeKind::List(items), Step::Index(index)) => items.get(*index).map(|item| (item, None)),
                 _ => None,
             };
             match next {
-                Some((node, key)) => located = Located { node, key: key.or(located.key), whole: true },
+                Some((node, key)) => {
+                    located = Located {
+                        node,
+                        key: key.or(located.key),
+                        whole: true,
+                    }
+                }
                 None => {
                     located.whole = false;
                     return located;

@@ -22,7 +22,11 @@ pub fn json(node: &Node) -> Value {
 }
 
 fn scalar_to_json(scalar: &Scalar) -> Value {
-    if scalar.plain { parse_plain(&scalar.text) } else { Value::from(&*scalar.text) }
+    if scalar.plain {
+        parse_plain(&scalar.text)
+    } else {
+        Value::from(&*scalar.text)
+    }
 }
 
 /// A key: a number or a truth value becomes its text.
@@ -54,7 +58,12 @@ fn parse_number(text: &str) -> Option<Number> {
     }
     let text = text.replace('_', "");
     let whole = parse_integer(&text);
-    whole.or_else(|| is_decimal(&text).then(|| text.parse().ok()).flatten().and_then(Number::from_f64))
+    whole.or_else(|| {
+        is_decimal(&text)
+            .then(|| text.parse().ok())
+            .flatten()
+            .and_then(Number::from_f64)
+    })
 }
 
 /// A whole number of 64 bits: decimal, or with `0x`, `0b`, `0o` or just `0` in front.
@@ -82,7 +91,9 @@ fn parse_integer(text: &str) -> Option<Number> {
 /// Digits with a point or an exponent; not what Rust reads beyond that, such as `inf`.
 fn is_decimal(text: &str) -> bool {
     text.bytes().any(|byte| byte.is_ascii_digit())
-        && text.bytes().all(|byte| byte.is_ascii_digit() || b".eE+-".contains(&byte))
+        && text
+            .bytes()
+            .all(|byte| byte.is_ascii_digit() || b".eE+-".contains(&byte))
 }
 
 #[cfg(test)]

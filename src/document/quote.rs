@@ -55,10 +55,17 @@ pub fn push_yaml(text: &str, out: &mut String) {
         return out.push_str(text);
     }
     let special = |c: char| {
-        c.is_control() || matches!(c, '\u{85}' | '\u{2028}' | '\u{2029}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}')
+        c.is_control()
+            || matches!(
+                c,
+                '\u{85}' | '\u{2028}' | '\u{2029}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}'
+            )
     };
     // Most texts are printable ASCII, and need no decoding.
-    let is_simple = text.as_bytes().iter().all(|byte| matches!(byte, b' '..=b'~') && !matches!(byte, b'\'' | b'\\'));
+    let is_simple = text
+        .as_bytes()
+        .iter()
+        .all(|byte| matches!(byte, b' '..=b'~') && !matches!(byte, b'\'' | b'\\'));
     if is_simple || !text.contains(|c: char| matches!(c, '\'' | '\\') || special(c)) {
         out.push('\'');
         out.push_str(text);

@@ -40,17 +40,25 @@ static MESSAGE: LazyLock<Option<Regex>> = LazyLock::new(|| {
 });
 
 fn begins_json_object(rest: &str) -> bool {
-    rest.strip_prefix('{')
-        .is_some_and(|rest| ["\"apiVersion\"", "\"kind\""].iter().any(|key| rest.trim_start().starts_with(key)))
+    rest.strip_prefix('{').is_some_and(|rest| {
+        ["\"apiVersion\"", "\"kind\""]
+            .iter()
+            .any(|key| rest.trim_start().starts_with(key))
+    })
 }
 
 /// kubectl writes no `---` before a list.
 fn begins_list(rest: &str) -> bool {
-    rest.strip_prefix("apiVersion: v1").is_some_and(|rest| rest.trim_start().starts_with("items:"))
+    rest.strip_prefix("apiVersion: v1")
+        .is_some_and(|rest| rest.trim_start().starts_with("items:"))
 }
 
 fn begins_prose(rest: &str) -> bool {
-    rest.starts_with("NAME: ") && rest.lines().nth(1).is_some_and(|line| line.starts_with("LAST DEPLOYED: "))
+    rest.starts_with("NAME: ")
+        && rest
+            .lines()
+            .nth(1)
+            .is_some_and(|line| line.starts_with("LAST DEPLOYED: "))
         || rest.starts_with("NOTES:")
         || rest.starts_with("==== START logs")
 }
@@ -59,7 +67,9 @@ fn begins_prose(rest: &str) -> bool {
 fn ends_prose(rest: &str) -> bool {
     let document = rest.strip_prefix("---").map_or("", str::trim_start);
     ["#", "kind:"].iter().any(|start| document.starts_with(start))
-        || ["apiVersion:", "HOOKS:", "MANIFEST:", "==== END logs"].iter().any(|start| rest.starts_with(start))
+        || ["apiVersion:", "HOOKS:", "MANIFEST:", "==== END logs"]
+            .iter()
+            .any(|start| rest.starts_with(start))
         || begins_json_object(rest)
 }
 
@@ -71,7 +81,10 @@ fn json_length(rest: &str) -> Option<usize> {
 /// Splits a text at messages, and where `>>` has appended another output. A text without objects is one part.
 pub(crate) fn split_stream(text: &str) -> Vec<StreamPart> {
     if !text.contains("apiVersion") {
-        return vec![StreamPart { kind: PartKind::Yaml, range: 0..text.len() }];
+        return vec![StreamPart {
+            kind: PartKind::Yaml,
+            range: 0..text.len(),
+        }];
     }
     let mut parts: Vec<StreamPart> = Vec::new();
     let mut at = 0;
@@ -87,7 +100,10 @@ pub(crate) fn split_stream(text: &str) -> Vec<StreamPart> {
             && (!is_within && rest.trim_start_matches(' ').starts_with(['{', '[']) || begins_json_object(rest))
         {
             if let Some(length) = json_length(rest) {
-                parts.push(StreamPart { kind: PartKind::Json, range: at..at + length });
+                parts.push(StreamPart {
+                    kind: PartKind::Json,
+                    range: at..at + length,
+                });
                 at += length;
                 continue;
             }
@@ -102,7 +118,10 @@ pub(crate) fn split_stream(text: &str) -> Vec<StreamPart> {
         has_version = line.starts_with("apiVersion:") || has_version && open == Some(kind) && !line.starts_with("---");
         match parts.last_mut() {
             Some(part) if open == Some(kind) && !is_appended => part.range.end = at,
-            _ => parts.push(StreamPart { kind, range: at - line.len()..at }),
+            _ => parts.push(StreamPart {
+                kind,
+                range: at - line.len()..at,
+            }),
         }
     }
     parts.retain(|part| part.kind != PartKind::Prose);
@@ -119,9 +138,15 @@ fn classify_line(line: &str, rest: &str, open: Option<PartKind>) -> Option<PartK
         Some(PartKind::Yaml)
     } else if begins_prose(rest) {
         Some(PartKind::Prose)
-    } else if ["Error from server", "Error: ", "error: "].iter().any(|start| line.starts_with(start)) {
+    } else if ["Error from server", "Error: ", "error: "]
+        .iter()
+        .any(|start| line.starts_with(start))
+    {
         Some(PartKind::Failure)
     } else {
-        MESSAGE.as_ref().is_none_or(|message| !message.is_match(line)).then_some(PartKind::Yaml)
+        MESSAGE
+            .as_ref()
+            .is_none_or(|message| !message.is_match(line))
+            .then_some(PartKind::Yaml)
     }
 }

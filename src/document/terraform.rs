@@ -58,7 +58,10 @@ struct ShownHead {
 /// Whether the first bytes of a source, in any encoding, have the key that Terraform writes first.
 pub(crate) fn begins_output(head: &[u8]) -> bool {
     const START: &[u8] = b"{\"format_version\"";
-    head.iter().filter(|byte| byte.is_ascii_graphic()).take(START.len()).eq(START)
+    head.iter()
+        .filter(|byte| byte.is_ascii_graphic())
+        .take(START.len())
+        .eq(START)
 }
 
 /// A mode of a later version counts as managed, so that its resources are not overlooked.
@@ -69,7 +72,9 @@ pub(crate) fn is_managed(mode: &str) -> bool {
 /// Tells a state from a plan; nothing if the text is another program's, or is not JSON.
 pub(crate) fn recognise_output(text: &str) -> Result<Option<ShownForm>, TerraformRefusal> {
     let mut documents = serde_json::Deserializer::from_str(text).into_iter::<BTreeMap<String, IgnoredAny>>();
-    let Some(Ok(keys)) = documents.next() else { return Ok(None) };
+    let Some(Ok(keys)) = documents.next() else {
+        return Ok(None);
+    };
     let has = |key: &str| keys.contains_key(key);
     if has("@level") && has("@message") {
         return Err(TerraformRefusal::Log);
@@ -77,8 +82,12 @@ pub(crate) fn recognise_output(text: &str) -> Result<Option<ShownForm>, Terrafor
     if has("encrypted_data") || has("lineage") || has("terraform_version") && has("resources") {
         return Err(TerraformRefusal::RawState);
     }
-    let is_plan = ["resource_changes", "resource_drift", "planned_values", "errored"].into_iter().any(has);
-    let is_empty = keys.keys().all(|key| matches!(key.as_str(), "format_version" | "terraform_version" | "checks"));
+    let is_plan = ["resource_changes", "resource_drift", "planned_values", "errored"]
+        .into_iter()
+        .any(has);
+    let is_empty = keys
+        .keys()
+        .all(|key| matches!(key.as_str(), "format_version" | "terraform_version" | "checks"));
     if !(has("format_version") && (is_plan || is_empty || has("values"))) {
         return Ok(None);
     }
@@ -102,15 +111,27 @@ pub(crate) fn show_raw_state(text: &str) -> Option<String> {
     {
         return None;
     }
-    let state = serde_json::from_str::<Value>(text).ok().filter(|state| state["version"] == 4)?;
+    let state = serde_json::from_str::<Value>(text)
+        .ok()
+        .filter(|state| state["version"] == 4)?;
     let mut shown = Vec::new();
     for resource in state["resources"].as_array()? {
         let kind = resource["type"].as_str()?;
         let name = resource["name"].as_str()?;
         let mode = resource["mode"].as_str().unwrap_or("managed");
-        let module = resource["module"].as_str().map(|path| format!("{path}.")).unwrap_or_default();
-        for instance in resource["instances"].as_array()?.iter().filter(|it| it["deposed"].is_null()) {
-            let key = instance.get("index_key").map(|key| format!("[{key}]")).unwrap_or_default();
+        let module = resource["module"]
+            .as_str()
+            .map(|path| format!("{path}."))
+            .unwrap_or_default();
+        for instance in resource["instances"]
+            .as_array()?
+            .iter()
+            .filter(|it| it["deposed"].is_null())
+        {
+            let key = instance
+                .get("index_key")
+                .map(|key| format!("[{key}]"))
+                .unwrap_or_default();
             let mut marks = Value::Null;
             for path in instance["sensitive_attributes"].as_array().into_iter().flatten() {
                 mark_sensitive(&mut marks, &instance["attributes"], path.as_array()?);

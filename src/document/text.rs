@@ -34,8 +34,12 @@ impl Encoding {
 
     /// A text as the bytes of a file.
     pub fn encode(self, text: &str) -> Vec<u8> {
-        let wide =
-            |bytes: fn(u16) -> [u8; 2]| std::iter::once(0xfeff).chain(text.encode_utf16()).flat_map(bytes).collect();
+        let wide = |bytes: fn(u16) -> [u8; 2]| {
+            std::iter::once(0xfeff)
+                .chain(text.encode_utf16())
+                .flat_map(bytes)
+                .collect()
+        };
         match self {
             Self::Utf8 => text.as_bytes().to_vec(),
             Self::MarkedUtf8 => format!("\u{feff}{text}").into_bytes(),
@@ -70,7 +74,11 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, Broken> {
 
 /// A text with line feeds alone, also where a checkout on Windows put a carriage return before each.
 pub fn with_line_feeds(text: String) -> String {
-    if text.contains('\r') { text.replace("\r\n", "\n") } else { text }
+    if text.contains('\r') {
+        text.replace("\r\n", "\n")
+    } else {
+        text
+    }
 }
 
 fn decode_utf8(bytes: Vec<u8>) -> Result<String, Broken> {
@@ -109,7 +117,12 @@ mod tests {
     #[test]
     fn every_encoding_round_trips() {
         let text = "a: ü 🦀\r\nb: 1\n";
-        for encoding in [Encoding::Utf8, Encoding::MarkedUtf8, Encoding::Utf16Le, Encoding::Utf16Be] {
+        for encoding in [
+            Encoding::Utf8,
+            Encoding::MarkedUtf8,
+            Encoding::Utf16Le,
+            Encoding::Utf16Be,
+        ] {
             let bytes = encoding.encode(text);
             assert_eq!(Encoding::of(&bytes), encoding);
             assert_eq!(decode(bytes).as_deref(), Ok(text), "{encoding:?}");
@@ -119,8 +132,26 @@ mod tests {
     #[test]
     fn decoding_errors_have_an_offset() {
         let broken = |bytes: &[u8]| decode(bytes.to_vec()).unwrap_err();
-        assert_eq!(broken(b"a\xfc!"), Broken { text: "a\u{fffd}!".to_owned(), at: 1 });
-        assert_eq!(broken(b"\xff\xfea\0b"), Broken { text: "a\u{fffd}".to_owned(), at: 1 });
-        assert_eq!(broken(b"\xfe\xff\0a\xd8\x00\0b"), Broken { text: "a\u{fffd}b".to_owned(), at: 1 });
+        assert_eq!(
+            broken(b"a\xfc!"),
+            Broken {
+                text: "a\u{fffd}!".to_owned(),
+                at: 1
+            }
+        );
+        assert_eq!(
+            broken(b"\xff\xfea\0b"),
+            Broken {
+                text: "a\u{fffd}".to_owned(),
+                at: 1
+            }
+        );
+        assert_eq!(
+            broken(b"\xfe\xff\0a\xd8\x00\0b"),
+            Broken {
+                text: "a\u{fffd}b".to_owned(),
+                at: 1
+            }
+        );
     }
 }

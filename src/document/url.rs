@@ -11,8 +11,14 @@ pub(crate) struct UrlParts<'a> {
 impl<'a> UrlParts<'a> {
     pub(crate) fn split(text: &'a str) -> Self {
         match text.split_once("://") {
-            Some((scheme, rest)) => Self { scheme: Some(scheme), rest },
-            None => Self { scheme: None, rest: text },
+            Some((scheme, rest)) => Self {
+                scheme: Some(scheme),
+                rest,
+            },
+            None => Self {
+                scheme: None,
+                rest: text,
+            },
         }
     }
 
@@ -34,7 +40,9 @@ impl<'a> UrlParts<'a> {
             }
             c == ':' && depth == 0
         };
-        address.split_once(separator).map_or((address, None), |(host, port)| (host, Some(port)))
+        address
+            .split_once(separator)
+            .map_or((address, None), |(host, port)| (host, Some(port)))
     }
 }
 
@@ -45,8 +53,18 @@ mod tests {
     #[test]
     fn splits_addresses_with_credentials_and_placeholders() {
         for (text, scheme, host, port) in [
-            ("jdbc:postgresql://app:$(PASSWORD)@db:5432/a?b=c@d", Some("jdbc:postgresql"), "db", Some("5432")),
-            ("http://${HOST:-db}:${PORT:-80}/", Some("http"), "${HOST:-db}", Some("${PORT:-80}")),
+            (
+                "jdbc:postgresql://app:$(PASSWORD)@db:5432/a?b=c@d",
+                Some("jdbc:postgresql"),
+                "db",
+                Some("5432"),
+            ),
+            (
+                "http://${HOST:-db}:${PORT:-80}/",
+                Some("http"),
+                "${HOST:-db}",
+                Some("${PORT:-80}"),
+            ),
             ("https://[::1]#a:b", Some("https"), "[::1]", None),
             ("db:5432", None, "db", Some("5432")),
             ("", None, "", None),

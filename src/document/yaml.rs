@@ -54,7 +54,9 @@ enum YamlMode {
 /// Parses another program's file into its readable documents and its YAML errors. A duplicate key is reported, and the
 /// last wins, as in kubectl.
 pub fn parse_foreign(source: &Source, file: u32) -> (Vec<Node>, Vec<Diagnostic>) {
-    let ParsedYaml { documents, problems, .. } = parse_foreign_with_kinds(source, file);
+    let ParsedYaml {
+        documents, problems, ..
+    } = parse_foreign_with_kinds(source, file);
     (documents, problems)
 }
 
@@ -70,26 +72,51 @@ pub(crate) fn parse_foreign_with_kinds(source: &Source, file: u32) -> ParsedYaml
         let joined = join_quoted_lines(&join_block_indicators(&source.text[part.range.clone()]));
         strict.replace_range(part.range, &joined);
     }
-    if strict == source.text { found } else { parse_documents(&strict, file, YamlMode::Foreign) }
+    if strict == source.text {
+        found
+    } else {
+        parse_documents(&strict, file, YamlMode::Foreign)
+    }
 }
 
 /// Reads a file: its tree, as far as there is one, and what is wrong with it as YAML. With a duplicate key the first
 /// one counts, so that the rest of the file can be checked in the same run.
 pub fn parse(source: &Source, file: u32) -> (Option<Node>, Vec<Diagnostic>) {
-    let ParsedYaml { mut documents, problems, .. } = parse_documents(&source.text, file, YamlMode::Blueprint);
-    (if documents.is_empty() { None } else { Some(documents.swap_remove(0)) }, problems)
+    let ParsedYaml {
+        mut documents,
+        problems,
+        ..
+    } = parse_documents(&source.text, file, YamlMode::Blueprint);
+    (
+        if documents.is_empty() {
+            None
+        } else {
+            Some(documents.swap_remove(0))
+        },
+        problems,
+    )
 }
 
 fn parse_documents(text: &str, file: u32, mode: YamlMode) -> ParsedYaml {
     let most = if mode == YamlMode::Blueprint { BLUEPRINT } else { BYTES };
     if text.len() > most {
-        return ParsedYaml { problems: vec![larger_than(most, file)], ..ParsedYaml::default() };
+        return ParsedYaml {
+            problems: vec![larger_than(most, file)],
+            ..ParsedYaml::default()
+        };
     }
     if let Some(at) = text.find('\0') {
-        let span = Span { file, start: at as u32, end: at as u32 + 1 };
+        let span = Span {
+            file,
+            start: at as u32,
+            end: at as u32 + 1,
+        };
         let problem =
             Diagnostic::error("BP001", Place::Span(span), "the file contains a NUL byte").fix("save it as UTF-8 text");
-        return ParsedYaml { problems: vec![problem], ..ParsedYaml::default() };
+        return ParsedYaml {
+            problems: vec![problem],
+            ..ParsedYaml::default()
+        };
     }
     let mut builder = YamlTreeBuilder {
         file,
@@ -104,8 +131,17 @@ fn parse_documents(text: &str, file: u32, mode: YamlMode) -> ParsedYaml {
         ended: false,
         mode,
     };
-    let whole = || vec![StreamPart { kind: PartKind::Yaml, range: 0..text.len() }];
-    for part in if mode == YamlMode::Foreign { split_stream(text) } else { whole() } {
+    let whole = || {
+        vec![StreamPart {
+            kind: PartKind::Yaml,
+            range: 0..text.len(),
+        }]
+    };
+    for part in if mode == YamlMode::Foreign {
+        split_stream(text)
+    } else {
+        whole()
+    } {
         if !builder.fatal {
             builder.read_part(text, part);
         }
@@ -123,24 +159,44 @@ fn parse_documents(text: &str, file: u32, mode: YamlMode) -> ParsedYaml {
     if builder.fatal {
         problems = find_merge_conflict(text, file).map_or(problems, |conflict| vec![conflict]);
         // The documents before the fault were read whole.
-        let before = if mode == YamlMode::Foreign { builder.roots } else { Vec::new() };
-        return ParsedYaml { documents: before, problems, kinds: builder.kinds };
+        let before = if mode == YamlMode::Foreign {
+            builder.roots
+        } else {
+            Vec::new()
+        };
+        return ParsedYaml {
+            documents: before,
+            problems,
+            kinds: builder.kinds,
+        };
     }
     if builder.roots.is_empty() && mode == YamlMode::Blueprint {
         let place = Place::Span(Span { file, start: 0, end: 0 });
         problems
             .push(Diagnostic::error("BP001", place, "the file is empty").fix("`hagen init` writes one to start from"));
     }
-    ParsedYaml { documents: builder.roots, problems, kinds: builder.kinds }
+    ParsedYaml {
+        documents: builder.roots,
+        problems,
+        kinds: builder.kinds,
+    }
 }
 
 /// The first conflict that a merge left in a text.
 fn find_merge_conflict(text: &str, file: u32) -> Option<Diagnostic> {
     const OPEN: &str = "<<<<<<< ";
-    let (at, _) = text.match_indices(OPEN).find(|(at, _)| *at == 0 || text[..*at].ends_with('\n'))?;
-    let span = Span { file, start: at as u32, end: (at + OPEN.trim_end().len()) as u32 };
+    let (at, _) = text
+        .match_indices(OPEN)
+        .find(|(at, _)| *at == 0 || text[..*at].ends_with('\n'))?;
+    let span = Span {
+        file,
+        start: at as u32,
+        end: (at + OPEN.trim_end().len()) as u32,
+    };
     let problem = Diagnostic::error("BP001", Place::Span(span), "a merge left a conflict here");
-    text[at..].contains("\n>>>>>>> ").then(|| problem.fix("keep the lines that you want, and remove the markers"))
+    text[at..]
+        .contains("\n>>>>>>> ")
+        .then(|| problem.fix("keep the lines that you want, and remove the markers"))
 }
 
 /// The 0-based line of the first syntax error.
@@ -150,7 +206,11 @@ fn error_line(text: &str) -> Option<usize> {
 }
 
 fn lookalike_error(lookalike: &alike::Alike, file: u32) -> Diagnostic {
-    let span = Span { file, start: lookalike.range.start as u32, end: lookalike.range.end as u32 };
+    let span = Span {
+        file,
+        start: lookalike.range.start as u32,
+        end: lookalike.range.end as u32,
+    };
     Diagnostic::error("BP001", Place::Span(span), lookalike.said.clone()).fix(lookalike.fix)
 }
 
@@ -167,7 +227,10 @@ fn larger_than(most: usize, file: u32) -> Diagnostic {
 
 /// Finds the next indenting tab, because the parser reports the end of the preceding token.
 fn find_tab(text: &str, at: u32) -> u32 {
-    let from = text.get(..at as usize).and_then(|before| before.rfind('\n')).map_or(0, |line| line + 1);
+    let from = text
+        .get(..at as usize)
+        .and_then(|before| before.rfind('\n'))
+        .map_or(0, |line| line + 1);
     let mut start = from;
     for line in text.get(from..).unwrap_or("").split_inclusive('\n') {
         let indent = line.len() - line.trim_start_matches([' ', '\t']).len();
@@ -195,13 +258,30 @@ fn syntax_error(info: &str, span: Span) -> (Diagnostic, SyntaxKind) {
     } else {
         "check quotes, brackets and indentation on this line and the one above"
     };
-    let kind = if is_too_deep { SyntaxKind::TooDeep } else { SyntaxKind::Malformed(info.to_owned()) };
-    (Diagnostic::error("BP001", Place::Span(span), format!("this is not YAML: {info}")).fix(hint), kind)
+    let kind = if is_too_deep {
+        SyntaxKind::TooDeep
+    } else {
+        SyntaxKind::Malformed(info.to_owned())
+    };
+    (
+        Diagnostic::error("BP001", Place::Span(span), format!("this is not YAML: {info}")).fix(hint),
+        kind,
+    )
 }
 
 enum YamlFrame {
-    List { node: Span, items: Vec<Node>, anchor: usize },
-    Map { node: Span, entries: Vec<Entry>, seen: YamlKeySet, key: Option<(Box<str>, Span, bool)>, anchor: usize },
+    List {
+        node: Span,
+        items: Vec<Node>,
+        anchor: usize,
+    },
+    Map {
+        node: Span,
+        entries: Vec<Entry>,
+        seen: YamlKeySet,
+        key: Option<(Box<str>, Span, bool)>,
+        anchor: usize,
+    },
 }
 
 /// Detects duplicate keys. Only large maps fill the set; small ones are searched linearly.
@@ -261,7 +341,11 @@ impl YamlTreeBuilder {
                 }
                 Err(error) => {
                     let at = error.marker().byte_offset().unwrap_or(0).min(text.len());
-                    let at = if error.info().contains("tab") { find_tab(text, at as u32) as usize } else { at };
+                    let at = if error.info().contains("tab") {
+                        find_tab(text, at as u32) as usize
+                    } else {
+                        at
+                    };
                     if let Some(lookalike) = alike::cause(text, at, error_line) {
                         self.lookalike.get_or_insert(lookalike.behind(range.start));
                     } else {
@@ -281,21 +365,36 @@ impl YamlTreeBuilder {
     fn report_error(&mut self, span: Span, title: impl Into<String>, fix: &str) {
         // Only the latest error beyond the limit is kept: it may be the fatal one.
         self.problems.truncate(limit::MAX_ERRORS + 1);
-        self.problems.push(Diagnostic::error("BP001", Place::Span(span), title).fix(fix));
+        self.problems
+            .push(Diagnostic::error("BP001", Place::Span(span), title).fix(fix));
     }
 
     fn handle_event(&mut self, event: Event<'_>, span: Span) {
         match event {
             Event::DocumentStart(..) if !self.roots.is_empty() && self.mode == YamlMode::Blueprint => {
-                self.report_error(span, "a second document begins here", "put each document in its own file");
+                self.report_error(
+                    span,
+                    "a second document begins here",
+                    "put each document in its own file",
+                );
                 self.ended = true;
             }
             Event::Scalar(text, style, anchor, tag) => {
                 self.reject_tag(tag.is_some(), span);
                 let plain = style == ScalarStyle::Plain;
                 // The reader gives an empty value as `~` with an empty place.
-                let text: Cow<'_, str> = if plain && span.start == span.end { Cow::Borrowed("") } else { text };
-                let node = Node { span, kind: NodeKind::Scalar(Scalar { text: text.into(), plain }) };
+                let text: Cow<'_, str> = if plain && span.start == span.end {
+                    Cow::Borrowed("")
+                } else {
+                    text
+                };
+                let node = Node {
+                    span,
+                    kind: NodeKind::Scalar(Scalar {
+                        text: text.into(),
+                        plain,
+                    }),
+                };
                 self.push_value(node, anchor);
             }
             Event::Alias(id) => {
@@ -318,13 +417,26 @@ impl YamlTreeBuilder {
             }
             Event::SequenceStart(_, anchor, tag) => {
                 self.reject_tag(tag.is_some(), span);
-                self.open_frame(span, YamlFrame::List { node: span, items: Vec::new(), anchor });
+                self.open_frame(
+                    span,
+                    YamlFrame::List {
+                        node: span,
+                        items: Vec::new(),
+                        anchor,
+                    },
+                );
             }
             Event::MappingStart(_, anchor, tag) => {
                 self.reject_tag(tag.is_some(), span);
                 self.open_frame(
                     span,
-                    YamlFrame::Map { node: span, entries: Vec::new(), seen: YamlKeySet::default(), key: None, anchor },
+                    YamlFrame::Map {
+                        node: span,
+                        entries: Vec::new(),
+                        seen: YamlKeySet::default(),
+                        key: None,
+                        anchor,
+                    },
                 );
             }
             Event::SequenceEnd | Event::MappingEnd => self.close_frame(span),
@@ -334,13 +446,21 @@ impl YamlTreeBuilder {
 
     fn reject_tag(&mut self, tagged: bool, span: Span) {
         if tagged && self.mode == YamlMode::Blueprint {
-            self.report_error(span, "a YAML tag is not allowed", "leave it out: the schema decides the type");
+            self.report_error(
+                span,
+                "a YAML tag is not allowed",
+                "leave it out: the schema decides the type",
+            );
         }
     }
 
     fn open_frame(&mut self, span: Span, frame: YamlFrame) {
         if self.stack.len() >= MAX_DEPTH {
-            self.report_error(span, "values are nested more than 64 deep", "a blueprint is at most 64 levels deep");
+            self.report_error(
+                span,
+                "values are nested more than 64 deep",
+                "a blueprint is at most 64 levels deep",
+            );
             self.fatal = true;
         }
         if let Some(YamlFrame::Map { key: None, .. }) = self.stack.last() {
@@ -353,18 +473,42 @@ impl YamlTreeBuilder {
     fn close_frame(&mut self, end: Span) {
         let Some(frame) = self.stack.pop() else { return };
         let (node, anchor) = match frame {
-            YamlFrame::List { mut node, mut items, anchor } => {
+            YamlFrame::List {
+                mut node,
+                mut items,
+                anchor,
+            } => {
                 items.shrink_to_fit();
-                node.end = items.last().map_or(end.end.max(node.end), |last| last.span.end.max(node.end));
-                (Node { span: node, kind: NodeKind::List(items) }, anchor)
+                node.end = items
+                    .last()
+                    .map_or(end.end.max(node.end), |last| last.span.end.max(node.end));
+                (
+                    Node {
+                        span: node,
+                        kind: NodeKind::List(items),
+                    },
+                    anchor,
+                )
             }
-            YamlFrame::Map { mut node, mut entries, anchor, .. } => {
+            YamlFrame::Map {
+                mut node,
+                mut entries,
+                anchor,
+                ..
+            } => {
                 merge_keys(&mut entries);
                 // Most maps are small, and spare capacity would be a third of the tree.
                 entries.shrink_to_fit();
-                node.end =
-                    entries.last().map_or(end.end.max(node.end), |last| last.value.span.end.max(last.key_span.end));
-                (Node { span: node, kind: NodeKind::Map(entries) }, anchor)
+                node.end = entries
+                    .last()
+                    .map_or(end.end.max(node.end), |last| last.value.span.end.max(last.key_span.end));
+                (
+                    Node {
+                        span: node,
+                        kind: NodeKind::Map(entries),
+                    },
+                    anchor,
+                )
             }
         };
         self.push_value(node, anchor);
@@ -379,7 +523,13 @@ impl YamlTreeBuilder {
         match self.stack.last_mut() {
             None => self.roots.push(node),
             Some(YamlFrame::List { items, .. }) => items.push(node),
-            Some(YamlFrame::Map { node: begun, entries, seen, key, .. }) => match key.take() {
+            Some(YamlFrame::Map {
+                node: begun,
+                entries,
+                seen,
+                key,
+                ..
+            }) => match key.take() {
                 None => match node.kind {
                     NodeKind::Scalar(scalar) if &*scalar.text == "<<" && scalar.plain => {
                         if self.mode == YamlMode::Blueprint {
@@ -413,32 +563,63 @@ impl YamlTreeBuilder {
                         // An empty value has no place of its own: point at its key.
                         let mut node = node;
                         if node.span.start == node.span.end && node.is_null() {
-                            node.span = Span { file, start: key_span.start, end: key_span.end };
+                            node.span = Span {
+                                file,
+                                start: key_span.start,
+                                end: key_span.end,
+                            };
                         }
-                        entries.push(Entry { key: name, key_span, key_plain, value: node });
-                    } else if let Some(separator) =
-                        entries.last_mut().filter(|_| whole).and_then(|last| strip_separator(&mut last.value))
+                        entries.push(Entry {
+                            key: name,
+                            key_span,
+                            key_plain,
+                            value: node,
+                        });
+                    } else if let Some(separator) = entries
+                        .last_mut()
+                        .filter(|_| whole)
+                        .and_then(|last| strip_separator(&mut last.value))
                     {
                         // Close the current document and start the next one.
                         let mut before = std::mem::take(entries);
                         merge_keys(&mut before);
-                        self.roots
-                            .push(Node { span: Span { end: separator.start, ..*begun }, kind: NodeKind::Map(before) });
+                        self.roots.push(Node {
+                            span: Span {
+                                end: separator.start,
+                                ..*begun
+                            },
+                            kind: NodeKind::Map(before),
+                        });
                         self.problems.push(glued_documents_error(&name, key_span, separator));
                         begun.start = key_span.start;
                         *seen = YamlKeySet::default();
-                        entries.push(Entry { key: name, key_span, key_plain, value: node });
+                        entries.push(Entry {
+                            key: name,
+                            key_span,
+                            key_plain,
+                            value: node,
+                        });
                     } else if !limit::is_exceeded(&self.problems) {
                         // At the top level, a repeated key may be the remains of another object.
                         let is_same = self.mode == YamlMode::Foreign
                             && !whole
                             && entries.iter().any(|first| first.key == name && first.value.same(&node));
                         let problem = duplicate_key_error(&name, key_span, entries);
-                        self.kinds.insert(&problem, SyntaxKind::DuplicateKey { same_value: is_same });
-                        self.problems.push(if is_same { problem.label("with the same value") } else { problem });
+                        self.kinds
+                            .insert(&problem, SyntaxKind::DuplicateKey { same_value: is_same });
+                        self.problems.push(if is_same {
+                            problem.label("with the same value")
+                        } else {
+                            problem
+                        });
                         if self.mode == YamlMode::Foreign && !whole && !is_same && &*name != "<<" {
                             entries.retain(|first| first.key != name);
-                            entries.push(Entry { key: name, key_span, key_plain, value: node });
+                            entries.push(Entry {
+                                key: name,
+                                key_span,
+                                key_plain,
+                                value: node,
+                            });
                         }
                     }
                 }
@@ -449,16 +630,28 @@ impl YamlTreeBuilder {
 
 fn duplicate_key_error(name: &str, key_span: Span, entries: &[Entry]) -> Diagnostic {
     const MAX_LOOKBACK: usize = 200;
-    let first = entries.iter().find(|entry| &*entry.key == name).map(|entry| entry.key_span);
+    let first = entries
+        .iter()
+        .find(|entry| &*entry.key == name)
+        .map(|entry| entry.key_span);
     // A key without a value between the two may be the parent that the second one has slipped out of.
-    let mut between = entries.iter().rev().take(MAX_LOOKBACK).take_while(|entry| &*entry.key != name);
+    let mut between = entries
+        .iter()
+        .rev()
+        .take(MAX_LOOKBACK)
+        .take_while(|entry| &*entry.key != name);
     let parent = between.find(|entry| entry.value.is_null());
     let title = format!("`{}` appears twice", name.escape_debug());
     let problem = Diagnostic::error("BP002", Place::Span(key_span), title)
         .because("YAML readers disagree on which of the two counts")
         .fix(parent.map_or_else(
             || "keep one of them".to_owned(),
-            |parent| format!("if it belongs to `{}`, indent it; otherwise keep one of them", parent.key.escape_debug()),
+            |parent| {
+                format!(
+                    "if it belongs to `{}`, indent it; otherwise keep one of them",
+                    parent.key.escape_debug()
+                )
+            },
         ));
     match first {
         Some(first) => problem.also(Place::Span(first), "first defined here"),
@@ -470,9 +663,15 @@ fn duplicate_key_error(name: &str, key_span: Span, entries: &[Entry]) -> Diagnos
 fn strip_separator(node: &mut Node) -> Option<Span> {
     match &mut node.kind {
         NodeKind::Scalar(scalar) => {
-            let text = scalar.text.strip_suffix("---").filter(|text| scalar.plain && !text.is_empty())?;
+            let text = scalar
+                .text
+                .strip_suffix("---")
+                .filter(|text| scalar.plain && !text.is_empty())?;
             scalar.text = text.trim_end().into();
-            Some(Span { start: node.span.end.checked_sub(3)?, ..node.span })
+            Some(Span {
+                start: node.span.end.checked_sub(3)?,
+                ..node.span
+            })
         }
         NodeKind::List(items) => strip_separator(items.last_mut()?),
         NodeKind::Map(entries) => strip_separator(&mut entries.last_mut()?.value),
@@ -483,7 +682,10 @@ fn strip_separator(node: &mut Node) -> Option<Span> {
 fn glued_documents_error(key: &str, again: Span, separator: Span) -> Diagnostic {
     Diagnostic::error("BP002", Place::Span(separator), "two documents are glued together")
         .label("belongs on a line of its own")
-        .also(Place::Span(again), format!("as a result, `{}` appears twice", key.escape_debug()))
+        .also(
+            Place::Span(again),
+            format!("as a result, `{}` appears twice", key.escape_debug()),
+        )
         .because("`---` begins a document only at the start of a line; here it is a part of the value before it")
         .fix("begin a new line before `---`")
 }
@@ -509,9 +711,10 @@ fn count_nodes(node: &Node) -> usize {
     1 + match &node.kind {
         NodeKind::Scalar(scalar) => scalar.text.len() / BYTES_PER_NODE,
         NodeKind::List(items) => items.iter().map(count_nodes).sum(),
-        NodeKind::Map(entries) => {
-            entries.iter().map(|entry| entry.key.len() / BYTES_PER_NODE + count_nodes(&entry.value)).sum()
-        }
+        NodeKind::Map(entries) => entries
+            .iter()
+            .map(|entry| entry.key.len() / BYTES_PER_NODE + count_nodes(&entry.value))
+            .sum(),
     }
 }
 
@@ -539,8 +742,13 @@ mod tests {
         let text = "kind: A\nspec:\n  - end: 50---\nkind: B\nspec: []\n";
         let (documents, problems) = parse_text(text);
         assert_eq!((documents.len(), problems.len()), (2, 1));
-        let Place::Span(separator) = problems[0].primary.place else { panic!("a place in the file") };
+        let Place::Span(separator) = problems[0].primary.place else {
+            panic!("a place in the file")
+        };
         assert_eq!(&text[separator.start as usize..separator.end as usize], "---");
-        assert_eq!(documents[1].get("kind").and_then(Node::scalar).map(|kind| &*kind.text), Some("B"));
+        assert_eq!(
+            documents[1].get("kind").and_then(Node::scalar).map(|kind| &*kind.text),
+            Some("B")
+        );
     }
 }

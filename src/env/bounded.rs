@@ -49,7 +49,11 @@ fn spawn_worker(work: impl FnOnce() + Send + 'static) -> Option<(JoinHandle<()>,
                 work();
             }
         };
-        if let Ok(thread) = Builder::new().name(THREAD_NAME.to_owned()).stack_size(stack).spawn(handed) {
+        if let Ok(thread) = Builder::new()
+            .name(THREAD_NAME.to_owned())
+            .stack_size(stack)
+            .spawn(handed)
+        {
             sender.send(Box::new(work)).ok()?;
             return Some((thread, size));
         }
@@ -80,7 +84,9 @@ pub fn run<T: Send + 'static>(bounds: Bounds, work: impl FnOnce() -> T + Send + 
         // Nobody may be waiting any more.
         let _ = sender.send(work());
     });
-    let Some((thread, stack)) = spawned else { return Err(GivenUp::Broken) };
+    let Some((thread, stack)) = spawned else {
+        return Err(GivenUp::Broken);
+    };
     // A stack counts as memory: with half of it left there is time to give up.
     let memory = bounds.memory.min(stack / 2);
     loop {
@@ -116,7 +122,10 @@ fn resident_bytes() -> Option<u64> {
 mod tests {
     use super::*;
 
-    const BOUNDS: Bounds = Bounds { time: Duration::from_secs(20), memory: 64 << 20 };
+    const BOUNDS: Bounds = Bounds {
+        time: Duration::from_secs(20),
+        memory: 64 << 20,
+    };
 
     #[test]
     fn work_that_ends_gives_its_result() {
@@ -125,7 +134,10 @@ mod tests {
 
     #[test]
     fn work_without_end_is_given_up() {
-        let bounds = Bounds { time: Duration::from_millis(50), ..BOUNDS };
+        let bounds = Bounds {
+            time: Duration::from_millis(50),
+            ..BOUNDS
+        };
         let endless = || {
             std::thread::sleep(Duration::from_secs(2));
         };
@@ -134,7 +146,10 @@ mod tests {
 
     #[test]
     fn a_panic_ends_without_a_result() {
-        assert_eq!(run(BOUNDS, || assert!(std::env::args().count() == 0)), Err(GivenUp::Broken));
+        assert_eq!(
+            run(BOUNDS, || assert!(std::env::args().count() == 0)),
+            Err(GivenUp::Broken)
+        );
     }
 
     #[test]

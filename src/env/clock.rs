@@ -17,7 +17,9 @@ pub fn seconds() -> u64 {
 
 /// The milliseconds since 1970.
 pub(crate) fn now_millis() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as u64)
+    SystemTime::now()
+        .duration_since(UNIX_EPOCH)
+        .map_or(0, |since| since.as_millis() as u64)
 }
 
 /// A moment in UTC, as `2027-06-30T03:15:00`.
@@ -33,7 +35,9 @@ pub(crate) fn format_date(days: u64) -> String {
 
 /// Saturates, because a damaged journal may hold any number.
 fn utc_time(seconds: u64) -> NaiveDateTime {
-    let time = i64::try_from(seconds).ok().and_then(|seconds| DateTime::from_timestamp(seconds, 0));
+    let time = i64::try_from(seconds)
+        .ok()
+        .and_then(|seconds| DateTime::from_timestamp(seconds, 0));
     time.map_or(NaiveDateTime::MAX, |time| time.naive_utc())
 }
 

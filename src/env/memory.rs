@@ -53,7 +53,10 @@ impl Memory {
     #[must_use]
     pub fn snapshot(&self) -> Self {
         let nodes = self.lock_nodes().clone();
-        Self { nodes: Arc::new(Mutex::new(nodes)), locks: Arc::default() }
+        Self {
+            nodes: Arc::new(Mutex::new(nodes)),
+            locks: Arc::default(),
+        }
     }
 
     fn check_parent(nodes: &BTreeMap<PathBuf, MemoryFsNode>, path: &Path) -> Result<()> {
@@ -80,7 +83,9 @@ impl Env for Memory {
 
     fn look(&self, path: &Path) -> Result<Option<Entry>> {
         Ok(self.lock_nodes().get(path).map(|node| match node {
-            MemoryFsNode::File { executable, .. } => Entry::File { executable: *executable },
+            MemoryFsNode::File { executable, .. } => Entry::File {
+                executable: *executable,
+            },
             MemoryFsNode::Directory => Entry::Directory,
         }))
     }
@@ -91,7 +96,10 @@ impl Env for Memory {
         }
         let nodes = self.lock_nodes();
         let inside = nodes.keys().filter(|p| p.parent() == Some(path));
-        Ok(inside.filter_map(|p| p.file_name()).map(|n| n.to_string_lossy().into_owned()).collect())
+        Ok(inside
+            .filter_map(|p| p.file_name())
+            .map(|n| n.to_string_lossy().into_owned())
+            .collect())
     }
 
     fn canonical(&self, path: &Path) -> Result<PathBuf> {
@@ -117,7 +125,13 @@ impl Env for Memory {
         if nodes.get(path) == Some(&MemoryFsNode::Directory) {
             return io_error(ErrorKind::IsADirectory);
         }
-        nodes.insert(path.to_owned(), MemoryFsNode::File { bytes: bytes.to_owned(), executable });
+        nodes.insert(
+            path.to_owned(),
+            MemoryFsNode::File {
+                bytes: bytes.to_owned(),
+                executable,
+            },
+        );
         Ok(())
     }
 
@@ -173,7 +187,10 @@ impl Env for Memory {
             return Ok(None);
         }
         locks.push(path.to_owned());
-        Ok(Some(Box::new(MemoryLockGuard { locks: Arc::clone(&self.locks), path: path.to_owned() })))
+        Ok(Some(Box::new(MemoryLockGuard {
+            locks: Arc::clone(&self.locks),
+            path: path.to_owned(),
+        })))
     }
 }
 
@@ -184,6 +201,9 @@ struct MemoryLockGuard {
 
 impl Drop for MemoryLockGuard {
     fn drop(&mut self) {
-        self.locks.lock().unwrap_or_else(PoisonError::into_inner).retain(|held| held != &self.path);
+        self.locks
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .retain(|held| held != &self.path);
     }
 }

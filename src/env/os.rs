@@ -30,7 +30,9 @@ impl Env for Os {
         } else if kind.is_dir() {
             Entry::Directory
         } else if kind.is_file() {
-            Entry::File { executable: is_executable(&metadata) }
+            Entry::File {
+                executable: is_executable(&metadata),
+            }
         } else {
             Entry::Other
         }))
@@ -91,7 +93,12 @@ impl Env for Os {
             if self.look(path)? == Some(Entry::Link) {
                 return Err(Error::other("it is a symbolic link"));
             }
-            let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path)?;
+            let file = OpenOptions::new()
+                .read(true)
+                .write(true)
+                .create(true)
+                .truncate(false)
+                .open(path)?;
             match file.try_lock() {
                 Ok(()) => {}
                 Err(TryLockError::WouldBlock) => return Ok(None),
@@ -99,7 +106,10 @@ impl Env for Os {
             }
             // The previous holder removes the file, so check that the locked one is still at the path.
             if is_same_file(&file, path) {
-                return Ok(Some(Box::new(FileLockGuard { path: path.to_owned(), _file: file })));
+                return Ok(Some(Box::new(FileLockGuard {
+                    path: path.to_owned(),
+                    _file: file,
+                })));
             }
         }
         Ok(None)

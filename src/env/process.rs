@@ -39,15 +39,31 @@ pub(crate) fn run(
     seconds: u64,
 ) -> ProcessOutput {
     let program = argv.first().map_or("", String::as_str);
-    let failed = |end, error: String| ProcessOutput { exit: end, stdout: String::new(), stderr: error };
-    let mut command = Command::new(if program.contains('/') { directory.join(program) } else { program.into() });
-    command.args(argv.iter().skip(1)).current_dir(directory).envs(variables.iter().copied());
+    let failed = |end, error: String| ProcessOutput {
+        exit: end,
+        stdout: String::new(),
+        stderr: error,
+    };
+    let mut command = Command::new(if program.contains('/') {
+        directory.join(program)
+    } else {
+        program.into()
+    });
+    command
+        .args(argv.iter().skip(1))
+        .current_dir(directory)
+        .envs(variables.iter().copied());
     // A relative KUBECONFIG means a file beside the caller.
     let configs = std::env::var_os("KUBECONFIG");
     let whole =
         configs.and_then(|all| std::env::join_paths(std::env::split_paths(&all).flat_map(std::path::absolute)).ok());
     command.envs(whole.map(|all| ("KUBECONFIG", all)));
-    let mut child = match command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn() {
+    let mut child = match command
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+    {
         Ok(child) => child,
         Err(error) => return failed(ProcessExit::NotStarted, format!("cannot start {program}: {error}")),
     };
@@ -70,7 +86,10 @@ pub(crate) fn run(
         std::thread::sleep(Duration::from_millis(10));
     }
     let _ = child.kill().and_then(|()| child.wait());
-    failed(ProcessExit::TimedOut, format!("{program} got no answer within {seconds} s"))
+    failed(
+        ProcessExit::TimedOut,
+        format!("{program} got no answer within {seconds} s"),
+    )
 }
 
 fn spawn_reader(pipe: Option<impl Read + Send + 'static>) -> mpsc::Receiver<String> {

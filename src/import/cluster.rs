@@ -42,8 +42,12 @@ pub(super) fn is_cluster_kind(kind: &str) -> bool {
 
 /// The latest time that an object shows. A dump does not say when it was taken.
 fn newest_time(object: &Value) -> Option<u64> {
-    const FIELDS: [&str; 4] =
-        ["metadata.creationTimestamp", "status.lastValidationTime", "status.lastScheduleTime", "status.lastBackup"];
+    const FIELDS: [&str; 4] = [
+        "metadata.creationTimestamp",
+        "status.lastValidationTime",
+        "status.lastScheduleTime",
+        "status.lastBackup",
+    ];
     let conditions = object.at("status.conditions").items().iter();
     let changes = conditions.flat_map(|state| [state.text("lastHeartbeatTime"), state.text("lastTransitionTime")]);
     changes
@@ -68,12 +72,20 @@ impl<'a> ClusterObjects<'a> {
             by_kind.entry(kind).or_default().push(object);
             shared.extend(is_cluster_kind(kind).then_some(((kind, name), object)));
         }
-        let newest = sources.objects.iter().filter_map(|object| newest_time(&object.value)).max();
+        let newest = sources
+            .objects
+            .iter()
+            .filter_map(|object| newest_time(&object.value))
+            .max();
         Self {
             scope,
             shared,
             by_kind,
-            unlisted: sources.unlisted.iter().map(|(group, kind)| (group.as_str(), kind.as_str())).collect(),
+            unlisted: sources
+                .unlisted
+                .iter()
+                .map(|(group, kind)| (group.as_str(), kind.as_str()))
+                .collect(),
             has_terraform: !sources.terraform.is_empty(),
             observed_at: now.or(newest).unwrap_or_default(),
             node_zones: OnceLock::new(),
@@ -88,7 +100,8 @@ impl<'a> ClusterObjects<'a> {
     }
 
     pub(super) fn of_type(&self, wanted: (&'a str, &'a str)) -> impl Iterator<Item = &'a Value> {
-        self.of_kind(wanted.1).filter(move |object| group_and_kind(object) == wanted)
+        self.of_kind(wanted.1)
+            .filter(move |object| group_and_kind(object) == wanted)
     }
 
     pub(super) fn time_since(&self, seconds: u64) -> Duration {
@@ -97,6 +110,10 @@ impl<'a> ClusterObjects<'a> {
 
     /// The objects of the judged namespaces.
     pub(super) fn judged(&self) -> impl Iterator<Item = &'a Value> {
-        self.by_kind.values().flatten().copied().filter(|object| self.scope.position(object).is_some())
+        self.by_kind
+            .values()
+            .flatten()
+            .copied()
+            .filter(|object| self.scope.position(object).is_some())
     }
 }

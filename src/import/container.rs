@@ -36,16 +36,36 @@ pub(super) fn port_number(container: &JsonFields, port: &Value) -> Option<u64> {
         let ports = container.get("ports").map_or(&[][..], array_or_empty);
         ports.iter().find(|item| item["name"] == *port)?["containerPort"].as_u64()
     };
-    port.as_u64().or_else(named).filter(|number| (1..=65_535).contains(number))
+    port.as_u64()
+        .or_else(named)
+        .filter(|number| (1..=65_535).contains(number))
 }
 
 pub(super) fn import_image(container: &mut JsonFields, fields: &mut JsonFields, rest: &mut JsonFields) {
-    let Some(image) = take_if(container, "image", scalar_text) else { return };
+    let Some(image) = take_if(container, "image", scalar_text) else {
+        return;
+    };
     let (name, digest) = image.split_once("@sha256:").unwrap_or((&image, ""));
-    let tag = name.rsplit('/').next().and_then(|last| last.split_once(':')).map(|(_, tag)| tag);
-    let usual = if tag.map_or(digest.is_empty(), |tag| tag == "latest") { "Always" } else { "IfNotPresent" };
+    let tag = name
+        .rsplit('/')
+        .next()
+        .and_then(|last| last.split_once(':'))
+        .map(|(_, tag)| tag);
+    let usual = if tag.map_or(digest.is_empty(), |tag| tag == "latest") {
+        "Always"
+    } else {
+        "IfNotPresent"
+    };
     remove_defaults(container, &json!({"imagePullPolicy": usual}));
-    insert_nonempty(if digest.len() == 64 && tag.is_some() { fields } else { rest }, "image", image.as_str());
+    insert_nonempty(
+        if digest.len() == 64 && tag.is_some() {
+            fields
+        } else {
+            rest
+        },
+        "image",
+        image.as_str(),
+    );
 }
 
 pub(super) fn import_command(container: &mut JsonFields, fields: &mut JsonFields) {
@@ -56,7 +76,8 @@ pub(super) fn import_command(container: &mut JsonFields, fields: &mut JsonFields
 
 /// The language rounds `1.1Gi`, which would restart the pods.
 fn is_exact_size(text: &str) -> bool {
-    text.parse::<Bytes>().is_ok_and(|size| kubernetes_quantity(text) == Some(i128::from(size.get()) * 1_000_000_000))
+    text.parse::<Bytes>()
+        .is_ok_and(|size| kubernetes_quantity(text) == Some(i128::from(size.get()) * 1_000_000_000))
 }
 
 pub(super) fn import_resources(container: &mut JsonFields, fields: &mut JsonFields) {
@@ -68,7 +89,9 @@ pub(super) fn import_resources(container: &mut JsonFields, fields: &mut JsonFiel
         insert_nonempty(
             &mut amounts,
             "cpu",
-            take_if(&mut own, "cpu", |item| scalar_text(item).filter(|item| item.parse::<Cpu>().is_ok())),
+            take_if(&mut own, "cpu", |item| {
+                scalar_text(item).filter(|item| item.parse::<Cpu>().is_ok())
+            }),
         );
         // The language reads only binary units as Kubernetes does.
         let memory = |item: &Value| scalar_text(item).filter(|item| item.ends_with('i') && is_exact_size(item));
@@ -84,16 +107,23 @@ pub(super) fn import_resources(container: &mut JsonFields, fields: &mut JsonFiel
 fn convert_probe(container: &JsonFields, own: u64, (kind, probe): (&str, &Value)) -> Option<JsonFields> {
     let mut left = probe.as_object()?.clone();
     let mut converted = JsonFields::new();
-    let handler = ["httpGet", "tcpSocket", "grpc", "exec"].into_iter().find(|key| left.contains_key(*key))?;
+    let handler = ["httpGet", "tcpSocket", "grpc", "exec"]
+        .into_iter()
+        .find(|key| left.contains_key(*key))?;
     let mut action = take_map(&mut left, handler);
     remove_defaults(&mut action, &json!({"scheme": "HTTP", "service": ""}));
     let is_path = |path: &String| {
-        path.starts_with('/') && path.chars().all(|c| c.is_ascii_alphanumeric() || "._~!$&'()*+,;=:@%/-".contains(c))
+        path.starts_with('/')
+            && path
+                .chars()
+                .all(|c| c.is_ascii_alphanumeric() || "._~!$&'()*+,;=:@%/-".contains(c))
     };
     match handler {
-        "httpGet" => {
-            insert_nonempty(&mut converted, "http", take_if(&mut action, "path", scalar_text).filter(is_path)?)
-        }
+        "httpGet" => insert_nonempty(
+            &mut converted,
+            "http",
+            take_if(&mut action, "path", scalar_text).filter(is_path)?,
+        ),
         "grpc" => insert_nonempty(&mut converted, "grpc", true),
         "exec" => insert_nonempty(
             &mut converted,
@@ -109,8 +139,11 @@ fn convert_probe(container: &JsonFields, own: u64, (kind, probe): (&str, &Value)
             Some(port_number(container, action.get("port")?)?).filter(|port| *port != own),
         );
     }
-    let mut number =
-        |key: &str, default: u64| take_if(&mut left, key, Value::as_u64).filter(|item| *item > 0).unwrap_or(default);
+    let mut number = |key: &str, default: u64| {
+        take_if(&mut left, key, Value::as_u64)
+            .filter(|item| *item > 0)
+            .unwrap_or(default)
+    };
     let times = [
         ("initialDelay", number("initialDelaySeconds", 0), 0),
         ("period", number("periodSeconds", 10), 10),
@@ -156,7 +189,10 @@ pub(super) fn import_probes(container: &mut JsonFields, fields: &mut JsonFields)
     let mut converted = JsonFields::new();
     for kind in ["readiness", "liveness", "startup"] {
         let key = format!("{kind}Probe");
-        let Some(found) = container.get(&key).and_then(|item| convert_probe(container, own, (kind, item))) else {
+        let Some(found) = container
+            .get(&key)
+            .and_then(|item| convert_probe(container, own, (kind, item)))
+        else {
             continue;
         };
         converted.insert(kind.to_owned(), found.into());
@@ -168,14 +204,19 @@ pub(super) fn import_probes(container: &mut JsonFields, fields: &mut JsonFields)
 
 pub(super) fn import_env(container: &mut JsonFields, fields: &mut JsonFields, rest: &mut JsonFields) {
     let all = container.shift_remove("env").unwrap_or_default();
-    let names: Vec<&str> = array_or_empty(&all).iter().map(|item| str_or_empty(&item["name"])).collect();
+    let names: Vec<&str> = array_or_empty(&all)
+        .iter()
+        .map(|item| str_or_empty(&item["name"]))
+        .collect();
     let mut plain = JsonFields::new();
     let mut secrets = JsonFields::new();
     let mut left = Vec::new();
     for (variable, name) in array_or_empty(&all).iter().zip(&names) {
         let is_known = name.len() <= 128
             && name.starts_with(|c: char| !c.is_ascii_digit())
-            && name.bytes().all(|b| b.is_ascii_uppercase() || b.is_ascii_digit() || b == b'_')
+            && name
+                .bytes()
+                .all(|b| b.is_ascii_uppercase() || b.is_ascii_digit() || b == b'_')
             && names.iter().filter(|other| *other == name).count() == 1;
         let secret = &variable["valueFrom"]["secretKeyRef"];
         match literal_text(&variable["value"]) {
@@ -185,13 +226,20 @@ pub(super) fn import_env(container: &mut JsonFields, fields: &mut JsonFields, re
                     .as_object()
                     .is_some_and(|item| item.len() == 2 && item.values().all(|item| literal_text(item).is_some())) =>
             {
-                secrets.insert((*name).to_owned(), json!({"secret": secret["name"], "key": secret["key"]}));
+                secrets.insert(
+                    (*name).to_owned(),
+                    json!({"secret": secret["name"], "key": secret["key"]}),
+                );
             }
             _ => left.push(variable.clone()),
         }
     }
     let names_others = plain.values().any(|value| str_or_empty(value).contains("$("));
-    insert_nonempty(rest, "order", (names.len() > 1 && (names_others || !names.is_sorted())).then_some(names));
+    insert_nonempty(
+        rest,
+        "order",
+        (names.len() > 1 && (names_others || !names.is_sorted())).then_some(names),
+    );
     insert_nonempty(fields, "env", plain);
     insert_nonempty(fields, "secrets", secrets);
     insert_nonempty(container, "env", left);

@@ -42,12 +42,16 @@ pub(super) struct OrphanedPods<'a> {
 impl<'a> PodControllers<'a> {
     pub(super) fn find(objects: &NamespaceObjects<'a>) -> Self {
         let mut found = Self::default();
-        let templates: BTreeSet<&str> =
-            objects.of_kind("Rollout").filter_map(|(_, it)| it["spec"]["workloadRef"]["name"].as_str()).collect();
+        let templates: BTreeSet<&str> = objects
+            .of_kind("Rollout")
+            .filter_map(|(_, it)| it["spec"]["workloadRef"]["name"].as_str())
+            .collect();
         for (_, kind) in WORKLOADS {
             for (name, object) in objects.of_kind(kind).filter(|(_, object)| has_pods(object)) {
                 if kind == "Deployment" && templates.contains(name) && object["spec"]["replicas"] == 0 {
-                    found.left_out.push(format!("{kind} {name} is not imported: it is the template of a Rollout."));
+                    found.left_out.push(format!(
+                        "{kind} {name} is not imported: it is the template of a Rollout."
+                    ));
                 } else {
                     found.add(objects, (kind, name), object);
                 }
@@ -59,27 +63,36 @@ impl<'a> PodControllers<'a> {
 
     fn add(&mut self, objects: &NamespaceObjects<'a>, (kind, name): (&'a str, &'a str), object: &'a Value) {
         let owners = array_or_empty(&object["metadata"]["ownerReferences"]);
-        let owner = owners.iter().find(|owner| owner["controller"] == true).or(owners.first());
+        let owner = owners
+            .iter()
+            .find(|owner| owner["controller"] == true)
+            .or(owners.first());
         let is_finished = ["Succeeded", "Failed"].contains(&str_or_empty(&object["status"]["phase"]));
         if is_finished || owner.is_some_and(|owner| is_part_of_owner(objects, object, owner)) {
             return;
         }
         let is_end = |it: &Value| it["status"] == "True" && (it["type"] == "Complete" || it["type"] == "Failed");
         if kind == "Job" && array_or_empty(&object["status"]["conditions"]).iter().any(is_end) {
-            self.left_out.push(format!("{kind} {name} is not imported: it has finished."));
+            self.left_out
+                .push(format!("{kind} {name} is not imported: it has finished."));
             return;
         }
         let hook = str_or_empty(&object["metadata"]["annotations"]["helm.sh/hook"]);
         // Applying a hook for a deletion, a rollback or a test would run it at the wrong time.
         if !hook.is_empty() && (kind == "Pod" || !hook.contains("install") && !hook.contains("upgrade")) {
-            self.left_out.push(format!("{kind} {name} is not imported: Helm runs it only as a hook ({hook})."));
+            self.left_out.push(format!(
+                "{kind} {name} is not imported: Helm runs it only as a hook ({hook})."
+            ));
             return;
         }
         let shown = |owner: &Value| format!("{} {}", str_or_empty(&owner["kind"]), str_or_empty(&owner["name"]));
         if let Some(owner) = owner.filter(|owner| kind == "Pod" || is_operated(owner)) {
             let (group, kind) = group_and_kind(owner);
             let why = if is_operated(owner) || has_pods(owner) {
-                format!("its definition is not in the sources; add `{}.{group}` to `kubectl get`", kind.to_lowercase())
+                format!(
+                    "its definition is not in the sources; add `{}.{group}` to `kubectl get`",
+                    kind.to_lowercase()
+                )
             } else {
                 "hagen does not know how it replaces lost ones".to_owned()
             };
@@ -90,9 +103,21 @@ impl<'a> PodControllers<'a> {
             });
             return;
         }
-        let fault = owner.map(|owner| format!("{} owns it", shown(owner))).or_else(|| find_fault(objects, object));
-        let object = if fault.is_some() { Cow::Owned(to_known_kind(objects, object)) } else { Cow::Borrowed(object) };
-        self.all.push(PodController { kind, name, service: String::new(), object, unmanaged: fault });
+        let fault = owner
+            .map(|owner| format!("{} owns it", shown(owner)))
+            .or_else(|| find_fault(objects, object));
+        let object = if fault.is_some() {
+            Cow::Owned(to_known_kind(objects, object))
+        } else {
+            Cow::Borrowed(object)
+        };
+        self.all.push(PodController {
+            kind,
+            name,
+            service: String::new(),
+            object,
+            unmanaged: fault,
+        });
     }
 
     /// Valid names are given first, so that no shortened name takes one.
@@ -105,7 +130,10 @@ impl<'a> PodControllers<'a> {
         }
         for own in self.all.iter_mut().filter(|own| own.service.is_empty()) {
             let (wanted, why) = if is_name(own.name) {
-                (format!("{}-{}", own.name, own.kind), "another workload has the same name")
+                (
+                    format!("{}-{}", own.name, own.kind),
+                    "another workload has the same name",
+                )
             } else {
                 (
                     own.name.to_owned(),
@@ -131,7 +159,10 @@ fn is_part_of_owner(objects: &NamespaceObjects<'_>, object: &Value, owner: &Valu
         ("Job", _) | ("Pod", "Job") => true,
         // Many dumps lack the revisions, whose names are that of their owner with a suffix.
         ("Pod", "ReplicaSet" | "ReplicationController") => {
-            is_known || name.rsplit_once('-').is_some_and(|(stem, _)| REVISED.iter().any(|kind| exists(kind, stem)))
+            is_known
+                || name
+                    .rsplit_once('-')
+                    .is_some_and(|(stem, _)| REVISED.iter().any(|kind| exists(kind, stem)))
         }
         ("Pod", _) => is_known && kind != "Pod",
         ("ReplicaSet" | "ReplicationController", _) => is_known || object["spec"].is_null(),
@@ -145,7 +176,9 @@ fn find_fault(objects: &NamespaceObjects<'_>, object: &Value) -> Option<String> 
     let version = str_or_empty(&object["apiVersion"]);
     let spec = object.pointer("/spec/jobTemplate/spec").unwrap_or(&object["spec"]);
     let containers = array_or_empty(&spec["template"]["spec"]["containers"]).iter();
-    let port = containers.flat_map(|it| array_or_empty(&it["ports"])).find_map(|it| it["containerPort"].as_str());
+    let port = containers
+        .flat_map(|it| array_or_empty(&it["ports"]))
+        .find_map(|it| it["containerPort"].as_str());
     if !["Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job"].contains(&kind) {
         Some(format!("it is a {kind}"))
     } else if !["apps/v1", "batch/v1"].contains(&version) {
@@ -172,16 +205,24 @@ fn to_known_kind(objects: &NamespaceObjects<'_>, object: &Value) -> Value {
             if spec["nodeName"].is_string() && object["status"].is_object() {
                 template["spec"]["nodeName"] = Value::Null;
             }
-            (if runs_once { "Job" } else { "Deployment" }, json!({"template": template}))
+            (
+                if runs_once { "Job" } else { "Deployment" },
+                json!({"template": template}),
+            )
         }
         _ => {
             let referred = objects.find("Deployment", str_or_empty(&spec["workloadRef"]["name"]));
             let template = referred.pointer("/spec/template").unwrap_or(&spec["template"]);
-            ("Deployment", json!({"replicas": spec["replicas"], "selector": spec["selector"], "template": template}))
+            (
+                "Deployment",
+                json!({"replicas": spec["replicas"], "selector": spec["selector"], "template": template}),
+            )
         }
     };
     if !spec["selector"]["matchLabels"].is_object() {
-        let labels = spec["template"]["metadata"]["labels"].as_object().filter(|labels| !labels.is_empty());
+        let labels = spec["template"]["metadata"]["labels"]
+            .as_object()
+            .filter(|labels| !labels.is_empty());
         let labels = labels.map_or_else(|| json!({"hagen.dev/unlabelled": "true"}), |it| json!(it));
         spec["selector"] = json!({"matchLabels": labels});
     }

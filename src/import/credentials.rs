@@ -18,7 +18,10 @@ fn is_refused(text: &str) -> bool {
 }
 
 fn to_strings<'a>(items: impl IntoIterator<Item = &'a Value>) -> Vec<String> {
-    items.into_iter().map(|item| item.as_str().map_or_else(|| item.to_string(), str::to_owned)).collect()
+    items
+        .into_iter()
+        .map(|item| item.as_str().map_or_else(|| item.to_string(), str::to_owned))
+        .collect()
 }
 
 /// The keys that one container gets from the Secret.
@@ -51,7 +54,11 @@ impl CredentialExtractor<'_> {
         };
         let first = self.parts.len() + 1;
         let whole = 0..text.len();
-        let ranges = if is_refused(&fill(ranges, first)) { std::slice::from_ref(&whole) } else { ranges };
+        let ranges = if is_refused(&fill(ranges, first)) {
+            std::slice::from_ref(&whole)
+        } else {
+            ranges
+        };
         for number in first..first + ranges.len() {
             let variable = self.secret_variable(&format!("IMPORTED_{number}"), &format!(" (in {place})"));
             self.parts.push(variable);
@@ -60,7 +67,10 @@ impl CredentialExtractor<'_> {
     }
 
     fn extract_from_env(&mut self, env: &mut [Value]) {
-        for variable in env.iter_mut().filter(|entry| entry["value"].is_string() || entry["value"].is_number()) {
+        for variable in env
+            .iter_mut()
+            .filter(|entry| entry["value"].is_string() || entry["value"].is_number())
+        {
             let name = str_or_empty(&variable["name"]).to_owned();
             let value = to_strings([&variable["value"]]).concat();
             let ranges = find_in_text(&value);
@@ -77,11 +87,19 @@ impl CredentialExtractor<'_> {
     }
 
     fn extract_from_args(&mut self, container: &mut JsonFields) {
-        let all =
-            to_strings(["command", "args"].iter().filter_map(|list| container.get(*list)).flat_map(array_or_empty));
+        let all = to_strings(
+            ["command", "args"]
+                .iter()
+                .filter_map(|list| container.get(*list))
+                .flat_map(array_or_empty),
+        );
         let mut found = all.iter().zip(find_in_args(&all));
         for list in ["command", "args"] {
-            let arguments = container.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten();
+            let arguments = container
+                .get_mut(list)
+                .and_then(Value::as_array_mut)
+                .into_iter()
+                .flatten();
             for (argument, (word, ranges)) in arguments.zip(&mut found) {
                 if !ranges.is_empty() || is_refused(word) {
                     *argument = self.replace_ranges(word, &ranges, list).into();
@@ -97,9 +115,17 @@ pub(super) fn extract_from_pod(pod: &mut JsonFields, secret: &str) -> Vec<String
     for list in ["initContainers", "containers"] {
         for (at, container) in maps_mut(pod, list).enumerate() {
             let is_first = list == "containers" && at == 0;
-            let prefix =
-                if is_first { String::new() } else { format!("{}.", container.get("name").map_or("", str_or_empty)) };
-            let mut extractor = CredentialExtractor { secret, prefix, keys: Vec::new(), parts: Vec::new() };
+            let prefix = if is_first {
+                String::new()
+            } else {
+                format!("{}.", container.get("name").map_or("", str_or_empty))
+            };
+            let mut extractor = CredentialExtractor {
+                secret,
+                prefix,
+                keys: Vec::new(),
+                parts: Vec::new(),
+            };
             let mut env = container.get("env").map_or(&[][..], array_or_empty).to_vec();
             extractor.extract_from_env(&mut env);
             extractor.extract_from_args(container);
@@ -145,7 +171,12 @@ pub(super) fn remove_remaining(map: &mut JsonFields) -> Vec<String> {
         match value {
             Value::Object(inner) => removed.extend(remove_remaining(inner)),
             Value::Array(items) => {
-                removed.extend(items.iter_mut().filter_map(Value::as_object_mut).flat_map(remove_remaining));
+                removed.extend(
+                    items
+                        .iter_mut()
+                        .filter_map(Value::as_object_mut)
+                        .flat_map(remove_remaining),
+                );
             }
             _ => {}
         }

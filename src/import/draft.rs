@@ -49,7 +49,10 @@ impl ImportedStore {
     /// Whether a pod or a claim has the labels of its members.
     pub(super) fn has_labels_of(&self, object: &serde_json::Value) -> bool {
         !self.pod_labels.is_empty()
-            && self.pod_labels.iter().all(|(key, value)| object["metadata"]["labels"][key] == *value)
+            && self
+                .pod_labels
+                .iter()
+                .all(|(key, value)| object["metadata"]["labels"][key] == *value)
     }
 }
 

@@ -14,8 +14,13 @@ pub(super) const ADOPTED_HEADER: [&str; 1] =
 /// The one system that the workloads say they are part of. hagen finds its objects by that label, so the name should
 /// agree.
 fn system_name<'a>(objects: &NamespaceObjects<'a>) -> Option<&'a str> {
-    let workloads = objects.all.values().filter(|item| is_workload(item) && item["kind"] != "Pod");
-    let all: BTreeSet<&str> = workloads.map(|item| str_or_empty(&item["metadata"]["labels"][names::PART_OF])).collect();
+    let workloads = objects
+        .all
+        .values()
+        .filter(|item| is_workload(item) && item["kind"] != "Pod");
+    let all: BTreeSet<&str> = workloads
+        .map(|item| str_or_empty(&item["metadata"]["labels"][names::PART_OF]))
+        .collect();
     all.first().copied().filter(|name| all.len() == 1 && is_name(name))
 }
 
@@ -37,20 +42,31 @@ pub(super) fn render_header(
         (28..100).contains(&minor).then(|| format!("1.{minor}"))
     });
     let mut out = writing::CommentedYaml::default();
-    out.push_comment(0, "Written by `hagen import`. ASSUMED marks what the sources do not show.");
+    out.push_comment(
+        0,
+        "Written by `hagen import`. ASSUMED marks what the sources do not show.",
+    );
     introduction.iter().for_each(|line| out.push_comment(0, line));
-    conflicts.iter().for_each(|conflict| out.push_comment(0, &format!("ASSUMED: {conflict}")));
+    conflicts
+        .iter()
+        .for_each(|conflict| out.push_comment(0, &format!("ASSUMED: {conflict}")));
     out.push_line("apiVersion: hagen.dev/v1\nkind: Blueprint");
     let (name, why) = match system_name(objects) {
         _ if objects.cluster.scope.namespaces.len() > 1 => ("cluster", "ASSUMED: the name of the system."),
-        Some(name) => (name, "ASSUMED: the system is named after the `part-of` label of its workloads."),
+        Some(name) => (
+            name,
+            "ASSUMED: the system is named after the `part-of` label of its workloads.",
+        ),
         None if namespace == "default" => ("imported", "ASSUMED: the name of the system."),
         None => (namespace, "ASSUMED: the system is named after its namespace."),
     };
     out.push_comment(0, why);
     out.push_entry(0, "metadata", &json!({"name": name}));
     out.push_line("");
-    out.push_comment(0, "The sources contain no targets. Write yours, so that `hagen assess` can give a verdict:");
+    out.push_comment(
+        0,
+        "The sources contain no targets. Write yours, so that `hagen assess` can give a verdict:",
+    );
     out.push_comment(0, "objectives: {availability: 99.9%, rto: 1h, rpo: 5m}");
     out.push_line("");
     if places::assumes_zones(objects) {
@@ -69,7 +85,9 @@ pub(super) fn render_header(
         );
     }
     let mut platform = json!({"namespace": namespace, "sharedNamespace": true});
-    version.into_iter().for_each(|version| platform["kubernetes"] = json!({"version": version}));
+    version
+        .into_iter()
+        .for_each(|version| platform["kubernetes"] = json!({"version": version}));
     out.push_entry(0, "platform", &platform);
     out.into_text()
 }

@@ -30,18 +30,28 @@ const SURROUNDINGS: [(&str, &str); 15] = [
 
 /// The kinds that `--live` lists.
 pub(crate) fn listed_kinds() -> impl Iterator<Item = (&'static str, &'static str)> {
-    WORKLOADS.iter().chain(&SURROUNDINGS).chain(stores::KINDS).copied().chain(catalog().kinds())
+    WORKLOADS
+        .iter()
+        .chain(&SURROUNDINGS)
+        .chain(stores::KINDS)
+        .copied()
+        .chain(catalog().kinds())
 }
 
 /// The API group and the kind of an object, or of a reference to its owner.
 pub(super) fn group_and_kind(object: &Value) -> (&str, &str) {
-    let group = object["apiVersion"].as_str().and_then(|version| version.split_once('/')).map_or("", |parts| parts.0);
+    let group = object["apiVersion"]
+        .as_str()
+        .and_then(|version| version.split_once('/'))
+        .map_or("", |parts| parts.0);
     (group, object["kind"].as_str().unwrap_or_default())
 }
 
 pub(super) fn has_pods(object: &Value) -> bool {
     let (group, kind) = group_and_kind(object);
-    WORKLOADS.iter().any(|known| known.1 == kind && (known.0 == group || !group.contains('.')))
+    WORKLOADS
+        .iter()
+        .any(|known| known.1 == kind && (known.0 == group || !group.contains('.')))
 }
 
 /// Whether an operator that hagen knows makes the pods of this object.
@@ -89,16 +99,25 @@ mod tests {
         let role: Value = serde_yaml::from_str(include_str!("../../examples/running-cluster/role.yaml")).unwrap();
         let script = include_str!("../../examples/running-cluster/dump.sh");
         for (group, kind) in listed_kinds().chain(crate::import::managed::MANAGED_KINDS) {
-            let plural = format!("{}s", kind.to_lowercase()).replace("cys", "cies").replace("sss", "sses");
+            let plural = format!("{}s", kind.to_lowercase())
+                .replace("cys", "cies")
+                .replace("sss", "sses");
             let plural = match kind {
                 "Redis" => "redis",
                 "Elasticsearch" => "elasticsearches",
                 "MongoDBCommunity" => "mongodbcommunity",
                 _ => &plural,
             };
-            let rule = role["rules"].items().iter().find(|rule| rule["apiGroups"][0] == group).expect(group);
+            let rule = role["rules"]
+                .items()
+                .iter()
+                .find(|rule| rule["apiGroups"][0] == group)
+                .expect(group);
             assert!(rule["resources"].items().contains(&plural.into()), "{plural}");
-            assert!(script.contains(format!(" {plural}.{group}").trim_end_matches('.')), "{plural}");
+            assert!(
+                script.contains(format!(" {plural}.{group}").trim_end_matches('.')),
+                "{plural}"
+            );
         }
     }
 }

@@ -121,7 +121,11 @@ fn explain_empty(
     choice: NamespaceChoice<'_>,
     unread: Option<&String>,
 ) -> ImportError {
-    let place = if scope.is_assumed { String::new() } else { format!(" in the namespace `{}`", scope.namespaces[0]) };
+    let place = if scope.is_assumed {
+        String::new()
+    } else {
+        format!(" in the namespace `{}`", scope.namespaces[0])
+    };
     let others = scope.describe_others();
     let (reason, hint) = match sources.gaps.first() {
         _ if !others.is_empty() => (None, Some(format!("select one of these with `--namespace`: {others}"))),
@@ -130,8 +134,13 @@ fn explain_empty(
         }
         _ => (unread.cloned(), None),
     };
-    let reason = reason.map(|reason| format!(". It did not read {reason}")).unwrap_or_default();
-    ImportError { why: format!("hagen found no workload and no store{place}{reason}"), hint }
+    let reason = reason
+        .map(|reason| format!(". It did not read {reason}"))
+        .unwrap_or_default();
+    ImportError {
+        why: format!("hagen found no workload and no store{place}{reason}"),
+        hint,
+    }
 }
 
 fn index_namespaces<'a>(
@@ -146,7 +155,9 @@ fn index_namespaces<'a>(
         }
     }
     let names = cluster.scope.namespaces.iter().enumerate();
-    names.map(|(at, name)| NamespaceObjects::new(name, &members[at], &files[at], cluster)).collect()
+    names
+        .map(|(at, name)| NamespaceObjects::new(name, &members[at], &files[at], cluster))
+        .collect()
 }
 
 pub(crate) fn import_blueprint(
@@ -156,34 +167,63 @@ pub(crate) fn import_blueprint(
     let mode = options.mode;
     sources.objects.extend(places::implied_node(&sources.objects));
     let scope = ImportScope::new(&sources.objects, options.namespaces);
-    let local = sources.objects.iter_mut().filter(|object| scope.position(&object.value).is_some());
+    let local = sources
+        .objects
+        .iter_mut()
+        .filter(|object| scope.position(&object.value).is_some());
     let mistyped = Vec::from_iter(local.flat_map(|object| value_types::settle_types(&mut object.value)));
     let files = scope.take_files(&mut sources);
     if let Some(problem) = files[0].problems.first() {
-        return Err(ImportError { why: problem.title.clone(), hint: problem.fix.clone() });
+        return Err(ImportError {
+            why: problem.title.clone(),
+            hint: problem.fix.clone(),
+        });
     }
     let cluster = ClusterObjects::new(&sources, &scope, options.now);
     let indexed = index_namespaces(&sources, &files, &cluster);
     let controllers = namespaces::find_controllers(&indexed);
-    let SystemDraft { mut draft, origins, places } = namespaces::draft_system(&indexed, &controllers, options.answered);
+    let SystemDraft {
+        mut draft,
+        origins,
+        places,
+    } = namespaces::draft_system(&indexed, &controllers, options.answered);
     let objects = &indexed[0];
     let left_out = Vec::from_iter(controllers.iter().flat_map(|found| found.left_out.clone()));
     let conflicts = Vec::from_iter(indexed.iter().flat_map(|objects| objects.conflicts.clone()));
     let missed = draft.refused + scope.others.values().sum::<usize>();
-    let gaps: Vec<_> = sources.gaps.iter().map(|gap| format!("{}: {}; {}", gap.source, gap.why, gap.hint)).collect();
-    draft.unread.extend(gaps.iter().cloned().chain(scope::describe_unknown(&sources.objects, &scope)));
-    draft.unread.extend(conflicts.iter().map(|conflict| conflict.trim_end_matches('.').to_owned()));
+    let gaps: Vec<_> = sources
+        .gaps
+        .iter()
+        .map(|gap| format!("{}: {}; {}", gap.source, gap.why, gap.hint))
+        .collect();
+    draft.unread.extend(
+        gaps.iter()
+            .cloned()
+            .chain(scope::describe_unknown(&sources.objects, &scope)),
+    );
+    draft.unread.extend(
+        conflicts
+            .iter()
+            .map(|conflict| conflict.trim_end_matches('.').to_owned()),
+    );
     draft.unread.extend(mistyped);
     if !scope.others.is_empty() {
         let others = scope.describe_others();
-        draft.unread.insert(format!("other namespaces have workloads: {others}; select one with `--namespace`"));
+        draft.unread.insert(format!(
+            "other namespaces have workloads: {others}; select one with `--namespace`"
+        ));
     }
     let regions = regions::import_regions(objects, &mut draft);
     let (mut conversions, introduction) = match mode {
         ImportMode::Adopted => (managed::Conversions::new(), header::ADOPTED_HEADER.as_slice()),
         ImportMode::Managed(_) => (managed::convert_workloads(objects, &draft), managed::HEADER.as_slice()),
     };
-    let Draft { services, stores, unread, .. } = draft;
+    let Draft {
+        services,
+        stores,
+        unread,
+        ..
+    } = draft;
     let proposals = proposals::render_proposals(&sources.others);
     let is_empty = services.is_empty() && stores.is_empty();
     if is_empty && proposals.is_empty() {
@@ -202,7 +242,9 @@ pub(crate) fn import_blueprint(
     // Each round leaves at least one more service adopted.
     let text = loop {
         let text = format!("{head}{}{tail}", services::render_services(&services, &conversions));
-        let ImportMode::Managed(find_misfits) = mode else { break text };
+        let ImportMode::Managed(find_misfits) = mode else {
+            break text;
+        };
         if !managed::reject_services(&mut conversions, &find_misfits(&text, &origins)) {
             break text;
         }
@@ -210,7 +252,10 @@ pub(crate) fn import_blueprint(
     Ok(Imported {
         text,
         origins,
-        misfits: conversions.into_iter().filter_map(|(name, it)| Some((name.to_owned(), it.err()?.0))).collect(),
+        misfits: conversions
+            .into_iter()
+            .filter_map(|(name, it)| Some((name.to_owned(), it.err()?.0)))
+            .collect(),
         workloads: services.len() + missed + left_out.len(),
         conflicts,
         gaps,
@@ -237,8 +282,11 @@ fn render_footer(
         "ControllerRevision",
         "Lease",
     ];
-    let related: BTreeSet<(&str, &str)> =
-        services.values().flat_map(|item| &item.objects).map(|(kind, name)| (*kind, name.as_str())).collect();
+    let related: BTreeSet<(&str, &str)> = services
+        .values()
+        .flat_map(|item| &item.objects)
+        .map(|(kind, name)| (*kind, name.as_str()))
+        .collect();
     let mut kinds: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for (key @ (kind, name), object) in &objects.all {
         if !is_workload(object)

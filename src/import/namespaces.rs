@@ -37,7 +37,9 @@ pub(super) fn find_controllers<'a>(namespaces: &[NamespaceObjects<'a>]) -> Vec<P
         let names = found.all.iter().map(|controller| controller.service.clone()).collect();
         let mut renamed = resolve_collisions(objects.namespace, names, &mut taken);
         for controller in found.all.iter_mut().filter(|_| !all.is_empty()) {
-            controller.unmanaged.get_or_insert_with(|| format!("it runs in the namespace {}", objects.namespace));
+            controller
+                .unmanaged
+                .get_or_insert_with(|| format!("it runs in the namespace {}", objects.namespace));
             if let Some(name) = renamed.remove(&controller.service) {
                 controller.service = name;
             }
@@ -57,13 +59,16 @@ fn draft_workloads<'a>(objects: &NamespaceObjects<'_>, controllers: &'a PodContr
                     service.rest.entry("podMetadata").or_insert(serde_json::Value::Null)["labels"][NAMESPACE_NAME] =
                         objects.namespace.into();
                 }
-                draft
-                    .origins
-                    .add(path!["services", controller.service], Origin::new(controller.kind, controller.name, ""));
+                draft.origins.add(
+                    path!["services", controller.service],
+                    Origin::new(controller.kind, controller.name, ""),
+                );
                 draft.services.insert(&controller.service, service);
             }
             Err(why) => {
-                draft.unread.insert(format!("{} {}: {why}", controller.kind, controller.name));
+                draft
+                    .unread
+                    .insert(format!("{} {}: {why}", controller.kind, controller.name));
                 draft.refused += 1;
             }
         }
@@ -73,7 +78,11 @@ fn draft_workloads<'a>(objects: &NamespaceObjects<'_>, controllers: &'a PodContr
 }
 
 fn qualify_stores(namespace: &str, draft: &mut Draft<'_>, taken: &mut BTreeSet<String>) {
-    let renamed = resolve_collisions(namespace, draft.stores.iter().map(|store| store.name.clone()).collect(), taken);
+    let renamed = resolve_collisions(
+        namespace,
+        draft.stores.iter().map(|store| store.name.clone()).collect(),
+        taken,
+    );
     for store in &mut draft.stores {
         rename(&mut store.name, &renamed);
     }
@@ -88,21 +97,36 @@ fn rename(name: &mut String, renamed: &BTreeMap<String, String>) {
 
 /// The key of a claim template holds the name of its service, so it is unique already.
 fn qualify_claims(namespace: &str, draft: &mut Draft<'_>, taken: &mut BTreeSet<String>) {
-    let names = draft.claims.keys().filter(|name| !draft.claim_templates.contains(*name)).cloned().collect();
+    let names = draft
+        .claims
+        .keys()
+        .filter(|name| !draft.claim_templates.contains(*name))
+        .cloned()
+        .collect();
     let renamed = resolve_collisions(namespace, names, taken);
     for (old, new) in &renamed {
         let claim = draft.claims.remove(old).unwrap_or_default();
         draft.claims.insert(new.clone(), claim);
     }
-    let pods = draft.services.values_mut().filter_map(|workload| workload.rest.get_mut("pod")?.as_object_mut());
+    let pods = draft
+        .services
+        .values_mut()
+        .filter_map(|workload| workload.rest.get_mut("pod")?.as_object_mut());
     for volume in pods.flat_map(|pod| super::rest::maps_mut(pod, "volumes")) {
-        let name = volume.get_mut("persistentVolumeClaim").and_then(|claim| claim.get_mut("claimName"));
+        let name = volume
+            .get_mut("persistentVolumeClaim")
+            .and_then(|claim| claim.get_mut("claimName"));
         if let Some(serde_json::Value::String(name)) = name {
             rename(name, &renamed);
         }
     }
-    let backups = draft.stores.iter_mut().flat_map(|store| store.spec.backups.values_mut());
-    backups.filter_map(|backup| backup.claim.as_mut()).for_each(|name| rename(name, &renamed));
+    let backups = draft
+        .stores
+        .iter_mut()
+        .flat_map(|store| store.spec.backups.values_mut());
+    backups
+        .filter_map(|backup| backup.claim.as_mut())
+        .for_each(|name| rename(name, &renamed));
     draft.origins.rename("claims", &renamed);
 }
 
@@ -132,7 +156,11 @@ pub(super) fn draft_system<'a>(
         drafts.push(draft);
     }
     // Callers can only be matched once every store is known.
-    needs::infer_needs(namespaces, &mut drafts, stores::unseen::UnseenStores::new(store_names, answered));
+    needs::infer_needs(
+        namespaces,
+        &mut drafts,
+        stores::unseen::UnseenStores::new(store_names, answered),
+    );
     let region = regions::primary_region(&namespaces[0], &drafts).to_owned();
     let mut cluster = ClusterPlaces::new(&namespaces[0], &drafts);
     for (objects, draft) in namespaces.iter().zip(&mut drafts) {
@@ -144,7 +172,10 @@ pub(super) fn draft_system<'a>(
     }
     cluster.add_origins(&mut drafts[0].origins);
     let mut claim_names = BTreeSet::from_iter(drafts.iter().flat_map(|draft| draft.claim_templates.clone()));
-    let mut joined = Draft { region, ..Draft::default() };
+    let mut joined = Draft {
+        region,
+        ..Draft::default()
+    };
     let mut origins = LocatedOrigins::default();
     for (objects, mut draft) in namespaces.iter().zip(drafts) {
         qualify_claims(objects.namespace, &mut draft, &mut claim_names);
@@ -155,5 +186,9 @@ pub(super) fn draft_system<'a>(
         joined.unread.extend(draft.unread);
         joined.refused += draft.refused;
     }
-    SystemDraft { places: cluster.render(&namespaces[0], &mut joined), draft: joined, origins }
+    SystemDraft {
+        places: cluster.render(&namespaces[0], &mut joined),
+        draft: joined,
+        origins,
+    }
 }

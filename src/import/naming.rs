@@ -7,7 +7,9 @@ pub(super) fn is_name(name: &str) -> bool {
     name.len() <= MAX_LENGTH
         && name.starts_with(|c: char| c.is_ascii_lowercase())
         && !name.ends_with('-')
-        && name.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-')
+        && name
+            .bytes()
+            .all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-')
 }
 
 /// The valid name nearest to `wanted`, numbered if it is taken.
@@ -27,8 +29,14 @@ fn valid_name(wanted: &str) -> String {
         return wanted.to_owned();
     }
     let lower = wanted.to_ascii_lowercase();
-    let mut words: Vec<&str> = lower.split(|c: char| !c.is_ascii_alphanumeric()).filter(|it| !it.is_empty()).collect();
-    if !words.first().is_some_and(|word| word.starts_with(|c: char| c.is_ascii_lowercase())) {
+    let mut words: Vec<&str> = lower
+        .split(|c: char| !c.is_ascii_alphanumeric())
+        .filter(|it| !it.is_empty())
+        .collect();
+    if !words
+        .first()
+        .is_some_and(|word| word.starts_with(|c: char| c.is_ascii_lowercase()))
+    {
         words.insert(0, "x");
     }
     let mut length = words.join("-").len();

@@ -35,7 +35,10 @@ impl<'a> NamespaceObjects<'a> {
         let mut all = BTreeMap::new();
         let mut conflicts = BTreeMap::new();
         let mut unknown = Vec::new();
-        for SourceObject { value: object, span, .. } in objects.iter().copied() {
+        for SourceObject {
+            value: object, span, ..
+        } in objects.iter().copied()
+        {
             let source = &files.sources[span.file as usize].name;
             let kind = str_or_empty(&object["kind"]);
             let name = str_or_empty(&object["metadata"]["name"]);
@@ -46,7 +49,9 @@ impl<'a> NamespaceObjects<'a> {
             if name.is_empty() || is_namesake(object) {
                 continue;
             }
-            let Some((before, known)) = all.insert(key, (source, object)) else { continue };
+            let Some((before, known)) = all.insert(key, (source, object)) else {
+                continue;
+            };
             // Two dumps of one object differ in what the server writes.
             let mut parts = object
                 .as_object()
@@ -61,11 +66,22 @@ impl<'a> NamespaceObjects<'a> {
             }
         }
         let all = all.into_iter().map(|(key, (_, object))| (key, object)).collect();
-        Self { namespace, all, unknown, files, cluster, conflicts: conflicts.into_values().collect() }
+        Self {
+            namespace,
+            all,
+            unknown,
+            files,
+            cluster,
+            conflicts: conflicts.into_values().collect(),
+        }
     }
 
     fn index_of(&self, kind: &str) -> &ObjectIndex<'a> {
-        if is_cluster_kind(kind) { &self.cluster.shared } else { &self.all }
+        if is_cluster_kind(kind) {
+            &self.cluster.shared
+        } else {
+            &self.all
+        }
     }
 
     /// An object, or null.

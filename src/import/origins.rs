@@ -26,16 +26,27 @@ pub(crate) struct Origin {
 
 impl Origin {
     pub(super) fn new(kind: impl Into<String>, name: impl Into<String>, field: impl Into<String>) -> Self {
-        Self { kind: kind.into(), name: name.into(), field: field.into(), ..Self::default() }
+        Self {
+            kind: kind.into(),
+            name: name.into(),
+            field: field.into(),
+            ..Self::default()
+        }
     }
 
     pub(super) fn advice(self, advice: impl Into<String>) -> Self {
-        Self { advice: Some(advice.into()), ..self }
+        Self {
+            advice: Some(advice.into()),
+            ..self
+        }
     }
 
     /// Sets the position of something that is no object of Kubernetes.
     pub(super) fn at(self, span: Span) -> Self {
-        Self { span: Some(span), ..self }
+        Self {
+            span: Some(span),
+            ..self
+        }
     }
 }
 
@@ -64,7 +75,11 @@ impl Origins {
     pub(super) fn rename(&mut self, section: &str, renamed: &BTreeMap<String, String>) {
         for (old, new) in renamed {
             let entry = crate::path![section, old];
-            let below = self.0.range(&entry..).map(|(at, _)| at.clone()).take_while(|at| at.starts_with(&entry));
+            let below = self
+                .0
+                .range(&entry..)
+                .map(|(at, _)| at.clone())
+                .take_while(|at| at.starts_with(&entry));
             for at in Vec::from_iter(below) {
                 let origin = self.0.remove(&at).unwrap_or_default();
                 self.0.insert(crate::path![section, new].join(&at.steps()[2..]), origin);
@@ -73,18 +88,34 @@ impl Origins {
     }
 
     pub(super) fn locate(self, objects: &NamespaceObjects<'_>) -> LocatedOrigins {
-        let trees: BTreeMap<(&str, &str), &Node> =
-            all_objects(objects.files).map(|object| ((object.kind(), object.name()), object.node)).collect();
+        let trees: BTreeMap<(&str, &str), &Node> = all_objects(objects.files)
+            .map(|object| ((object.kind(), object.name()), object.node))
+            .collect();
         let locate = |origin: Origin| {
-            let span = origin.span.or_else(|| field_span(trees.get(&(&*origin.kind, &*origin.name))?, &origin.field));
+            let span = origin
+                .span
+                .or_else(|| field_span(trees.get(&(&*origin.kind, &*origin.name))?, &origin.field));
             let position = span.and_then(|span| {
-                let source = objects.files.sources.get(span.file as usize).filter(|it| !it.text.is_empty())?;
+                let source = objects
+                    .files
+                    .sources
+                    .get(span.file as usize)
+                    .filter(|it| !it.text.is_empty())?;
                 Some((source.name.clone(), source.position(span.start).line))
             });
             let release = helm_release(objects.find(&origin.kind, &origin.name)).map(str::to_owned);
-            LocatedOrigin { origin, release, position }
+            LocatedOrigin {
+                origin,
+                release,
+                position,
+            }
         };
-        LocatedOrigins(self.0.into_iter().map(|(path, origin)| (path, locate(origin))).collect())
+        LocatedOrigins(
+            self.0
+                .into_iter()
+                .map(|(path, origin)| (path, locate(origin)))
+                .collect(),
+        )
     }
 }
 
@@ -128,6 +159,13 @@ pub(super) fn is_managed_by_helm(object: &Value) -> bool {
 pub(super) fn helm_release(object: &Value) -> Option<&str> {
     let labels = &object["metadata"]["labels"];
     let annotations = &object["metadata"]["annotations"];
-    let names = [&annotations["meta.helm.sh/release-name"], &labels["app.kubernetes.io/instance"], &labels["release"]];
-    names.into_iter().find_map(Value::as_str).filter(|_| is_managed_by_helm(object))
+    let names = [
+        &annotations["meta.helm.sh/release-name"],
+        &labels["app.kubernetes.io/instance"],
+        &labels["release"],
+    ];
+    names
+        .into_iter()
+        .find_map(Value::as_str)
+        .filter(|_| is_managed_by_helm(object))
 }

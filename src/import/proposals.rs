@@ -49,9 +49,15 @@ pub(super) fn render_proposals(state: &State) -> String {
             _ => continue,
         };
         let mut page = CommentedYaml::default();
-        sections.as_object().into_iter().flatten().for_each(|(key, value)| page.push_entry(0, key, value));
+        sections
+            .as_object()
+            .into_iter()
+            .flatten()
+            .for_each(|(key, value)| page.push_entry(0, key, value));
         out.push_line("");
-        std::iter::once(why.as_str()).chain(page.into_text().lines()).for_each(|line| out.push_comment(0, line));
+        std::iter::once(why.as_str())
+            .chain(page.into_text().lines())
+            .for_each(|line| out.push_comment(0, line));
     }
     out.into_text()
 }
@@ -65,7 +71,11 @@ fn patroni_section(config: &Value) -> JsonFields {
         ("retryTimeout", "retry_timeout", 10),
         ("primaryStartTimeout", "primary_start_timeout", 300),
     ] {
-        insert_nonempty(&mut failover, field, duration_text(&config[key]).or_else(|| duration_text(&default.into())));
+        insert_nonempty(
+            &mut failover,
+            field,
+            duration_text(&config[key]).or_else(|| duration_text(&default.into())),
+        );
     }
     insert_nonempty(
         &mut failover,
@@ -82,14 +92,21 @@ fn patroni_section(config: &Value) -> JsonFields {
     } else {
         "synchronous"
     };
-    let mut parameters = config["postgresql"]["parameters"].as_object().cloned().unwrap_or_default();
+    let mut parameters = config["postgresql"]["parameters"]
+        .as_object()
+        .cloned()
+        .unwrap_or_default();
     // Commands and connection strings often hold a login.
     parameters.retain(|name, _| !name.ends_with("_command") && !name.ends_with("conninfo"));
     credentials::remove_remaining(&mut parameters);
     let mut cluster = JsonFields::new();
     insert_nonempty(&mut cluster, "platform", "hosts");
     insert_nonempty(&mut cluster, "replication", replication);
-    insert_nonempty(&mut cluster, "synchronousNodes", config["synchronous_node_count"].clone());
+    insert_nonempty(
+        &mut cluster,
+        "synchronousNodes",
+        config["synchronous_node_count"].clone(),
+    );
     insert_nonempty(&mut cluster, "failover", failover);
     insert_nonempty(&mut cluster, "parameters", parameters);
     cluster
@@ -105,17 +122,35 @@ fn dns_sections(sets: &[Value]) -> Option<Value> {
         .or_else(|| sets.iter().map(name).min_by_key(String::len))?;
     let mut records = BTreeMap::new();
     let mut regions = BTreeMap::new();
-    for set in sets.iter().filter(|set| set["Failover"].is_string() || set["GeoLocation"].is_object()) {
+    for set in sets
+        .iter()
+        .filter(|set| set["Failover"].is_string() || set["GeoLocation"].is_object())
+    {
         let host = name(set);
         let label = host.strip_suffix(&format!(".{zone}")).unwrap_or("@").to_owned();
-        records.insert(label, json!({"routing": if set["Failover"].is_string() { "failover" } else { "geolocation" }}));
-        let target =
-            set["AliasTarget"]["DNSName"].as_str().unwrap_or_else(|| str_or_empty(&set["ResourceRecords"][0]["Value"]));
+        records.insert(
+            label,
+            json!({"routing": if set["Failover"].is_string() { "failover" } else { "geolocation" }}),
+        );
+        let target = set["AliasTarget"]["DNSName"]
+            .as_str()
+            .unwrap_or_else(|| str_or_empty(&set["ResourceRecords"][0]["Value"]));
         let target = target.trim_end_matches('.').trim_start_matches("dualstack.");
-        let labels = target.strip_suffix(".amazonaws.com").filter(|stem| stem.contains(".elb")).unwrap_or_default();
+        let labels = target
+            .strip_suffix(".amazonaws.com")
+            .filter(|stem| stem.contains(".elb"))
+            .unwrap_or_default();
         if let Some(region) = labels.split('.').skip(1).find(|label| *label != "elb") {
-            let kind = if labels.ends_with(".elb") { "application" } else { "network" };
-            let role = if set["Failover"] == "PRIMARY" { "primary" } else { "secondary" };
+            let kind = if labels.ends_with(".elb") {
+                "application"
+            } else {
+                "network"
+            };
+            let role = if set["Failover"] == "PRIMARY" {
+                "primary"
+            } else {
+                "secondary"
+            };
             regions.insert(
                 region.to_owned(),
                 json!({"role": role, "provider": "aws", "loadBalancer": {"kind": kind, "dnsName": target}}),

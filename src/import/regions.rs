@@ -17,12 +17,21 @@ fn store_zones<'d>(objects: &'d NamespaceObjects<'_>, draft: &'d Draft<'_>) -> B
     let mut zones: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     for spec in draft.stores.iter().map(|store| &store.spec) {
         let Some(region) = &spec.region else { continue };
-        zones.entry(region).or_default().extend(spec.places.iter().filter_map(|place| place.zone.clone()));
+        zones
+            .entry(region)
+            .or_default()
+            .extend(spec.places.iter().filter_map(|place| place.zone.clone()));
     }
     for resource in &objects.files.terraform().resources {
-        let Some(known) = resource_region(resource).and_then(|region| zones.get_mut(region)) else { continue };
-        known
-            .extend(resource.texts("availability_zone availability_zones").filter(|it| is_name(it)).map(str::to_owned));
+        let Some(known) = resource_region(resource).and_then(|region| zones.get_mut(region)) else {
+            continue;
+        };
+        known.extend(
+            resource
+                .texts("availability_zone availability_zones")
+                .filter(|it| is_name(it))
+                .map(str::to_owned),
+        );
     }
     zones
 }
@@ -31,22 +40,35 @@ fn store_zones<'d>(objects: &'d NamespaceObjects<'_>, draft: &'d Draft<'_>) -> B
 fn busiest_region<'d>(drafts: &'d [Draft<'_>]) -> Option<&'d str> {
     let workloads = drafts.iter().flat_map(|draft| draft.services.values());
     let needs = workloads.filter_map(|workload| workload.fields.get("needs")?.as_object());
-    let called: BTreeSet<&str> = needs.flatten().filter_map(|(need, _)| ItemRef::store_name(need)).collect();
+    let called: BTreeSet<&str> = needs
+        .flatten()
+        .filter_map(|(need, _)| ItemRef::store_name(need))
+        .collect();
     let mut counts: BTreeMap<&str, (usize, usize)> = BTreeMap::new();
     for store in &drafts[0].stores {
         let Some(region) = &store.spec.region else { continue };
         let count = counts.entry(region).or_default();
         *count = (count.0 + usize::from(called.contains(store.name.as_str())), count.1 + 1);
     }
-    counts.into_iter().rev().max_by_key(|(_, count)| *count).map(|(region, _)| region)
+    counts
+        .into_iter()
+        .rev()
+        .max_by_key(|(_, count)| *count)
+        .map(|(region, _)| region)
 }
 
 /// The region in which the workloads run. The first draft has the providers' stores.
 pub(super) fn primary_region<'d>(objects: &'d NamespaceObjects<'_>, drafts: &'d [Draft<'_>]) -> &'d str {
     let zones = store_zones(objects, &drafts[0]);
     let seen = cluster_zones(objects, BTreeSet::new());
-    let by_zones = zones.keys().copied().find(|region| seen.iter().any(|zone| zone.starts_with(region)));
-    cluster_region(objects).or(by_zones).or_else(|| busiest_region(drafts)).unwrap_or(UNNAMED_REGION)
+    let by_zones = zones
+        .keys()
+        .copied()
+        .find(|region| seen.iter().any(|zone| zone.starts_with(region)));
+    cluster_region(objects)
+        .or(by_zones)
+        .or_else(|| busiest_region(drafts))
+        .unwrap_or(UNNAMED_REGION)
 }
 
 /// The section `regions`.
@@ -54,7 +76,9 @@ pub(super) fn import_regions(objects: &NamespaceObjects<'_>, draft: &mut Draft<'
     let mut zones = store_zones(objects, draft);
     let primary = draft.region.as_str();
     let unplaced = draft.stores.iter().filter(|store| store.spec.region.is_none());
-    let own = unplaced.flat_map(|store| &store.spec.places).filter_map(|place| place.zone.clone());
+    let own = unplaced
+        .flat_map(|store| &store.spec.places)
+        .filter_map(|place| place.zone.clone());
     let mut own = BTreeSet::from_iter(own);
     match zones.remove(primary) {
         Some(of_providers) => own.extend(of_providers),
@@ -72,7 +96,12 @@ pub(super) fn import_regions(objects: &NamespaceObjects<'_>, draft: &mut Draft<'
              state separately"
         )
     }));
-    for region in draft.stores.iter().flat_map(|store| store.spec.standbys.keys()).filter(|it| *it != primary) {
+    for region in draft
+        .stores
+        .iter()
+        .flat_map(|store| store.spec.standbys.keys())
+        .filter(|it| *it != primary)
+    {
         zones.entry(region).or_default();
     }
     let mut taken = BTreeSet::from_iter(own);

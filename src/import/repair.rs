@@ -14,20 +14,35 @@ use crate::document::{Document, Node, NodeKind, Path, Span, Step, plain};
 use crate::path;
 
 /// The fields of a service on which no verdict rests, once its needs are known.
-const INERT_FIELDS: [&str; 9] =
-    ["env", "args", "command", "order", "image", "metadata", "serviceMetadata", "serviceName", "autoscalerMetadata"];
+const INERT_FIELDS: [&str; 9] = [
+    "env",
+    "args",
+    "command",
+    "order",
+    "image",
+    "metadata",
+    "serviceMetadata",
+    "serviceName",
+    "autoscalerMetadata",
+];
 
 /// The text without the refused values; `None` if no error lies in a service, a store or a claim.
 pub(crate) fn remove_refused(document: &Document, problems: &[Diagnostic], origins: &LocatedOrigins) -> Option<String> {
     let root = &document.root;
     let text = &document.sources.first()?.text;
     let mut refused: BTreeMap<(String, String), BTreeMap<Path, &str>> = BTreeMap::new();
-    for problem in problems.iter().filter(|problem| problem.level == Level::Error && problem.id != limit::STOPPED) {
+    for problem in problems
+        .iter()
+        .filter(|problem| problem.level == Level::Error && problem.id != limit::STOPPED)
+    {
         let at = written_field(root, &problem.primary.place);
         if let [Step::Key(section), Step::Key(name), ..] = at.steps()
             && ["services", "stores", "claims"].contains(&section.as_str())
         {
-            refused.entry((section.clone(), name.clone())).or_default().insert(at.clone(), &problem.id);
+            refused
+                .entry((section.clone(), name.clone()))
+                .or_default()
+                .insert(at.clone(), &problem.id);
         }
     }
     let mut edits = BTreeMap::new();
@@ -36,7 +51,9 @@ pub(crate) fn remove_refused(document: &Document, problems: &[Diagnostic], origi
         let entry = root.get(section)?.entry(name)?;
         let mut item = plain::json(&entry.value);
         let mut out = CommentedYaml::default();
-        let object = origins.find(&path![section, name]).map(|it| format!("{}/{}", it.origin.kind, it.origin.name));
+        let object = origins
+            .find(&path![section, name])
+            .map(|it| format!("{}/{}", it.origin.kind, it.origin.name));
         for (at, id) in fields {
             let note = format!("`{at}` is left out, because hagen cannot use the value in the sources ({id})");
             out.push_comment(2, &format!("{note}."));
@@ -62,7 +79,10 @@ pub(crate) fn remove_refused(document: &Document, problems: &[Diagnostic], origi
         let mut section = entry.map_or_else(|| json!({}), |entry| plain::json(&entry.value));
         unread.into_iter().for_each(|note| append_unread(&mut section, note));
         out.push_entry(0, "assessment", &section);
-        edits.insert(entry.map_or((text.len(), text.len()), |entry| entry_lines(text, entry)), out.into_text());
+        edits.insert(
+            entry.map_or((text.len(), text.len()), |entry| entry_lines(text, entry)),
+            out.into_text(),
+        );
     }
     let mut repaired = String::new();
     let mut from = 0;
@@ -76,20 +96,31 @@ pub(crate) fn remove_refused(document: &Document, problems: &[Diagnostic], origi
 /// The first error of each service with a `kubernetes` block. Such a service loses no value: it stays adopted.
 pub(crate) fn find_refused_services(document: &Document, problems: &[Diagnostic]) -> BTreeMap<String, String> {
     let mut refused = BTreeMap::new();
-    for problem in problems.iter().filter(|problem| problem.level == Level::Error && problem.id != limit::STOPPED) {
+    for problem in problems
+        .iter()
+        .filter(|problem| problem.level == Level::Error && problem.id != limit::STOPPED)
+    {
         if let [Step::Key(section), Step::Key(name), field @ ..] =
             written_field(&document.root, &problem.primary.place).steps()
             && document.root.locate(&path![section, name, "kubernetes"]).whole
         {
             let field = path![name].join(field);
-            refused.entry(name.clone()).or_insert_with(|| format!("{} ({} at `{field}`)", problem.title, problem.id));
+            refused
+                .entry(name.clone())
+                .or_insert_with(|| format!("{} ({} at `{field}`)", problem.title, problem.id));
         }
     }
     refused
 }
 
 fn record_in_service(adopted: &mut Value, (steps, removed): (&[Step], Value), note: String, object: Option<&str>) {
-    let mut keys = steps.iter().filter_map(|step| if let Step::Key(key) = step { Some(key.as_str()) } else { None });
+    let mut keys = steps.iter().filter_map(|step| {
+        if let Step::Key(key) = step {
+            Some(key.as_str())
+        } else {
+            None
+        }
+    });
     let field = keys.find(|key| *key != "adopted").unwrap_or_default();
     // These fields only describe the workload, so it still renders as it runs.
     if !["needs", "places", "unread", "eligibleNodes", "unmanaged"].contains(&field) && adopted["unmanaged"].is_null() {
@@ -127,14 +158,18 @@ fn written_field(root: &Node, place: &Place) -> Path {
         Place::Span(span) => path_of_span(root, *span, Path::root()),
     };
     let is_field = |at: &Path| matches!(at.steps().last(), Some(Step::Key(_))) && root.locate(at).whole;
-    std::iter::successors(Some(at), Path::parent).find(is_field).unwrap_or_default()
+    std::iter::successors(Some(at), Path::parent)
+        .find(is_field)
+        .unwrap_or_default()
 }
 
 fn path_of_span(node: &Node, span: Span, at: Path) -> Path {
     let inner = match &node.kind {
         NodeKind::Scalar(_) => None,
         NodeKind::List(items) => {
-            let index = items.partition_point(|item| item.span.start <= span.start).checked_sub(1);
+            let index = items
+                .partition_point(|item| item.span.start <= span.start)
+                .checked_sub(1);
             index.map(|index| (&items[index], at.index(index)))
         }
         NodeKind::Map(entries) => {

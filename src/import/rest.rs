@@ -48,7 +48,11 @@ pub(super) fn remove_nulls(value: &mut Value) {
 
 /// The maps in a list.
 pub(super) fn maps_mut<'a>(map: &'a mut JsonFields, key: &str) -> impl Iterator<Item = &'a mut JsonFields> + use<'a> {
-    map.get_mut(key).and_then(Value::as_array_mut).into_iter().flatten().filter_map(Value::as_object_mut)
+    map.get_mut(key)
+        .and_then(Value::as_array_mut)
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_object_mut)
 }
 
 /// The labels and annotations of an object, without those that say who applied it and when.

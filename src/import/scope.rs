@@ -27,7 +27,9 @@ fn count_by_namespace(objects: &[SourceObject]) -> BTreeMap<String, usize> {
         .map(|it| [&it["metadata"]["namespace"], &it["kind"], &it["metadata"]["name"]].map(str_or_empty))
         .collect();
     let mut counts = BTreeMap::new();
-    distinct.iter().for_each(|[namespace, ..]| *counts.entry((*namespace).to_owned()).or_default() += 1);
+    distinct
+        .iter()
+        .for_each(|[namespace, ..]| *counts.entry((*namespace).to_owned()).or_default() += 1);
     counts
 }
 
@@ -59,7 +61,11 @@ pub(super) struct ImportScope {
 impl ImportScope {
     pub(super) fn new(objects: &[SourceObject], choice: NamespaceChoice<'_>) -> Self {
         let mut others = count_by_namespace(objects);
-        let named = if let NamespaceChoice::Named(name) = choice { Some(name) } else { busiest_namespace(&others) };
+        let named = if let NamespaceChoice::Named(name) = choice {
+            Some(name)
+        } else {
+            busiest_namespace(&others)
+        };
         let is_assumed = named.is_none();
         let mut namespaces = vec![named.unwrap_or("default").to_owned()];
         others.retain(|name, _| !name.is_empty() && *name != namespaces[0]);
@@ -67,7 +73,11 @@ impl ImportScope {
             namespaces.extend(others.keys().filter(|name| !name.starts_with("kube-")).cloned());
             others.retain(|name, _| name.starts_with("kube-"));
         }
-        Self { namespaces, is_assumed, others }
+        Self {
+            namespaces,
+            is_assumed,
+            others,
+        }
     }
 
     /// The position in `namespaces` of a namespace.
@@ -75,7 +85,11 @@ impl ImportScope {
         if namespace == self.namespaces[0] {
             return Some(0);
         }
-        Some(1 + self.namespaces[1..].binary_search_by_key(&namespace, String::as_str).ok()?)
+        Some(
+            1 + self.namespaces[1..]
+                .binary_search_by_key(&namespace, String::as_str)
+                .ok()?,
+        )
     }
 
     /// The position in `namespaces` of an object's namespace.
@@ -122,7 +136,8 @@ impl ImportScope {
         let texts = Arc::clone(&first.sources);
         let others = std::iter::repeat_with(|| FileSet::read_part(Arc::clone(&texts), |_| false));
         let sets = trees.into_iter().zip([first].into_iter().chain(others));
-        sets.map(|(trees, files)| files.with_objects(trees.into_values())).collect()
+        sets.map(|(trees, files)| files.with_objects(trees.into_values()))
+            .collect()
     }
 }
 
@@ -130,7 +145,11 @@ impl ImportScope {
 pub(super) fn abridge<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> String {
     const MAX_NAMED: usize = 8;
     let mut names = names.into_iter();
-    let named: Vec<String> = names.by_ref().take(MAX_NAMED).map(|name| name.as_ref().to_owned()).collect();
+    let named: Vec<String> = names
+        .by_ref()
+        .take(MAX_NAMED)
+        .map(|name| name.as_ref().to_owned())
+        .collect();
     match names.count() {
         0 => named.join(", "),
         more => format!("{} and {more} more", named.join(", ")),
@@ -141,7 +160,11 @@ pub(super) fn abridge<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> Stri
 pub(super) fn describe_unknown(objects: &[SourceObject], scope: &ImportScope) -> Vec<String> {
     let mut kinds = BTreeMap::<_, BTreeSet<&str>>::new();
     let mut lines = Vec::new();
-    for object in objects.iter().map(|it| &it.value).filter(|object| scope.position(object).is_some()) {
+    for object in objects
+        .iter()
+        .map(|it| &it.value)
+        .filter(|object| scope.position(object).is_some())
+    {
         let kind = group_and_kind(object);
         let name = object["metadata"]["name"].as_str().filter(|it| !it.is_empty());
         if name.is_some() && is_unknown(object) && object["metadata"]["ownerReferences"][0].is_null() {
@@ -151,8 +174,15 @@ pub(super) fn describe_unknown(objects: &[SourceObject], scope: &ImportScope) ->
         }
     }
     for ((group, kind), names) in kinds {
-        let group = if group.is_empty() { String::new() } else { format!(" ({group})") };
-        lines.push(format!("{kind} {}: hagen does not read this kind{group}", abridge(names)));
+        let group = if group.is_empty() {
+            String::new()
+        } else {
+            format!(" ({group})")
+        };
+        lines.push(format!(
+            "{kind} {}: hagen does not read this kind{group}",
+            abridge(names)
+        ));
     }
     lines
 }

@@ -18,9 +18,15 @@ pub(super) fn render_services(all: &BTreeMap<&str, ImportedWorkload>, conversion
             out.push_comment(2, &format!("It stays adopted: {reason}."));
         }
         let managed = conversion.and_then(|conversion| conversion.as_ref().ok());
-        managed.map_or(&service.notes, |it| &it.notes).iter().for_each(|note| out.push_comment(2, note));
+        managed
+            .map_or(&service.notes, |it| &it.notes)
+            .iter()
+            .for_each(|note| out.push_comment(2, note));
         out.push_line(&format!("  {}:", yaml_string(name)));
-        managed.map_or(&service.fields, |it| &it.fields).iter().for_each(|(key, value)| out.push_entry(4, key, value));
+        managed
+            .map_or(&service.fields, |it| &it.fields)
+            .iter()
+            .for_each(|(key, value)| out.push_entry(4, key, value));
         if managed.is_none() {
             out.push_entry(4, "adopted", &Value::Object(service.rest.clone()));
         }

@@ -8,8 +8,15 @@ use super::kinds::{group_and_kind, is_unknown, listed_kinds};
 use crate::kubernetes::tree::ObjectTree;
 
 /// The beginnings of the keys, in lower case, with which operators ask for a lasting volume.
-const STORAGE_KEYS: [&str; 7] =
-    ["volumeclaimtemplate", "persistentvolumeclaim", "storageclass", "storagesize", "disksize", "datavolume", "pvc"];
+const STORAGE_KEYS: [&str; 7] = [
+    "volumeclaimtemplate",
+    "persistentvolumeclaim",
+    "storageclass",
+    "storagesize",
+    "disksize",
+    "datavolume",
+    "pvc",
+];
 /// These keys may also name a bucket or a driver, so they count only with a size.
 const SIZED_KEYS: [&str; 5] = ["storage", "persistence", "persistentvolume", "volume", "disk"];
 /// Parts of the kinds of objects that copy data, and do not serve it.

@@ -72,9 +72,18 @@ impl<'a> RelatedObjects<'a> {
                 services.entry(label).or_default().push((name, service));
             }
         }
-        let scalers = objects.of_kind("ScaledObject").chain(objects.of_kind("HorizontalPodAutoscaler"));
-        let target = |item: &'a Value| (item["kind"].as_str().unwrap_or("Deployment"), str_or_empty(&item["name"]));
-        let scalers = scalers.map(|(_, item)| (target(&item["spec"]["scaleTargetRef"]), item)).collect();
+        let scalers = objects
+            .of_kind("ScaledObject")
+            .chain(objects.of_kind("HorizontalPodAutoscaler"));
+        let target = |item: &'a Value| {
+            (
+                item["kind"].as_str().unwrap_or("Deployment"),
+                str_or_empty(&item["name"]),
+            )
+        };
+        let scalers = scalers
+            .map(|(_, item)| (target(&item["spec"]["scaleTargetRef"]), item))
+            .collect();
         let mut routes: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
         for kind in ["Ingress", "HTTPRoute"] {
             for (name, route) in objects.of_kind(kind) {
@@ -83,7 +92,12 @@ impl<'a> RelatedObjects<'a> {
                 }
             }
         }
-        Self { services, scalers, routes, used: BTreeSet::new() }
+        Self {
+            services,
+            scalers,
+            routes,
+            used: BTreeSet::new(),
+        }
     }
 
     /// The Services that select these pods.
@@ -94,7 +108,11 @@ impl<'a> RelatedObjects<'a> {
             .flatten()
             .filter_map(|(key, value)| self.services.get(&(key.as_str(), str_or_empty(value))));
         let selects = |item: &(&str, &Value)| {
-            item.1["spec"]["selector"].as_object().into_iter().flatten().all(|(key, value)| labels[key] == *value)
+            item.1["spec"]["selector"]
+                .as_object()
+                .into_iter()
+                .flatten()
+                .all(|(key, value)| labels[key] == *value)
         };
         near.flatten().copied().filter(selects).collect()
     }
@@ -124,7 +142,10 @@ impl ImportedWorkload {
         };
         if let Some(why) = &controller.unmanaged {
             insert_nonempty(&mut own.rest, "unmanaged", format!("{}/{}", own.kind, own.name));
-            own.notes.push(format!("hagen assesses {} {}, but does not render it: {why}.", own.kind, own.name));
+            own.notes.push(format!(
+                "hagen assesses {} {}, but does not render it: {why}.",
+                own.kind, own.name
+            ));
         }
         rest::strip_pod_defaults(&mut pod);
         own.extract_credentials(&mut pod, name);
@@ -138,7 +159,11 @@ impl ImportedWorkload {
         };
         rest::remove_defaults(&mut pod, &json!({"containers": []}));
         rest::remove_defaults(&mut first, &json!({"name": name}));
-        insert_nonempty(&mut own.rest, "kind", matches!(kind, "StatefulSet" | "DaemonSet").then_some(kind));
+        insert_nonempty(
+            &mut own.rest,
+            "kind",
+            matches!(kind, "StatefulSet" | "DaemonSet").then_some(kind),
+        );
         container::import_image(&mut first, &mut own.fields, &mut own.rest);
         container::import_command(&mut first, &mut own.fields);
         [&mut spec, &mut job].into_iter().for_each(rest::strip_spec_defaults);
@@ -166,7 +191,12 @@ impl ImportedWorkload {
         insert_nonempty(&mut job_template, "spec", job);
         rest::remove_defaults(&mut job_template, &json!({"metadata": {}}));
         insert_nonempty(&mut spec, "jobTemplate", job_template);
-        for (key, part) in [("container", first), ("pod", pod), ("podMetadata", metadata), ("spec", spec)] {
+        for (key, part) in [
+            ("container", first),
+            ("pod", pod),
+            ("podMetadata", metadata),
+            ("spec", spec),
+        ] {
             insert_nonempty(&mut own.rest, key, part);
         }
         for field in [&mut own.fields, &mut own.rest]
@@ -174,11 +204,14 @@ impl ImportedWorkload {
             .flat_map(credentials::remove_remaining)
             .collect::<BTreeSet<_>>()
         {
-            own.notes
-                .push(format!("`{field}` is left out, because it holds a credential. Add it again before you apply."));
+            own.notes.push(format!(
+                "`{field}` is left out, because it holds a credential. Add it again before you apply."
+            ));
         }
         let unfilled = own.rest.values().flat_map(find_placeholders).collect::<BTreeSet<_>>();
-        let notes = unfilled.into_iter().map(|word| format!("`{word}` looks like a placeholder. It is kept as it is."));
+        let notes = unfilled
+            .into_iter()
+            .map(|word| format!("`{word}` looks like a placeholder. It is kept as it is."));
         own.notes.extend(notes);
         own.note_public_routes(related);
         if !hook.is_empty() {
@@ -194,7 +227,13 @@ impl ImportedWorkload {
 
     pub(super) fn pod_in<'a>(&'a self, objects: &NamespaceObjects<'a>) -> WorkloadPod<'a, Value> {
         let object = objects.find(&self.kind, &self.name);
-        WorkloadPod { kind: &self.kind, name: &self.name, namespace: objects.namespace, object, spec: &self.pod }
+        WorkloadPod {
+            kind: &self.kind,
+            name: &self.name,
+            namespace: objects.namespace,
+            object,
+            spec: &self.pod,
+        }
     }
 
     fn extract_credentials(&mut self, pod: &mut JsonFields, name: &str) {
@@ -209,18 +248,33 @@ impl ImportedWorkload {
     }
 
     fn note_public_routes(&mut self, related: &RelatedObjects<'_>) {
-        let routes = self.addresses.iter().filter_map(|address| related.routes.get(address.as_str())).flatten();
-        let found: Vec<&str> = routes.map(String::as_str).collect::<BTreeSet<_>>().into_iter().collect();
+        let routes = self
+            .addresses
+            .iter()
+            .filter_map(|address| related.routes.get(address.as_str()))
+            .flatten();
+        let found: Vec<&str> = routes
+            .map(String::as_str)
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .collect();
         if !found.is_empty() {
             insert_nonempty(&mut self.rest, "exposed", true);
-            self.notes.push(format!("It is exposed through {}, which hagen does not manage.", found.join(", ")));
+            self.notes.push(format!(
+                "It is exposed through {}, which hagen does not manage.",
+                found.join(", ")
+            ));
         }
     }
 
     fn import_cron_job(&mut self, spec: &mut JsonFields, job: &mut JsonFields) -> Result<(), String> {
         let written = spec.get("schedule").map_or("", str_or_empty).to_owned();
         let plain = written.split_whitespace().collect::<Vec<_>>().join(" ");
-        if Schedule::parse(&plain).ok().and_then(|item| item.longest_gap()).is_none() {
+        if Schedule::parse(&plain)
+            .ok()
+            .and_then(|item| item.longest_gap())
+            .is_none()
+        {
             return Err(format!("hagen does not understand its schedule `{written}`"));
         }
         if cron::job_schedule(&plain) == written {
@@ -231,8 +285,15 @@ impl ImportedWorkload {
         insert_nonempty(&mut self.fields, "schedule", plain);
         let mut settings = take_job_settings(job);
         let concurrency = take_if(spec, "concurrencyPolicy", |item| item.as_str().map(str::to_lowercase));
-        insert_nonempty(&mut settings, "concurrency", concurrency.unwrap_or_else(|| "allow".to_owned()));
-        rest::remove_defaults(spec, &json!({"successfulJobsHistoryLimit": 3, "failedJobsHistoryLimit": 1}));
+        insert_nonempty(
+            &mut settings,
+            "concurrency",
+            concurrency.unwrap_or_else(|| "allow".to_owned()),
+        );
+        rest::remove_defaults(
+            spec,
+            &json!({"successfulJobsHistoryLimit": 3, "failedJobsHistoryLimit": 1}),
+        );
         insert_nonempty(&mut self.fields, "job", settings);
         Ok(())
     }
@@ -251,11 +312,19 @@ impl ImportedWorkload {
     fn import_selector(&mut self, spec: &mut JsonFields, metadata: &mut JsonFields) -> Result<Value, String> {
         let whole = take_map(spec, "selector");
         let mut labels = take_map(metadata, "labels");
-        let selector = whole.get("matchLabels").and_then(Value::as_object).unwrap_or(&labels).clone();
+        let selector = whole
+            .get("matchLabels")
+            .and_then(Value::as_object)
+            .unwrap_or(&labels)
+            .clone();
         if selector.is_empty() || whole.is_empty() {
             return Err("it has no selector".to_owned());
         }
-        insert_nonempty(spec, "selector", whole.contains_key("matchExpressions").then_some(whole));
+        insert_nonempty(
+            spec,
+            "selector",
+            whole.contains_key("matchExpressions").then_some(whole),
+        );
         labels.retain(|key, _| !selector.contains_key(key));
         insert_nonempty(metadata, "labels", labels);
         Ok(selector.into())
@@ -279,7 +348,11 @@ impl ImportedWorkload {
             !is_rendered || !related.used.contains(service_name) && item["metadata"]["ownerReferences"][0].is_null()
         });
         let Some((own, service)) = free.min_by_key(|(service_name, item)| {
-            (*service_name != name, item["spec"]["clusterIP"] == "None", *service_name)
+            (
+                *service_name != name,
+                item["spec"]["clusterIP"] == "None",
+                *service_name,
+            )
         }) else {
             return;
         };
@@ -290,11 +363,17 @@ impl ImportedWorkload {
         rest::strip_service_defaults(&mut spec, service["metadata"]["uid"].is_string());
         rest::remove_defaults(&mut spec, &json!({"selector": selector}));
         if let Some(first) = rest::maps_mut(&mut spec, "ports").next()
-            && let Some(port) = first.get("port").and_then(Value::as_u64).filter(|_| !first.contains_key("protocol"))
+            && let Some(port) = first
+                .get("port")
+                .and_then(Value::as_u64)
+                .filter(|_| !first.contains_key("protocol"))
             && let Some(target) = port_number(container, first.get("targetPort").unwrap_or(&port.into()))
         {
             first.retain(|key, value| key != "port" && (key != "targetPort" || value.is_string()));
-            let called = first.get("appProtocol").or_else(|| first.get("name")).map_or("", str_or_empty);
+            let called = first
+                .get("appProtocol")
+                .or_else(|| first.get("name"))
+                .map_or("", str_or_empty);
             let protocol = ["grpc", "tcp"].into_iter().find(|item| called.starts_with(item));
             insert_nonempty(&mut self.fields, "port", target);
             insert_nonempty(&mut self.fields, "servicePort", (port != target).then_some(port));
@@ -316,7 +395,13 @@ impl ImportedWorkload {
                 || !array_or_empty(&item["metadata"]["ownerReferences"]).is_empty()
         });
         let written = take_if(spec, "replicas", |item| {
-            item.as_u64().filter(|count| if *count == 0 { may_idle } else { *count <= 10_000 || scaler.is_some() })
+            item.as_u64().filter(|count| {
+                if *count == 0 {
+                    may_idle
+                } else {
+                    *count <= 10_000 || scaler.is_some()
+                }
+            })
         });
         if spec.get("replicas").is_some_and(|count| *count == 0) {
             self.notes.push(
@@ -354,14 +439,22 @@ impl ImportedWorkload {
             );
         }
         if kind == "DaemonSet" {
-            self.notes.push("A DaemonSet has one pod on each node, regardless of `replicas`.".to_owned());
+            self.notes
+                .push("A DaemonSet has one pod on each node, regardless of `replicas`.".to_owned());
         }
         insert_nonempty(&mut self.fields, "replicas", replicas);
         let strategy = spec.get("strategy").cloned().unwrap_or_default();
         let count = |key: &str, round: u64| match &strategy["rollingUpdate"][key] {
             Value::Number(number) => number.as_u64().unwrap_or(1),
             share => {
-                (least * str_or_empty(share).trim_end_matches('%').parse::<u64>().unwrap_or(25).min(1000) + round) / 100
+                (least
+                    * str_or_empty(share)
+                        .trim_end_matches('%')
+                        .parse::<u64>()
+                        .unwrap_or(25)
+                        .min(1000)
+                    + round)
+                    / 100
             }
         };
         let (unavailable, surge) = if strategy["type"] == "Recreate" {
@@ -390,25 +483,37 @@ impl ImportedWorkload {
             json!({"zone": mode("topology.kubernetes.io/zone"), "node": mode("kubernetes.io/hostname")}),
         );
         let tolerations = pod.get("tolerations").map_or(&[][..], array_or_empty);
-        let lost = tolerations.iter().find(|item| item["key"] == "node.kubernetes.io/unreachable");
+        let lost = tolerations
+            .iter()
+            .find(|item| item["key"] == "node.kubernetes.io/unreachable");
         insert_nonempty(
             &mut self.fields,
             "toleration",
-            lost.and_then(|item| duration_text(&item["tolerationSeconds"])).unwrap_or_else(|| "5m".to_owned()),
+            lost.and_then(|item| duration_text(&item["tolerationSeconds"]))
+                .unwrap_or_else(|| "5m".to_owned()),
         );
         let hook = container.get("lifecycle").map(|item| &item["preStop"]);
         let exec_sleep = |hook: &Value| {
-            let line: Vec<&str> = array_or_empty(&hook["exec"]["command"]).iter().map(str_or_empty).collect();
+            let line: Vec<&str> = array_or_empty(&hook["exec"]["command"])
+                .iter()
+                .map(str_or_empty)
+                .collect();
             line.join(" ").rsplit_once("sleep ")?.1.trim().parse::<u64>().ok()
         };
-        let wait = hook.and_then(|hook| hook["sleep"]["seconds"].as_u64().or_else(|| exec_sleep(hook))).unwrap_or(0);
-        insert_nonempty(&mut self.fields, "shutdown", json!({"drain": duration_text(&wait.into())}));
+        let wait = hook
+            .and_then(|hook| hook["sleep"]["seconds"].as_u64().or_else(|| exec_sleep(hook)))
+            .unwrap_or(0);
+        insert_nonempty(
+            &mut self.fields,
+            "shutdown",
+            json!({"drain": duration_text(&wait.into())}),
+        );
     }
 
     fn import_grace_period(&mut self, pod: &mut JsonFields) {
-        if let Some(grace) =
-            take_if(pod, "terminationGracePeriodSeconds", |item| duration_text(item).filter(|_| *item != 0))
-        {
+        if let Some(grace) = take_if(pod, "terminationGracePeriodSeconds", |item| {
+            duration_text(item).filter(|_| *item != 0)
+        }) {
             self.fields.entry("shutdown").or_insert_with(|| json!({"drain": "0s"}))["grace"] = grace.into();
         }
     }
@@ -420,15 +525,22 @@ fn backend_services(value: &Value) -> Vec<&str> {
         .into_iter()
         .chain(array_or_empty(&value["backendRefs"]))
         .filter_map(|item| item["name"].as_str());
-    let inner = array_or_empty(value).iter().chain(value.as_object().into_iter().flat_map(JsonFields::values));
+    let inner = array_or_empty(value)
+        .iter()
+        .chain(value.as_object().into_iter().flat_map(JsonFields::values));
     names.chain(inner.flat_map(backend_services)).collect()
 }
 
 /// The texts in a value that may never have been filled in.
 fn find_placeholders(value: &Value) -> Vec<&str> {
     let placeholder = value.as_str().filter(|text| is_placeholder(text));
-    let inner = array_or_empty(value).iter().chain(value.as_object().into_iter().flat_map(JsonFields::values));
-    placeholder.into_iter().chain(inner.flat_map(find_placeholders)).collect()
+    let inner = array_or_empty(value)
+        .iter()
+        .chain(value.as_object().into_iter().flat_map(JsonFields::values));
+    placeholder
+        .into_iter()
+        .chain(inner.flat_map(find_placeholders))
+        .collect()
 }
 
 /// The settings of one run of a job.
@@ -437,7 +549,9 @@ fn take_job_settings(job: &mut JsonFields) -> JsonFields {
     insert_nonempty(
         &mut settings,
         "deadline",
-        take_if(job, "activeDeadlineSeconds", |item| duration_text(item).filter(|_| *item != 0)),
+        take_if(job, "activeDeadlineSeconds", |item| {
+            duration_text(item).filter(|_| *item != 0)
+        }),
     );
     insert_nonempty(
         &mut settings,
@@ -458,9 +572,14 @@ fn utilization_targets(scaler: &Value) -> Option<JsonFields> {
     }
     let target = |metric: &Value| {
         let name = Some(str_or_empty(&metric["resource"]["name"])).filter(|name| ["cpu", "memory"].contains(name))?;
-        let share =
-            metric["resource"]["target"]["averageUtilization"].as_u64().filter(|share| (1..=100).contains(share))?;
+        let share = metric["resource"]["target"]["averageUtilization"]
+            .as_u64()
+            .filter(|share| (1..=100).contains(share))?;
         Some((name.to_owned(), format!("{share}%").into()))
     };
-    array_or_empty(&spec["metrics"]).iter().map(target).collect::<Option<JsonFields>>().filter(|all| !all.is_empty())
+    array_or_empty(&spec["metrics"])
+        .iter()
+        .map(target)
+        .collect::<Option<JsonFields>>()
+        .filter(|all| !all.is_empty())
 }

@@ -19,11 +19,18 @@ const PROBE_SETTINGS: [(&str, &str); 4] = [
 ];
 
 /// The fields of a pod that `adopted.pod` keeps and that limit where it may run.
-const PLACEMENT_FIELDS: [&str; 5] =
-    ["affinity", "nodeName", "nodeSelector", "tolerations", "topologySpreadConstraints"];
+const PLACEMENT_FIELDS: [&str; 5] = [
+    "affinity",
+    "nodeName",
+    "nodeSelector",
+    "tolerations",
+    "topologySpreadConstraints",
+];
 
 fn replica_advice(spec: &Value, pod: &Value) -> &'static str {
-    let mounts_claim = array_or_empty(&pod["volumes"]).iter().any(|volume| volume["persistentVolumeClaim"].is_object());
+    let mounts_claim = array_or_empty(&pod["volumes"])
+        .iter()
+        .any(|volume| volume["persistentVolumeClaim"].is_object());
     if mounts_claim || !array_or_empty(&spec["volumeClaimTemplates"]).is_empty() {
         "run a second pod in another zone, if the program can replicate or share its data"
     } else {
@@ -34,7 +41,11 @@ fn replica_advice(spec: &Value, pod: &Value) -> &'static str {
 /// Records the origins of the service `name`. `scaler` is the autoscaler that sets its replicas.
 fn add_workload_origins(origins: &mut Origins, name: &str, object: &Value, scaler: Option<&Value>) {
     let within = |object: &Value, field: &str| {
-        Origin::new(str_or_empty(&object["kind"]), str_or_empty(&object["metadata"]["name"]), field)
+        Origin::new(
+            str_or_empty(&object["kind"]),
+            str_or_empty(&object["metadata"]["name"]),
+            field,
+        )
     };
     let kind = str_or_empty(&object["kind"]);
     let spec = &object["spec"];
@@ -58,15 +69,24 @@ fn add_workload_origins(origins: &mut Origins, name: &str, object: &Value, scale
             origin = origin.advice("add a liveness probe that needs an answer (`httpGet`, `grpc` or `exec`)");
         }
         add(&format!("probes.{purpose}"), origin);
-        for (own, theirs) in PROBE_SETTINGS.into_iter().filter(|_| pod["containers"][0][&probe].is_object()) {
-            add(&format!("probes.{purpose}.{own}"), in_pod(&format!("containers[0].{probe}.{theirs}")));
+        for (own, theirs) in PROBE_SETTINGS
+            .into_iter()
+            .filter(|_| pod["containers"][0][&probe].is_object())
+        {
+            add(
+                &format!("probes.{purpose}.{own}"),
+                in_pod(&format!("containers[0].{probe}.{theirs}")),
+            );
         }
     }
     if kind == "DaemonSet" {
         return;
     }
     if kind == "Pod" {
-        return add("replicas.min", within(object, "").advice("run it in a Deployment, which replaces lost pods"));
+        return add(
+            "replicas.min",
+            within(object, "").advice("run it in a Deployment, which replaces lost pods"),
+        );
     }
     let replicas = match scaler {
         Some(scaler) if scaler["kind"] == "ScaledObject" => within(scaler, "spec.minReplicaCount"),
@@ -75,25 +95,52 @@ fn add_workload_origins(origins: &mut Origins, name: &str, object: &Value, scale
     };
     add("replicas.min", replicas.advice(replica_advice(spec, pod)));
     let spread = in_pod("topologySpreadConstraints");
-    add("spread.zone", spread.clone().advice("spread the pods by `topology.kubernetes.io/zone`"));
-    add("spread.node", spread.clone().advice("spread the pods by `kubernetes.io/hostname`"));
+    add(
+        "spread.zone",
+        spread
+            .clone()
+            .advice("spread the pods by `topology.kubernetes.io/zone`"),
+    );
+    add(
+        "spread.node",
+        spread.clone().advice("spread the pods by `kubernetes.io/hostname`"),
+    );
     add("spread", spread);
     if kind == "Deployment" {
-        add("rollout.maxSurge", within(object, "spec.strategy.rollingUpdate.maxSurge"));
+        add(
+            "rollout.maxSurge",
+            within(object, "spec.strategy.rollingUpdate.maxSurge"),
+        );
         let advice = "let the rollout stop an old pod first, or use the strategy `Recreate`";
-        add("rollout.maxUnavailable", within(object, "spec.strategy.rollingUpdate.maxUnavailable").advice(advice));
+        add(
+            "rollout.maxUnavailable",
+            within(object, "spec.strategy.rollingUpdate.maxUnavailable").advice(advice),
+        );
     }
 }
 
 pub(super) fn record_origins(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_>) {
     // KEDA overwrites the autoscaler that it creates, so its own object wins.
-    let scalers = objects.of_kind("HorizontalPodAutoscaler").chain(objects.of_kind("ScaledObject"));
+    let scalers = objects
+        .of_kind("HorizontalPodAutoscaler")
+        .chain(objects.of_kind("ScaledObject"));
     let scalers = BTreeMap::from_iter(scalers.map(|(_, scaler)| {
         let target = &scaler["spec"]["scaleTargetRef"];
-        ((target["kind"].as_str().unwrap_or("Deployment"), str_or_empty(&target["name"])), scaler)
+        (
+            (
+                target["kind"].as_str().unwrap_or("Deployment"),
+                str_or_empty(&target["name"]),
+            ),
+            scaler,
+        )
     }));
     for (name, workload) in &draft.services {
         let key = (workload.kind.as_str(), workload.name.as_str());
-        add_workload_origins(&mut draft.origins, name, objects.find(key.0, key.1), scalers.get(&key).copied());
+        add_workload_origins(
+            &mut draft.origins,
+            name,
+            objects.find(key.0, key.1),
+            scalers.get(&key).copied(),
+        );
     }
 }

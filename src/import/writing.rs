@@ -14,7 +14,9 @@ fn flow_style(value: &Value) -> String {
         Value::String(text) => yaml_string(text),
         Value::Array(items) => format!("[{}]", items.iter().map(flow_style).collect::<Vec<_>>().join(", ")),
         Value::Object(map) => {
-            let entries = map.iter().map(|(key, value)| format!("{}: {}", yaml_string(key), flow_style(value)));
+            let entries = map
+                .iter()
+                .map(|(key, value)| format!("{}: {}", yaml_string(key), flow_style(value)));
             format!("{{{}}}", entries.collect::<Vec<_>>().join(", "))
         }
         other => other.to_string(),
@@ -32,7 +34,10 @@ impl CommentedYaml {
 
     /// Names in a comment come from the sources, so nothing in them may end the line.
     pub(super) fn push_comment(&mut self, indent: usize, text: &str) {
-        let text = text.replace(|c: char| c.is_control() || matches!(c, '\u{2028}' | '\u{2029}' | '\u{feff}'), " ");
+        let text = text.replace(
+            |c: char| c.is_control() || matches!(c, '\u{2028}' | '\u{2029}' | '\u{feff}'),
+            " ",
+        );
         self.push_line(format!("{:indent$}# {text}", "").trim_end());
     }
 
@@ -45,11 +50,14 @@ impl CommentedYaml {
         match value {
             Value::Object(map) if short.len() > WIDTH && !map.is_empty() => {
                 self.push_line(&start);
-                map.iter().for_each(|(key, value)| self.push_entry(indent + 2, key, value));
+                map.iter()
+                    .for_each(|(key, value)| self.push_entry(indent + 2, key, value));
             }
             Value::Array(items) if short.len() > WIDTH && !items.is_empty() => {
                 self.push_line(&start);
-                items.iter().for_each(|item| self.push_value(format!("{:indent$}  -", ""), indent + 2, item));
+                items
+                    .iter()
+                    .for_each(|item| self.push_value(format!("{:indent$}  -", ""), indent + 2, item));
             }
             _ => self.push_line(&short),
         }

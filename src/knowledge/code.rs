@@ -21,7 +21,10 @@ const FORMS: [&str; 5] = [
 /// A reference, the methods that are called on it, and what may follow where the value ends.
 static REFERENCE: LazyLock<Option<Regex>> = LazyLock::new(|| {
     let forms = FORMS.join("|").replace('Q', r#"(?:\\?["'])"#);
-    Regex::new(&format!(r#"^(?:{forms})(?:\.[A-Za-z_]+\(\))*[ \t]*(?:$|[,;)}}\r\n#"'])"#)).ok()
+    Regex::new(&format!(
+        r#"^(?:{forms})(?:\.[A-Za-z_]+\(\))*[ \t]*(?:$|[,;)}}\r\n#"'])"#
+    ))
+    .ok()
 });
 static CALL: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r#"^(?:process\.env\.|[A-Za-z_][\w.]*[\[(]b?\\?["'])"#).ok());
@@ -42,12 +45,18 @@ pub(crate) fn is_reference(text: &str, at: usize) -> bool {
     let before = &text[text.ceil_char_boundary(at.saturating_sub(LOOKBACK))..at];
     let value = &text[at..];
     starts_with_reference(value)
-        || NAME.as_ref().and_then(|form| form.captures(value)).is_some_and(|name| is_fetched(before, &name[1]))
+        || NAME
+            .as_ref()
+            .and_then(|form| form.captures(value))
+            .is_some_and(|name| is_fetched(before, &name[1]))
 }
 
 /// Whether a text assigns references to a variable, and nothing else.
 fn is_fetched(text: &str, name: &str) -> bool {
-    let all = ASSIGNMENT.iter().flat_map(|form| form.captures_iter(text)).filter(|found| &found[1] == name);
+    let all = ASSIGNMENT
+        .iter()
+        .flat_map(|form| form.captures_iter(text))
+        .filter(|found| &found[1] == name);
     let mut values = all.filter_map(|found| Some(&text[found.get(0)?.end()..])).peekable();
     values.peek().is_some() && values.all(starts_with_reference)
 }

@@ -11,8 +11,13 @@ use super::quantities::go_duration;
 use super::units::Duration;
 
 /// The fields of a cron time, with the values that each may take.
-const FIELDS: [(&str, u8, u8); 5] =
-    [("minute", 0, 59), ("hour", 0, 23), ("day of the month", 1, 31), ("month", 1, 12), ("day of the week", 0, 7)];
+const FIELDS: [(&str, u8, u8); 5] = [
+    ("minute", 0, 59),
+    ("hour", 0, 23),
+    ("day of the month", 1, 31),
+    ("month", 1, 12),
+    ("day of the week", 0, 7),
+];
 
 /// The field of the days of the month.
 const DAY: usize = 2;
@@ -41,7 +46,10 @@ impl Schedule {
         let numeric = to_numeric(text)?;
         let words: Vec<&str> = numeric.split_whitespace().collect();
         if words.len() != FIELDS.len() {
-            return Err(format!("a cron schedule needs five fields, but this one has {}", words.len()));
+            return Err(format!(
+                "a cron schedule needs five fields, but this one has {}",
+                words.len()
+            ));
         }
         let mut sets: TimeBox = Default::default();
         for (at, (word, (name, low, high))) in words.iter().zip(FIELDS).enumerate() {
@@ -59,7 +67,9 @@ impl Schedule {
         let mut by_weekday = sets;
         by_day[WEEKDAY] = full(WEEKDAY);
         by_weekday[DAY] = full(DAY);
-        Ok(Self { boxes: vec![by_day, by_weekday] })
+        Ok(Self {
+            boxes: vec![by_day, by_weekday],
+        })
     }
 
     /// The longest time between two runs, over four years; `None` for a time that comes at most once in them.
@@ -69,7 +79,10 @@ impl Schedule {
         let mut last = None::<u64>;
         let mut longest = None::<u64>;
         // A schedule that ignores the date repeats every week, so two weeks hold all of its gaps.
-        let weekly = self.boxes.iter().all(|times| times[DAY] == full(DAY) && times[MONTH] == full(MONTH));
+        let weekly = self
+            .boxes
+            .iter()
+            .all(|times| times[DAY] == full(DAY) && times[MONTH] == full(MONTH));
         let daily = weekly && self.boxes.iter().all(|times| times[WEEKDAY] == full(WEEKDAY));
         let day_count = match (weekly, daily) {
             (_, true) => 2,
@@ -91,7 +104,12 @@ impl Schedule {
                         .iter()
                         .flat_map(move |hour| minutes.iter().map(move |m| u64::from(*hour) * 60 + u64::from(*m)))
                 };
-                boxes.iter().flat_map(minutes_of_box).collect::<BTreeSet<u64>>().into_iter().collect()
+                boxes
+                    .iter()
+                    .flat_map(minutes_of_box)
+                    .collect::<BTreeSet<u64>>()
+                    .into_iter()
+                    .collect()
             });
             for minute in minutes {
                 let now = number as u64 * 1440 + *minute;
@@ -117,7 +135,10 @@ impl Schedule {
 /// `None` stands for a schedule that runs at most once in four years.
 pub(crate) fn schedule_gap(text: &str) -> Result<Option<Duration>, String> {
     let text = text.trim();
-    let text = text.split_once(' ').filter(|(zone, _)| zone.contains("TZ=")).map_or(text, |(_, time)| time);
+    let text = text
+        .split_once(' ')
+        .filter(|(zone, _)| zone.contains("TZ="))
+        .map_or(text, |(_, time)| time);
     if let Some(period) = text.strip_prefix("@every ") {
         let period = go_duration(period.trim()).ok_or("`@every` takes hours, minutes and seconds, such as `24h`")?;
         return Ok(Some(Duration::from_secs(period.as_secs())));
@@ -130,22 +151,43 @@ pub(crate) fn refusal_by_kubernetes(text: &str) -> Option<&'static str> {
     let fields: Vec<&str> = text.split_whitespace().filter(|field| !field.contains("TZ=")).collect();
     let first = fields.first()?;
     if first.starts_with('@') {
-        return first.contains(char::is_uppercase).then_some("words such as `@daily` must be in lower case");
+        return first
+            .contains(char::is_uppercase)
+            .then_some("words such as `@daily` must be in lower case");
     }
-    let mut names = fields.iter().flat_map(|field| field.split(|c: char| !c.is_ascii_alphabetic()));
+    let mut names = fields
+        .iter()
+        .flat_map(|field| field.split(|c: char| !c.is_ascii_alphabetic()));
     if names.any(|name| name.len() > SHORT_NAME) {
         return Some("days and months must have three letters, such as `MON`");
     }
-    let ends_on_seven = |part: &str| numeric_part(part, WEEKDAY).split('/').next().is_some_and(|it| it.ends_with('7'));
-    fields.last()?.split(',').any(ends_on_seven).then_some("Sunday is day 0, so it cannot be 7 or end a range")
+    let ends_on_seven = |part: &str| {
+        numeric_part(part, WEEKDAY)
+            .split('/')
+            .next()
+            .is_some_and(|it| it.ends_with('7'))
+    };
+    fields
+        .last()?
+        .split(',')
+        .any(ends_on_seven)
+        .then_some("Sunday is day 0, so it cannot be 7 or end a range")
 }
 
 /// A cron time in which Sunday is only 0. Kubernetes, CloudNativePG and GitHub refuse 7.
 pub(crate) fn to_portable(time: &str) -> String {
     let mut fields: Vec<String> = time.split_whitespace().map(str::to_owned).collect();
-    if let Some(days) = fields.last_mut().filter(|days| !days.starts_with('*') && days.contains(['7', '/'])) {
+    if let Some(days) = fields
+        .last_mut()
+        .filter(|days| !days.starts_with('*') && days.contains(['7', '/']))
+    {
         let parsed = Schedule::parse(&format!("0 0 * * {days}")).unwrap_or_default();
-        let numbers: Vec<String> = parsed.boxes.iter().flat_map(|[.., days]| days).map(u8::to_string).collect();
+        let numbers: Vec<String> = parsed
+            .boxes
+            .iter()
+            .flat_map(|[.., days]| days)
+            .map(u8::to_string)
+            .collect();
         *days = numbers.join(",");
     }
     fields.join(" ")
@@ -164,9 +206,19 @@ pub(crate) fn to_numeric(time: &str) -> Result<String, String> {
         }
         _ => time,
     };
-    let field =
-        |(at, field): (usize, &str)| field.split(',').map(|part| numeric_part(part, at)).collect::<Vec<_>>().join(",");
-    Ok(whole.split_whitespace().enumerate().map(field).collect::<Vec<_>>().join(" "))
+    let field = |(at, field): (usize, &str)| {
+        field
+            .split(',')
+            .map(|part| numeric_part(part, at))
+            .collect::<Vec<_>>()
+            .join(",")
+    };
+    Ok(whole
+        .split_whitespace()
+        .enumerate()
+        .map(field)
+        .collect::<Vec<_>>()
+        .join(" "))
 }
 
 /// One item of a field's list with numbers for its names. A step is never a name.
@@ -178,7 +230,10 @@ fn numeric_part(part: &str, at: usize) -> String {
     };
     let value = |text: &str| {
         let start = text.to_ascii_lowercase();
-        match names.split_whitespace().position(|name| start.len() >= SHORT_NAME && name.starts_with(&start)) {
+        match names
+            .split_whitespace()
+            .position(|name| start.len() >= SHORT_NAME && name.starts_with(&start))
+        {
             Some(place) => (place + usize::from(at == MONTH)).to_string(),
             None if text == "?" => "*".to_owned(),
             None => text.to_owned(),
@@ -205,14 +260,28 @@ pub(crate) fn job_schedule(time: &str) -> String {
     }
     let numbers = to_numeric(time).unwrap_or_default();
     let portable = to_portable(&numbers);
-    let has_long_name = words.split(|c: char| !c.is_ascii_alphabetic()).any(|name| name.len() > SHORT_NAME);
-    if has_long_name || portable != numbers { portable } else { words }
+    let has_long_name = words
+        .split(|c: char| !c.is_ascii_alphabetic())
+        .any(|name| name.len() > SHORT_NAME);
+    if has_long_name || portable != numbers {
+        portable
+    } else {
+        words
+    }
 }
 
 /// Day, month and day of the week of four years, which hold every length of a month.
 fn calendar_days() -> impl Iterator<Item = [u8; 3]> {
-    let dates = NaiveDate::from_ymd_opt(2024, 1, 1).into_iter().flat_map(|first| first.iter_days().take(4 * 365 + 1));
-    dates.map(|date| [date.day() as u8, date.month() as u8, date.weekday().num_days_from_sunday() as u8])
+    let dates = NaiveDate::from_ymd_opt(2024, 1, 1)
+        .into_iter()
+        .flat_map(|first| first.iter_days().take(4 * 365 + 1));
+    dates.map(|date| {
+        [
+            date.day() as u8,
+            date.month() as u8,
+            date.weekday().num_days_from_sunday() as u8,
+        ]
+    })
 }
 
 /// All values of a field; Sunday is 0 only.
@@ -243,7 +312,9 @@ fn subtract_box(times: &TimeBox, taken: &TimeBox) -> Vec<TimeBox> {
 /// One field: lists, ranges and steps.
 fn parse_field(word: &str, low: u8, high: u8) -> Result<BTreeSet<u8>, String> {
     let number = |text: &str| -> Result<u8, String> {
-        let value: u8 = text.parse().map_err(|_| format!("`{text}` is not a number from {low} to {high}"))?;
+        let value: u8 = text
+            .parse()
+            .map_err(|_| format!("`{text}` is not a number from {low} to {high}"))?;
         if (low..=high).contains(&value) {
             Ok(value)
         } else {
@@ -301,12 +372,19 @@ mod tests {
         for (written, numeric, of_job) in [
             ("@Daily", "0 0 * * *", "@daily"),
             ("0  2 ? * sun\n", "0 2 * * 0", "0 2 ? * sun"),
-            ("0 2 * JAN-Mar,dec MON-FRI/2", "0 2 * 1-3,12 1-5/2", "0 2 * 1-3,12 1,3,5"),
+            (
+                "0 2 * JAN-Mar,dec MON-FRI/2",
+                "0 2 * 1-3,12 1-5/2",
+                "0 2 * 1-3,12 1,3,5",
+            ),
             ("0 2 * * SAT-SUN", "0 2 * * 6-7", "0 2 * * 0,6"),
             ("0 2 * * SUN-SUN", "0 2 * * 0-0", "0 2 * * SUN-SUN"),
             ("0 2 * Sept Monday,thurs", "0 2 * 9 1,4", "0 2 * 9 1,4"),
         ] {
-            assert_eq!((to_numeric(written).as_deref(), job_schedule(written).as_str()), (Ok(numeric), of_job));
+            assert_eq!(
+                (to_numeric(written).as_deref(), job_schedule(written).as_str()),
+                (Ok(numeric), of_job)
+            );
             assert_eq!(parse(written), parse(numeric));
         }
     }

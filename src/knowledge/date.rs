@@ -3,7 +3,10 @@
 /// Whether a text is a day of the calendar.
 pub fn is_date(text: &str) -> bool {
     // chrono also accepts signs, blanks and missing zeros, but dates are compared as strings.
-    text.len() == 10 && text.parse::<chrono::NaiveDate>().is_ok_and(|date| date.to_string() == text)
+    text.len() == 10
+        && text
+            .parse::<chrono::NaiveDate>()
+            .is_ok_and(|date| date.to_string() == text)
 }
 
 /// The days from one date to another, if both are dates.
@@ -14,5 +17,9 @@ pub(crate) fn days_between(from: &str, to: &str) -> Option<i64> {
 
 /// The seconds since 1970 of a time as Kubernetes writes it.
 pub(crate) fn timestamp_seconds(text: &str) -> Option<u64> {
-    chrono::DateTime::parse_from_rfc3339(text).ok()?.timestamp().try_into().ok()
+    chrono::DateTime::parse_from_rfc3339(text)
+        .ok()?
+        .timestamp()
+        .try_into()
+        .ok()
 }

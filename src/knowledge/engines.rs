@@ -32,7 +32,10 @@ impl KnownEngine {
     }
 
     pub(crate) fn is_plain_image(&self, image: &str) -> bool {
-        self.images.iter().chain([&self.name]).any(|name| name == image_program(image))
+        self.images
+            .iter()
+            .chain([&self.name])
+            .any(|name| name == image_program(image))
     }
 
     pub(crate) fn is_started_by(&self, program: &str) -> bool {

@@ -14,11 +14,19 @@ impl<'a> ImageName<'a> {
         // A colon before a slash belongs to the port of a registry.
         let last = name.rfind('/').unwrap_or(0);
         let (repository, tag) = name.split_at(name[last..].find(':').map_or(name.len(), |colon| last + colon));
-        Self { repository, tag: tag.trim_start_matches(':'), has_digest: name != image }
+        Self {
+            repository,
+            tag: tag.trim_start_matches(':'),
+            has_digest: name != image,
+        }
     }
 }
 
 /// The last part of an image's name, without tag and digest.
 pub(crate) fn image_program(image: &str) -> &str {
-    ImageName::parse(image).repository.rsplit('/').next().unwrap_or_default()
+    ImageName::parse(image)
+        .repository
+        .rsplit('/')
+        .next()
+        .unwrap_or_default()
 }

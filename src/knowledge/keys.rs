@@ -45,10 +45,16 @@ fn split_words(name: &str) -> Vec<String> {
     let mut after_lower = false;
     for c in name.chars() {
         spaced.extend((after_lower && c.is_ascii_uppercase()).then_some(' '));
-        spaced.push(if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { ' ' });
+        spaced.push(if c.is_ascii_alphanumeric() {
+            c.to_ascii_lowercase()
+        } else {
+            ' '
+        });
         after_lower = c.is_ascii_lowercase();
     }
-    let words = spaced.split(' ').map(|word| word.trim_end_matches(|c: char| c.is_ascii_digit()));
+    let words = spaced
+        .split(' ')
+        .map(|word| word.trim_end_matches(|c: char| c.is_ascii_digit()));
     words.filter(|word| !word.is_empty()).map(str::to_owned).collect()
 }
 
@@ -62,7 +68,9 @@ fn is_engine(word: &str) -> bool {
 
 /// Whether a name mentions a database, cache or broker.
 pub(crate) fn mentions_store(name: &str) -> bool {
-    split_words(name).iter().any(|word| lists_word(STORE_WORDS, word) || is_engine(word))
+    split_words(name)
+        .iter()
+        .any(|word| lists_word(STORE_WORDS, word) || is_engine(word))
 }
 
 pub(crate) fn mentions_certificate(name: &str) -> bool {
@@ -78,7 +86,11 @@ pub(crate) fn mentions_credential(name: &str) -> bool {
 impl KeyMeaning {
     pub(crate) fn from_name(name: &str) -> Self {
         let words = split_words(name);
-        let words: Vec<&str> = words.iter().map(String::as_str).filter(|it| !lists_word(FILLER_WORDS, it)).collect();
+        let words: Vec<&str> = words
+            .iter()
+            .map(String::as_str)
+            .filter(|it| !lists_word(FILLER_WORDS, it))
+            .collect();
         let has = |list| words.iter().any(|word| lists_word(list, word));
         match words.as_slice() {
             _ if lists_word(CLIENT_PROGRAMS, name) => Self::Client,
@@ -92,7 +104,11 @@ impl KeyMeaning {
             [.., last] if lists_word(PEER_WORDS, last) => Self::Peer,
             // `DB` alone may be a host, unlike `POSTGRES_DB`.
             ["db"] if name == "DB" => Self::Unknown,
-            [.., last] if [CREDENTIAL_WORDS, CERTIFICATE_WORDS, LABEL_WORDS].iter().any(|it| lists_word(it, last)) => {
+            [.., last]
+                if [CREDENTIAL_WORDS, CERTIFICATE_WORDS, LABEL_WORDS]
+                    .iter()
+                    .any(|it| lists_word(it, last)) =>
+            {
                 if has("url uri dsn connection") && lists_word("db database", last) {
                     Self::Peer
                 } else {
@@ -112,12 +128,19 @@ impl KeyMeaning {
 
 /// Whether a setting makes a program keep its data in a file of SQLite.
 pub(crate) fn selects_sqlite(name: &str, value: &str) -> bool {
-    let driver = value.trim_start_matches("jdbc:").split([':', '+']).next().unwrap_or_default();
-    let is_sqlite = ["sqlite", "sqlite3"].iter().any(|word| driver.eq_ignore_ascii_case(word))
+    let driver = value
+        .trim_start_matches("jdbc:")
+        .split([':', '+'])
+        .next()
+        .unwrap_or_default();
+    let is_sqlite = ["sqlite", "sqlite3"]
+        .iter()
+        .any(|word| driver.eq_ignore_ascii_case(word))
         || value.ends_with(".sqlite")
         || value.ends_with(".sqlite3");
-    let names_file =
-        ["SQLITE_DATABASE", "SQLITE_DB", "SQLITE_FILE", "SQLITE_PATH"].iter().any(|end| name.ends_with(end));
+    let names_file = ["SQLITE_DATABASE", "SQLITE_DB", "SQLITE_FILE", "SQLITE_PATH"]
+        .iter()
+        .any(|end| name.ends_with(end));
     (is_sqlite && mentions_store(name) || names_file && !value.is_empty())
         && !value.contains(":memory:")
         && !has_word(name, "cache")
@@ -125,8 +148,17 @@ pub(crate) fn selects_sqlite(name: &str, value: &str) -> bool {
 
 /// Whether a setting names a receiver of traces or metrics. Their exporters drop what they cannot send.
 pub(crate) fn mentions_telemetry(name: &str) -> bool {
-    const WORDS: [&str; 9] =
-        ["otel", "otlp", "opentelemetry", "telemetry", "tracing", "jaeger", "zipkin", "statsd", "apm"];
+    const WORDS: [&str; 9] = [
+        "otel",
+        "otlp",
+        "opentelemetry",
+        "telemetry",
+        "tracing",
+        "jaeger",
+        "zipkin",
+        "statsd",
+        "apm",
+    ];
     split_words(name).iter().any(|word| WORDS.contains(&word.as_str()))
 }
 
@@ -135,11 +167,16 @@ pub(crate) fn names_location(name: &str) -> bool {
     let words = split_words(name);
     let noun = words.iter().map(String::as_str).rfind(|word| *word != "name");
     KeyMeaning::from_name(name).is_address()
-        || matches!(noun, Some("db" | "dbname" | "database" | "pgdatabase" | "bucket" | "keyspace"))
+        || matches!(
+            noun,
+            Some("db" | "dbname" | "database" | "pgdatabase" | "bucket" | "keyspace")
+        )
 }
 
 /// Whether a setting decides which store a program uses, going by its name or the scheme of its value.
 pub(crate) fn selects_store(name: &str, value: &str) -> bool {
     names_location(name) && (mentions_store(name) || has_word(name, "bucket dbname pgdatabase"))
-        || UrlParts::split(value).scheme.is_some_and(|scheme| mentions_store(scheme) || matches!(scheme, "s3" | "gs"))
+        || UrlParts::split(value)
+            .scheme
+            .is_some_and(|scheme| mentions_store(scheme) || matches!(scheme, "s3" | "gs"))
 }

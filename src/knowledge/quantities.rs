@@ -5,7 +5,9 @@
 use super::units::Duration;
 
 fn split_number(text: &str) -> Option<(f64, &str)> {
-    let end = text.find(|c: char| !(c.is_ascii_digit() || matches!(c, '.' | '-' | '+'))).unwrap_or(text.len());
+    let end = text
+        .find(|c: char| !(c.is_ascii_digit() || matches!(c, '.' | '-' | '+')))
+        .unwrap_or(text.len());
     Some((text[..end].parse().ok()?, text[end..].trim_start()))
 }
 
@@ -20,7 +22,9 @@ pub(crate) fn postgres_time(text: &str, unit: u64) -> Option<Result<Duration, Un
     if number < 0.0 {
         return Some(Err(Unlimited));
     }
-    Some(Ok(Duration::from_millis((number * postgres_time_unit(written, unit)?) as u64)))
+    Some(Ok(Duration::from_millis(
+        (number * postgres_time_unit(written, unit)?) as u64,
+    )))
 }
 
 /// The milliseconds in a time unit of PostgreSQL.
@@ -131,8 +135,15 @@ pub(crate) fn go_duration(text: &str) -> Option<std::time::Duration> {
 /// Parses a Prometheus duration: `0`, or whole numbers with units in descending order.
 pub(crate) fn prometheus_duration(text: &str) -> Option<std::time::Duration> {
     const DAY: u64 = 86_400_000;
-    const UNITS: [(&str, u64); 7] =
-        [("y", 365 * DAY), ("w", 7 * DAY), ("d", DAY), ("h", 3_600_000), ("m", 60_000), ("s", 1000), ("ms", 1)];
+    const UNITS: [(&str, u64); 7] = [
+        ("y", 365 * DAY),
+        ("w", 7 * DAY),
+        ("d", DAY),
+        ("h", 3_600_000),
+        ("m", 60_000),
+        ("s", 1000),
+        ("ms", 1),
+    ];
     if text == "0" {
         return Some(std::time::Duration::ZERO);
     }
@@ -154,7 +165,9 @@ pub(crate) fn prometheus_duration(text: &str) -> Option<std::time::Duration> {
 /// Parses a Kubernetes quantity into billionths: `0.1` is `100m`, `1Gi` is `1024Mi`.
 pub(crate) fn kubernetes_quantity(text: &str) -> Option<i128> {
     const NANO: i128 = 1_000_000_000;
-    let end = text.find(|c: char| !(c.is_ascii_digit() || matches!(c, '.' | '+' | '-'))).unwrap_or(text.len());
+    let end = text
+        .find(|c: char| !(c.is_ascii_digit() || matches!(c, '.' | '+' | '-')))
+        .unwrap_or(text.len());
     let (digits, unit) = text.split_at(end);
     let scale: i128 = match unit {
         "n" => 1,
@@ -172,7 +185,11 @@ pub(crate) fn kubernetes_quantity(text: &str) -> Option<i128> {
         "Ti" => NANO << 40,
         "Pi" => NANO << 50,
         _ => {
-            let exponent: u32 = unit.strip_prefix(['e', 'E'])?.parse().ok().filter(|exponent| *exponent <= 15)?;
+            let exponent: u32 = unit
+                .strip_prefix(['e', 'E'])?
+                .parse()
+                .ok()
+                .filter(|exponent| *exponent <= 15)?;
             NANO * 10i128.pow(exponent)
         }
     };
@@ -210,12 +227,19 @@ mod tests {
             ("9999999999999999999h", [None; 3]),
         ] {
             let [go, prometheus] = [go_duration(text), prometheus_duration(text)].map(|time| Some(time?.as_millis()));
-            assert_eq!([go, prometheus, haproxy_millis(text).map(u128::from)], expected, "{text}");
+            assert_eq!(
+                [go, prometheus, haproxy_millis(text).map(u128::from)],
+                expected,
+                "{text}"
+            );
         }
     }
 
     #[test]
     fn redis_sizes_are_binary_only_with_a_b() {
-        assert_eq!(["1k", "1KB", "7", "1Ki"].map(redis_size), [Some(1000), Some(1024), Some(7), None]);
+        assert_eq!(
+            ["1k", "1KB", "7", "1Ki"].map(redis_size),
+            [Some(1000), Some(1024), Some(7), None]
+        );
     }
 }

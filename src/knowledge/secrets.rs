@@ -93,10 +93,14 @@ static ADDRESS: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"://[^/\s
 /// [`of_secrets`].
 pub fn find(text: &str, part: Range<usize>, data: &[Range<usize>]) -> Vec<Range<usize>> {
     let mut found = Vec::new();
-    let Some(lines) = text.get(part.clone()) else { return found };
+    let Some(lines) = text.get(part.clone()) else {
+        return found;
+    };
     let mut start = part.start;
     // The line above may name what the first one holds.
-    let above = text.get(..part.start).and_then(|before| before.trim_end_matches('\n').rsplit('\n').next());
+    let above = text
+        .get(..part.start)
+        .and_then(|before| before.trim_end_matches('\n').rsplit('\n').next());
     let mut before = above.unwrap_or_default();
     for line in lines.split_inclusive('\n') {
         let bare = line.trim_end_matches(['\n', '\r']);
@@ -135,7 +139,15 @@ pub(crate) fn find_in_text(text: &str) -> Vec<Range<usize>> {
         let is_prose = text[..start].ends_with("Basic ") && value.chars().all(char::is_lowercase);
         if !is_reference && !is_prose && all.last().is_none_or(|last| last.end <= start) {
             let line = text[start..].lines().next().unwrap_or_default();
-            all.push(start..start + if code::is_expression(&text[found.start..]) { line.len() } else { value.len() });
+            all.push(
+                start
+                    ..start
+                        + if code::is_expression(&text[found.start..]) {
+                            line.len()
+                        } else {
+                            value.len()
+                        },
+            );
         }
     }
     all
@@ -144,13 +156,18 @@ pub(crate) fn find_in_text(text: &str) -> Vec<Range<usize>> {
 /// Whether a value is the rest of `${NAME:-}`, `${NAME:-$OTHER}` or `${NAME:+…}`. A literal default may be a password.
 fn is_parameter_modifier(before: &str, value: &str) -> bool {
     let is_name = |c: char| c.is_ascii_alphanumeric() || c == '_';
-    before.strip_suffix(':').is_some_and(|before| before.trim_end_matches(is_name).ends_with("${"))
+    before
+        .strip_suffix(':')
+        .is_some_and(|before| before.trim_end_matches(is_name).ends_with("${"))
         && (value == "-" || ["-$", "-}", "+", "?"].iter().any(|start| value.starts_with(start)))
 }
 
 /// Whether a value is a regular expression that matches any credential, as in `grep -oP '^password=\K.+'`.
 fn is_wildcard_pattern(value: &str) -> bool {
-    let pattern = value.trim_start_matches(r"\K").trim_start_matches('(').trim_end_matches([')', '$']);
+    let pattern = value
+        .trim_start_matches(r"\K")
+        .trim_start_matches('(')
+        .trim_end_matches([')', '$']);
     matches!(pattern, ".+" | ".*" | r"\S+" | r"\S*")
 }
 
@@ -163,9 +180,13 @@ fn is_fetched_login(before: &str, value: &str) -> bool {
                 .strip_prefix('$')
                 .is_some_and(|name| is_credential_name(name) && !name.contains(char::is_numeric))
             || password.starts_with('$')
-                && [password.to_owned(), format!("{password}}}")].iter().any(|text| is_reference(text))
+                && [password.to_owned(), format!("{password}}}")]
+                    .iter()
+                    .any(|text| is_reference(text))
     };
-    [" -u", " --user"].iter().any(|option| before.trim_end().ends_with(option))
+    [" -u", " --user"]
+        .iter()
+        .any(|option| before.trim_end().ends_with(option))
         && value.split_once(':').is_some_and(|(_, password)| is_fetched(password))
 }
 
@@ -183,10 +204,16 @@ pub(crate) fn find_in_args(words: &[String]) -> Vec<Vec<Range<usize>>> {
         found.push(if !word.starts_with('-') && may_hold_credential(option, word) {
             std::iter::once(0..word.len()).collect()
         } else {
-            inner.map(|range| range.start.max(start) - start..range.end.min(end) - start).collect()
+            inner
+                .map(|range| range.start.max(start) - start..range.end.min(end) - start)
+                .collect()
         });
         start = end + 1;
-        option = if word.starts_with('-') && !word.contains(['=', '$']) { word } else { "" };
+        option = if word.starts_with('-') && !word.contains(['=', '$']) {
+            word
+        } else {
+            ""
+        };
     }
     found
 }
@@ -221,9 +248,19 @@ fn find_in_line(line: &str, before: &str, start: usize, found: &mut Vec<Range<us
         (&["jdbc:"], &POSITIONAL[5]),
         (&["sshpass", " login ", " set "], &POSITIONAL[6]),
     ];
-    for (_, regex) in forms.iter().filter(|(words, _)| words.iter().any(|word| line.contains(word))) {
-        let values = regex.iter().flat_map(|regex| regex.captures_iter(line)).filter_map(|captures| captures.get(1));
-        ranges.extend(values.filter(|value| !is_reference(value.as_str())).map(|value| value.range()));
+    for (_, regex) in forms
+        .iter()
+        .filter(|(words, _)| words.iter().any(|word| line.contains(word)))
+    {
+        let values = regex
+            .iter()
+            .flat_map(|regex| regex.captures_iter(line))
+            .filter_map(|captures| captures.get(1));
+        ranges.extend(
+            values
+                .filter(|value| !is_reference(value.as_str()))
+                .map(|value| value.range()),
+        );
     }
     found.extend(ranges.into_iter().map(|range| start + range.start..start + range.end));
 }
@@ -240,8 +277,15 @@ fn unquote(text: &str) -> &str {
 
 fn find_named_values<'a>(line: &'a str, before: &'a str, found: &mut Vec<Range<usize>>) {
     // `name: DB_PASSWORD` stands before its `value`, or on the line above.
-    let first_name = |line| find_pairs(PAIR.as_ref(), line).find(|(key, _)| *key == "name").map(|(_, name)| name);
-    let mut variable = line.contains("value").then(|| first_name(line).or_else(|| first_name(before))).flatten();
+    let first_name = |line| {
+        find_pairs(PAIR.as_ref(), line)
+            .find(|(key, _)| *key == "name")
+            .map(|(_, name)| name)
+    };
+    let mut variable = line
+        .contains("value")
+        .then(|| first_name(line).or_else(|| first_name(before)))
+        .flatten();
     for (name, value) in find_pairs(PAIR.as_ref(), line) {
         let bare = unquote(value.as_str());
         let is_credential = match (name, variable) {
@@ -264,9 +308,13 @@ fn find_named_values<'a>(line: &'a str, before: &'a str, found: &mut Vec<Range<u
             variable = Some(value);
         }
     }
-    let pairs = [&*INNER, &*LATER, &*SWITCH].into_iter().flat_map(|regex| find_pairs(regex.as_ref(), line));
+    let pairs = [&*INNER, &*LATER, &*SWITCH]
+        .into_iter()
+        .flat_map(|regex| find_pairs(regex.as_ref(), line));
     found.extend(
-        pairs.filter(|(name, value)| may_hold_credential(name, value.as_str())).map(|(_, value)| value.range()),
+        pairs
+            .filter(|(name, value)| may_hold_credential(name, value.as_str()))
+            .map(|(_, value)| value.range()),
     );
 }
 
@@ -277,13 +325,15 @@ fn find_redis_password(line: &str) -> Option<Range<usize>> {
         ("sentinel", "auth-pass") => 3,
         ("sentinel", "sentinel-pass") => 2,
         // A sentence may begin with "password", and `name = value` is a pair.
-        (name, next) if (name.ends_with("pass") || name.ends_with("auth")) && next != "=" => {
-            SettingOwner::Redis.is_secret_setting(name).then_some(1).filter(|_| !name.contains('_'))?
-        }
+        (name, next) if (name.ends_with("pass") || name.ends_with("auth")) && next != "=" => SettingOwner::Redis
+            .is_secret_setting(name)
+            .then_some(1)
+            .filter(|_| !name.contains('_'))?,
         _ => return None,
     };
-    let value =
-        (0..leading).try_fold(line.trim_start(), |rest, _| Some(rest.split_once([' ', '\t'])?.1.trim_start()))?;
+    let value = (0..leading).try_fold(line.trim_start(), |rest, _| {
+        Some(rest.split_once([' ', '\t'])?.1.trim_start())
+    })?;
     (!value.is_empty() && !is_reference(value)).then_some(line.len() - value.len()..line.len())
 }
 
@@ -329,7 +379,10 @@ fn find_secret_value(line: &str, start: usize, found: &mut Vec<Range<usize>>) {
         _ if line.trim_end().ends_with(':') => return,
         _ => content,
     };
-    if !matches!(line.get(from..).map(str::trim), None | Some("" | "|" | "|-" | ">" | ">-")) {
+    if !matches!(
+        line.get(from..).map(str::trim),
+        None | Some("" | "|" | "|-" | ">" | ">-")
+    ) {
         found.push(start + from..start + line.len());
     }
 }

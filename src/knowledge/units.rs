@@ -30,13 +30,19 @@ impl fmt::Display for UnitError {
 }
 
 fn unit_error<T>(problem: impl Into<String>, fix: impl Into<String>) -> Result<T, UnitError> {
-    Err(UnitError { problem: problem.into(), fix: fix.into() })
+    Err(UnitError {
+        problem: problem.into(),
+        fix: fix.into(),
+    })
 }
 
 /// Splits `12.5Mi` or `12.5 Mi` into the digits and the unit behind them.
 fn split_unit(text: &str) -> (&str, &str) {
     let text = text.trim_ascii();
-    let (digits, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len()));
+    let (digits, unit) = text.split_at(
+        text.find(|c: char| !c.is_ascii_digit() && c != '.')
+            .unwrap_or(text.len()),
+    );
     (digits, unit.trim_ascii_start())
 }
 
@@ -46,8 +52,16 @@ fn reject_comma<T: std::str::FromStr>(text: &str) -> Result<(), UnitError> {
         return Ok(());
     }
     let readings = [".", ""].map(|mark| text.replace(',', mark));
-    let valid: Vec<_> = readings.iter().filter(|it| it.parse::<T>().is_ok()).map(|it| format!("`{it}`")).collect();
-    let fix = if valid.is_empty() { "use a decimal point".to_owned() } else { format!("write {}", valid.join(" or ")) };
+    let valid: Vec<_> = readings
+        .iter()
+        .filter(|it| it.parse::<T>().is_ok())
+        .map(|it| format!("`{it}`"))
+        .collect();
+    let fix = if valid.is_empty() {
+        "use a decimal point".to_owned()
+    } else {
+        format!("write {}", valid.join(" or "))
+    };
     unit_error(format!("the comma in `{text}` may mark decimals or thousands"), fix)
 }
 
@@ -134,7 +148,13 @@ unit!(
     ["200MiB/s", "20GiB/h"]
 );
 
-const DURATION_UNITS: [(&str, u64); 5] = [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1000), ("ms", 1)];
+const DURATION_UNITS: [(&str, u64); 5] = [
+    ("d", 86_400_000),
+    ("h", 3_600_000),
+    ("m", 60_000),
+    ("s", 1000),
+    ("ms", 1),
+];
 
 impl Duration {
     /// So many seconds.
@@ -169,7 +189,8 @@ impl Duration {
     }
     /// The help for such a period.
     pub(crate) fn months_help(self) -> Option<String> {
-        self.days_if_months().map(|days| format!("write `{days}d` if you mean months: `m` stands for minutes"))
+        self.days_if_months()
+            .map(|days| format!("write `{days}d` if you mean months: `m` stands for minutes"))
     }
     /// In the form of Prometheus, Istio and Go, largest units first, without days: `1h30m`, `24h`, `500ms`.
     pub fn go(self) -> String {
@@ -207,7 +228,11 @@ impl Duration {
 /// `{}` writes a value for a blueprint, such as `1h30m`. `{:#}` writes text for people, such as "1 h 30 min".
 impl fmt::Display for Duration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&if f.alternate() { self.human() } else { self.format_with(&DURATION_UNITS) })
+        f.write_str(&if f.alternate() {
+            self.human()
+        } else {
+            self.format_with(&DURATION_UNITS)
+        })
     }
 }
 
@@ -242,9 +267,15 @@ fn parse_bytes(text: &str) -> Result<u64, UnitError> {
     let bare = unit.strip_suffix('B').unwrap_or(unit);
     if let Some(name) = suggest_byte_unit(unit).filter(|_| parse_decimal(digits, 1000).is_some()) {
         if unit.contains(['i', 'I']) {
-            return unit_error(format!("`{text}` is not a valid size"), format!("write `{digits}{name}`"));
+            return unit_error(
+                format!("`{text}` is not a valid size"),
+                format!("write `{digits}{name}`"),
+            );
         }
-        let fix = format!("write `{digits}{name}` for powers of 1024, or `{digits}{}B` for powers of 1000", &name[..1]);
+        let fix = format!(
+            "write `{digits}{name}` for powers of 1024, or `{digits}{}B` for powers of 1000",
+            &name[..1]
+        );
         return unit_error(format!("`{text}` may be a binary or a decimal size"), fix);
     }
     let Some((_, size)) = BYTE_UNITS.iter().find(|(name, _)| *name == bare) else {
@@ -293,7 +324,8 @@ impl Bytes {
     /// As a Kubernetes quantity, which writes a thousand as `k`.
     pub fn kubernetes(self) -> String {
         let text = self.to_string();
-        text.strip_suffix('K').map_or_else(|| text.clone(), |digits| format!("{digits}k"))
+        text.strip_suffix('K')
+            .map_or_else(|| text.clone(), |digits| format!("{digits}k"))
     }
     /// As PostgreSQL writes sizes: the largest of `GB`, `MB`, `kB` (all binary there) that is exact.
     pub fn postgres(self) -> String {
@@ -309,7 +341,9 @@ impl Bytes {
 impl fmt::Display for Bytes {
     /// With the unit that makes the number smallest, of those that are exact.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let exact = BYTE_UNITS.iter().filter(|(_, size)| self.0 >= *size && self.0.is_multiple_of(*size));
+        let exact = BYTE_UNITS
+            .iter()
+            .filter(|(_, size)| self.0 >= *size && self.0.is_multiple_of(*size));
         match exact.max_by_key(|(_, size)| *size) {
             Some((unit, size)) => write!(f, "{}{unit}", self.0 / size),
             None => write!(f, "{}", self.0),
@@ -347,7 +381,8 @@ impl fmt::Display for Throughput {
 
 /// Splits `100/s` or `100 / s` into the amount and the unit of time.
 fn split_time_unit(text: &str) -> Option<(&str, &str)> {
-    text.split_once('/').map(|(amount, unit)| (amount.trim_ascii(), unit.trim_ascii()))
+    text.split_once('/')
+        .map(|(amount, unit)| (amount.trim_ascii(), unit.trim_ascii()))
 }
 
 impl std::str::FromStr for Throughput {
@@ -359,12 +394,18 @@ impl std::str::FromStr for Throughput {
             Some((amount, "h")) => (amount, 1),
             _ => return unit_error(format!("`{text}` has no time unit"), FIX),
         };
-        if ["Kb", "kb", "Mb", "Gb", "bit"].iter().any(|unit| amount.ends_with(unit)) {
+        if ["Kb", "kb", "Mb", "Gb", "bit"]
+            .iter()
+            .any(|unit| amount.ends_with(unit))
+        {
             let fix = "write bytes, which are an eighth of the bits: 100 megabits a second are `12.5MB/s`";
             return unit_error(format!("`{text}` may be in bits"), fix);
         }
         // The fixes for a size lack the unit of time.
-        let bytes = parse_bytes(amount).map_err(|error| UnitError { fix: FIX.to_owned(), ..error })?;
+        let bytes = parse_bytes(amount).map_err(|error| UnitError {
+            fix: FIX.to_owned(),
+            ..error
+        })?;
         match bytes.checked_mul(factor) {
             Some(n) => Ok(Self(n)),
             None => unit_error(format!("`{text}` is too large"), FIX),
@@ -385,7 +426,11 @@ impl Cpu {
 
 impl fmt::Display for Cpu {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.0.is_multiple_of(1000) { write!(f, "{}", self.0 / 1000) } else { write!(f, "{}m", self.0) }
+        if self.0.is_multiple_of(1000) {
+            write!(f, "{}", self.0 / 1000)
+        } else {
+            write!(f, "{}m", self.0)
+        }
     }
 }
 
@@ -393,7 +438,10 @@ impl std::str::FromStr for Cpu {
     type Err = UnitError;
     fn from_str(text: &str) -> Result<Self, UnitError> {
         reject_comma::<Self>(text)?;
-        let (digits, scale) = text.trim_ascii().strip_suffix('m').map_or((text, 1000), |digits| (digits, 1));
+        let (digits, scale) = text
+            .trim_ascii()
+            .strip_suffix('m')
+            .map_or((text, 1000), |digits| (digits, 1));
         match parse_decimal(digits.trim_ascii(), scale) {
             Some(n) if n > 0 && n <= 10_000_000 => Ok(Self(n)),
             _ => unit_error(
@@ -488,7 +536,11 @@ impl Rate {
 
 impl fmt::Display for Rate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.0.is_multiple_of(60) { write!(f, "{}/s", self.0 / 60) } else { write!(f, "{}/m", self.0) }
+        if self.0.is_multiple_of(60) {
+            write!(f, "{}/s", self.0 / 60)
+        } else {
+            write!(f, "{}/m", self.0)
+        }
     }
 }
 
@@ -544,7 +596,10 @@ mod tests {
         }
         assert_eq!("0.5".parse::<Cpu>().map(|c| c.to_string()), Ok("500m".to_owned()));
         assert_eq!("1.5Gi".parse::<Bytes>().map(Bytes::get), Ok(3 << 29));
-        assert_eq!("99.95%".parse::<Percent>().map(Percent::fraction), Ok("0.9995".to_owned()));
+        assert_eq!(
+            "99.95%".parse::<Percent>().map(Percent::fraction),
+            Ok("0.9995".to_owned())
+        );
         assert_eq!("1h30m".parse::<Duration>().map(Duration::go), Ok("1h30m".to_owned()));
         assert_eq!("30d".parse::<Duration>().map(Duration::go), Ok("720h".to_owned()));
         assert_eq!("4GiB".parse::<Bytes>().map(Bytes::postgres), Ok("4GB".to_owned()));
@@ -553,21 +608,61 @@ mod tests {
     #[test]
     fn errors_suggest_a_unit() {
         let fix = |e: UnitError| e.fix;
-        assert!("30".parse::<Duration>().map_err(fix).is_err_and(|f| f.contains("`30s`")));
-        assert!("512".parse::<Bytes>().map_err(fix).is_err_and(|f| f.contains("`512Mi`")));
-        assert!("99.95".parse::<Percent>().map_err(fix).is_err_and(|f| f.contains("`99.95%`")));
+        assert!(
+            "30".parse::<Duration>()
+                .map_err(fix)
+                .is_err_and(|f| f.contains("`30s`"))
+        );
+        assert!(
+            "512"
+                .parse::<Bytes>()
+                .map_err(fix)
+                .is_err_and(|f| f.contains("`512Mi`"))
+        );
+        assert!(
+            "99.95"
+                .parse::<Percent>()
+                .map_err(fix)
+                .is_err_and(|f| f.contains("`99.95%`"))
+        );
         assert!("100".parse::<Rate>().map_err(fix).is_err_and(|f| f.contains("`100/s`")));
-        for (text, intended) in [("20gb", "`20Gi`"), ("4 Gb", "`4GB`"), ("256mib", "`256Mi`"), ("1.5gb", "`1.5Gi`")] {
-            assert!(text.parse::<Bytes>().map_err(fix).is_err_and(|f| f.contains(intended)), "{text}");
+        for (text, intended) in [
+            ("20gb", "`20Gi`"),
+            ("4 Gb", "`4GB`"),
+            ("256mib", "`256Mi`"),
+            ("1.5gb", "`1.5Gi`"),
+        ] {
+            assert!(
+                text.parse::<Bytes>().map_err(fix).is_err_and(|f| f.contains(intended)),
+                "{text}"
+            );
         }
-        assert!("0.6".parse::<Percent>().map_err(fix).is_err_and(|f| f.contains("`60%`")));
-        assert!("99,9 %".parse::<Percent>().map_err(fix).is_err_and(|f| f.contains("`99.9 %`")));
-        assert!("1,500Mi".parse::<Bytes>().map_err(fix).is_err_and(|f| f.contains("`1500Mi`")));
+        assert!(
+            "0.6"
+                .parse::<Percent>()
+                .map_err(fix)
+                .is_err_and(|f| f.contains("`60%`"))
+        );
+        assert!(
+            "99,9 %"
+                .parse::<Percent>()
+                .map_err(fix)
+                .is_err_and(|f| f.contains("`99.9 %`"))
+        );
+        assert!(
+            "1,500Mi"
+                .parse::<Bytes>()
+                .map_err(fix)
+                .is_err_and(|f| f.contains("`1500Mi`"))
+        );
     }
 
     #[test]
     fn a_space_may_precede_the_unit() {
-        assert_eq!(["20 Gi", "4 GB"].map(str::parse), [Ok(Bytes(20 << 30)), Ok(Bytes(4_000_000_000))]);
+        assert_eq!(
+            ["20 Gi", "4 GB"].map(str::parse),
+            [Ok(Bytes(20 << 30)), Ok(Bytes(4_000_000_000))]
+        );
         assert_eq!("99.9 %".parse(), Ok(Percent(99_900_000)));
         assert_eq!("250 m".parse(), Ok(Cpu(250)));
         assert_eq!("100 / min".parse(), Ok(Rate(100)));

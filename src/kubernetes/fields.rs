@@ -14,7 +14,11 @@ pub(crate) struct RowFields<'a, T> {
 
 /// A list stands for each of its items.
 fn flatten<T: ObjectTree>(node: &T) -> &[T] {
-    if node.is_list() { node.items() } else { std::slice::from_ref(node) }
+    if node.is_list() {
+        node.items()
+    } else {
+        std::slice::from_ref(node)
+    }
 }
 
 fn is_off<T: ObjectTree>(node: &T) -> bool {
@@ -35,10 +39,20 @@ impl<'a, T: ObjectTree> RowFields<'a, T> {
         let is_absolute = path.keys.split('.').next().is_some_and(|key| ROOT_KEYS.contains(&key));
         let mut found = vec![if is_absolute { self.root } else { self.entry }];
         for key in path.keys.split('.') {
-            let children = found.into_iter().flat_map(T::entries).filter(|(name, _)| key == "*" || *name == key);
-            found = children.flat_map(|(_, child)| flatten(child)).filter(|child| child.is_set()).collect();
+            let children = found
+                .into_iter()
+                .flat_map(T::entries)
+                .filter(|(name, _)| key == "*" || *name == key);
+            found = children
+                .flat_map(|(_, child)| flatten(child))
+                .filter(|child| child.is_set())
+                .collect();
         }
-        found.retain(|node| path.value.as_ref().is_none_or(|value| node.literal().eq_ignore_ascii_case(value)));
+        found.retain(|node| {
+            path.value
+                .as_ref()
+                .is_none_or(|value| node.literal().eq_ignore_ascii_case(value))
+        });
         found
     }
 
@@ -52,18 +66,30 @@ impl<'a, T: ObjectTree> RowFields<'a, T> {
     }
 
     pub(crate) fn text(&self, paths: &FieldPaths) -> Option<&'a str> {
-        self.all(paths).into_iter().filter_map(T::string).find(|text| !text.is_empty())
+        self.all(paths)
+            .into_iter()
+            .filter_map(T::string)
+            .find(|text| !text.is_empty())
     }
 
     /// The lowest of the numbers. `None` if any value is no number.
     pub(crate) fn count(&self, paths: &FieldPaths) -> Option<u32> {
-        self.all(paths).into_iter().map(|node| node.literal().parse().ok()).min().flatten()
+        self.all(paths)
+            .into_iter()
+            .map(|node| node.literal().parse().ok())
+            .min()
+            .flatten()
     }
 
     /// The first field that is switched on or has its path's value, with the position of that path.
     pub(crate) fn find_on(&self, paths: &FieldPaths) -> Option<(usize, &'a T)> {
         paths.0.iter().enumerate().find_map(|(at, path)| {
-            Some((at, self.follow(path).into_iter().find(|node| path.value.is_some() || !is_off(*node))?))
+            Some((
+                at,
+                self.follow(path)
+                    .into_iter()
+                    .find(|node| path.value.is_some() || !is_off(*node))?,
+            ))
         })
     }
 
@@ -73,7 +99,11 @@ impl<'a, T: ObjectTree> RowFields<'a, T> {
 
     /// The parts at these paths, or the whole object if there are no paths.
     pub(crate) fn each(&self, paths: &FieldPaths) -> Vec<Self> {
-        let entries = if paths.0.is_empty() { vec![self.root] } else { self.all(paths) };
+        let entries = if paths.0.is_empty() {
+            vec![self.root]
+        } else {
+            self.all(paths)
+        };
         entries.into_iter().map(|entry| self.within(entry)).collect()
     }
 }

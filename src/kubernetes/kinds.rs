@@ -25,5 +25,7 @@ pub(crate) fn template_path(kind: &str) -> &'static str {
 
 /// The path of a field of the pod's `spec` in a workload.
 pub(crate) fn pod_field(kind: &str, field: &str) -> String {
-    format!("{}.spec.{field}", template_path(kind)).trim_start_matches('.').to_owned()
+    format!("{}.spec.{field}", template_path(kind))
+        .trim_start_matches('.')
+        .to_owned()
 }

@@ -88,7 +88,12 @@ impl<'a, T: ObjectTree> NodeCondition<'a, T> {
 
     fn from_expression(expression: &'a T) -> Self {
         let [key, operator] = ["key", "operator"].map(|key| expression.text(key));
-        Self { key, operator, values: expression.at("values").items(), field: "affinity" }
+        Self {
+            key,
+            operator,
+            values: expression.at("values").items(),
+            field: "affinity",
+        }
     }
 }
 
@@ -118,7 +123,11 @@ impl<'a, T: ObjectTree> NodeSelection<'a, T> {
     /// Reads a map with `nodeSelectorTerms`.
     pub(crate) fn from_terms(required: &'a T) -> Self {
         let term = |term: &'a T| -> Vec<NodeCondition<'a, T>> {
-            let expressions = term.at("matchExpressions").items().iter().chain(term.at("matchFields").items());
+            let expressions = term
+                .at("matchExpressions")
+                .items()
+                .iter()
+                .chain(term.at("matchFields").items());
             expressions.map(NodeCondition::from_expression).collect()
         };
         match required.at("nodeSelectorTerms").items() {
@@ -129,7 +138,12 @@ impl<'a, T: ObjectTree> NodeSelection<'a, T> {
 
     fn require(&mut self, field: &'static str, key: &'a str, value: &'a T) {
         for term in &mut self.0 {
-            term.push(NodeCondition { key, operator: "In", values: std::slice::from_ref(value), field });
+            term.push(NodeCondition {
+                key,
+                operator: "In",
+                values: std::slice::from_ref(value),
+                field,
+            });
         }
     }
 
@@ -145,7 +159,10 @@ impl<'a, T: ObjectTree> NodeSelection<'a, T> {
     fn shortest_lists(&self, label: NodeLabel) -> Option<Vec<&NodeCondition<'a, T>>> {
         let mut all = Vec::new();
         for term in &self.0 {
-            let lists = term.iter().rev().filter(|condition| condition.label() == label && condition.operator == "In");
+            let lists = term
+                .iter()
+                .rev()
+                .filter(|condition| condition.label() == label && condition.operator == "In");
             all.push(lists.min_by_key(|condition| condition.values.len())?);
         }
         Some(all)
@@ -153,14 +170,22 @@ impl<'a, T: ObjectTree> NodeSelection<'a, T> {
 
     /// The values that it allows for a label, if every alternative lists some.
     pub(crate) fn listed_values(&self, label: NodeLabel) -> Option<Vec<&'a str>> {
-        let values = self.shortest_lists(label)?.into_iter().flat_map(|list| list.values).filter_map(T::string);
+        let values = self
+            .shortest_lists(label)?
+            .into_iter()
+            .flat_map(|list| list.values)
+            .filter_map(T::string);
         Some(Vec::from_iter(BTreeSet::from_iter(values)))
     }
 
     /// The only value that it allows for a label, and the field that holds it.
     pub(crate) fn pinned_value(&self, label: NodeLabel) -> Option<(&'a T, &'static str)> {
         let first = *self.shortest_lists(label)?.first()?;
-        let field = if first.field == "affinity" { "nodeAffinity" } else { first.field };
+        let field = if first.field == "affinity" {
+            "nodeAffinity"
+        } else {
+            first.field
+        };
         (self.listed_values(label)?.len() == 1).then_some((first.values.first()?, field))
     }
 }

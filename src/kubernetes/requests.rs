@@ -13,7 +13,9 @@ pub(crate) fn quantity(value: &impl ObjectTree) -> Option<i128> {
 /// limit.
 pub(crate) fn stated_amount(resources: &impl ObjectTree, key: &str) -> Option<i128> {
     let (side, resource) = key.split_once('.').unwrap_or(("requests", key));
-    [side, "limits"].into_iter().find_map(|side| quantity(resources.child(side).child(resource)))
+    [side, "limits"]
+        .into_iter()
+        .find_map(|side| quantity(resources.child(side).child(resource)))
 }
 
 /// Adds the init containers to the sum of the others. The peak of the start is reserved for the pod's whole life.
@@ -36,6 +38,11 @@ pub(crate) fn pod_amount<T: ObjectTree>(spec: &T, key: &str) -> i128 {
         return ONE;
     }
     let amount = |container: &T| stated_amount(container.at("resources"), key).unwrap_or(0);
-    let running = spec.at("containers").items().iter().map(amount).fold(0, i128::saturating_add);
+    let running = spec
+        .at("containers")
+        .items()
+        .iter()
+        .map(amount)
+        .fold(0, i128::saturating_add);
     with_init_containers(running, spec.at("initContainers").items(), amount)
 }

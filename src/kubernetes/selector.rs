@@ -32,11 +32,18 @@ impl<'a> Requirement<'a> {
     pub(crate) fn from_map<T: ObjectTree>(map: &'a T) -> impl Iterator<Item = Self> {
         // A placeholder such as `{name}` reads as a map, and may become any value.
         let labels = map.entries().filter(|(_, value)| value.entries().next().is_none());
-        labels.map(|(key, value)| Self { key, test: Test::In(vec![value.text("")]) })
+        labels.map(|(key, value)| Self {
+            key,
+            test: Test::In(vec![value.text("")]),
+        })
     }
 
     pub(crate) fn from_selector<T: ObjectTree>(selector: &'a T) -> impl Iterator<Item = Self> {
-        let expressions = selector.at("matchExpressions").items().iter().map(Self::from_expression);
+        let expressions = selector
+            .at("matchExpressions")
+            .items()
+            .iter()
+            .map(Self::from_expression);
         Self::from_map(selector.at("matchLabels")).chain(expressions)
     }
 
@@ -49,7 +56,10 @@ impl<'a> Requirement<'a> {
             "DoesNotExist" => Test::Absent,
             _ => Test::Never,
         };
-        Self { key: expression.text("key"), test }
+        Self {
+            key: expression.text("key"),
+            test,
+        }
     }
 
     pub(crate) fn accepts(&self, label: Option<&str>) -> bool {

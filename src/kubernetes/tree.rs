@@ -56,7 +56,10 @@ impl ObjectTree for Value {
     }
 
     fn entries(&self) -> impl Iterator<Item = (&str, &Self)> {
-        self.as_object().into_iter().flatten().map(|(key, value)| (key.as_str(), value))
+        self.as_object()
+            .into_iter()
+            .flatten()
+            .map(|(key, value)| (key.as_str(), value))
     }
 
     fn string(&self) -> Option<&str> {
@@ -64,7 +67,11 @@ impl ObjectTree for Value {
     }
 
     fn literal(&self) -> Cow<'_, str> {
-        if self.is_number() || self.is_boolean() { self.to_string().into() } else { str_or_empty(self).into() }
+        if self.is_number() || self.is_boolean() {
+            self.to_string().into()
+        } else {
+            str_or_empty(self).into()
+        }
     }
 }
 
@@ -72,7 +79,10 @@ impl ObjectTree for Node {
     fn null() -> &'static Self {
         static NULL: LazyLock<Node> = LazyLock::new(|| Node {
             span: Span::default(),
-            kind: NodeKind::Scalar(Scalar { text: "".into(), plain: true }),
+            kind: NodeKind::Scalar(Scalar {
+                text: "".into(),
+                plain: true,
+            }),
         });
         &NULL
     }
@@ -90,11 +100,18 @@ impl ObjectTree for Node {
     }
 
     fn items(&self) -> &[Self] {
-        if let NodeKind::List(items) = &self.kind { items } else { &[] }
+        if let NodeKind::List(items) = &self.kind {
+            items
+        } else {
+            &[]
+        }
     }
 
     fn entries(&self) -> impl Iterator<Item = (&str, &Self)> {
-        self.map().unwrap_or_default().iter().map(|entry| (&*entry.key, &entry.value))
+        self.map()
+            .unwrap_or_default()
+            .iter()
+            .map(|entry| (&*entry.key, &entry.value))
     }
 
     fn string(&self) -> Option<&str> {

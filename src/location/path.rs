@@ -90,7 +90,9 @@ impl FromStr for Path {
         while !rest.is_empty() {
             if let Some(inside) = rest.strip_prefix('[') {
                 let (number, after) = inside.split_once(']').ok_or(PathError("a `[` is not closed"))?;
-                let index = number.parse().map_err(|_| PathError("a list index must be a number, such as `[0]`"))?;
+                let index = number
+                    .parse()
+                    .map_err(|_| PathError("a list index must be a number, such as `[0]`"))?;
                 steps.push(Step::Index(index));
                 rest = after;
             } else {
@@ -113,7 +115,11 @@ fn read_key(text: &str) -> Result<(String, &str), PathError> {
     let Some(inside) = text.strip_prefix('"') else {
         let end = text.find(['.', '[', '"']).unwrap_or(text.len());
         let (key, after) = text.split_at(end);
-        return if key.is_empty() { Err(PathError("a name is missing")) } else { Ok((key.to_owned(), after)) };
+        return if key.is_empty() {
+            Err(PathError("a name is missing"))
+        } else {
+            Ok((key.to_owned(), after))
+        };
     };
     let mut key = String::new();
     let mut chars = inside.chars();

@@ -30,7 +30,9 @@ pub struct Source {
 
 /// The offsets of the carriage returns that no line feed follows, not even behind further ones.
 fn bare_returns(text: &str) -> impl Iterator<Item = usize> {
-    text.match_indices('\r').map(|(at, _)| at).filter(|at| !text[at + 1..].starts_with(['\r', '\n']))
+    text.match_indices('\r')
+        .map(|(at, _)| at)
+        .filter(|at| !text[at + 1..].starts_with(['\r', '\n']))
 }
 
 /// A place as people read it, counted from 1; columns count characters.
@@ -46,14 +48,28 @@ impl Source {
     /// A file with its text. If most lines end in a carriage return alone, they get line feeds; no offset changes.
     pub fn new(name: impl Into<String>, text: impl Into<String>) -> Self {
         let mut text: String = text.into();
-        let first = bare_returns(&text).next().filter(|_| bare_returns(&text).count() > text.matches('\n').count());
+        let first = bare_returns(&text)
+            .next()
+            .filter(|_| bare_returns(&text).count() > text.matches('\n').count());
         if first.is_some() {
-            text = text.split("\r\n").map(|part| part.replace('\r', "\n")).collect::<Vec<_>>().join("\r\n");
+            text = text
+                .split("\r\n")
+                .map(|part| part.replace('\r', "\n"))
+                .collect::<Vec<_>>()
+                .join("\r\n");
         }
         let searched = if text.is_ascii() { 0 } else { text.len() as u32 };
-        let continuation_bytes = (0..searched).filter(|at| !text.is_char_boundary(*at as usize)).collect();
+        let continuation_bytes = (0..searched)
+            .filter(|at| !text.is_char_boundary(*at as usize))
+            .collect();
         let first_converted_return = first.map(|at| at as u32);
-        Self { name: name.into(), text, lines: OnceLock::new(), continuation_bytes, first_converted_return }
+        Self {
+            name: name.into(),
+            text,
+            lines: OnceLock::new(),
+            continuation_bytes,
+            first_converted_return,
+        }
     }
 
     /// The offset of the first line end, if the file ended its lines with carriage returns alone.
@@ -77,7 +93,10 @@ impl Source {
         let offset = offset.min(self.text.len() as u32);
         let line = self.line_starts().partition_point(|start| *start <= offset).max(1);
         let characters = |end: u32| end as usize - self.continuation_bytes.partition_point(|tail| *tail < end);
-        LineColumn { line, column: characters(offset) - characters(self.line_starts()[line - 1]) + 1 }
+        LineColumn {
+            line,
+            column: characters(offset) - characters(self.line_starts()[line - 1]) + 1,
+        }
     }
 
     /// The range of bytes of the lines that a span touches, with so many lines before and after, and the number of the
@@ -87,7 +106,11 @@ impl Source {
         let line_of = |offset: u32| self.line_starts().partition_point(|start| *start <= offset).max(1);
         let first = line_of(span.start).saturating_sub(around).max(1);
         let until = (line_of(span.end.max(span.start)) + around).min(last);
-        let end = if until < last { self.line_starts()[until] as usize } else { self.text.len() };
+        let end = if until < last {
+            self.line_starts()[until] as usize
+        } else {
+            self.text.len()
+        };
         (self.line_starts()[first - 1] as usize..end, first)
     }
 }

@@ -4,7 +4,11 @@ use std::borrow::Cow;
 
 /// `host:port`, with brackets around an IPv6 address.
 pub(crate) fn host_port(host: &str, port: u16) -> String {
-    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
+    if host.contains(':') {
+        format!("[{host}]:{port}")
+    } else {
+        format!("{host}:{port}")
+    }
 }
 
 /// One word of a shell command, in quotes where it needs them.
@@ -22,7 +26,11 @@ pub(crate) fn markdown_word(text: &str) -> String {
 }
 
 pub(crate) fn markdown_command(words: &[String]) -> String {
-    words.iter().map(|word| markdown_word(word)).collect::<Vec<_>>().join(" ")
+    words
+        .iter()
+        .map(|word| markdown_word(word))
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 #[cfg(test)]

@@ -15,7 +15,10 @@ pub(crate) struct AlertTiming {
 
 impl AlertTiming {
     pub(super) const fn new(name: &'static str, minutes: u64) -> Self {
-        Self { name, hold: Duration::from_secs(60 * minutes) }
+        Self {
+            name,
+            hold: Duration::from_secs(60 * minutes),
+        }
     }
 }
 

@@ -30,7 +30,10 @@ pub(crate) const REGIONAL_STS_SINCE: &str = "2.59";
 
 /// The public host of an AWS service in a region.
 pub(crate) fn aws_host(service: &str, region: &str) -> String {
-    format!("{service}.{region}.amazonaws.com{}", if region.starts_with("cn-") { ".cn" } else { "" })
+    format!(
+        "{service}.{region}.amazonaws.com{}",
+        if region.starts_with("cn-") { ".cn" } else { "" }
+    )
 }
 
 /// Whether another vendor serves the S3 API. Private and FIPS endpoints of AWS are S3 itself.
@@ -51,14 +54,20 @@ pub(crate) fn omits_checksums(store: &Destination) -> bool {
 /// older pgBackRest warns about the option in the output that scripts read.
 pub(crate) fn regional_sts(store: &Destination, bucket_region: Option<&str>) -> Option<String> {
     let uses_sts = store.kind == DestinationKind::S3 && store.access_key.is_none() && !is_third_party(store);
-    bucket_region.filter(|region| uses_sts && !DEFAULT_REGIONS.contains(region)).map(|region| aws_host("sts", region))
+    bucket_region
+        .filter(|region| uses_sts && !DEFAULT_REGIONS.contains(region))
+        .map(|region| aws_host("sts", region))
 }
 
 /// The prerequisites that follow from those settings, each with its field and regions.
 pub(super) fn archive_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<String>, String)> {
     let mut all = Vec::new();
     for cluster in blueprint.postgres_on_kubernetes() {
-        let regions: Vec<_> = blueprint.regions.iter().filter(|region| cluster.role(region).is_some()).collect();
+        let regions: Vec<_> = blueprint
+            .regions
+            .iter()
+            .filter(|region| cluster.role(region).is_some())
+            .collect();
         let text = match cluster.runtime() {
             PostgresRuntime::Cnpg => checksum_prerequisite(blueprint, cluster),
             PostgresRuntime::Patroni | PostgresRuntime::External => sts_prerequisite(blueprint, cluster, &regions),
@@ -70,7 +79,9 @@ pub(super) fn archive_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<Str
 }
 
 fn checksum_prerequisite(blueprint: &Blueprint, cluster: &Postgres) -> Option<String> {
-    let store = blueprint.archive_destination(cluster).filter(|store| is_third_party(store))?;
+    let store = blueprint
+        .archive_destination(cluster)
+        .filter(|store| is_third_party(store))?;
     let wanted = if omits_checksums(store) {
         "a bucket without Object Lock. Barman sends it no checksums, because several S3-compatible stores refuse them. \
          If the bucket is locked, write immutable in its destination"
@@ -78,15 +89,24 @@ fn checksum_prerequisite(blueprint: &Blueprint, cluster: &Postgres) -> Option<St
         "a store that accepts CRC32 checksums in trailers. Do not set AWS_REQUEST_CHECKSUM_CALCULATION=when_required: \
          a locked bucket refuses uploads without a checksum"
     };
-    Some(format!("For the backups of PostgreSQL {}, {wanted} (F-CN-128).", cluster.name))
+    Some(format!(
+        "For the backups of PostgreSQL {}, {wanted} (F-CN-128).",
+        cluster.name
+    ))
 }
 
 fn sts_prerequisite(blueprint: &Blueprint, cluster: &Postgres, regions: &[&Region]) -> Option<String> {
     let references = &cluster.spec.backup.as_ref()?.to;
-    let stores = references.iter().filter_map(|reference| blueprint.spec.backup.get(reference.parts().1));
+    let stores = references
+        .iter()
+        .filter_map(|reference| blueprint.spec.backup.get(reference.parts().1));
     let host = stores
         .filter(|store| store.workload_identity.is_some())
-        .find_map(|store| regions.iter().find_map(|region| regional_sts(store, region.near(store).region)))?;
+        .find_map(|store| {
+            regions
+                .iter()
+                .find_map(|region| regional_sts(store, region.near(store).region))
+        })?;
     Some(format!(
         "pgBackRest {REGIONAL_STS_SINCE} or newer in the image of PostgreSQL {}. It must ask {host}, because the \
          bucket's region refuses tokens of the global STS (F-PG-21).",

@@ -79,7 +79,11 @@ impl<'a> Queue<'a> {
 /// The queues of a broker in all regions, so that a failover needs no change in IAM.
 fn broker_queues<'a>(blueprint: &'a Blueprint, reference: &str) -> Vec<Queue<'a>> {
     let broker = ItemRef::broker_name(reference).and_then(|name| blueprint.spec.brokers.get(name));
-    broker.into_iter().flat_map(|broker| broker.endpoints.values()).filter_map(|url| Queue::from_url(url)).collect()
+    broker
+        .into_iter()
+        .flat_map(|broker| broker.endpoints.values())
+        .filter_map(|url| Queue::from_url(url))
+        .collect()
 }
 
 fn resolve_bucket<'a>(
@@ -87,7 +91,10 @@ fn resolve_bucket<'a>(
     name: &'a Option<String>,
     region: &'a Option<String>,
 ) -> Option<S3Bucket<'a>> {
-    Some(S3Bucket { name: name.as_deref()?, region: storage::provider_region(blueprint, region.as_deref()?) })
+    Some(S3Bucket {
+        name: name.as_deref()?,
+        region: storage::provider_region(blueprint, region.as_deref()?),
+    })
 }
 
 const fn whole_days(time: Duration) -> u64 {
@@ -100,8 +107,11 @@ pub(crate) fn s3_stores(blueprint: &Blueprint) -> BTreeMap<String, S3Store<'_>> 
     if spec.platform.aws.is_none() {
         return BTreeMap::new();
     }
-    let data =
-        spec.storage.iter().filter(|(_, config)| config.kind == ObjectStorageKind::S3).filter_map(|(name, config)| {
+    let data = spec
+        .storage
+        .iter()
+        .filter(|(_, config)| config.kind == ObjectStorageKind::S3)
+        .filter_map(|(name, config)| {
             Some(S3Store {
                 origin: path!["storage", name],
                 own: resolve_bucket(blueprint, &config.bucket, &config.region)?,
@@ -113,8 +123,10 @@ pub(crate) fn s3_stores(blueprint: &Blueprint) -> BTreeMap<String, S3Store<'_>> 
                 prefix: "",
             })
         });
-    let backups =
-        spec.backup.iter().filter(|(_, config)| config.kind == DestinationKind::S3 && config.endpoint.is_none());
+    let backups = spec
+        .backup
+        .iter()
+        .filter(|(_, config)| config.kind == DestinationKind::S3 && config.endpoint.is_none());
     let backups = backups.filter(|(name, _)| !blueprint.extensions().destination(name.as_str()).is_in_other_account());
     let backups = backups.filter_map(|(name, config)| {
         Some(S3Store {
@@ -128,18 +140,29 @@ pub(crate) fn s3_stores(blueprint: &Blueprint) -> BTreeMap<String, S3Store<'_>> 
             prefix: config.path.as_ref().map_or("", |path| path.as_str().trim_matches('/')),
         })
     });
-    data.chain(backups).map(|store| (store.origin.to_string(), store)).collect()
+    data.chain(backups)
+        .map(|store| (store.origin.to_string(), store))
+        .collect()
 }
 
 /// The directory of the root module that holds what lies in a region of AWS; `None` if that region is given up.
 pub(crate) fn module_directory(blueprint: &Blueprint, region: &str) -> Option<String> {
     let spec = &blueprint.spec;
     let matches_region = |(name, spec): &(&String, &raw::Region)| {
-        Region { name: (*name).clone(), spec: (*spec).clone() }.is_called(region)
+        Region {
+            name: (*name).clone(),
+            spec: (*spec).clone(),
+        }
+        .is_called(region)
     };
     match spec.regions.iter().chain(&spec.reserve_regions).find(matches_region) {
         Some((name, _)) => Some(name.clone()),
-        None => spec.lost_regions.iter().find(matches_region).is_none().then(|| region.to_owned()),
+        None => spec
+            .lost_regions
+            .iter()
+            .find(matches_region)
+            .is_none()
+            .then(|| region.to_owned()),
     }
 }
 
@@ -150,23 +173,38 @@ fn backup_accounts(blueprint: &Blueprint) -> Vec<(Vec<String>, &[raw::Reference]
         let Some(backup) = &cluster.spec.backup else { continue };
         match cluster.runtime() {
             PostgresRuntime::Patroni if cluster.on_kubernetes() => {
-                all.push((vec![cluster.object(), names::postgres_backups(&cluster.name)], &backup.to[..]));
+                all.push((
+                    vec![cluster.object(), names::postgres_backups(&cluster.name)],
+                    &backup.to[..],
+                ));
             }
             PostgresRuntime::Cnpg => {
                 // The operator names an account after each cluster, and uses only the first destination.
-                let accounts = vec![cluster.object(), crate::blueprint::cloudnative::restored_name(&cluster.name)];
+                let accounts = vec![
+                    cluster.object(),
+                    crate::blueprint::cloudnative::restored_name(&cluster.name),
+                ];
                 all.push((accounts, backup.to.get(..1).unwrap_or_default()));
             }
             PostgresRuntime::Patroni | PostgresRuntime::External => {}
         }
     }
-    for export in exports::all_exports(blueprint).into_iter().filter(|_| exports::in_pods(blueprint)) {
+    for export in exports::all_exports(blueprint)
+        .into_iter()
+        .filter(|_| exports::in_pods(blueprint))
+    {
         if export.role_destination(blueprint).is_some() {
             all.push((vec![format!("export.{}", export.name())], export.to));
         }
     }
     for store in blueprint.redis.iter().filter(|store| store.on_kubernetes()) {
-        all.extend(store.spec.backup.as_ref().map(|backup| (vec![names::redis_backup(&store.name)], &backup.to[..])));
+        all.extend(
+            store
+                .spec
+                .backup
+                .as_ref()
+                .map(|backup| (vec![names::redis_backup(&store.name)], &backup.to[..])),
+        );
     }
     all
 }
@@ -179,10 +217,14 @@ pub(crate) fn iam_workloads<'a>(
     let account = blueprint.spec.platform.aws.as_ref().map(|aws| aws.account.as_str());
     let mut all: BTreeMap<&str, IamWorkload<'_>> = BTreeMap::new();
     let mut grant = |arn: Option<&'a String>, origin: Path, accounts: &[String], store: &str| {
-        let role = arn.and_then(|arn| IamRoleArn::parse(arn)).filter(|role| Some(role.account) == account);
+        let role = arn
+            .and_then(|arn| IamRoleArn::parse(arn))
+            .filter(|role| Some(role.account) == account);
         let is_bucket = stores.contains_key(store);
         let queues = broker_queues(blueprint, store);
-        let Some(role) = role.filter(|_| is_bucket || !queues.is_empty()) else { return };
+        let Some(role) = role.filter(|_| is_bucket || !queues.is_empty()) else {
+            return;
+        };
         let new = || IamWorkload {
             role,
             origin,
@@ -198,14 +240,28 @@ pub(crate) fn iam_workloads<'a>(
     for (accounts, to) in backup_accounts(blueprint) {
         for reference in to {
             let name = reference.parts().1;
-            let arn = blueprint.spec.backup.get(name).and_then(|config| config.workload_identity.as_ref());
-            grant(arn, path!["backup", name, "workloadIdentity"], &accounts, reference.as_str());
+            let arn = blueprint
+                .spec
+                .backup
+                .get(name)
+                .and_then(|config| config.workload_identity.as_ref());
+            grant(
+                arn,
+                path!["backup", name, "workloadIdentity"],
+                &accounts,
+                reference.as_str(),
+            );
         }
     }
     for service in calls::kubernetes_workloads(blueprint).filter(|service| service.spec.workload_identity.is_some()) {
         for need in &calls::needs_with_fallbacks(service) {
             let at = path!["services", service.name, "workloadIdentity"];
-            grant(service.spec.workload_identity.as_ref(), at, std::slice::from_ref(&service.name), &need.reference);
+            grant(
+                service.spec.workload_identity.as_ref(),
+                at,
+                std::slice::from_ref(&service.name),
+                &need.reference,
+            );
         }
     }
     all

@@ -17,8 +17,14 @@ pub(crate) fn all_backups(blueprint: &Blueprint) -> impl Iterator<Item = BackupS
 
 /// The copies of data that a provider holds.
 pub(super) fn exported_backups(blueprint: &Blueprint) -> impl Iterator<Item = BackupSet<'_>> {
-    let jobs = exports::all_exports(blueprint).into_iter().map(|export| export_backup(blueprint, &export));
-    jobs.chain(blueprint.memorystore_instances().filter_map(|store| memorystore_backup(blueprint, store)))
+    let jobs = exports::all_exports(blueprint)
+        .into_iter()
+        .map(|export| export_backup(blueprint, &export));
+    jobs.chain(
+        blueprint
+            .memorystore_instances()
+            .filter_map(|store| memorystore_backup(blueprint, store)),
+    )
 }
 
 fn export_backup<'a>(blueprint: &'a Blueprint, export: &ScheduledExport<'a>) -> BackupSet<'a> {
@@ -69,15 +75,27 @@ pub(super) fn check_directories(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let mut problems = BTreeMap::new();
     for set in all_backups(blueprint) {
         for directory in set.directories {
-            let index = set.to.iter().position(|to| to.parts().1 == directory.destination).unwrap_or_default();
+            let index = set
+                .to
+                .iter()
+                .position(|to| to.parts().1 == directory.destination)
+                .unwrap_or_default();
             let at = set.origin.key("to").index(index);
-            let first = writers.entry((directory.service, directory.path.clone())).or_insert_with(|| at.clone());
+            let first = writers
+                .entry((directory.service, directory.path.clone()))
+                .or_insert_with(|| at.clone());
             if *first != at {
                 let title = format!("two backups would be stored in the same location: {}", directory.path);
                 let problem = Diagnostic::warning("BP289", Place::Value(at.clone()), title)
-                    .also(Place::Value(first.clone()), "this one is stored or replicated there too")
+                    .also(
+                        Place::Value(first.clone()),
+                        "this one is stored or replicated there too",
+                    )
                     .because("each overwrites or expires the other's files, and one failure destroys both")
-                    .fix(format!("give `backup.{}` another bucket or `path`", directory.destination));
+                    .fix(format!(
+                        "give `backup.{}` another bucket or `path`",
+                        directory.destination
+                    ));
                 problems.entry(at).or_insert(problem);
             }
         }

@@ -35,9 +35,14 @@ pub(super) fn block_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<Strin
     let mut all: BTreeMap<String, (Path, BTreeSet<&str>)> = BTreeMap::new();
     for service in kubernetes_workloads(blueprint) {
         for region in &blueprint.regions {
-            let Some(fields) = service.block_fields(Some(region)) else { continue };
+            let Some(fields) = service.block_fields(Some(region)) else {
+                continue;
+            };
             let mut add = |text: String, field: &Path| {
-                all.entry(text).or_insert_with(|| (origin(fields, field), BTreeSet::new())).1.insert(&region.name);
+                all.entry(text)
+                    .or_insert_with(|| (origin(fields, field), BTreeSet::new()))
+                    .1
+                    .insert(&region.name);
             };
             for PodReference { kind, name, at, .. } in outside_references(blueprint, service, region) {
                 add(format!("The {kind:?} {name}, without which pods do not start."), &at);
@@ -45,12 +50,22 @@ pub(super) fn block_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<Strin
             let selector = FieldMap::new(fields.pod.field("nodeSelector")).0.iter();
             let labels = Vec::from_iter(selector.filter_map(|(key, value)| Some(format!("{key}={}", value.as_str()?))));
             if !labels.is_empty() {
-                add(format!("Nodes with {}.", labels.join(", ")), &path!["pod", "nodeSelector"]);
+                add(
+                    format!("Nodes with {}.", labels.join(", ")),
+                    &path!["pod", "nodeSelector"],
+                );
             }
         }
     }
     let in_order = |names: BTreeSet<&str>| {
-        blueprint.regions.iter().map(|region| region.name.clone()).filter(|name| names.contains(&**name)).collect()
+        blueprint
+            .regions
+            .iter()
+            .map(|region| region.name.clone())
+            .filter(|name| names.contains(&**name))
+            .collect()
     };
-    all.into_iter().map(|(text, (at, regions))| (at, in_order(regions), text)).collect()
+    all.into_iter()
+        .map(|(text, (at, regions))| (at, in_order(regions), text))
+        .collect()
 }

@@ -24,19 +24,31 @@ pub(super) fn bucket_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String)>
         let at = path!["storage", name];
         let own = bucket.bucket_name(name.as_str());
         if !is_terraformed(blueprint, bucket) {
-            let versions = bucket.versions.map(|time| format!(" It keeps replaced and deleted objects for {time:#}."));
-            let within = bucket.replicate_within.map(|time| format!(" within {time:#}")).unwrap_or_default();
-            let replica = bucket.replicate_to.as_ref().map(|to| format!(" It is replicated to {to}{within}."));
+            let versions = bucket
+                .versions
+                .map(|time| format!(" It keeps replaced and deleted objects for {time:#}."));
+            let within = bucket
+                .replicate_within
+                .map(|time| format!(" within {time:#}"))
+                .unwrap_or_default();
+            let replica = bucket
+                .replicate_to
+                .as_ref()
+                .map(|to| format!(" It is replicated to {to}{within}."));
             let settings: String = versions.into_iter().chain(replica).collect();
-            all.push((at.clone(), format!("The bucket {own} in {}.{settings}", bucket.home_region(blueprint))));
+            all.push((
+                at.clone(),
+                format!("The bucket {own} in {}.{settings}", bucket.home_region(blueprint)),
+            ));
         }
         let has_role = |identity: &String| {
             bucket.kind == ObjectStorageKind::S3
                 && IamRoleArn::parse(identity).is_some_and(|role| Some(role.account) == account)
         };
         let callers = calls::find_callers(blueprint, &ItemRef::Storage(name.as_str()).to_string());
-        let others =
-            callers.iter().filter(|(service, _)| !service.spec.workload_identity.as_ref().is_some_and(has_role));
+        let others = callers
+            .iter()
+            .filter(|(service, _)| !service.spec.workload_identity.as_ref().is_some_and(has_role));
         let others: Vec<&str> = others.map(|(service, _)| service.name.as_str()).collect();
         if !others.is_empty() {
             let text = format!(

@@ -31,9 +31,19 @@ impl<'a> PlanBuilder<'a> {
         entries: &'a mut StoreEntryPoints,
     ) -> Self {
         let (components, known, secrets) = Default::default();
-        let mut plan = Self { blueprint, region, components, known, secrets, entries };
+        let mut plan = Self {
+            blueprint,
+            region,
+            components,
+            known,
+            secrets,
+            entries,
+        };
         for key in keys {
-            let id = plan.add(Component { maker: key.maker, ..plan.component(key.kind, &key.secret, &key.user) });
+            let id = plan.add(Component {
+                maker: key.maker,
+                ..plan.component(key.kind, &key.secret, &key.user)
+            });
             plan.secrets.entry(key.user.clone()).or_default().insert(id);
         }
         plan
@@ -48,7 +58,12 @@ impl<'a> PlanBuilder<'a> {
     pub(crate) fn pod_component(&self, kind: Kind, name: &str, origin: &Path, count: usize) -> Component {
         let zones = self.region.spec.zones.clone();
         let after = self.secrets_of(&secrets::registry_logins());
-        Component { zones, runs: Runs::Pods(count), after, ..self.component(kind, name, origin) }
+        Component {
+            zones,
+            runs: Runs::Pods(count),
+            after,
+            ..self.component(kind, name, origin)
+        }
     }
 
     /// Adds a component, unless it is there already.
@@ -70,7 +85,10 @@ impl<'a> PlanBuilder<'a> {
 
     /// Adds something that people must provide.
     pub(crate) fn add_prerequisite(&mut self, kind: Kind, name: &str, origin: &Path) -> Id {
-        self.add(Component { maker: Maker::People, ..self.component(kind, name, origin) })
+        self.add(Component {
+            maker: Maker::People,
+            ..self.component(kind, name, origin)
+        })
     }
 
     /// Adds a volume claim for each pod of a StatefulSet. A claim binds only when its pod is scheduled, so the pods do
@@ -78,8 +96,16 @@ impl<'a> PlanBuilder<'a> {
     pub(crate) fn with_claims(&mut self, mut set: Component) -> Component {
         let Runs::Pods(count) = set.runs else { return set };
         for at in 0..count {
-            let claim = self.component(Kind::Volume, &format!("data-{}-{at}", set.id.name), &set.origin.key("storage"));
-            set.needs.push(self.add(Component { zones: set.zones.clone(), maker: Maker::Controller, ..claim }));
+            let claim = self.component(
+                Kind::Volume,
+                &format!("data-{}-{at}", set.id.name),
+                &set.origin.key("storage"),
+            );
+            set.needs.push(self.add(Component {
+                zones: set.zones.clone(),
+                maker: Maker::Controller,
+                ..claim
+            }));
         }
         set
     }
@@ -87,7 +113,9 @@ impl<'a> PlanBuilder<'a> {
     /// Adds the destinations of a backup, as this region uses them.
     pub(crate) fn backup_stores<'r>(&mut self, to: impl IntoIterator<Item = &'r raw::Reference>) -> Vec<Id> {
         let names = to.into_iter().map(|reference| reference.parts().1);
-        names.map(|name| self.add_prerequisite(Kind::BackupStore, name, &path!["backup", name])).collect()
+        names
+            .map(|name| self.add_prerequisite(Kind::BackupStore, name, &path!["backup", name]))
+            .collect()
     }
 
     /// The Secrets and certificates that an item of the blueprint reads.
@@ -97,11 +125,15 @@ impl<'a> PlanBuilder<'a> {
 
     /// Records what must be ready for a client of this part of a store.
     pub(crate) fn register_entry(&mut self, store: &Path, part: Kind, ids: &[Id]) {
-        self.entries.insert((store.to_string(), part, self.region.name.clone()), ids.to_vec());
+        self.entries
+            .insert((store.to_string(), part, self.region.name.clone()), ids.to_vec());
     }
 
     /// The components that must be ready before a client can use this part of a store, such as `postgres.main`.
     pub(crate) fn entry_points(&self, store: &str, part: Kind, region: &str) -> Vec<Id> {
-        self.entries.get(&(store.to_owned(), part, region.to_owned())).cloned().unwrap_or_default()
+        self.entries
+            .get(&(store.to_owned(), part, region.to_owned()))
+            .cloned()
+            .unwrap_or_default()
     }
 }

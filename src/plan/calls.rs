@@ -13,7 +13,12 @@ pub(crate) fn needs_with_fallbacks(service: &Service) -> Vec<Need> {
         let (section, name) = fallback.parts();
         let target = NeedTarget::of_section(section);
         let spec = raw::Need::default();
-        needs.push(Need { reference: fallback.to_string(), target, name: name.to_owned(), spec });
+        needs.push(Need {
+            reference: fallback.to_string(),
+            target,
+            name: name.to_owned(),
+            spec,
+        });
     }
     needs
 }
@@ -22,12 +27,23 @@ pub(crate) fn needs_with_fallbacks(service: &Service) -> Vec<Need> {
 /// "redis.sessions")`.
 pub(crate) fn find_callers<'a>(blueprint: &'a Blueprint, reference: &str) -> Vec<(&'a Service, Need)> {
     let with_need = |service: &'a Service| {
-        let need = needs_with_fallbacks(service).into_iter().find(|need| need.reference == reference)?;
+        let need = needs_with_fallbacks(service)
+            .into_iter()
+            .find(|need| need.reference == reference)?;
         Some((service, need))
     };
     let callers = blueprint.callers.get(reference).into_iter().flatten();
-    let jobs = blueprint.calling_jobs.get(reference).into_iter().flatten().filter_map(|at| blueprint.jobs.get(*at));
-    callers.filter_map(|at| blueprint.services.get(*at)).chain(jobs).filter_map(with_need).collect()
+    let jobs = blueprint
+        .calling_jobs
+        .get(reference)
+        .into_iter()
+        .flatten()
+        .filter_map(|at| blueprint.jobs.get(*at));
+    callers
+        .filter_map(|at| blueprint.services.get(*at))
+        .chain(jobs)
+        .filter_map(with_need)
+        .collect()
 }
 
 /// Whether the objective of a service rests on what the mesh counts (`istio_requests_total`): it has one, and no

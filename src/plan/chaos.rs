@@ -54,14 +54,21 @@ pub(crate) struct ChaosRegion<'a> {
 
 /// The port and path at which a service says that it is ready: `8080/ready`.
 pub(crate) fn readiness_endpoint(service: &Service) -> Option<String> {
-    let probe = service.spec.probes.readiness.as_ref().filter(|probe| probe.port.is_none())?;
+    let probe = service
+        .spec
+        .probes
+        .readiness
+        .as_ref()
+        .filter(|probe| probe.port.is_none())?;
     Some(format!("{}{}", service.service_address().1, probe.http.as_ref()?))
 }
 
 /// Whether the pods of a service surely have hagen's labels.
 fn has_own_labels(service: &Service) -> bool {
-    let is_relabelled =
-        service.block.is_some() && names::IDENTITY_LABELS.iter().any(|key| service.spec.selector.contains_key(*key));
+    let is_relabelled = service.block.is_some()
+        && names::IDENTITY_LABELS
+            .iter()
+            .any(|key| service.spec.selector.contains_key(*key));
     !service.keeps(KeptPart::Names) && !is_relabelled
 }
 
@@ -73,12 +80,17 @@ impl<'a> ChaosRegion<'a> {
     }
 
     pub(crate) fn service_rto(self, service: &Service, scenario: Scenario) -> Option<Duration> {
-        self.blueprint.targets(&service.spec.objectives, service.spec.tier.as_ref(), Some(scenario)).rto
+        self.blueprint
+            .targets(&service.spec.objectives, service.spec.tier.as_ref(), Some(scenario))
+            .rto
     }
 
     /// The DNS suffix of the namespace's Services.
     pub(crate) fn service_domain(self) -> String {
-        format!("{}.svc.{}", self.blueprint.namespace, self.blueprint.spec.platform.kubernetes.domain)
+        format!(
+            "{}.svc.{}",
+            self.blueprint.namespace, self.blueprint.spec.platform.kubernetes.domain
+        )
     }
 
     /// All experiments; none where no pod runs.
@@ -86,7 +98,11 @@ impl<'a> ChaosRegion<'a> {
         let blueprint = self.blueprint;
         let region = self.region;
         let clusters: Vec<_> = blueprint.postgres_on_kubernetes_in(region).collect();
-        let stores: Vec<_> = blueprint.redis.iter().filter(|r| r.on_kubernetes() && r.in_region(region)).collect();
+        let stores: Vec<_> = blueprint
+            .redis
+            .iter()
+            .filter(|r| r.on_kubernetes() && r.in_region(region))
+            .collect();
         let mut all = Vec::new();
         if self.running_services().next().is_some() {
             let drill = "pod-loss";
@@ -103,24 +119,40 @@ impl<'a> ChaosRegion<'a> {
             return all;
         }
         all.extend(self.location_experiments());
-        all.extend(clusters.into_iter().flat_map(|cluster| self.postgres_experiments(cluster)));
+        all.extend(
+            clusters
+                .into_iter()
+                .flat_map(|cluster| self.postgres_experiments(cluster)),
+        );
         all.extend(stores.into_iter().filter_map(|store| self.redis_experiment(store)));
         all.extend(self.dependency_experiments());
         all
     }
 
     fn running_callers(self, section: &str, name: &str) -> Vec<&'a Service> {
-        let places = self.blueprint.callers.get(&format!("{section}.{name}")).into_iter().flatten();
+        let places = self
+            .blueprint
+            .callers
+            .get(&format!("{section}.{name}"))
+            .into_iter()
+            .flatten();
         let services = places.filter_map(|at| self.blueprint.services.get(*at));
         let selectable = services.filter(|service| service.block.is_none() || has_own_labels(service));
-        selectable.filter(|service| service.replicas(self.region).0 > 0).collect()
+        selectable
+            .filter(|service| service.replicas(self.region).0 > 0)
+            .collect()
     }
 
     /// The readiness address of one of these services, a public one if possible.
     fn observer_url(self, services: &[&Service]) -> Option<String> {
         let mut ordered = services.iter().filter(|service| service.is_public()).chain(services);
         ordered.find_map(|service| {
-            Some(format!("http://{}.{}:{}", service.name, self.service_domain(), readiness_endpoint(service)?))
+            Some(format!(
+                "http://{}.{}:{}",
+                service.name,
+                self.service_domain(),
+                readiness_endpoint(service)?
+            ))
         })
     }
 
@@ -129,14 +161,26 @@ impl<'a> ChaosRegion<'a> {
         let blueprint = self.blueprint;
         let region = self.region;
         let services: Vec<_> = self.running_services().collect();
-        let records = if services.is_empty() { Vec::new() } else { dns::records(&blueprint.spec, &blueprint.regions) };
-        let own =
-            records.iter().find(|record| record.regions(&blueprint.regions).iter().any(|r| r.name == region.name));
+        let records = if services.is_empty() {
+            Vec::new()
+        } else {
+            dns::records(&blueprint.spec, &blueprint.regions)
+        };
+        let own = records
+            .iter()
+            .find(|record| record.regions(&blueprint.regions).iter().any(|r| r.name == region.name));
         let url = own.map(|record| health_url(record, &names::regional_host(&record.host, &region.name)));
         let url = url.or_else(|| self.observer_url(&services));
         let new = |drill, scenario, name, fault, url| {
             let limit = blueprint.targets(&Tier::default(), None, Some(scenario)).rto;
-            Experiment { drill, name, fault, limit, url, origin: path!["regions", &region.name] }
+            Experiment {
+                drill,
+                name,
+                fault,
+                limit,
+                url,
+                origin: path!["regions", &region.name],
+            }
         };
         let mut all = Vec::new();
         for zone in region.spec.zones.iter().filter(|_| region.spec.zones.len() > 1) {
@@ -154,7 +198,13 @@ impl<'a> ChaosRegion<'a> {
         };
         if let Some(record) = records.iter().find(leaves) {
             let url = Some(health_url(record, &record.host));
-            all.push(new("region-loss", Scenario::RegionLoss, "region-loss".to_owned(), ChaosFault::Region, url));
+            all.push(new(
+                "region-loss",
+                Scenario::RegionLoss,
+                "region-loss".to_owned(),
+                ChaosFault::Region,
+                url,
+            ));
         }
         all
     }
@@ -166,17 +216,28 @@ impl<'a> ChaosRegion<'a> {
             drill,
             name: format!("{drill}-{}", cluster.object()),
             fault,
-            limit: self.blueprint.targets(&spec.objectives, spec.tier.as_ref(), Some(scenario)).rto,
+            limit: self
+                .blueprint
+                .targets(&spec.objectives, spec.tier.as_ref(), Some(scenario))
+                .rto,
             url: url.clone(),
             origin: path!["postgres", &cluster.name],
         };
         let mut all = Vec::new();
         if cluster.member_count(self.region) > 1 {
             all.push(new("primary-loss", Scenario::PrimaryLoss, ChaosFault::Primary(cluster)));
-            all.push(new("network-partition", Scenario::NetworkPartition, ChaosFault::Partition(cluster)));
+            all.push(new(
+                "network-partition",
+                Scenario::NetworkPartition,
+                ChaosFault::Partition(cluster),
+            ));
         }
         if cluster.etcd_count(self.region) > 0 {
-            all.push(new("consensus-loss", Scenario::ConsensusLoss, ChaosFault::Etcd(cluster)));
+            all.push(new(
+                "consensus-loss",
+                Scenario::ConsensusLoss,
+                ChaosFault::Etcd(cluster),
+            ));
         } else if spec.consensus.kind == ConsensusKind::Kubernetes {
             all.push(new("consensus-loss", Scenario::ConsensusLoss, ChaosFault::Api(cluster)));
         }
@@ -189,7 +250,10 @@ impl<'a> ChaosRegion<'a> {
             drill: "primary-loss",
             name: format!("primary-loss-{}", store.object()),
             fault: ChaosFault::Redis(store),
-            limit: self.blueprint.targets(&spec.objectives, spec.tier.as_ref(), Some(Scenario::PrimaryLoss)).rto,
+            limit: self
+                .blueprint
+                .targets(&spec.objectives, spec.tier.as_ref(), Some(Scenario::PrimaryLoss))
+                .rto,
             url: self.observer_url(&self.running_callers("redis", &store.name)),
             origin: path!["redis", &store.name],
         })
@@ -201,7 +265,10 @@ impl<'a> ChaosRegion<'a> {
             (!callers.is_empty()).then(|| Experiment {
                 drill: "dependency-loss",
                 name: format!("dependency-loss-{name}"),
-                limit: callers.iter().filter_map(|service| self.service_rto(service, Scenario::DependencyLoss)).min(),
+                limit: callers
+                    .iter()
+                    .filter_map(|service| self.service_rto(service, Scenario::DependencyLoss))
+                    .min(),
                 url: self.observer_url(&callers),
                 fault: ChaosFault::Dependency(callers, names::host_and_port(external.url.as_str()).0.to_owned()),
                 origin: path!["external", name],
@@ -213,6 +280,14 @@ impl<'a> ChaosRegion<'a> {
 /// The address of a record's health check at a host.
 fn health_url(record: &dns::Record<'_>, host: &str) -> String {
     let health = &record.spec.health;
-    let scheme = if health.protocol == HealthProtocol::Https { "https" } else { "http" };
-    format!("{scheme}://{host}{}{}", health.port.map(|port| format!(":{port}")).unwrap_or_default(), health.path)
+    let scheme = if health.protocol == HealthProtocol::Https {
+        "https"
+    } else {
+        "http"
+    };
+    format!(
+        "{scheme}://{host}{}{}",
+        health.port.map(|port| format!(":{port}")).unwrap_or_default(),
+        health.path
+    )
 }

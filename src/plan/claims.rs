@@ -34,7 +34,11 @@ fn external_secrets(blueprint: &Blueprint, claims: &mut Claims) {
     };
     let at = path!["platform", "secrets", "store"];
     let other = format!("{store}-{}", environment_name(blueprint));
-    for region in blueprint.regions.iter().filter(|region| platform::has_objects(blueprint, region)) {
+    for region in blueprint
+        .regions
+        .iter()
+        .filter(|region| platform::has_objects(blueprint, region))
+    {
         let clients: Vec<_> = calls::kubernetes_workloads(blueprint)
             .map(|service| ServiceClient::new(blueprint, region, service))
             .collect();
@@ -42,11 +46,17 @@ fn external_secrets(blueprint: &Blueprint, claims: &mut Claims) {
         let cluster = format!("{:?}", region.spec.kube_context);
         for (secret, entry) in blueprint.secret_entries() {
             for place in entry.fields().remote_refs() {
-                let claim = Claim::new(format!("{place} in the store {store}"), entry_path(secret.as_str()), "PATH");
+                let claim = Claim::new(
+                    format!("{place} in the store {store}"),
+                    entry_path(secret.as_str()),
+                    "PATH",
+                );
                 claims.add(ClaimKind::StoreEntry, &cluster, claim);
             }
         }
-        let by_name = keys.iter().filter(|key| !blueprint.secret_entries().contains_key(key.secret.as_str()));
+        let by_name = keys
+            .iter()
+            .filter(|key| !blueprint.secret_entries().contains_key(key.secret.as_str()));
         for key in by_name.filter(|key| key.maker == Maker::ExternalSecrets) {
             let name = format!("{}/{} in the store {store}", key.secret, key.key);
             claims.add(ClaimKind::StoreEntry, &cluster, Claim::new(name, at.clone(), &other));
@@ -55,7 +65,9 @@ fn external_secrets(blueprint: &Blueprint, claims: &mut Claims) {
 }
 
 fn secret_manager(blueprint: &Blueprint, claims: &mut Claims) {
-    let Some(google) = &blueprint.spec.platform.google else { return };
+    let Some(google) = &blueprint.spec.platform.google else {
+        return;
+    };
     for reference in blueprint.cloud_run().flat_map(|service| service.spec.secrets.values()) {
         let claim = Claim::new(secret_id(reference), path!["platform", "google", "project"], "PROJECT");
         claims.add(ClaimKind::ProjectSecret, google.project.as_str(), claim);

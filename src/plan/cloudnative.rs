@@ -20,7 +20,11 @@ pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
     let secrets = plan.secrets_of(&at);
     let source = plan.entry_points(&at.to_string(), Kind::Balancer, &cluster.primary_region);
     let stores = plan.backup_stores(spec.backup.iter().flat_map(|backup| &backup.to));
-    let flows = PostgresTraffic { blueprint: plan.blueprint, region, cluster };
+    let flows = PostgresTraffic {
+        blueprint: plan.blueprint,
+        region,
+        cluster,
+    };
 
     let set = plan.pod_component(Kind::Member, &cluster.object(), &at, cluster.member_count(region));
     let mut set = Component {
@@ -30,15 +34,29 @@ pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
         ..set
     };
     for number in 1..=cluster.member_count(region) {
-        let claim = plan.component(Kind::Volume, &format!("{}-{number}", cluster.object()), &at.key("storage"));
-        set.needs.push(plan.add(Component { zones: set.zones.clone(), maker: super::Maker::Controller, ..claim }));
+        let claim = plan.component(
+            Kind::Volume,
+            &format!("{}-{number}", cluster.object()),
+            &at.key("storage"),
+        );
+        set.needs.push(plan.add(Component {
+            zones: set.zones.clone(),
+            maker: super::Maker::Controller,
+            ..claim
+        }));
     }
     let members = [plan.add_after(set, &[&secrets, &source])];
     plan.register_entry(&at, Kind::Member, &members);
     let mut ways = Vec::new();
     if let Some(address) = cluster.endpoint(&region.name) {
         let name = names::postgres_endpoint(&cluster.name);
-        ways.extend(pods::add_balancer(plan, cluster, ("endpoints", &name), &address, &members));
+        ways.extend(pods::add_balancer(
+            plan,
+            cluster,
+            ("endpoints", &name),
+            &address,
+            &members,
+        ));
     }
     if cluster.has_pool() {
         let pods = plan.pod_component(
@@ -47,13 +65,26 @@ pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
             &at.key("pool"),
             spec.pool.replicas as usize,
         );
-        let ports = [PORT, names::PORT_PGBOUNCER_EXPORTER].into_iter().chain(flows.fence_port()).collect();
-        let pods = Component { ports, traffic: pool_traffic(&flows), ..pods };
+        let ports = [PORT, names::PORT_PGBOUNCER_EXPORTER]
+            .into_iter()
+            .chain(flows.fence_port())
+            .collect();
+        let pods = Component {
+            ports,
+            traffic: pool_traffic(&flows),
+            ..pods
+        };
         let pool = [plan.add_after(pods, &[&members])];
         plan.register_entry(&at, Kind::Pool, &pool);
         if let Some(address) = cluster.pool_endpoint(&region.name) {
             let name = cloudnative::pool_endpoint(&cluster.name);
-            ways.extend(pods::add_balancer(plan, cluster, ("poolEndpoints", &name), &address, &pool));
+            ways.extend(pods::add_balancer(
+                plan,
+                cluster,
+                ("poolEndpoints", &name),
+                &address,
+                &pool,
+            ));
         }
     }
     plan.register_entry(&at, Kind::Balancer, &ways);
@@ -77,29 +108,57 @@ fn member_traffic(flows: &PostgresTraffic<'_>) -> Traffic {
     let mut inbound = vec![peers.clone()];
     inbound.extend(flows.client_flows(&[PORT]));
     inbound.push(flows.scrape_flow(&[METRICS_PORT]));
-    inbound.extend(cluster.verify_schedule().map(|_| flow(flows.part_peer(Kind::Job), &[PORT])));
+    inbound.extend(
+        cluster
+            .verify_schedule()
+            .map(|_| flow(flows.part_peer(Kind::Job), &[PORT])),
+    );
     // A demoted primary follows another region at once, so the way there is always open.
-    let others = blueprint.regions.iter().filter(|region| region.name != flows.region.name);
+    let others = blueprint
+        .regions
+        .iter()
+        .filter(|region| region.name != flows.region.name);
     let others: Vec<String> = others.filter_map(|region| cluster.endpoint(&region.name)).collect();
-    let mut outbound = vec![peers, flow((!others.is_empty()).then_some(Peer::Hosts(others)), &[PORT])];
+    let mut outbound = vec![
+        peers,
+        flow((!others.is_empty()).then_some(Peer::Hosts(others)), &[PORT]),
+    ];
     outbound.extend((flows.is_probed() && cluster.has_pool()).then(|| flow(flows.part_peer(Kind::Pool), &[PORT])));
     let old = blueprint.followed_cluster(cluster, flows.region);
-    outbound.extend(old.map(|old| flow([Peer::Store(Kind::front_of(old), old.object())], &[old.spec.ports.postgres])));
+    outbound.extend(old.map(|old| {
+        flow(
+            [Peer::Store(Kind::front_of(old), old.object())],
+            &[old.spec.ports.postgres],
+        )
+    }));
     let base = base_traffic(blueprint, cluster);
     build_traffic([base.inbound, inbound].concat(), [base.outbound, outbound].concat())
 }
 
 /// The traffic of any member, even without clients: the operator, the Kubernetes API and the archive.
 pub(crate) fn base_traffic(blueprint: &Blueprint, cluster: &Postgres) -> Traffic {
-    let operator = flow([Peer::Namespace(Some(blueprint.operator_namespace().to_owned()))], &[PORT, STATUS_PORT]);
+    let operator = flow(
+        [Peer::Namespace(Some(blueprint.operator_namespace().to_owned()))],
+        &[PORT, STATUS_PORT],
+    );
     let mut outbound = vec![to_api_server()];
-    outbound.extend(cluster.spec.backup.iter().flat_map(|backup| to_stores(blueprint, &backup.to)));
+    outbound.extend(
+        cluster
+            .spec
+            .backup
+            .iter()
+            .flat_map(|backup| to_stores(blueprint, &backup.to)),
+    );
     build_traffic(vec![operator], outbound)
 }
 
 fn pool_traffic(flows: &PostgresTraffic<'_>) -> Traffic {
     let regions = flows.cluster.pool_endpoint(&flows.region.name).map(|_| Peer::Private);
-    let inbound = vec![flow(flows.caller_peers(true), &[PORT]), flow(regions, &[PORT]), flows.pool_scrape_flow()];
+    let inbound = vec![
+        flow(flows.caller_peers(true), &[PORT]),
+        flow(regions, &[PORT]),
+        flows.pool_scrape_flow(),
+    ];
     let mut outbound = vec![flow(flows.part_peer(Kind::Member), &[PORT]), to_api_server()];
     outbound.extend(flows.to_witnesses());
     build_traffic(inbound, outbound)
@@ -117,12 +176,17 @@ pub(crate) fn test_restore_job(blueprint: &Blueprint, cluster: &Postgres) -> Tra
 /// The job is the only client of the copy.
 pub(crate) fn test_restore_copy(blueprint: &Blueprint, cluster: &Postgres) -> Traffic {
     let mut traffic = base_traffic(blueprint, cluster);
-    traffic.inbound.push(flow([Peer::Store(Kind::Job, cluster.object())], &[PORT]));
+    traffic
+        .inbound
+        .push(flow([Peer::Store(Kind::Job, cluster.object())], &[PORT]));
     traffic
 }
 
 fn cnpg_regions(blueprint: &Blueprint, picks: impl Fn(&Postgres) -> bool) -> Vec<String> {
-    let all = blueprint.regions.iter().filter(|region| blueprint.cnpg_clusters_in(region).any(&picks));
+    let all = blueprint
+        .regions
+        .iter()
+        .filter(|region| blueprint.cnpg_clusters_in(region).any(&picks));
     all.map(|region| region.name.clone()).collect()
 }
 
@@ -136,18 +200,29 @@ pub(super) fn operator_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<St
              away: run two replicas in different zones, and set tolerationSeconds: 10 for \
              node.kubernetes.io/not-ready and node.kubernetes.io/unreachable. The default is 300 (F-CN-125)."
         );
-        (path!["postgres", &cluster.name, "manager"], cnpg_regions(blueprint, |_| true), text)
+        (
+            path!["postgres", &cluster.name, "manager"],
+            cnpg_regions(blueprint, |_| true),
+            text,
+        )
     });
     let archives = |cluster: &Postgres| cluster.spec.backup.is_some();
-    let plugin = blueprint.cnpg_clusters().find(|cluster| archives(cluster)).map(|cluster| {
-        let versions = OutsideProgram::BarmanPlugin.versions().requirement();
-        let text = format!(
-            "The Barman Cloud plugin ({versions}) in the namespace {namespace}, and cert-manager for its \
+    let plugin = blueprint
+        .cnpg_clusters()
+        .find(|cluster| archives(cluster))
+        .map(|cluster| {
+            let versions = OutsideProgram::BarmanPlugin.versions().requirement();
+            let text = format!(
+                "The Barman Cloud plugin ({versions}) in the namespace {namespace}, and cert-manager for its \
              certificates. No failover happens while its pod is away: give it the same tolerationSeconds: 10 as the \
              operator (F-CN-125)."
-        );
-        (path!["postgres", &cluster.name, "backup"], cnpg_regions(blueprint, archives), text)
-    });
+            );
+            (
+                path!["postgres", &cluster.name, "backup"],
+                cnpg_regions(blueprint, archives),
+                text,
+            )
+        });
     operator.into_iter().chain(plugin).collect()
 }
 
@@ -158,7 +233,12 @@ pub(super) fn certificate_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec
         let mut hosts = vec![cluster.writer_service()];
         hosts.extend(cluster.has_pool().then(|| names::postgres_pool(&cluster.name)));
         for region in &blueprint.regions {
-            hosts.extend(cluster.endpoint(&region.name).into_iter().chain(cluster.pool_endpoint(&region.name)));
+            hosts.extend(
+                cluster
+                    .endpoint(&region.name)
+                    .into_iter()
+                    .chain(cluster.pool_endpoint(&region.name)),
+            );
         }
         let text = format!(
             "In the Secret {secret} (type kubernetes.io/tls, with ca.crt) a server certificate of one authority in \

@@ -37,9 +37,18 @@ pub(super) fn check_clusters(blueprint: &Blueprint) -> Vec<Diagnostic> {
         check_roles(&at.key("managed").key("roles"), cluster, spec, &mut problems);
         check_texts(&at, spec, &mut problems);
         let request = cluster.spec.resources.as_ref().unwrap_or(&MEMBER).cpu;
-        if spec.resources.limits.cpu.is_some_and(|limit| limit.millis() < request.millis()) {
+        if spec
+            .resources
+            .limits
+            .cpu
+            .is_some_and(|limit| limit.millis() < request.millis())
+        {
             let at = at.key("resources").key("limits").key("cpu");
-            problems.push(refusal(at, "the CPU limit is below the request", &format!("write `{request}` or more")));
+            problems.push(refusal(
+                at,
+                "the CPU limit is below the request",
+                &format!("write `{request}` or more"),
+            ));
         }
     }
     problems
@@ -47,17 +56,32 @@ pub(super) fn check_clusters(blueprint: &Blueprint) -> Vec<Diagnostic> {
 
 fn check_placement(at: &Path, placement: &CnpgPlacement, problems: &mut Vec<Diagnostic>) {
     for key in placement.node_selector.keys() {
-        if matches!(NodeLabel::from_key(key.as_str()), NodeLabel::Host | NodeLabel::Zone | NodeLabel::Region) {
+        if matches!(
+            NodeLabel::from_key(key.as_str()),
+            NodeLabel::Host | NodeLabel::Zone | NodeLabel::Region
+        ) {
             let title = "this selector ties the members and every restored copy to one place";
-            problems.push(refusal(at.key("nodeSelector").key(key.as_str()), title, "select the label of a node pool"));
+            problems.push(refusal(
+                at.key("nodeSelector").key(key.as_str()),
+                title,
+                "select the label of a node pool",
+            ));
         }
     }
     for (index, toleration) in placement.tolerations.iter().enumerate() {
         let at = at.key("tolerations").index(index);
         if NODE_LOSS_TAINTS.contains(&toleration.key.as_str()) {
-            problems.push(refusal(at.key("key"), "this toleration would keep pods on a lost node", "remove it"));
+            problems.push(refusal(
+                at.key("key"),
+                "this toleration would keep pods on a lost node",
+                "remove it",
+            ));
         } else if toleration.operator == Some(TaintComparison::Exists) && toleration.value.is_some() {
-            problems.push(refusal(at.key("value"), "`Exists` takes no value", "remove `value` or `operator`"));
+            problems.push(refusal(
+                at.key("value"),
+                "`Exists` takes no value",
+                "remove `value` or `operator`",
+            ));
         }
     }
 }
@@ -71,9 +95,17 @@ fn check_roles(at: &Path, cluster: &Postgres, spec: &CnpgFields, problems: &mut 
             let title = format!("the role `{name}` is reserved, or defined already");
             problems.push(refusal(at.index(index).key("name"), &title, "choose another name"));
         }
-        if role.password_secret.as_ref().is_some_and(|secret| !secrets.insert(&secret.name)) {
+        if role
+            .password_secret
+            .as_ref()
+            .is_some_and(|secret| !secrets.insert(&secret.name))
+        {
             let title = "this Secret holds the `username` of another role";
-            problems.push(refusal(at.index(index).key("passwordSecret"), title, "give each role its own Secret"));
+            problems.push(refusal(
+                at.index(index).key("passwordSecret"),
+                title,
+                "give each role its own Secret",
+            ));
         }
     }
 }
@@ -82,15 +114,23 @@ fn check_texts(at: &Path, spec: &CnpgFields, problems: &mut Vec<Diagnostic>) {
     let metadata = &spec.inherited_metadata;
     let labels = metadata.labels.keys().map(|key| ("labels", key.as_str()));
     for (map, key) in labels.chain(metadata.annotations.keys().map(|key| ("annotations", key.as_str()))) {
-        if key.split_once('/').is_some_and(|(domain, _)| RESERVED_DOMAINS.contains(&domain)) {
+        if key
+            .split_once('/')
+            .is_some_and(|(domain, _)| RESERVED_DOMAINS.contains(&domain))
+        {
             let at = at.key("inheritedMetadata").key(map).key(key);
-            problems.push(refusal(at, &format!("`{key}` belongs to hagen or to a controller"), "remove it"));
+            problems.push(refusal(
+                at,
+                &format!("`{key}` belongs to hagen or to a controller"),
+                "remove it",
+            ));
         }
     }
     let mut credentials = Vec::new();
-    for (parent, map, labels) in
-        [("inheritedMetadata", "labels", &metadata.labels), ("affinity", "nodeSelector", &spec.affinity.node_selector)]
-    {
+    for (parent, map, labels) in [
+        ("inheritedMetadata", "labels", &metadata.labels),
+        ("affinity", "nodeSelector", &spec.affinity.node_selector),
+    ] {
         for (key, value) in labels {
             if credential::is_credential_name(key.as_str()) && credential::is_literal(value.as_str()) {
                 credentials.push(at.key(parent).key(map).key(key.as_str()));
@@ -109,7 +149,10 @@ fn check_texts(at: &Path, spec: &CnpgFields, problems: &mut Vec<Diagnostic>) {
         }
     }
     for (key, statements) in spec.init_sql() {
-        let secret = statements.iter().enumerate().filter(|(_, text)| !secrets::find_in_text(text).is_empty());
+        let secret = statements
+            .iter()
+            .enumerate()
+            .filter(|(_, text)| !secrets::find_in_text(text).is_empty());
         credentials.extend(secret.map(|(index, _)| at.key("bootstrap").key("initdb").key(key).index(index)));
     }
     for at in credentials {
@@ -138,12 +181,19 @@ fn check_node_counts(
             continue;
         };
         if places < members {
-            let title =
-                format!("only {places} of {members} members of `{}` can start in {}", cluster.name, region.name);
+            let title = format!(
+                "only {places} of {members} members of `{}` can start in {}",
+                cluster.name, region.name
+            );
             problems.push(
                 Diagnostic::error("BP665", Place::Key(at), title)
-                    .because(format!("each member needs its own node, and a zone takes at most {share}"))
-                    .fix(format!("provide {share} in each of {}, or lower `members`", region.spec.zones.join(", "))),
+                    .because(format!(
+                        "each member needs its own node, and a zone takes at most {share}"
+                    ))
+                    .fix(format!(
+                        "provide {share} in each of {}, or lower `members`",
+                        region.spec.zones.join(", ")
+                    )),
             );
         }
     }

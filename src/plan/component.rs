@@ -57,12 +57,20 @@ pub enum Kind {
 impl Kind {
     /// The part of a cluster that leads to its primary: the router, or without one the members themselves.
     pub(super) fn front_of(cluster: &Postgres) -> Self {
-        if cluster.has_router() { Self::Router } else { Self::Member }
+        if cluster.has_router() {
+            Self::Router
+        } else {
+            Self::Member
+        }
     }
 
     /// The part of a cluster that other regions connect to.
     pub(super) fn endpoint_of(cluster: &Postgres) -> Self {
-        if cluster.on_kubernetes() { Self::Balancer } else { Self::Router }
+        if cluster.on_kubernetes() {
+            Self::Balancer
+        } else {
+            Self::Router
+        }
     }
 }
 
@@ -107,7 +115,11 @@ pub struct Unit {
 impl Unit {
     /// The unit file that people enable: the timer where there is one, else the service.
     pub fn file(&self) -> String {
-        format!("{}.{}", self.name, if self.program.is_timed() { "timer" } else { "service" })
+        format!(
+            "{}.{}",
+            self.name,
+            if self.program.is_timed() { "timer" } else { "service" }
+        )
     }
 }
 
@@ -169,7 +181,10 @@ pub struct Flow {
 }
 
 pub(super) fn flow(peers: impl IntoIterator<Item = Peer>, ports: &[u16]) -> Flow {
-    Flow { peers: peers.into_iter().collect(), ports: ports.to_vec() }
+    Flow {
+        peers: peers.into_iter().collect(),
+        ports: ports.to_vec(),
+    }
 }
 
 /// The connections of a component's pods. Empty for hosts, because hagen renders no firewall for them.
@@ -209,9 +224,23 @@ pub struct Component {
 
 impl Component {
     pub(super) fn new(region: Option<&str>, kind: Kind, name: impl Into<String>, origin: Path) -> Self {
-        let id = Id { region: region.map(str::to_owned), kind, name: name.into() };
+        let id = Id {
+            region: region.map(str::to_owned),
+            kind,
+            name: name.into(),
+        };
         let (zones, ports, traffic, after, needs) = Default::default();
-        Self { id, origin, zones, runs: Runs::No, ports, traffic, after, needs, maker: Maker::Tree }
+        Self {
+            id,
+            origin,
+            zones,
+            runs: Runs::No,
+            ports,
+            traffic,
+            after,
+            needs,
+            maker: Maker::Tree,
+        }
     }
 
     /// The minimum number of running instances.

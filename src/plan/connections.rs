@@ -84,7 +84,9 @@ impl<'a> ServiceClient<'a> {
             let has_own = spec.adopted.is_some() || (is_imported && self.service.keeps(KeptPart::Variables));
             !has_own
                 || connection.need.spec.env.is_some()
-                || spec.composed_variables().any(|(_, composed)| composed.from.as_str() == connection.need.reference)
+                || spec
+                    .composed_variables()
+                    .any(|(_, composed)| composed.from.as_str() == connection.need.reference)
         })
     }
 
@@ -98,9 +100,20 @@ impl<'a> ServiceClient<'a> {
                 all.insert(variable, secret);
                 continue;
             }
-            all.extend(connection.secrets.iter().map(|(key, secret)| (format!("{prefix}_{key}"), secret.clone())));
+            all.extend(
+                connection
+                    .secrets
+                    .iter()
+                    .map(|(key, secret)| (format!("{prefix}_{key}"), secret.clone())),
+            );
         }
-        all.extend(self.service.spec.secrets.iter().map(|(name, secret)| (name.to_string(), secret.clone())));
+        all.extend(
+            self.service
+                .spec
+                .secrets
+                .iter()
+                .map(|(name, secret)| (name.to_string(), secret.clone())),
+        );
         all
     }
 }
@@ -168,19 +181,27 @@ pub(super) fn connect(blueprint: &Blueprint, region: &Region, need: &Need) -> Co
     if let Peer::Hosts(hosts) = connection.peer.clone()
         && connection.entry.is_none()
     {
-        hosts.iter().for_each(|host| connection.add_namespace_of(blueprint, host));
+        hosts
+            .iter()
+            .for_each(|host| connection.add_namespace_of(blueprint, host));
     }
     connection
 }
 
 /// Corrects a pod's connection to the project: its poolers have a port and a form of user of their own (F-MS-160).
 fn adjust_for_supabase(blueprint: &Blueprint, to: &mut Connection) {
-    let Some(project) = &blueprint.spec.platform.supabase else { return };
+    let Some(project) = &blueprint.spec.platform.supabase else {
+        return;
+    };
     let need = &to.need;
     let mut set = Vec::new();
     let is_function = |service: &Service| service.spec.platform == raw::ServicePlatform::EdgeFunction;
     if need.target == NeedTarget::Service && blueprint.service(&need.name).is_some_and(is_function) {
-        set.extend([("URL", project.function_url(&need.name)), ("HOST", project.host()), ("PORT", "443".to_owned())]);
+        set.extend([
+            ("URL", project.function_url(&need.name)),
+            ("HOST", project.host()),
+            ("PORT", "443".to_owned()),
+        ]);
         to.peer = Peer::Internet;
         to.ports = vec![443];
         to.unknown.remove("HOST");
@@ -190,7 +211,11 @@ fn adjust_for_supabase(blueprint: &Blueprint, to: &mut Connection) {
         .filter(|database| need.target == NeedTarget::Postgres && database.name == need.name);
     if let Some(cluster) = cluster.filter(|_| to.settings.get("HOST") == Some(&project.database_host())) {
         set.push(("USER", project.login_name(&cluster.user)));
-        if need.spec.via.map_or(project.pooler.is_some(), |via| via == raw::Via::Pool) {
+        if need
+            .spec
+            .via
+            .map_or(project.pooler.is_some(), |via| via == raw::Via::Pool)
+        {
             set.push(("PORT", TRANSACTION_PORT.to_string()));
             to.ports = vec![TRANSACTION_PORT];
         }
@@ -199,7 +224,9 @@ fn adjust_for_supabase(blueprint: &Blueprint, to: &mut Connection) {
 }
 
 fn connect_service(blueprint: &Blueprint, need: &Need, connection: &mut Connection) {
-    let Some(service) = blueprint.service(&need.name) else { return };
+    let Some(service) = blueprint.service(&need.name) else {
+        return;
+    };
     if service.on_kubernetes() {
         let (host, port) = service.service_address();
         connection.set_address(host, port);
@@ -220,7 +247,9 @@ fn connect_service(blueprint: &Blueprint, need: &Need, connection: &mut Connecti
 
 /// Replication runs one way, so every region uses the same bucket until a recovery names the replica.
 fn connect_bucket(blueprint: &Blueprint, need: &Need, connection: &mut Connection) {
-    let Some(bucket) = blueprint.spec.storage.get(need.name.as_str()) else { return };
+    let Some(bucket) = blueprint.spec.storage.get(need.name.as_str()) else {
+        return;
+    };
     connection.set("BUCKET", bucket.bucket_name(&need.name));
     match (bucket.kind, &blueprint.spec.platform.supabase) {
         (raw::ObjectStorageKind::S3, _) => connection.set("REGION", bucket.home_region(blueprint)),
@@ -239,7 +268,10 @@ fn connect_bucket(blueprint: &Blueprint, need: &Need, connection: &mut Connectio
 
 /// A store may have a private or a public address, or be a Service of the cluster.
 fn connect_declared(blueprint: &Blueprint, need: &Need, connection: &mut Connection) {
-    let Some(url) = blueprint.declared_store(&need.name).and_then(|store| store.url.as_ref()) else {
+    let Some(url) = blueprint
+        .declared_store(&need.name)
+        .and_then(|store| store.url.as_ref())
+    else {
         return connection.mark_unknown("HOST", format!("{} has no url", need.reference));
     };
     let (host, port) = names::host_and_port(url.as_str());
@@ -250,15 +282,27 @@ fn connect_declared(blueprint: &Blueprint, need: &Need, connection: &mut Connect
 }
 
 fn connect_external(blueprint: &Blueprint, need: &Need, connection: &mut Connection) {
-    let Some(external) = blueprint.spec.external.get(need.name.as_str()) else { return };
+    let Some(external) = blueprint.spec.external.get(need.name.as_str()) else {
+        return;
+    };
     let url = external.url.as_str();
     let (host, port) = names::host_and_port(url);
     connection.set("URL", url);
     connection.set_address(host, port);
-    connection.secrets.extend(external.credential.clone().map(|secret| ("CREDENTIAL", secret)));
+    connection
+        .secrets
+        .extend(external.credential.clone().map(|secret| ("CREDENTIAL", secret)));
     // A NetworkPolicy knows no host names, so only an address can be opened alone.
-    let of_name = if external.private == Some(true) { Peer::Private } else { Peer::Internet };
-    connection.peer = if host.parse::<IpAddr>().is_ok() { Peer::Hosts(vec![host.to_owned()]) } else { of_name };
+    let of_name = if external.private == Some(true) {
+        Peer::Private
+    } else {
+        Peer::Internet
+    };
+    connection.peer = if host.parse::<IpAddr>().is_ok() {
+        Peer::Hosts(vec![host.to_owned()])
+    } else {
+        of_name
+    };
     if connection.peer == Peer::Private {
         connection.add_namespace_of(blueprint, host);
     }
@@ -291,20 +335,32 @@ fn connect_postgres(blueprint: &Blueprint, region: &Region, (need, cluster): (&N
     }
     let writer_is_elsewhere = !region.is_primary()
         && (need.spec.read != Some(raw::ReadFrom::Local)
-            || !matches!(cluster.role(region), Some(PostgresRole::Standby | PostgresRole::Subscriber)));
+            || !matches!(
+                cluster.role(region),
+                Some(PostgresRole::Standby | PostgresRole::Subscriber)
+            ));
     let pooled = calls::through_pool(blueprint, need);
     // A standby region has a pool of its own, which leads to the writer: after a promotion it alone is repointed.
     let by_pool = pooled && cluster.has_pods(region);
     let reachable = cluster.endpoint(&cluster.primary_region).is_some();
     if (writer_is_elsewhere && !(by_pool && reachable)) || !cluster.uses_patroni() {
         // Only the primary region takes writes, so other regions connect to its endpoint.
-        let wanted = if writer_is_elsewhere { &cluster.primary_region } else { &region.name };
-        let port =
-            if cluster.on_kubernetes() || !cluster.uses_patroni() { spec.ports.postgres } else { spec.router.port };
+        let wanted = if writer_is_elsewhere {
+            &cluster.primary_region
+        } else {
+            &region.name
+        };
+        let port = if cluster.on_kubernetes() || !cluster.uses_patroni() {
+            spec.ports.postgres
+        } else {
+            spec.router.port
+        };
         match cluster.endpoint(wanted) {
             Some(endpoint) => {
                 to.peer = Peer::Hosts(vec![endpoint.clone()]);
-                to.entry = cluster.uses_patroni().then(|| (Kind::endpoint_of(cluster), wanted.clone()));
+                to.entry = cluster
+                    .uses_patroni()
+                    .then(|| (Kind::endpoint_of(cluster), wanted.clone()));
                 to.set_address(endpoint, port);
             }
             None => {
@@ -341,7 +397,11 @@ fn connect_postgres(blueprint: &Blueprint, region: &Region, (need, cluster): (&N
         let addresses: Vec<String> = match cluster.virtual_address(&region.name) {
             // Every driver understands one address; not all understand a list.
             Some(address) => vec![address.to_string()],
-            None => cluster.routers(region).into_iter().map(|router| router.address).collect(),
+            None => cluster
+                .routers(region)
+                .into_iter()
+                .map(|router| router.address)
+                .collect(),
         };
         // libpq tries them in order; each leads to the primary.
         to.set_address(addresses.join(","), port);
@@ -358,16 +418,30 @@ fn connect_cnpg(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need,
     to.set("PORT", cluster.spec.ports.postgres);
     if region.is_primary() || need.spec.read == Some(raw::ReadFrom::Local) && cluster.role(region).is_some() {
         let part = if pooled { Kind::Pool } else { Kind::Member };
-        to.set("HOST", if pooled { names::postgres_pool(&cluster.name) } else { cluster.writer_service() });
+        to.set(
+            "HOST",
+            if pooled {
+                names::postgres_pool(&cluster.name)
+            } else {
+                cluster.writer_service()
+            },
+        );
         to.entry = Some((part, region.name.clone()));
         to.peer = Peer::Store(part, cluster.object());
-    } else if let Some(host) = cluster.pool_endpoint(primary).filter(|_| pooled).or_else(|| cluster.endpoint(primary)) {
+    } else if let Some(host) = cluster
+        .pool_endpoint(primary)
+        .filter(|_| pooled)
+        .or_else(|| cluster.endpoint(primary))
+    {
         to.set("HOST", &host);
         to.entry = Some((Kind::Balancer, primary.clone()));
         to.peer = Peer::Hosts(vec![host]);
     } else {
         to.peer = Peer::Anywhere;
-        to.mark_unknown("HOST", format!("{}.crossRegion.endpoints has no address for {primary}", need.reference));
+        to.mark_unknown(
+            "HOST",
+            format!("{}.crossRegion.endpoints has no address for {primary}", need.reference),
+        );
     }
 }
 
@@ -380,7 +454,10 @@ fn connect_redis(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need
         match cluster.provided_as_cluster() {
             Some(true) => to.set("MODE", "cluster"),
             Some(false) => to.set("MODE", "standalone"),
-            None => to.mark_unknown("MODE", format!("{}.shards does not say whether it is a cluster", need.reference)),
+            None => to.mark_unknown(
+                "MODE",
+                format!("{}.shards does not say whether it is a cluster", need.reference),
+            ),
         }
     }
     if spec.auth.enabled {
@@ -388,7 +465,10 @@ fn connect_redis(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need
         if cluster.is_self_hosted() {
             to.set("USER", REDIS_USER);
         } else if Vendor::for_redis(spec).is_some_and(|vendor| vendor.offer().requires_user) {
-            to.mark_unknown("USER", format!("only the access list of {} knows its users", need.reference));
+            to.mark_unknown(
+                "USER",
+                format!("only the access list of {} knows its users", need.reference),
+            );
         }
         to.secrets.push(("PASSWORD", cluster.password.clone()));
     }
@@ -436,9 +516,15 @@ fn connect_redis(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need
             to.peer = Peer::Hosts(hosts.into_iter().collect());
             return;
         }
-        let all: Vec<String> = nodes.iter().map(|node| format!("{}:{}", address(node), node.ports.redis)).collect();
+        let all: Vec<String> = nodes
+            .iter()
+            .map(|node| format!("{}:{}", address(node), node.ports.redis))
+            .collect();
         to.set("NODES", all.join(","));
-        to.set_address(addresses.first().cloned().unwrap_or_default(), nodes.first().map_or(6379, |n| n.ports.redis));
+        to.set_address(
+            addresses.first().cloned().unwrap_or_default(),
+            nodes.first().map_or(6379, |n| n.ports.redis),
+        );
         to.peer = Peer::Hosts(addresses);
     }
 }

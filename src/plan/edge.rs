@@ -20,25 +20,44 @@ pub(crate) struct PublicService<'a> {
 pub(crate) fn public_services(blueprint: &Blueprint) -> Vec<PublicService<'_>> {
     let with_route = |service| -> Option<PublicService<'_>> {
         let service: &Service = service;
-        Some(PublicService { service, route: service.spec.route.as_ref()?, host: service.host.as_deref()? })
+        Some(PublicService {
+            service,
+            route: service.spec.route.as_ref()?,
+            host: service.host.as_deref()?,
+        })
     };
-    kubernetes_services(blueprint).filter(|service| service.is_public()).filter_map(with_route).collect()
+    kubernetes_services(blueprint)
+        .filter(|service| service.is_public())
+        .filter_map(with_route)
+        .collect()
 }
 
 /// The Secret that holds the certificate of the public hosts.
 pub(crate) fn certificate_secret(blueprint: &Blueprint) -> String {
-    blueprint.spec.edge.tls.secret.as_ref().map_or_else(|| names::edge_tls(&blueprint.name), ToString::to_string)
+    blueprint
+        .spec
+        .edge
+        .tls
+        .secret
+        .as_ref()
+        .map_or_else(|| names::edge_tls(&blueprint.name), ToString::to_string)
 }
 
 /// Whether that Secret is in the system's namespace. An ALB finds its certificate in ACM, and a shared Gateway has one.
 pub(crate) fn has_certificate_secret(blueprint: &Blueprint) -> bool {
-    matches!(effective_ingress(blueprint), raw::Ingress::GatewayApi | raw::Ingress::Nginx)
-        && !blueprint.shares_gateway()
+    matches!(
+        effective_ingress(blueprint),
+        raw::Ingress::GatewayApi | raw::Ingress::Nginx
+    ) && !blueprint.shares_gateway()
 }
 
 /// The ingress that will exist. Without a public service there is none.
 pub(crate) fn effective_ingress(blueprint: &Blueprint) -> raw::Ingress {
-    if public_services(blueprint).is_empty() { raw::Ingress::None } else { blueprint.spec.edge.ingress }
+    if public_services(blueprint).is_empty() {
+        raw::Ingress::None
+    } else {
+        blueprint.spec.edge.ingress
+    }
 }
 
 /// Whether the namespace has a waypoint: in ambient mode, as soon as a service or a job calls a service.

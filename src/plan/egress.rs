@@ -62,16 +62,19 @@ impl CredentialSource {
     /// A service never gets the node's role, which a forged request to the application could steal.
     pub(crate) fn for_service(blueprint: &Blueprint, service: &Service) -> &'static [Self] {
         let spec = &blueprint.spec;
-        let calls_aws = calls::needs_with_fallbacks(service).iter().any(|need| match need.target {
-            NeedTarget::Storage => {
-                spec.storage.get(need.name.as_str()).is_some_and(|config| config.kind == ObjectStorageKind::S3)
-            }
-            NeedTarget::Broker => spec
-                .brokers
-                .get(need.name.as_str())
-                .is_some_and(|config| config.kind == raw::BrokerKind::Sqs && config.credential.is_none()),
-            _ => false,
-        });
+        let calls_aws = calls::needs_with_fallbacks(service)
+            .iter()
+            .any(|need| match need.target {
+                NeedTarget::Storage => spec
+                    .storage
+                    .get(need.name.as_str())
+                    .is_some_and(|config| config.kind == ObjectStorageKind::S3),
+                NeedTarget::Broker => spec
+                    .brokers
+                    .get(need.name.as_str())
+                    .is_some_and(|config| config.kind == raw::BrokerKind::Sqs && config.credential.is_none()),
+                _ => false,
+            });
         match service.spec.workload_identity.as_deref().map(IamRoleArn::parse) {
             Some(Some(_)) => &[Self::TokenService, Self::PodIdentity],
             Some(None) if service.azure_client_id().is_some() => &[Self::TokenService],
@@ -87,8 +90,14 @@ pub(super) fn to_stores(blueprint: &Blueprint, to: &[raw::Reference]) -> Vec<Flo
     let mut flows = Vec::new();
     let mut seen = BTreeSet::new();
     let mut sources = BTreeSet::new();
-    for destination in to.iter().filter_map(|reference| blueprint.spec.backup.get(reference.parts().1)) {
-        let endpoint = destination.endpoint.as_ref().map(|endpoint| split_endpoint(endpoint.as_str()));
+    for destination in to
+        .iter()
+        .filter_map(|reference| blueprint.spec.backup.get(reference.parts().1))
+    {
+        let endpoint = destination
+            .endpoint
+            .as_ref()
+            .map(|endpoint| split_endpoint(endpoint.as_str()));
         if seen.insert(endpoint) {
             flows.push(endpoint.map_or_else(to_cloud_api, |(host, port)| to_host(blueprint, host, port)));
         }
@@ -115,7 +124,12 @@ pub(super) fn to_pushgateway(blueprint: &Blueprint) -> Option<Flow> {
 }
 
 fn to_host(blueprint: &Blueprint, host: &str, port: u16) -> Flow {
-    flow([Peer::Hosts(vec![host.to_owned()])].into_iter().chain(namespace_of(blueprint, host)), &[port])
+    flow(
+        [Peer::Hosts(vec![host.to_owned()])]
+            .into_iter()
+            .chain(namespace_of(blueprint, host)),
+        &[port],
+    )
 }
 
 /// Splits `[SCHEME://]HOST[:PORT]`. An IPv6 address needs brackets only before a port.
@@ -133,7 +147,9 @@ fn split_endpoint(endpoint: &str) -> (&str, u16) {
 pub(super) fn namespace_of(blueprint: &Blueprint, host: &str) -> Option<Peer> {
     let host = host.trim_end_matches('.').to_ascii_lowercase();
     let domain = format!(".svc.{}", blueprint.spec.platform.kubernetes.domain);
-    let qualified = [domain.as_str(), ".svc.cluster.local", ".svc"].into_iter().find_map(|end| host.strip_suffix(end));
+    let qualified = [domain.as_str(), ".svc.cluster.local", ".svc"]
+        .into_iter()
+        .find_map(|end| host.strip_suffix(end));
     let labels: Vec<&str> = qualified.unwrap_or(&host).split('.').collect();
     let is_label = |label: &&str| {
         (1..=63).contains(&label.len())
@@ -156,7 +172,10 @@ mod tests {
     fn an_endpoint_has_its_own_port_or_that_of_https() {
         assert_eq!(split_endpoint("minio.example.com"), ("minio.example.com", 443));
         assert_eq!(split_endpoint("minio.example.com:9000"), ("minio.example.com", 9000));
-        assert_eq!(split_endpoint("https://minio.example.com:9000/"), ("minio.example.com", 9000));
+        assert_eq!(
+            split_endpoint("https://minio.example.com:9000/"),
+            ("minio.example.com", 9000)
+        );
         assert_eq!(split_endpoint("fd00::9000"), ("fd00::9000", 443));
         assert_eq!(split_endpoint("[fd00::1]:9000"), ("fd00::1", 9000));
     }

@@ -22,9 +22,16 @@ pub(super) fn platform_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String
         }
     }
     for cluster in blueprint.cnpg_clusters() {
-        let Some(block) = blueprint.extensions().cnpg_block(&cluster.name) else { continue };
-        let labels: Vec<_> =
-            block.spec.affinity.node_selector.iter().map(|(key, value)| format!("{key}={value}")).collect();
+        let Some(block) = blueprint.extensions().cnpg_block(&cluster.name) else {
+            continue;
+        };
+        let labels: Vec<_> = block
+            .spec
+            .affinity
+            .node_selector
+            .iter()
+            .map(|(key, value)| format!("{key}={value}"))
+            .collect();
         if !labels.is_empty() {
             let text = format!(
                 "Nodes with {} in every zone, wherever PostgreSQL {} runs or is restored: one for each member, with \
@@ -73,8 +80,16 @@ fn edge_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String)> {
         all.push((path!["edge", "ingressClass"], text));
     }
     if let Some(namespace) = &added.gateway.namespace {
-        let listener = added.gateway.listener.as_ref().map_or("for HTTPS", |listener| listener.as_str());
-        let mesh = if settings.in_mesh() { " They must be Istio's, and Prometheus must scrape them." } else { "" };
+        let listener = added
+            .gateway
+            .listener
+            .as_ref()
+            .map_or("for HTTPS", |listener| listener.as_str());
+        let mesh = if settings.in_mesh() {
+            " They must be Istio's, and Prometheus must scrape them."
+        } else {
+            ""
+        };
         let text = format!(
             "The Gateway {} in the namespace {namespace}. Its listener {listener} must admit routes from {}, with a \
              certificate for the host names in 20-edge.yaml whose expiry its owner watches. {duties}.{mesh}",

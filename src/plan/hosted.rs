@@ -23,7 +23,9 @@ pub(crate) enum HostedEnvValue {
 /// The variable that holds a secret outside Kubernetes: in scripts, in GitHub's secrets and, in lower case, in
 /// Terraform.
 pub(crate) fn secret_variable(secret: &SecretRef) -> String {
-    let name = format!("{}_{}", secret.secret, secret.key).to_ascii_uppercase().replace(['-', '.'], "_");
+    let name = format!("{}_{}", secret.secret, secret.key)
+        .to_ascii_uppercase()
+        .replace(['-', '.'], "_");
     // No shell takes a digit first, and GitHub keeps this prefix to itself.
     if name.starts_with(|c: char| c.is_ascii_digit()) || name.starts_with("GITHUB_") {
         format!("SECRET_{name}")
@@ -64,7 +66,13 @@ pub(crate) fn need_value(blueprint: &Blueprint, need: &Need) -> Option<HostedEnv
 pub(crate) fn env_variables(blueprint: &Blueprint, service: &Service) -> BTreeMap<String, HostedEnvValue> {
     let mut all = BTreeMap::new();
     for need in &service.needs {
-        all.extend(need.spec.env.as_ref().map(ToString::to_string).zip(need_value(blueprint, need)));
+        all.extend(
+            need.spec
+                .env
+                .as_ref()
+                .map(ToString::to_string)
+                .zip(need_value(blueprint, need)),
+        );
         let to = connect(blueprint, blueprint.primary(), need);
         let prefix = names::env_prefix(&need.name);
         let credential = to.secrets.into_iter().filter(|(key, _)| *key == "CREDENTIAL");
@@ -72,9 +80,19 @@ pub(crate) fn env_variables(blueprint: &Blueprint, service: &Service) -> BTreeMa
         let bucket = to.settings.into_iter().filter(|_| need.target == NeedTarget::Storage);
         all.extend(bucket.map(|(key, value)| (format!("{prefix}_{key}"), HostedEnvValue::Plain(value))));
     }
-    all.extend(service.spec.env.iter().map(|(name, value)| (name.to_string(), HostedEnvValue::Plain(value.0.clone()))));
     all.extend(
-        service.spec.secrets.iter().map(|(name, secret)| (name.to_string(), HostedEnvValue::Secret(secret.clone()))),
+        service
+            .spec
+            .env
+            .iter()
+            .map(|(name, value)| (name.to_string(), HostedEnvValue::Plain(value.0.clone()))),
+    );
+    all.extend(
+        service
+            .spec
+            .secrets
+            .iter()
+            .map(|(name, secret)| (name.to_string(), HostedEnvValue::Secret(secret.clone()))),
     );
     all
 }
@@ -82,9 +100,18 @@ pub(crate) fn env_variables(blueprint: &Blueprint, service: &Service) -> BTreeMa
 /// The keys with which the Prometheus operator reads the project's metrics.
 pub(super) fn metrics_login(blueprint: &Blueprint, region: &Region) -> impl Iterator<Item = (SecretRef, String)> {
     let scrapes = blueprint.spec.platform.supabase.is_some() && has_operator(blueprint) && region.is_primary();
-    let keys = [(LOGIN[1], "the word service_role"), (LOGIN[2], "the project's service_role key")];
+    let keys = [
+        (LOGIN[1], "the word service_role"),
+        (LOGIN[2], "the project's service_role key"),
+    ];
     keys.into_iter().filter(move |_| scrapes).map(|(key, what)| {
-        (SecretRef { secret: ObjectName::new(LOGIN[0]), key: key.to_owned() }, format!("Supabase's metrics: {what}"))
+        (
+            SecretRef {
+                secret: ObjectName::new(LOGIN[0]),
+                key: key.to_owned(),
+            },
+            format!("Supabase's metrics: {what}"),
+        )
     })
 }
 
@@ -99,8 +126,14 @@ pub(crate) fn home_region<'a>(blueprint: &'a Blueprint, project: &'a Supabase) -
 
 /// Whether a switch keeps its state in the Edge Config of the service on Vercel.
 pub(crate) fn has_edge_config(blueprint: &Blueprint) -> bool {
-    let home = blueprint.on_vercel().map(|(_, service)| ItemRef::Service(&service.name).to_string());
-    let mut homes = blueprint.spec.switches.values().filter_map(|switch| switch.lives_in.as_ref());
+    let home = blueprint
+        .on_vercel()
+        .map(|(_, service)| ItemRef::Service(&service.name).to_string());
+    let mut homes = blueprint
+        .spec
+        .switches
+        .values()
+        .filter_map(|switch| switch.lives_in.as_ref());
     homes.any(|reference| Some(reference.as_str()) == home.as_deref())
 }
 
@@ -110,7 +143,9 @@ pub(super) fn check_shared_variables(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let mut problems = Vec::new();
     for function in blueprint.edge_functions() {
         for (name, value) in env_variables(blueprint, function) {
-            let (owner, first) = seen.entry(name.clone()).or_insert_with(|| (&function.name, value.clone()));
+            let (owner, first) = seen
+                .entry(name.clone())
+                .or_insert_with(|| (&function.name, value.clone()));
             if *first != value {
                 let title = format!("`{name}` has another value in `{owner}`");
                 problems.push(

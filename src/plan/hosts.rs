@@ -36,7 +36,13 @@ struct StoreOnHosts<'a> {
 
 impl<'a> StoreOnHosts<'a> {
     const fn new(name: &'a str, programs: Vec<InstalledProgram>) -> Self {
-        Self { name, programs, archives: Vec::new(), zones: BTreeMap::new(), data: BTreeMap::new() }
+        Self {
+            name,
+            programs,
+            archives: Vec::new(),
+            zones: BTreeMap::new(),
+            data: BTreeMap::new(),
+        }
     }
 
     fn set_data_directory(&mut self, kind: Kind, host: String, zone: Option<String>, data: String) {
@@ -46,23 +52,35 @@ impl<'a> StoreOnHosts<'a> {
 
     /// Adds the components of one kind: one for each host, and one for each timer.
     fn add_components(&self, plan: &mut PlanBuilder<'_>, kind: Kind, origin: &Path, after: &[&[Id]]) -> Vec<Id> {
-        let own: Vec<&InstalledProgram> =
-            self.programs.iter().filter(|installed| kind_of(installed.program) == kind).collect();
+        let own: Vec<&InstalledProgram> = self
+            .programs
+            .iter()
+            .filter(|installed| kind_of(installed.program) == kind)
+            .collect();
         let mut ids = Vec::new();
         for together in own.chunk_by(|a, b| a.host == b.host && kind != Kind::Job) {
             let host = &together[0].host;
             let units: Vec<Unit> = together
                 .iter()
-                .map(|installed| Unit { name: installed.program.unit(self.name), program: installed.program })
+                .map(|installed| Unit {
+                    name: installed.program.unit(self.name),
+                    program: installed.program,
+                })
                 .collect();
             let mut component = plan.component(kind, &format!("{host}/{}", units[0].name), origin);
             component.zones.extend(self.zones.get(host).cloned());
-            component.ports =
-                together.iter().flat_map(|installed| &installed.ports).map(|listening| listening.port).collect();
+            component.ports = together
+                .iter()
+                .flat_map(|installed| &installed.ports)
+                .map(|listening| listening.port)
+                .collect();
             if kind == Kind::Member {
                 component.needs.clone_from(&self.archives);
             }
-            component.runs = Runs::Host { name: host.clone(), units };
+            component.runs = Runs::Host {
+                name: host.clone(),
+                units,
+            };
             if let Some(directory) = self.data.get(&(kind, host.clone())) {
                 let volume = plan.component(Kind::Volume, &format!("{host}:{directory}"), origin);
                 component.after.push(plan.add(Component {
@@ -80,7 +98,9 @@ impl<'a> StoreOnHosts<'a> {
 /// Adds the directory of certificates that people put on every host.
 fn add_certificates(plan: &mut PlanBuilder<'_>, store: &Path, tls: Option<&raw::StoreTls>) -> Vec<Id> {
     let directory = tls.and_then(|tls| tls.certificates.as_ref()).into_iter();
-    directory.map(|at| plan.add_prerequisite(Kind::Certificate, &format!("{store}:{at}"), &store.key("tls"))).collect()
+    directory
+        .map(|at| plan.add_prerequisite(Kind::Certificate, &format!("{store}:{at}"), &store.key("tls")))
+        .collect()
 }
 
 /// Adds a PostgreSQL cluster: etcd, members, routers, pools, timers.
@@ -88,10 +108,16 @@ pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
     let at = path!["postgres", &cluster.name];
     let spec = &cluster.spec;
     let mut store = StoreOnHosts::new(&cluster.name, programs::postgres_programs(cluster, plan.region));
-    store
-        .zones
-        .extend(spec.router.hosts.iter().filter_map(|(name, host)| Some((name.to_string(), host.zone.clone()?))));
-    cluster.etcd(plan.region).into_iter().for_each(|m| store.set_data_directory(Kind::Etcd, m.name, m.zone, m.data));
+    store.zones.extend(
+        spec.router
+            .hosts
+            .iter()
+            .filter_map(|(name, host)| Some((name.to_string(), host.zone.clone()?))),
+    );
+    cluster
+        .etcd(plan.region)
+        .into_iter()
+        .for_each(|m| store.set_data_directory(Kind::Etcd, m.name, m.zone, m.data));
     cluster
         .members(plan.region)
         .into_iter()
@@ -104,7 +130,12 @@ pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
     let source = plan.entry_points(&at.to_string(), Kind::Router, &cluster.primary_region);
 
     let etcd = store.add_components(plan, Kind::Etcd, &at.key("consensus"), &[&tls]);
-    let members = store.add_components(plan, Kind::Member, &at.key("hosts"), &[&tls, &passwords, &etcd, &source]);
+    let members = store.add_components(
+        plan,
+        Kind::Member,
+        &at.key("hosts"),
+        &[&tls, &passwords, &etcd, &source],
+    );
     let routers = store.add_components(plan, Kind::Router, &at.key("router"), &[&tls, &members]);
     let pools = store.add_components(plan, Kind::Pool, &at.key("pool"), &[&tls, &passwords, &routers]);
     store.add_components(plan, Kind::Job, &at.key("backup"), &[&members, &stores]);
@@ -131,14 +162,22 @@ pub(super) fn add_redis(plan: &mut PlanBuilder<'_>, redis: &Redis) {
         .for_each(|s| store.set_data_directory(Kind::Sentinel, s.name, Some(s.zone), s.data));
     let mut secrets = add_certificates(plan, &at, spec.tls.as_ref());
     secrets.extend(
-        spec.auth.enabled.then(|| plan.add_prerequisite(Kind::Secret, &format!("{at}:passwords"), &at.key("auth"))),
+        spec.auth
+            .enabled
+            .then(|| plan.add_prerequisite(Kind::Secret, &format!("{at}:passwords"), &at.key("auth"))),
     );
     let stores = plan.backup_stores(spec.backup.iter().flat_map(|backup| &backup.to));
 
     let nodes = store.add_components(plan, Kind::RedisNode, &at.key("hosts"), &[&secrets]);
     let sentinels = store.add_components(plan, Kind::Sentinel, &at.key("sentinel"), &[&secrets]);
     let bootstrap = plan.component(Kind::Bootstrap, &names::redis_beside(&redis.name, "bootstrap"), &at);
-    let formed = [plan.add_after(Component { maker: Maker::People, ..bootstrap }, &[&nodes, &sentinels])];
+    let formed = [plan.add_after(
+        Component {
+            maker: Maker::People,
+            ..bootstrap
+        },
+        &[&nodes, &sentinels],
+    )];
     store.add_components(plan, Kind::Job, &at.key("backup"), &[&formed, &stores]);
     plan.register_entry(&at, Kind::RedisNode, &formed);
 }

@@ -84,25 +84,47 @@ impl<'a> Plan<'a> {
     /// Derives the plan of a blueprint.
     pub fn new(blueprint: &'a Blueprint) -> Self {
         let mut entries = builder::StoreEntryPoints::new();
-        let regions: Vec<_> =
-            blueprint.regions.iter().map(|region| RegionPlan::new(blueprint, region, &mut entries)).collect();
+        let regions: Vec<_> = blueprint
+            .regions
+            .iter()
+            .map(|region| RegionPlan::new(blueprint, region, &mut entries))
+            .collect();
         let records = dns::records(&blueprint.spec, &blueprint.regions);
-        let global = [serving::record_components(blueprint, &records), google::global_components(blueprint)].concat();
+        let global = [
+            serving::record_components(blueprint, &records),
+            google::global_components(blueprint),
+        ]
+        .concat();
         let mut prerequisites = prerequisites::collect_prerequisites(blueprint);
         prerequisites.extend(network_plugin::plugin_prerequisites(blueprint, &regions));
-        Self { blueprint, prerequisites, regions, global, records }
+        Self {
+            blueprint,
+            prerequisites,
+            regions,
+            global,
+            records,
+        }
     }
 
     /// All components except alerts, in the order in which they start.
     pub fn components(&self) -> impl Iterator<Item = &Component> {
-        self.regions.iter().flat_map(|region| &region.components).chain(&self.global)
+        self.regions
+            .iter()
+            .flat_map(|region| &region.components)
+            .chain(&self.global)
     }
 
     /// The rules of a region's Prometheus. Each topic is derived when it is taken, so that only one is in memory.
     pub(crate) fn topics(&self, region: &'a Region) -> impl Iterator<Item = Topic> {
         let blueprint = self.blueprint;
         let monitoring = blueprint.spec.prometheus().into_iter();
-        monitoring.flat_map(move |monitoring| alerts::region_topics(AlertContext { blueprint, monitoring, region }))
+        monitoring.flat_map(move |monitoring| {
+            alerts::region_topics(AlertContext {
+                blueprint,
+                monitoring,
+                region,
+            })
+        })
     }
 
     /// The rules that look at all regions; `None` without `monitoring`.
@@ -120,7 +142,10 @@ impl<'a> Plan<'a> {
         for (region, topic) in of_regions.chain(self.global_topic().map(|topic| (None, topic))) {
             for alert in topic.alerts {
                 all.extend(
-                    alert.origins().into_iter().map(|origin| Component::new(region, Kind::Alert, alert.name, origin)),
+                    alert
+                        .origins()
+                        .into_iter()
+                        .map(|origin| Component::new(region, Kind::Alert, alert.name, origin)),
                 );
             }
         }

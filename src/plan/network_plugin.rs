@@ -20,14 +20,27 @@ pub(super) fn plugin_prerequisites(blueprint: &Blueprint, regions: &[RegionPlan<
         let regions: Vec<String> = regions.map(|plan| plan.region.name.clone()).collect();
         let origin = path!["platform", "kubernetes"];
         let text = text.to_owned();
-        (!regions.is_empty()).then_some(Prerequisite { layer: Layer::Cluster, text, origin, regions })
+        (!regions.is_empty()).then_some(Prerequisite {
+            layer: Layer::Cluster,
+            text,
+            origin,
+            regions,
+        })
     };
     let agent = CredentialSource::PodIdentity.flow();
     let all = [
         needed_by(POD_IDENTITY, &|pods| pods.traffic.outbound.contains(&agent)),
-        needed_by(OTHER_REGIONS, &|pods| pods.traffic.inbound.iter().any(|flow| flow.peers.contains(&Peer::Private))),
+        needed_by(OTHER_REGIONS, &|pods| {
+            pods.traffic
+                .inbound
+                .iter()
+                .any(|flow| flow.peers.contains(&Peer::Private))
+        }),
     ];
-    all.into_iter().flatten().chain(missing_roles(blueprint, regions)).collect()
+    all.into_iter()
+        .flatten()
+        .chain(missing_roles(blueprint, regions))
+        .collect()
 }
 
 /// One entry for each S3 destination that pods use with neither keys nor a role.
@@ -38,7 +51,10 @@ fn missing_roles(blueprint: &Blueprint, regions: &[RegionPlan<'_>]) -> Vec<Prere
     };
     let mut users: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for plan in regions {
-        let pods = plan.components.iter().filter(|component| !component.traffic.outbound.is_empty());
+        let pods = plan
+            .components
+            .iter()
+            .filter(|component| !component.traffic.outbound.is_empty());
         let used = pods.flat_map(|component| component.after.iter().chain(&component.needs));
         for store in used.filter(|id| id.kind == Kind::BackupStore && lacks_role(&id.name)) {
             users.entry(&store.name).or_default().push(plan.region.name.clone());
@@ -51,7 +67,12 @@ fn missing_roles(blueprint: &Blueprint, regions: &[RegionPlan<'_>]) -> Vec<Prere
              Identity association, or the node's role with a metadata hop limit of 2. Under Patroni, only the node's \
              role works."
         );
-        Prerequisite { layer: Layer::Infrastructure, text, origin: path!["backup", name], regions }
+        Prerequisite {
+            layer: Layer::Infrastructure,
+            text,
+            origin: path!["backup", name],
+            regions,
+        }
     };
     users.into_iter().map(entry).collect()
 }

@@ -25,7 +25,11 @@ pub(crate) fn used_programs(plan: &Plan<'_>) -> BTreeSet<OutsideProgram> {
 
 /// Keeps the programs whose condition is true.
 fn select_used(candidates: &[(OutsideProgram, bool)]) -> Vec<OutsideProgram> {
-    candidates.iter().filter(|(_, is_used)| *is_used).map(|(program, _)| *program).collect()
+    candidates
+        .iter()
+        .filter(|(_, is_used)| *is_used)
+        .map(|(program, _)| *program)
+        .collect()
 }
 
 fn component_programs(component: &Component) -> Vec<OutsideProgram> {
@@ -62,7 +66,9 @@ fn postgres_programs(cluster: &Postgres) -> Vec<OutsideProgram> {
 }
 
 fn monitoring_programs(blueprint: &Blueprint) -> Vec<OutsideProgram> {
-    let Some(monitoring) = blueprint.spec.prometheus() else { return Vec::new() };
+    let Some(monitoring) = blueprint.spec.prometheus() else {
+        return Vec::new();
+    };
     let exporters = &monitoring.exporters;
     select_used(&[
         (OutsideProgram::Prometheus, true),
@@ -85,12 +91,27 @@ fn cluster_programs(blueprint: &Blueprint) -> Vec<OutsideProgram> {
         (OutsideProgram::Kubernetes, true),
         (OutsideProgram::KubeStateMetrics, spec.prometheus().is_some()),
         (OutsideProgram::PrometheusOperator, platform::has_operator(blueprint)),
-        (OutsideProgram::GatewayApi, has_gateway || super::edge::has_waypoint(blueprint)),
-        (OutsideProgram::Istio, spec.edge.mesh.is_some() || (has_gateway && blueprint.owns_istio_gateway())),
+        (
+            OutsideProgram::GatewayApi,
+            has_gateway || super::edge::has_waypoint(blueprint),
+        ),
+        (
+            OutsideProgram::Istio,
+            spec.edge.mesh.is_some() || (has_gateway && blueprint.owns_istio_gateway()),
+        ),
         (OutsideProgram::CertManager, platform::has_cert_manager(blueprint)),
-        (OutsideProgram::ExternalSecrets, spec.platform.secrets.backend == SecretsBackend::ExternalSecrets),
-        (OutsideProgram::ExternalDns, prerequisites::needs_external_dns(blueprint)),
-        (OutsideProgram::AwsLoadBalancerController, prerequisites::needs_aws_controller(blueprint)),
+        (
+            OutsideProgram::ExternalSecrets,
+            spec.platform.secrets.backend == SecretsBackend::ExternalSecrets,
+        ),
+        (
+            OutsideProgram::ExternalDns,
+            prerequisites::needs_external_dns(blueprint),
+        ),
+        (
+            OutsideProgram::AwsLoadBalancerController,
+            prerequisites::needs_aws_controller(blueprint),
+        ),
         (OutsideProgram::Flux, gitops == Some(GitOpsTool::Flux)),
         (OutsideProgram::ArgoCd, gitops == Some(GitOpsTool::ArgoCd)),
     ])

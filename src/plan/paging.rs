@@ -4,7 +4,10 @@ use crate::blueprint::raw::{Contact, Monitoring, Name, Operations, SecretRef};
 use crate::blueprint::{Blueprint, Region};
 
 fn escalation_contacts(operations: &Operations) -> impl Iterator<Item = (&Name, &Contact)> {
-    operations.escalation.iter().filter_map(|name| Some((name, operations.contacts.get(name)?)))
+    operations
+        .escalation
+        .iter()
+        .filter_map(|name| Some((name, operations.contacts.get(name)?)))
 }
 
 /// The first contact of the escalation who has a pager, with its routing key.
@@ -33,7 +36,13 @@ pub(crate) fn reaches_nobody(blueprint: &Blueprint) -> bool {
 pub(crate) fn only_alertmanager_region<'a>(blueprint: &'a Blueprint, monitoring: &Monitoring) -> Option<&'a Region> {
     let all = &monitoring.exporters.alertmanagers;
     let within = |address: &str, region: &str| {
-        address.split(':').next().is_some_and(|host| host.split('.').any(|part| part == region))
+        address
+            .split(':')
+            .next()
+            .is_some_and(|host| host.split('.').any(|part| part == region))
     };
-    blueprint.regions.iter().find(|region| !all.is_empty() && all.iter().all(|address| within(address, &region.name)))
+    blueprint
+        .regions
+        .iter()
+        .find(|region| !all.is_empty() && all.iter().all(|address| within(address, &region.name)))
 }

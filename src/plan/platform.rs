@@ -7,7 +7,10 @@ use crate::blueprint::{Blueprint, Region, raw};
 
 /// Whether ServiceMonitor and PodMonitor objects are wanted.
 pub(crate) fn has_operator(blueprint: &Blueprint) -> bool {
-    blueprint.spec.prometheus().is_some_and(|m| m.prometheus.flavour == raw::Flavour::Operator)
+    blueprint
+        .spec
+        .prometheus()
+        .is_some_and(|m| m.prometheus.flavour == raw::Flavour::Operator)
 }
 
 /// Whether cert-manager is there: an issuer is named.
@@ -18,7 +21,9 @@ pub(crate) fn has_cert_manager(blueprint: &Blueprint) -> bool {
 /// `kubectl`, pointed at the cluster of a region where the blueprint names it; for people to type.
 pub(crate) fn kubectl_command(region: &Region) -> String {
     let context = region.spec.kube_context.as_deref();
-    let context = context.map(|name| format!(" --context {}", shell_word(name))).unwrap_or_default();
+    let context = context
+        .map(|name| format!(" --context {}", shell_word(name)))
+        .unwrap_or_default();
     format!("kubectl{context}")
 }
 
@@ -38,8 +43,17 @@ pub(crate) fn has_objects(blueprint: &Blueprint, region: &Region) -> bool {
 
 /// The StorageClasses that volumes ask for. `None` is the cluster's default.
 pub(crate) fn storage_classes(blueprint: &Blueprint) -> BTreeSet<Option<&str>> {
-    let postgres =
-        blueprint.postgres_on_kubernetes().flat_map(|cluster| [&cluster.spec.storage, &cluster.spec.consensus.storage]);
-    let redis = blueprint.redis.iter().filter(|store| store.on_kubernetes()).map(|store| &store.spec.storage);
-    postgres.chain(redis).flatten().map(|storage| storage.class.as_ref().map(|class| class.as_str())).collect()
+    let postgres = blueprint
+        .postgres_on_kubernetes()
+        .flat_map(|cluster| [&cluster.spec.storage, &cluster.spec.consensus.storage]);
+    let redis = blueprint
+        .redis
+        .iter()
+        .filter(|store| store.on_kubernetes())
+        .map(|store| &store.spec.storage);
+    postgres
+        .chain(redis)
+        .flatten()
+        .map(|storage| storage.class.as_ref().map(|class| class.as_str()))
+        .collect()
 }

@@ -64,7 +64,11 @@ pub(crate) enum DomainRuleKind {
     /// A required anti-affinity or a host port.
     Exclusive,
     /// A hard spread.
-    Spread { skew: u64, min_domains: u64, counts_lost: bool },
+    Spread {
+        skew: u64,
+        min_domains: u64,
+        counts_lost: bool,
+    },
     /// A required affinity to other pods.
     Beside,
 }
@@ -88,7 +92,10 @@ pub(crate) struct PodProfile {
 
 impl PodProfile {
     pub(crate) fn new(blueprint: &Blueprint, service: &Service, region: &Region) -> Self {
-        let mut profile = Self { volumes: pod_volumes_in(blueprint, service, region), ..Self::default() };
+        let mut profile = Self {
+            volumes: pod_volumes_in(blueprint, service, region),
+            ..Self::default()
+        };
         if let Some(fields) = service.pod_fields(Some(region)) {
             profile.kind = fields.kind;
             profile.subset = selected_nodes(fields, region);
@@ -100,7 +107,9 @@ impl PodProfile {
             let cluster = blueprint.extensions().cluster.as_ref();
             profile.has_unseen_cluster = rest.places.is_none()
                 && cluster.is_some_and(|cluster| cluster.zones_assumed && cluster.nodes.is_empty());
-            profile.is_bare = service.unmanaged_object().is_some_and(|object| object.starts_with("Pod/"));
+            profile.is_bare = service
+                .unmanaged_object()
+                .is_some_and(|object| object.starts_with("Pod/"));
             if let Some(tolerations) = rest.pod.field("tolerations").as_array() {
                 profile.toleration = eviction_time(tolerations);
                 profile.tolerates_forever = profile.toleration.is_none();
@@ -111,12 +120,17 @@ impl PodProfile {
 
     /// Whether the selectors allow a zone.
     pub(crate) fn selects(&self, zone: &str) -> bool {
-        self.subset.as_ref().is_none_or(|subset| subset.zones.contains_key(zone))
+        self.subset
+            .as_ref()
+            .is_none_or(|subset| subset.zones.contains_key(zone))
     }
 
     /// Whether pods may run in a zone, given their selectors and the zones of their volumes.
     pub(crate) fn may_use(&self, region: &Region, zone: &str) -> bool {
-        let zonal = self.volumes.iter().filter(|it| it.is_common() && it.worst_scope() <= VolumeScope::Zone);
+        let zonal = self
+            .volumes
+            .iter()
+            .filter(|it| it.is_common() && it.worst_scope() <= VolumeScope::Zone);
         let mut homes = zonal.filter_map(|volume| volume.claim.zone.as_ref());
         let home = homes.find(|home| region.spec.zones.contains(home) && self.selects(home));
         self.selects(zone) && home.is_none_or(|home| home == zone)
@@ -134,7 +148,12 @@ impl PodProfile {
     }
 
     pub(crate) fn usable_zones<'r>(&self, region: &'r Region) -> impl Iterator<Item = &'r str> {
-        region.spec.zones.iter().map(String::as_str).filter(move |zone| self.may_use(region, zone))
+        region
+            .spec
+            .zones
+            .iter()
+            .map(String::as_str)
+            .filter(move |zone| self.may_use(region, zone))
     }
 
     /// The allowed nodes of a zone, if the blueprint counts them.
@@ -150,42 +169,68 @@ impl PodProfile {
         let (count, counted) = zones.fold((0, Some(0)), add);
         let all = (region.spec.zones.len() as u64).max(1);
         let share = |nodes: u64| count * (nodes / all) + (nodes % all).saturating_sub(all.saturating_sub(count));
-        counted.or_else(|| self.subset.as_ref()?.named).or(region.spec.nodes.map(|nodes| share(nodes.count.into())))
+        counted
+            .or_else(|| self.subset.as_ref()?.named)
+            .or(region.spec.nodes.map(|nodes| share(nodes.count.into())))
     }
 
     /// The smallest domain that may hold all pods, whatever their spread.
     pub(crate) fn common_domain(&self) -> Option<PodDomain> {
-        let of_volumes = self.volumes.iter().filter(|it| it.is_common()).filter_map(|it| match it.worst_scope() {
-            _ if it.access != VolumeAccess::Shared => Some(PodDomain::Node),
-            VolumeScope::Node => Some(PodDomain::Node),
-            VolumeScope::Zone => Some(PodDomain::Zone),
-            VolumeScope::Region | VolumeScope::Global => None,
-        });
-        let beside = self.rules.iter().filter(|rule| rule.kind == DomainRuleKind::Beside).map(|rule| rule.domain);
-        let unseen = self.subset.as_ref().and_then(|subset| subset.missing.as_ref()).map(|_| PodDomain::Node);
-        let floor = if self.is_exclusive(PodDomain::Node) { PodDomain::Zone } else { PodDomain::Node };
+        let of_volumes = self
+            .volumes
+            .iter()
+            .filter(|it| it.is_common())
+            .filter_map(|it| match it.worst_scope() {
+                _ if it.access != VolumeAccess::Shared => Some(PodDomain::Node),
+                VolumeScope::Node => Some(PodDomain::Node),
+                VolumeScope::Zone => Some(PodDomain::Zone),
+                VolumeScope::Region | VolumeScope::Global => None,
+            });
+        let beside = self
+            .rules
+            .iter()
+            .filter(|rule| rule.kind == DomainRuleKind::Beside)
+            .map(|rule| rule.domain);
+        let unseen = self
+            .subset
+            .as_ref()
+            .and_then(|subset| subset.missing.as_ref())
+            .map(|_| PodDomain::Node);
+        let floor = if self.is_exclusive(PodDomain::Node) {
+            PodDomain::Zone
+        } else {
+            PodDomain::Node
+        };
         let doubted = beside.chain(unseen).filter(|_| !self.is_exclusive(PodDomain::Zone));
         of_volumes.chain(doubted.map(|domain| domain.max(floor))).min()
     }
 
     /// Whether no two pods share such a domain.
     pub(crate) fn is_exclusive(&self, domain: PodDomain) -> bool {
-        self.rules.iter().any(|rule| rule.kind == DomainRuleKind::Exclusive && rule.domain >= domain)
+        self.rules
+            .iter()
+            .any(|rule| rule.kind == DomainRuleKind::Exclusive && rule.domain >= domain)
     }
 
     /// The difference in pods that a hard spread allows between such domains.
     pub(crate) fn skew(&self, domain: PodDomain) -> u64 {
-        let skews = self.rules.iter().filter(|rule| rule.domain == domain).filter_map(|rule| match rule.kind {
-            DomainRuleKind::Spread { skew, .. } => Some(skew),
-            DomainRuleKind::Exclusive => Some(1),
-            DomainRuleKind::Beside => None,
-        });
+        let skews = self
+            .rules
+            .iter()
+            .filter(|rule| rule.domain == domain)
+            .filter_map(|rule| match rule.kind {
+                DomainRuleKind::Spread { skew, .. } => Some(skew),
+                DomainRuleKind::Exclusive => Some(1),
+                DomainRuleKind::Beside => None,
+            });
         skews.min().unwrap_or(1)
     }
 
     /// Whether a volume may keep a pod in the zone in which it started.
     pub(crate) fn stays_in_zone(&self) -> bool {
-        self.volumes.iter().any(|it| !it.origin.is_local() && it.worst_scope() <= VolumeScope::Zone)
+        self.volumes
+            .iter()
+            .any(|it| !it.origin.is_local() && it.worst_scope() <= VolumeScope::Zone)
     }
 
     /// The reason why Kubernetes does not replace a pod of a lost node by itself.
@@ -222,26 +267,29 @@ fn eviction_time(tolerations: &[Value]) -> Option<Duration> {
         let [key, effect] = ["key", "effect"].map(|key| toleration[key].as_str().unwrap_or_default());
         matches!(key, "" | "node.kubernetes.io/unreachable") && matches!(effect, "" | "NoExecute")
     };
-    let Some(found) = tolerations.iter().find(matches) else { return Some(DEFAULT_TOLERATION) };
+    let Some(found) = tolerations.iter().find(matches) else {
+        return Some(DEFAULT_TOLERATION);
+    };
     let seconds = found["tolerationSeconds"].as_i64()?.max(0).unsigned_abs();
     Some(Duration::from_millis(seconds.saturating_mul(1000)))
 }
 
 /// Reports a `toleration` that the list of an adopted workload replaces.
 pub(super) fn check_adopted_tolerations(blueprint: &Blueprint) -> Vec<Diagnostic> {
-    let check = |service: &Service| {
-        let written = service.spec.toleration.filter(|time| *time != DEFAULT_TOLERATION)?;
-        let rendered = eviction_time(service.spec.adopted.as_ref()?.pod.field("tolerations").as_array()?);
-        let at = path!["services", service.name];
-        let stay = rendered.map_or_else(|| "forever".to_owned(), |time| format!("for {time:#}"));
-        let problem = Diagnostic::warning("BP647", Place::Key(at.key("toleration")), "`toleration` has no effect")
+    let check =
+        |service: &Service| {
+            let written = service.spec.toleration.filter(|time| *time != DEFAULT_TOLERATION)?;
+            let rendered = eviction_time(service.spec.adopted.as_ref()?.pod.field("tolerations").as_array()?);
+            let at = path!["services", service.name];
+            let stay = rendered.map_or_else(|| "forever".to_owned(), |time| format!("for {time:#}"));
+            let problem = Diagnostic::warning("BP647", Place::Key(at.key("toleration")), "`toleration` has no effect")
             .also(Place::Key(at.key("adopted").key("pod").key("tolerations")), "this list replaces hagen's")
             .because(format!("the pods stay on a lost node {stay}, not for {written:#}"))
             .fix(
                 "use `kubernetes` instead of `adopted`, or list the tolerations for `unreachable` and `not-ready` too",
             );
-        (rendered != Some(written)).then_some(problem)
-    };
+            (rendered != Some(written)).then_some(problem)
+        };
     blueprint.services.iter().filter_map(check).collect()
 }
 
@@ -271,7 +319,10 @@ fn selected_nodes(fields: PodFields<'_>, region: &Region) -> Option<NodeSubset> 
         });
         is_selected && (!is_counted || counted(zone).is_some_and(|count| count > 0))
     };
-    let mut zones: BTreeMap<_, _> = all().filter(is_allowed).map(|zone| (zone.clone(), counted(zone))).collect();
+    let mut zones: BTreeMap<_, _> = all()
+        .filter(is_allowed)
+        .map(|zone| (zone.clone(), counted(zone)))
+        .collect();
     let picks = selection.conditions().find(|condition| condition.picks_nodes());
     let device = requested_device(fields).filter(|_| !is_counted && picks.is_none());
     let mut missing = ((picks.is_some() || device.is_some()) && !is_counted).then(counts_field);
@@ -282,35 +333,77 @@ fn selected_nodes(fields: PodFields<'_>, region: &Region) -> Option<NodeSubset> 
     let narrowest = picks.or_else(|| selection.conditions().find(|it| it.label() != NodeLabel::Machine));
     let field = device.or_else(|| narrowest.map(|condition| path!["pod", condition.field]));
     let at = field.map_or_else(counts_field, |field| fields.source(&field));
-    (is_counted || missing.is_some() || zones.len() < all().len()).then_some(NodeSubset { at, zones, named, missing })
+    (is_counted || missing.is_some() || zones.len() < all().len()).then_some(NodeSubset {
+        at,
+        zones,
+        named,
+        missing,
+    })
 }
 
 /// The labels by which an affinity can select the pods.
 pub(crate) fn pod_labels(blueprint: &Blueprint, service: &Service, fields: PodFields<'_>) -> Value {
     let mut labels = serde_json::Map::new();
     if service.spec.adopted.is_none() {
-        let own = [(names::NAME, &*service.name), (names::COMPONENT, "service"), (names::PART_OF, &blueprint.name)];
-        labels
-            .extend(blueprint.spec.metadata.labels.iter().map(|(key, value)| (key.to_string(), value.as_str().into())));
+        let own = [
+            (names::NAME, &*service.name),
+            (names::COMPONENT, "service"),
+            (names::PART_OF, &blueprint.name),
+        ];
+        labels.extend(
+            blueprint
+                .spec
+                .metadata
+                .labels
+                .iter()
+                .map(|(key, value)| (key.to_string(), value.as_str().into())),
+        );
         labels.extend(own.map(|(key, value)| (key.to_owned(), value.into())));
     }
-    labels.extend(fields.pod_metadata.field("labels").as_object().cloned().unwrap_or_default());
-    labels.extend(service.spec.selector.iter().map(|(key, value)| (key.to_string(), value.to_string().into())));
+    labels.extend(
+        fields
+            .pod_metadata
+            .field("labels")
+            .as_object()
+            .cloned()
+            .unwrap_or_default(),
+    );
+    labels.extend(
+        service
+            .spec
+            .selector
+            .iter()
+            .map(|(key, value)| (key.to_string(), value.to_string().into())),
+    );
     Value::Object(labels)
 }
 
 fn domain_rules(fields: PodFields<'_>, labels: &Value) -> Vec<DomainRule> {
     let mut rules = Vec::new();
-    let mut add = |field: Path, domain, kind| rules.push(DomainRule { at: fields.source(&field), domain, kind });
+    let mut add = |field: Path, domain, kind| {
+        rules.push(DomainRule {
+            at: fields.source(&field),
+            domain,
+            kind,
+        })
+    };
     for (key, domain) in [(names::HOSTNAME, PodDomain::Node), (names::ZONE, PodDomain::Zone)] {
         if anti_affinity_mode(fields.pod.0, labels, key) == SpreadMode::Hard {
-            add(path!["pod", "affinity", "podAntiAffinity"], domain, DomainRuleKind::Exclusive);
+            add(
+                path!["pod", "affinity", "podAntiAffinity"],
+                domain,
+                DomainRuleKind::Exclusive,
+            );
         }
     }
     let is_on_host = |port: &Value| port["hostPort"].as_u64() > Some(0) || *fields.pod.field("hostNetwork") == true;
     if fields.kind == WorkloadKind::DaemonSet {
         add(path!["kind"], PodDomain::Node, DomainRuleKind::Exclusive);
-    } else if let Some((_, at)) = fields.containers().iter().find(|(it, _)| it.list("ports").iter().any(is_on_host)) {
+    } else if let Some((_, at)) = fields
+        .containers()
+        .iter()
+        .find(|(it, _)| it.list("ports").iter().any(is_on_host))
+    {
         add(at.key("ports"), PodDomain::Node, DomainRuleKind::Exclusive);
     }
     let beside = array_or_empty(&fields.pod.field("affinity")["podAffinity"][REQUIRED]);
@@ -320,7 +413,11 @@ fn domain_rules(fields: PodFields<'_>, labels: &Value) -> Vec<DomainRule> {
     for spread in fields.pod.list("topologySpreadConstraints") {
         let [skew, min_domains] =
             ["maxSkew", "minDomains"].map(|key| spread[key].as_u64().unwrap_or(1).clamp(1, 10_000));
-        let kind = DomainRuleKind::Spread { skew, min_domains, counts_lost: spread["nodeTaintsPolicy"] != "Honor" };
+        let kind = DomainRuleKind::Spread {
+            skew,
+            min_domains,
+            counts_lost: spread["nodeTaintsPolicy"] != "Honor",
+        };
         if let Some(domain) = PodDomain::from_term(spread).filter(|_| spread["whenUnsatisfiable"] == "DoNotSchedule") {
             add(path!["pod", "topologySpreadConstraints"], domain, kind);
         }

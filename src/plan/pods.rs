@@ -24,12 +24,19 @@ pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
     let exporters = plan.blueprint.spec.prometheus().map(|monitoring| &monitoring.exporters);
     let secrets = plan.secrets_of(&at);
     let own_tls = spec.tls.as_ref().and_then(|tls| tls.secret.as_ref());
-    let tls: Vec<Id> =
-        secrets.iter().filter(|id| own_tls.is_some_and(|own| own.as_str() == id.name)).cloned().collect();
+    let tls: Vec<Id> = secrets
+        .iter()
+        .filter(|id| own_tls.is_some_and(|own| own.as_str() == id.name))
+        .cloned()
+        .collect();
     // Outside the primary region the members copy from its endpoint. That region itself has not offered one yet.
     let source = plan.entry_points(&at.to_string(), Kind::Balancer, &cluster.primary_region);
     let stores = plan.backup_stores(spec.backup.iter().flat_map(|backup| &backup.to));
-    let flows = traffic::PostgresTraffic { blueprint: plan.blueprint, region, cluster };
+    let flows = traffic::PostgresTraffic {
+        blueprint: plan.blueprint,
+        region,
+        cluster,
+    };
 
     let etcd = (cluster.etcd_count(region) > 0).then(|| {
         let set = plan.pod_component(
@@ -39,7 +46,11 @@ pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
             cluster.etcd_count(region),
         );
         let ports = vec![spec.consensus.ports.client, spec.consensus.ports.peer, ETCD_METRICS];
-        let set = plan.with_claims(Component { ports, traffic: flows.etcd_traffic(), ..set });
+        let set = plan.with_claims(Component {
+            ports,
+            traffic: flows.etcd_traffic(),
+            ..set
+        });
         plan.add_after(set, &[&tls])
     });
 
@@ -47,41 +58,91 @@ pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
     ports.extend(exporters.and_then(|e| e.postgres.as_ref()).map(|_| spec.ports.exporter));
     if spec.backup.is_some() {
         ports.push(spec.ports.backup);
-        ports.extend(exporters.and_then(|e| e.pgbackrest.as_ref()).map(|_| names::PORT_PGBACKREST_EXPORTER));
+        ports.extend(
+            exporters
+                .and_then(|e| e.pgbackrest.as_ref())
+                .map(|_| names::PORT_PGBACKREST_EXPORTER),
+        );
     }
     let set = plan.pod_component(Kind::Member, &cluster.object(), &at, cluster.member_count(region));
-    let set = plan.with_claims(Component { ports, traffic: flows.member_traffic(), needs: stores.clone(), ..set });
+    let set = plan.with_claims(Component {
+        ports,
+        traffic: flows.member_traffic(),
+        needs: stores.clone(),
+        ..set
+    });
     let members = [plan.add_after(set, &[&secrets, etcd.as_slice(), &source])];
 
     let mut front = members.clone();
     if cluster.has_router() {
-        let pods =
-            plan.pod_component(Kind::Router, &names::postgres_router(name), &at.key("router"), router_count(region));
+        let pods = plan.pod_component(
+            Kind::Router,
+            &names::postgres_router(name),
+            &at.key("router"),
+            router_count(region),
+        );
         let ports = vec![spec.ports.postgres, spec.router.replica_port, spec.router.metrics_port];
-        front = [plan.add_after(Component { ports, traffic: flows.router_traffic(), ..pods }, &[&tls, &members])];
+        front = [plan.add_after(
+            Component {
+                ports,
+                traffic: flows.router_traffic(),
+                ..pods
+            },
+            &[&tls, &members],
+        )];
     }
     plan.register_entry(&at, Kind::front_of(cluster), &front);
     if let Some(address) = cluster.endpoint(&region.name) {
-        let way = add_balancer(plan, cluster, ("endpoints", &names::postgres_endpoint(name)), &address, &front);
+        let way = add_balancer(
+            plan,
+            cluster,
+            ("endpoints", &names::postgres_endpoint(name)),
+            &address,
+            &front,
+        );
         plan.register_entry(&at, Kind::Balancer, &way);
     }
 
     if cluster.has_pool() {
-        let mut pods =
-            plan.pod_component(Kind::Pool, &names::postgres_pool(name), &at.key("pool"), spec.pool.replicas as usize);
+        let mut pods = plan.pod_component(
+            Kind::Pool,
+            &names::postgres_pool(name),
+            &at.key("pool"),
+            spec.pool.replicas as usize,
+        );
         pods.ports.push(spec.pool.port);
-        pods.ports.extend(exporters.and_then(|e| e.pgbouncer.as_ref()).map(|_| names::PORT_PGBOUNCER_EXPORTER));
+        pods.ports.extend(
+            exporters
+                .and_then(|e| e.pgbouncer.as_ref())
+                .map(|_| names::PORT_PGBOUNCER_EXPORTER),
+        );
         pods.ports.extend(flows.fence_port());
-        let pool =
-            plan.add_after(Component { traffic: flows.pool_traffic(), needs: source, ..pods }, &[&secrets, &front]);
+        let pool = plan.add_after(
+            Component {
+                traffic: flows.pool_traffic(),
+                needs: source,
+                ..pods
+            },
+            &[&secrets, &front],
+        );
         plan.register_entry(&at, Kind::Pool, &[pool]);
     }
 
     // A standby is never restored to a point in time, so it has no job that looks at one.
     let looks = spec.backup.is_some() && cluster.role(region) != Some(PostgresRole::Standby);
-    for job in cluster.backup_jobs().into_iter().chain(looks.then(|| names::postgres_backup(name, "look"))) {
+    for job in cluster
+        .backup_jobs()
+        .into_iter()
+        .chain(looks.then(|| names::postgres_backup(name, "look")))
+    {
         let pods = plan.pod_component(Kind::Job, &job, &at.key("backup"), 0);
-        plan.add_after(Component { traffic: flows.job_traffic(), ..pods }, &[&secrets, &members, &stores]);
+        plan.add_after(
+            Component {
+                traffic: flows.job_traffic(),
+                ..pods
+            },
+            &[&secrets, &members, &stores],
+        );
     }
 }
 
@@ -98,9 +159,20 @@ pub(super) fn add_balancer(
     let balancer = plan.component(Kind::Balancer, name, &at);
     let ports = vec![cluster.spec.ports.postgres];
     let zones = plan.region.spec.zones.clone();
-    let mut way = vec![plan.add_after(Component { ports, zones, maker: Maker::Controller, ..balancer }, &[front])];
+    let mut way = vec![plan.add_after(
+        Component {
+            ports,
+            zones,
+            maker: Maker::Controller,
+            ..balancer
+        },
+        &[front],
+    )];
     if address.parse::<IpAddr>().is_err() {
-        let record = Component { maker: Maker::Controller, ..plan.component(Kind::Record, address, &at) };
+        let record = Component {
+            maker: Maker::Controller,
+            ..plan.component(Kind::Record, address, &at)
+        };
         way.push(plan.add_after(record, &[&way]));
     }
     way
@@ -110,20 +182,39 @@ pub(super) fn add_balancer(
 pub(super) fn add_redis(plan: &mut PlanBuilder<'_>, store: &Redis) {
     let at = path!["redis", &store.name];
     let spec = &store.spec;
-    let exported = plan.blueprint.spec.prometheus().is_some_and(|m| m.exporters.redis.is_some());
+    let exported = plan
+        .blueprint
+        .spec
+        .prometheus()
+        .is_some_and(|m| m.exporters.redis.is_some());
     let secrets = plan.secrets_of(&at);
     let mut nodes = Vec::new();
     for node in store.nodes(plan.region) {
-        let mut ports = vec![node.ports.redis, if spec.is_sentinel() { node.ports.sentinel } else { node.bus_port() }];
+        let mut ports = vec![
+            node.ports.redis,
+            if spec.is_sentinel() {
+                node.ports.sentinel
+            } else {
+                node.bus_port()
+            },
+        ];
         let traffic = traffic::redis_node(plan.blueprint, store, &ports);
         ports.extend(exported.then_some(node.ports.exporter));
         let set = plan.pod_component(Kind::RedisNode, &node.name, &at, 1);
-        let set = plan.with_claims(Component { ports, traffic, zones: vec![node.zone], ..set });
+        let set = plan.with_claims(Component {
+            ports,
+            traffic,
+            zones: vec![node.zone],
+            ..set
+        });
         nodes.push(plan.add_after(set, &[&secrets]));
     }
     let bootstrap = plan.pod_component(Kind::Bootstrap, &names::redis_beside(&store.name, "bootstrap"), &at, 1);
     let of_jobs = traffic::redis_jobs(plan.blueprint, store);
-    let job = |pods| Component { traffic: of_jobs.clone(), ..pods };
+    let job = |pods| Component {
+        traffic: of_jobs.clone(),
+        ..pods
+    };
     let formed = plan.add_after(job(bootstrap), &[&secrets, &nodes]);
     let failback = plan.pod_component(Kind::Job, &names::redis_failback(&store.name), &at, 0);
     plan.add_after(job(failback), &[&secrets, from_ref(&formed)]);

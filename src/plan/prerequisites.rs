@@ -41,7 +41,12 @@ pub struct Prerequisite {
 type PrerequisiteEntry = (Path, Vec<String>, String);
 
 fn region_names(blueprint: &Blueprint, picks: impl Fn(&Region) -> bool) -> Vec<String> {
-    blueprint.regions.iter().filter(|region| picks(region)).map(|region| region.name.clone()).collect()
+    blueprint
+        .regions
+        .iter()
+        .filter(|region| picks(region))
+        .map(|region| region.name.clone())
+        .collect()
 }
 
 /// The regions that have a Kubernetes cluster.
@@ -59,14 +64,24 @@ pub(super) fn collect_prerequisites(blueprint: &Blueprint) -> Vec<Prerequisite> 
     }
     let plugin = "A network plugin that enforces NetworkPolicies. Without one, no traffic is restricted.";
     let groups = [
-        (Layer::Cluster, vec![(path!["platform", "kubernetes"], kubernetes_regions(blueprint), plugin.to_owned())]),
+        (
+            Layer::Cluster,
+            vec![(
+                path!["platform", "kubernetes"],
+                kubernetes_regions(blueprint),
+                plugin.to_owned(),
+            )],
+        ),
         (Layer::Cluster, mesh_entries(blueprint)),
         (Layer::Cluster, edge_entries(blueprint)),
         (Layer::Cluster, existing_entries(blueprint)),
         (Layer::Cluster, super::block_needs::block_prerequisites(blueprint)),
         (Layer::Cluster, operator_entries(blueprint)),
         (Layer::Cluster, super::cloudnative::operator_prerequisites(blueprint)),
-        (Layer::Authority, super::cloudnative::certificate_prerequisites(blueprint)),
+        (
+            Layer::Authority,
+            super::cloudnative::certificate_prerequisites(blueprint),
+        ),
         (Layer::Cluster, load_balancer_entries(blueprint)),
         (Layer::Infrastructure, network_entries(blueprint)),
         (Layer::Infrastructure, public_names(blueprint).into_iter().collect()),
@@ -85,14 +100,20 @@ pub(super) fn collect_prerequisites(blueprint: &Blueprint) -> Vec<Prerequisite> 
     groups
         .into_iter()
         .flat_map(|(layer, entries)| {
-            entries.into_iter().map(move |(origin, regions, text)| Prerequisite { layer, text, origin, regions })
+            entries.into_iter().map(move |(origin, regions, text)| Prerequisite {
+                layer,
+                text,
+                origin,
+                regions,
+            })
         })
         .collect()
 }
 
 fn existing_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let all = super::existing::platform_prerequisites(blueprint).into_iter();
-    all.map(|(origin, text)| (origin, kubernetes_regions(blueprint), text)).collect()
+    all.map(|(origin, text)| (origin, kubernetes_regions(blueprint), text))
+        .collect()
 }
 
 /// Gateway API and Istio.
@@ -106,16 +127,27 @@ fn mesh_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
         let text = "The Gateway API CRDs, in a version whose standard channel supports Gateway infrastructure and \
                     HTTPRoute timeouts."
             .to_owned();
-        all.push((path!["edge", if gateway { "ingress" } else { "mesh" }], kubernetes_regions(blueprint), text));
+        all.push((
+            path!["edge", if gateway { "ingress" } else { "mesh" }],
+            kubernetes_regions(blueprint),
+            text,
+        ));
     }
     if gateway && !of_istio && !blueprint.shares_gateway() {
         let text = format!("A controller for the GatewayClass {}.", edge.gateway.class);
         all.push((path!["edge", "gateway", "class"], kubernetes_regions(blueprint), text));
     }
     if gateway && edge.gateway.is_google() {
-        all.push((path!["edge", "gateway", "class"], kubernetes_regions(blueprint), gke_health_check_text(blueprint)));
+        all.push((
+            path!["edge", "gateway", "class"],
+            kubernetes_regions(blueprint),
+            gke_health_check_text(blueprint),
+        ));
     }
-    let plane = edge.mesh.as_ref().filter(|_| blueprint.services.iter().any(Service::on_kubernetes));
+    let plane = edge
+        .mesh
+        .as_ref()
+        .filter(|_| blueprint.services.iter().any(Service::on_kubernetes));
     let parts = match plane.map(|mesh| mesh.data_plane) {
         Some(raw::DataPlane::Ambient) => "istiod in istio-system, its CNI node agent and ztunnel (profile ambient)",
         Some(raw::DataPlane::Cni) => "istiod in istio-system and its CNI node agent",
@@ -135,15 +167,27 @@ fn mesh_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
         format!(", in a version that supports {}", features.join(" and "))
     };
     let text = format!("Istio: {parts}{features}.");
-    all.push((path!["edge", if plane.is_some() { "mesh" } else { "gateway" }], kubernetes_regions(blueprint), text));
+    all.push((
+        path!["edge", if plane.is_some() { "mesh" } else { "gateway" }],
+        kubernetes_regions(blueprint),
+        text,
+    ));
     all
 }
 
 /// Describes the HealthCheckPolicy that Google's load balancer needs for each public service.
 fn gke_health_check_text(blueprint: &Blueprint) -> String {
-    let public = blueprint.services.iter().filter(|service| service.on_kubernetes() && service.is_public());
+    let public = blueprint
+        .services
+        .iter()
+        .filter(|service| service.on_kubernetes() && service.is_public());
     let describe = |service: &Service| {
-        let probe_path = service.spec.probes.readiness.as_ref().and_then(|probe| probe.http.as_ref());
+        let probe_path = service
+            .spec
+            .probes
+            .readiness
+            .as_ref()
+            .and_then(|probe| probe.http.as_ref());
         probe_path.map_or_else(|| service.name.clone(), |path| format!("{} ({path})", service.name))
     };
     let names: Vec<String> = public.map(describe).collect();
@@ -163,7 +207,12 @@ fn edge_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
         let text = "The nginx ingress controller.".to_owned();
         all.push((path!["edge", "ingress"], kubernetes_regions(blueprint), text));
     }
-    if let Some(issuer) = edge.tls.issuer.as_ref().filter(|_| super::edge::has_certificate_secret(blueprint)) {
+    if let Some(issuer) = edge
+        .tls
+        .issuer
+        .as_ref()
+        .filter(|_| super::edge::has_certificate_secret(blueprint))
+    {
         let text = format!(
             "cert-manager with the ClusterIssuer {issuer}, which must use DNS-01. HTTP-01 does not work: DNS may send \
              the challenge to any region, and the NetworkPolicies block its solver."
@@ -176,7 +225,13 @@ fn edge_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
 fn registry_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let mut all = Vec::new();
     for region in kubernetes_regions(blueprint) {
-        for (from, to) in blueprint.extensions().regions.get(&region).into_iter().flat_map(|own| &own.registries) {
+        for (from, to) in blueprint
+            .extensions()
+            .regions
+            .get(&region)
+            .into_iter()
+            .flat_map(|own| &own.registries)
+        {
             let text = format!("The registry {to}, with the images of {from} under the same tags and digests.");
             all.push((path!["regions", &region, "registries"], vec![region.clone()], text));
         }
@@ -199,18 +254,30 @@ fn operator_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
             "The External Secrets operator and its {kind} {store}, which holds every entry of the 10-secrets.yaml \
              files."
         );
-        all.push((path!["platform", "secrets", "store"], kubernetes_regions(blueprint), text));
+        all.push((
+            path!["platform", "secrets", "store"],
+            kubernetes_regions(blueprint),
+            text,
+        ));
     }
     if platform::has_operator(blueprint) {
         let labels = &blueprint.spec.platform.monitoring.labels;
         let labels: Vec<String> = labels.iter().map(|(key, value)| format!("{key}: {value}")).collect();
-        let picks = if labels.is_empty() { String::new() } else { format!(" with {}", labels.join(", ")) };
+        let picks = if labels.is_empty() {
+            String::new()
+        } else {
+            format!(" with {}", labels.join(", "))
+        };
         let text = format!(
             "The Prometheus operator with its CRDs, in the namespace {}. It must select monitors and rules{picks} \
              from {}.",
             blueprint.spec.platform.monitoring.namespace, blueprint.namespace
         );
-        all.push((path!["monitoring", "prometheus", "flavour"], kubernetes_regions(blueprint), text));
+        all.push((
+            path!["monitoring", "prometheus", "flavour"],
+            kubernetes_regions(blueprint),
+            text,
+        ));
     }
     let scaled = |region: &Region| calls::kubernetes_services(blueprint).find(|service| service.autoscaled(region));
     if let Some(first) = blueprint.regions.iter().find_map(scaled) {
@@ -223,7 +290,10 @@ fn operator_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
 
 /// The addresses at which other regions reach a cluster's primary and pool.
 fn endpoint_addresses(cluster: &Postgres, region: &Region) -> impl Iterator<Item = String> + use<> {
-    cluster.endpoint(&region.name).into_iter().chain(cluster.pool_endpoint(&region.name))
+    cluster
+        .endpoint(&region.name)
+        .into_iter()
+        .chain(cluster.pool_endpoint(&region.name))
 }
 
 /// The endpoints of a region that are DNS names, each with its cluster.
@@ -235,13 +305,19 @@ fn named_endpoints<'a>(blueprint: &'a Blueprint, region: &'a Region) -> impl Ite
 }
 
 pub(super) fn needs_external_dns(blueprint: &Blueprint) -> bool {
-    blueprint.regions.iter().any(|region| named_endpoints(blueprint, region).next().is_some())
+    blueprint
+        .regions
+        .iter()
+        .any(|region| named_endpoints(blueprint, region).next().is_some())
 }
 
 pub(super) fn needs_aws_controller(blueprint: &Blueprint) -> bool {
     let ingress = effective_ingress(blueprint);
     let owns_gateway = ingress == Ingress::GatewayApi && blueprint.owns_istio_gateway();
-    let on_aws = blueprint.regions.iter().any(|region| region.spec.provider == raw::Provider::Aws);
+    let on_aws = blueprint
+        .regions
+        .iter()
+        .any(|region| region.spec.provider == raw::Provider::Aws);
     ingress == Ingress::Alb || (on_aws && (owns_gateway || needs_external_dns(blueprint)))
 }
 
@@ -249,14 +325,23 @@ pub(super) fn needs_aws_controller(blueprint: &Blueprint) -> bool {
 fn load_balancer_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let alb = effective_ingress(blueprint) == Ingress::Alb;
     let gateway = effective_ingress(blueprint) == Ingress::GatewayApi && blueprint.owns_istio_gateway();
-    let endpoints: BTreeMap<String, &Postgres> =
-        blueprint.regions.iter().flat_map(|region| named_endpoints(blueprint, region)).collect();
+    let endpoints: BTreeMap<String, &Postgres> = blueprint
+        .regions
+        .iter()
+        .flat_map(|region| named_endpoints(blueprint, region))
+        .collect();
     let of_endpoints = endpoints.values().next().copied().map(endpoints_field);
     let aws = region_names(blueprint, |region| alb || region.spec.provider == raw::Provider::Aws);
-    let on_aws = blueprint.regions.iter().any(|region| region.spec.provider == raw::Provider::Aws);
+    let on_aws = blueprint
+        .regions
+        .iter()
+        .any(|region| region.spec.provider == raw::Provider::Aws);
     let mut all = Vec::new();
     if needs_aws_controller(blueprint) {
-        let origin = of_endpoints.clone().filter(|_| !alb && !gateway).unwrap_or_else(|| path!["edge", "ingress"]);
+        let origin = of_endpoints
+            .clone()
+            .filter(|_| !alb && !gateway)
+            .unwrap_or_else(|| path!["edge", "ingress"]);
         let text = "The AWS load balancer controller, which creates load balancers from annotations. Write the name \
                     of each one into regions.*.loadBalancer."
             .to_owned();
@@ -280,7 +365,10 @@ fn load_balancer_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     if let Some(origin) = of_endpoints {
         let names: Vec<String> = endpoints.into_keys().collect();
         let named = region_names(blueprint, |region| named_endpoints(blueprint, region).next().is_some());
-        let text = format!("external-dns for {}. Without it, create these DNS records manually.", names.join(", "));
+        let text = format!(
+            "external-dns for {}. Without it, create these DNS records manually.",
+            names.join(", ")
+        );
         all.push((origin, named, text));
     }
     all
@@ -288,10 +376,14 @@ fn load_balancer_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
 
 /// The network between the regions.
 fn network_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
-    let describe = |cluster: &Postgres| {
-        let names: Vec<String> =
-            blueprint.regions.iter().flat_map(|region| endpoint_addresses(cluster, region)).collect();
-        (blueprint.regions.iter().filter_map(|region| cluster.endpoint(&region.name)).count() > 1).then(|| {
+    let describe =
+        |cluster: &Postgres| {
+            let names: Vec<String> = blueprint
+                .regions
+                .iter()
+                .flat_map(|region| endpoint_addresses(cluster, region))
+                .collect();
+            (blueprint.regions.iter().filter_map(|region| cluster.endpoint(&region.name)).count() > 1).then(|| {
             let text = format!(
                 "A network between the regions (peering, a transit gateway) over which each one resolves and reaches \
                  {} on port {}.",
@@ -300,7 +392,7 @@ fn network_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
             );
             (endpoints_field(cluster), region_names(blueprint, |region| cluster.endpoint(&region.name).is_some()), text)
         })
-    };
+        };
     blueprint.postgres_on_kubernetes().filter_map(describe).collect()
 }
 
@@ -309,26 +401,44 @@ fn mount_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let mut all = Vec::new();
     for service in calls::kubernetes_workloads(blueprint) {
         for (directory, volume) in &service.spec.volumes {
-            let secret = volume.secret.clone().filter(|name| !blueprint.secret_entries().contains_key(name));
-            let kinds =
-                [("PersistentVolumeClaim", &volume.claim), ("ConfigMap", &volume.config_map), ("Secret", &secret)];
+            let secret = volume
+                .secret
+                .clone()
+                .filter(|name| !blueprint.secret_entries().contains_key(name));
+            let kinds = [
+                ("PersistentVolumeClaim", &volume.claim),
+                ("ConfigMap", &volume.config_map),
+                ("Secret", &secret),
+            ];
             let text = |(kind, name)| {
-                format!("The {kind} {name} in the namespace. {} mounts it at {directory}.", service.name)
+                format!(
+                    "The {kind} {name} in the namespace. {} mounts it at {directory}.",
+                    service.name
+                )
             };
-            let texts = kinds.into_iter().filter_map(|(kind, name)| Some((kind, name.as_ref()?))).map(text);
-            all.extend(
-                texts.map(|text| (path!["services", &service.name, "volumes"], kubernetes_regions(blueprint), text)),
-            );
+            let texts = kinds
+                .into_iter()
+                .filter_map(|(kind, name)| Some((kind, name.as_ref()?)))
+                .map(text);
+            all.extend(texts.map(|text| {
+                (
+                    path!["services", &service.name, "volumes"],
+                    kubernetes_regions(blueprint),
+                    text,
+                )
+            }));
         }
     }
     let text = "What the adopted workloads refer to: their ServiceAccounts, ConfigMaps, Secrets and claims. hagen \
                 renders none of them.";
     let adopted = calls::kubernetes_workloads(blueprint).find(|service| service.spec.adopted.is_some());
-    all.extend(
-        adopted.map(|service| {
-            (path!["services", &service.name, "adopted"], kubernetes_regions(blueprint), text.to_owned())
-        }),
-    );
+    all.extend(adopted.map(|service| {
+        (
+            path!["services", &service.name, "adopted"],
+            kubernetes_regions(blueprint),
+            text.to_owned(),
+        )
+    }));
     all
 }
 
@@ -336,7 +446,12 @@ fn mount_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
 fn public_names(blueprint: &Blueprint) -> Option<PrerequisiteEntry> {
     let needs = calls::kubernetes_workloads(blueprint).flat_map(calls::needs_with_fallbacks);
     let hosts: BTreeMap<&str, String> = needs
-        .filter_map(|need| Some((blueprint.spec.external.get(ItemRef::external_name(&need.reference)?)?, need.name)))
+        .filter_map(|need| {
+            Some((
+                blueprint.spec.external.get(ItemRef::external_name(&need.reference)?)?,
+                need.name,
+            ))
+        })
         .filter(|(external, _)| external.private.is_none())
         .map(|(external, name)| (names::host_and_port(external.url.as_str()).0, name))
         .filter(|(host, _)| host.parse::<IpAddr>().is_err())
@@ -357,7 +472,10 @@ fn public_names(blueprint: &Blueprint) -> Option<PrerequisiteEntry> {
 fn postgres_certificates(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let describe = |cluster: &Postgres| {
         let secret = cluster.spec.tls.as_ref()?.secret.as_ref()?;
-        let domain = format!("{}.svc.{}", blueprint.namespace, blueprint.spec.platform.kubernetes.domain);
+        let domain = format!(
+            "{}.svc.{}",
+            blueprint.namespace, blueprint.spec.platform.kubernetes.domain
+        );
         let mut names = vec![format!("*.{}.{domain}", names::postgres_members(&cluster.name))];
         if cluster.spec.consensus.kind == raw::ConsensusKind::Etcd {
             names.push(format!("*.{}.{domain}", names::postgres_etcd(&cluster.name)));
@@ -367,7 +485,12 @@ fn postgres_certificates(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
             names.push(pool.clone());
             names.push(format!("{pool}.{domain}"));
         }
-        names.extend(blueprint.regions.iter().filter_map(|region| cluster.endpoint(&region.name)));
+        names.extend(
+            blueprint
+                .regions
+                .iter()
+                .filter_map(|region| cluster.endpoint(&region.name)),
+        );
         let text = format!(
             "In the Secret {secret} a certificate for both server and client authentication, of one authority in all \
              regions, with the names {}. Running pods load a renewed certificate automatically. Changing the \
@@ -392,7 +515,10 @@ fn certificates_of_hosts(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
         if !scraped && tls.secret.is_none() {
             return None;
         }
-        let secret = tls.secret.as_ref().map_or_else(|| names::postgres_tls(&cluster.name), ToString::to_string);
+        let secret = tls
+            .secret
+            .as_ref()
+            .map_or_else(|| names::postgres_tls(&cluster.name), ToString::to_string);
         let readers = region_names(blueprint, |region| {
             platform::has_objects(blueprint, region) && (tls.secret.is_some() || cluster.role(region).is_some())
         });
@@ -430,7 +556,10 @@ fn backup_certificates(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     }
     let describe = |cluster: &Postgres| {
         cluster.spec.backup.as_ref()?;
-        let domain = format!("{}.svc.{}", blueprint.namespace, blueprint.spec.platform.kubernetes.domain);
+        let domain = format!(
+            "{}.svc.{}",
+            blueprint.namespace, blueprint.spec.platform.kubernetes.domain
+        );
         let text = format!(
             "In the Secret {} a certificate for both server and client authentication, with the COMMON NAME {} (the \
              pgBackRest servers reject any other, so backups would fail) and the name *.{}.{domain}.",
@@ -449,7 +578,9 @@ fn backup_certificates(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
 
 /// blackbox_exporter and the Pushgateway.
 fn exporter_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
-    let Some(monitoring) = blueprint.spec.prometheus() else { return Vec::new() };
+    let Some(monitoring) = blueprint.spec.prometheus() else {
+        return Vec::new();
+    };
     let exporters = &monitoring.exporters;
     let describe = |what: &str, field: &str, address: &Option<String>| {
         Some((
@@ -476,10 +607,17 @@ fn destination_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
             wants.push("it belongs to another account, and both accounts let the backup jobs use it".to_owned());
         }
         if let Some(to) = &destination.replicate_to {
-            let within = destination.replicate_within.map(|time| format!(" within {time:#}")).unwrap_or_default();
+            let within = destination
+                .replicate_within
+                .map(|time| format!(" within {time:#}"))
+                .unwrap_or_default();
             wants.push(format!("it is replicated to {to}{within}"));
         }
-        wants.extend(destination.retention.map(|time| format!("replaced and deleted objects stay for {time:#}")));
+        wants.extend(
+            destination
+                .retention
+                .map(|time| format!("replaced and deleted objects stay for {time:#}")),
+        );
         if destination.encryption == raw::Encryption::Kms {
             wants.push("it is encrypted with a managed key".to_owned());
         }
@@ -508,22 +646,35 @@ fn destination_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
 
 fn bucket_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let all = super::buckets::bucket_prerequisites(blueprint).into_iter();
-    all.map(|(origin, text)| (origin, region_names(blueprint, |_| true), text)).collect()
+    all.map(|(origin, text)| (origin, region_names(blueprint, |_| true), text))
+        .collect()
 }
 
 fn storage_class_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let postgres = blueprint.postgres_on_kubernetes().flat_map(|cluster| {
         let at = path!["postgres", &cluster.name];
-        [(at.clone(), &cluster.spec.storage), (at.key("consensus"), &cluster.spec.consensus.storage)]
+        [
+            (at.clone(), &cluster.spec.storage),
+            (at.key("consensus"), &cluster.spec.consensus.storage),
+        ]
     });
-    let redis = || blueprint.redis.iter().filter(|store| store.on_kubernetes() && store.spec.storage.is_some());
+    let redis = || {
+        blueprint
+            .redis
+            .iter()
+            .filter(|store| store.on_kubernetes() && store.spec.storage.is_some())
+    };
     let all = postgres.chain(redis().map(|store| (path!["redis", &store.name], &store.spec.storage)));
     let storages: Vec<_> = all.filter_map(|(at, storage)| Some((at, storage.as_ref()?))).collect();
-    let Some(origin) = storages.first().map(|(at, _)| at.key("storage")) else { return Vec::new() };
+    let Some(origin) = storages.first().map(|(at, _)| at.key("storage")) else {
+        return Vec::new();
+    };
     let has_volumes = |region: &Region| {
         blueprint.postgres_on_kubernetes_in(region).next().is_some() || redis().any(|store| store.in_region(region))
     };
-    let classes = platform::storage_classes(blueprint).into_iter().map(|class| class.unwrap_or("the default one"));
+    let classes = platform::storage_classes(blueprint)
+        .into_iter()
+        .map(|class| class.unwrap_or("the default one"));
     let classes: Vec<&str> = classes.collect();
     let text = format!(
         "StorageClass: {}, with volumeBindingMode WaitForFirstConsumer, so that each volume is created in its pod's \
@@ -537,8 +688,13 @@ fn storage_class_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
 fn identity_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     // The identities of a region, each with a destination that names it.
     let assumed = |region: &Region| -> BTreeMap<String, &str> {
-        let postgres = blueprint.postgres_on_kubernetes().filter(|cluster| cluster.role(region).is_some());
-        let redis = blueprint.redis.iter().filter(|store| store.on_kubernetes() && store.in_region(region));
+        let postgres = blueprint
+            .postgres_on_kubernetes()
+            .filter(|cluster| cluster.role(region).is_some());
+        let redis = blueprint
+            .redis
+            .iter()
+            .filter(|store| store.on_kubernetes() && store.in_region(region));
         postgres
             .flat_map(|cluster| cluster.spec.backup.iter().flat_map(|backup| &backup.to))
             .chain(redis.flat_map(|store| store.spec.backup.iter().flat_map(|backup| &backup.to)))

@@ -32,7 +32,11 @@ pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
 /// Reports `latest` where it does more harm than an unpinned image.
 fn check_latest_images(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let mut images = Vec::new();
-    for job in blueprint.jobs.iter().filter(|job| job.spec.schedule.is_none() && job.spec.adopted.is_none()) {
+    for job in blueprint
+        .jobs
+        .iter()
+        .filter(|job| job.spec.schedule.is_none() && job.spec.adopted.is_none())
+    {
         let why = "the Job of a release runs again only when the name of its image or a setting changes";
         images.extend(job.images(None).into_iter().take(1).map(|image| (image, why)));
     }
@@ -40,9 +44,13 @@ fn check_latest_images(blueprint: &Blueprint) -> Vec<Diagnostic> {
     images.extend(blueprint.store_images().map(|image| (image, why)));
     images.retain(|((image, _), _)| follows_latest(image));
     let report = |((_, at), why)| {
-        Diagnostic::error("BP646", Place::Value(at), "this image must name a release, not `latest`")
-            .because(why)
-            .fix("write the tag of a release, or a digest")
+        Diagnostic::error(
+            "BP646",
+            Place::Value(at),
+            "this image must name a release, not `latest`",
+        )
+        .because(why)
+        .fix("write the tag of a release, or a digest")
     };
     images.into_iter().map(report).collect()
 }
@@ -54,7 +62,11 @@ fn check_monitoring(blueprint: &Blueprint) -> Vec<Diagnostic> {
         return Vec::new();
     };
     // Only an override needs the names, and to know them all alerts are made.
-    let known = if monitoring.alerts.is_empty() { BTreeMap::new() } else { alert_names(blueprint) };
+    let known = if monitoring.alerts.is_empty() {
+        BTreeMap::new()
+    } else {
+        alert_names(blueprint)
+    };
     let mut problems = Vec::new();
     for (name, own) in &monitoring.alerts {
         let at = path!["monitoring", "alerts", name];
@@ -83,7 +95,12 @@ fn check_monitoring(blueprint: &Blueprint) -> Vec<Diagnostic> {
             Some(_) => {}
         }
     }
-    for region in monitoring.prometheus.endpoints.keys().filter(|name| blueprint.region(name).is_none()) {
+    for region in monitoring
+        .prometheus
+        .endpoints
+        .keys()
+        .filter(|name| blueprint.region(name).is_none())
+    {
         let at = path!["monitoring", "prometheus", "endpoints", region];
         let title = format!("there is no region `{}`", region.escape_debug());
         let fix = nearest(region, blueprint.regions.iter().map(|r| r.name.as_str()))
@@ -105,12 +122,30 @@ fn check_exporters(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagno
             .find(|cluster| has(cluster))
             .map(|cluster| format!("the {what} of postgres.{}", cluster.name))
     };
-    let redis = blueprint.redis.iter().find(|store| store.is_self_hosted() && store.on_kubernetes());
+    let redis = blueprint
+        .redis
+        .iter()
+        .find(|store| store.is_self_hosted() && store.on_kubernetes());
     let all = [
         ("postgres", "0.17.1", &exporters.postgres, postgres("members", |_| true)),
-        ("pgbouncer", "0.12.1", &exporters.pgbouncer, postgres("pool", Postgres::has_pool)),
-        ("pgbackrest", "0.23.0", &exporters.pgbackrest, postgres("backups", |cluster| cluster.spec.backup.is_some())),
-        ("redis", "1.88.0", &exporters.redis, redis.map(|store| format!("the nodes of redis.{}", store.name))),
+        (
+            "pgbouncer",
+            "0.12.1",
+            &exporters.pgbouncer,
+            postgres("pool", Postgres::has_pool),
+        ),
+        (
+            "pgbackrest",
+            "0.23.0",
+            &exporters.pgbackrest,
+            postgres("backups", |cluster| cluster.spec.backup.is_some()),
+        ),
+        (
+            "redis",
+            "1.88.0",
+            &exporters.redis,
+            redis.map(|store| format!("the nodes of redis.{}", store.name)),
+        ),
     ];
     let warning = |(field, version, pods): (&str, &str, String)| {
         Diagnostic::warning(
@@ -126,7 +161,9 @@ fn check_exporters(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagno
         ))
     };
     let unnamed = all.into_iter().filter(|(_, _, image, _)| image.is_none());
-    unnamed.filter_map(|(field, version, _, pods)| Some(warning((field, version, pods?)))).collect()
+    unnamed
+        .filter_map(|(field, version, _, pods)| Some(warning((field, version, pods?))))
+        .collect()
 }
 
 /// Reports a Prometheus without an Alertmanager, and critical alerts without a recipient.
@@ -160,7 +197,11 @@ fn check_recipients(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagn
     }
     if paging::reaches_nobody(blueprint) {
         let written = !blueprint.spec.operations.escalation.is_empty();
-        let at = Place::Key(if written { path!["operations", "escalation"] } else { path!["monitoring"] });
+        let at = Place::Key(if written {
+            path!["operations", "escalation"]
+        } else {
+            path!["monitoring"]
+        });
         problems.push(
             Diagnostic::warning("BP221", at, "critical alerts have no recipient")
                 .because(

@@ -15,13 +15,19 @@ pub(super) fn add_projects(plan: &mut PlanBuilder<'_>) {
         let id = plan.add_prerequisite(Kind::Project, &project.host(), &path!["platform", "supabase"]);
         for function in blueprint.edge_functions() {
             let part = plan.component(Kind::Function, &function.name, &path!["services", &function.name]);
-            plan.add(Component { after: vec![id.clone()], ..part });
+            plan.add(Component {
+                after: vec![id.clone()],
+                ..part
+            });
         }
     }
     if let Some((project, service)) = blueprint.on_vercel() {
         let id = plan.add_prerequisite(Kind::Project, project.project.as_str(), &path!["platform", "vercel"]);
         let part = plan.component(Kind::Function, &service.name, &path!["services", &service.name]);
-        plan.add(Component { after: vec![id], ..part });
+        plan.add(Component {
+            after: vec![id],
+            ..part
+        });
     }
 }
 

@@ -35,9 +35,15 @@ pub struct RegionPlan<'a> {
 impl<'a> RegionPlan<'a> {
     pub(super) fn new(blueprint: &'a Blueprint, region: &'a Region, entries: &mut StoreEntryPoints) -> Self {
         let services: Vec<_> = calls::kubernetes_services(blueprint).collect();
-        let clients: Vec<_> =
-            services.into_par_iter().map(|service| ServiceClient::new(blueprint, region, service)).collect();
-        let jobs: Vec<_> = blueprint.jobs.iter().map(|job| ServiceClient::new(blueprint, region, job)).collect();
+        let clients: Vec<_> = services
+            .into_par_iter()
+            .map(|service| ServiceClient::new(blueprint, region, service))
+            .collect();
+        let jobs: Vec<_> = blueprint
+            .jobs
+            .iter()
+            .map(|job| ServiceClient::new(blueprint, region, job))
+            .collect();
         let on_kubernetes = platform::has_objects(blueprint, region);
         let keys = if on_kubernetes {
             secrets::collect_keys(blueprint, region, clients.iter().chain(&jobs))
@@ -47,20 +53,40 @@ impl<'a> RegionPlan<'a> {
         let mut plan = PlanBuilder::new(blueprint, region, &keys, entries);
         let fetched = blueprint.secret_entries().keys().filter(|_| on_kubernetes);
         let fetched_secrets: Vec<&str> = fetched.map(|name| name.as_str()).collect();
-        for name in fetched_secrets.iter().filter(|name| keys.iter().all(|key| key.secret != **name)) {
+        for name in fetched_secrets
+            .iter()
+            .filter(|name| keys.iter().all(|key| key.secret != **name))
+        {
             let secret = plan.component(Kind::Secret, name, &super::secret_entries::entry_path(name));
-            plan.add(Component { maker: Maker::ExternalSecrets, ..secret });
+            plan.add(Component {
+                maker: Maker::ExternalSecrets,
+                ..secret
+            });
         }
-        for cluster in blueprint.postgres.iter().filter(|p| p.uses_patroni() && p.role(region).is_some()) {
+        for cluster in blueprint
+            .postgres
+            .iter()
+            .filter(|p| p.uses_patroni() && p.role(region).is_some())
+        {
             if cluster.on_kubernetes() {
                 pods::add_postgres(&mut plan, cluster)
             } else {
                 hosts::add_postgres(&mut plan, cluster)
             }
         }
-        blueprint.cnpg_clusters_in(region).for_each(|cluster| super::cloudnative::add_postgres(&mut plan, cluster));
-        for store in blueprint.redis.iter().filter(|r| r.is_self_hosted() && r.in_region(region)) {
-            if store.on_kubernetes() { pods::add_redis(&mut plan, store) } else { hosts::add_redis(&mut plan, store) }
+        blueprint
+            .cnpg_clusters_in(region)
+            .for_each(|cluster| super::cloudnative::add_postgres(&mut plan, cluster));
+        for store in blueprint
+            .redis
+            .iter()
+            .filter(|r| r.is_self_hosted() && r.in_region(region))
+        {
+            if store.on_kubernetes() {
+                pods::add_redis(&mut plan, store)
+            } else {
+                hosts::add_redis(&mut plan, store)
+            }
         }
         super::google::add_components(&mut plan);
         serving::add_services(&mut plan, jobs.iter().chain(&clients));
@@ -68,29 +94,56 @@ impl<'a> RegionPlan<'a> {
         super::projects::add_projects(&mut plan);
         super::projects::add_export_jobs(&mut plan);
         let mut block_secrets = super::block_needs::outside_secrets(blueprint, region);
-        block_secrets.retain(|it| keys.iter().all(|key| key.secret != it.name || key.maker == Maker::People));
-        Self { region, on_kubernetes, components: plan.components, clients, jobs, keys, fetched_secrets, block_secrets }
+        block_secrets.retain(|it| {
+            keys.iter()
+                .all(|key| key.secret != it.name || key.maker == Maker::People)
+        });
+        Self {
+            region,
+            on_kubernetes,
+            components: plan.components,
+            clients,
+            jobs,
+            keys,
+            fetched_secrets,
+            block_secrets,
+        }
     }
 
     /// The components that come from an item of the blueprint, such as `postgres.main`.
     pub fn components_of(&self, item: &Path) -> impl Iterator<Item = &Component> {
-        self.components.iter().filter(move |component| component.origin.starts_with(item))
+        self.components
+            .iter()
+            .filter(move |component| component.origin.starts_with(item))
     }
 
     /// The data stores whose members are pods here, such as `postgres.main`.
     pub(crate) fn stores_in_pods(&self) -> BTreeSet<Path> {
-        let members = self.components.iter().filter(|part| matches!(part.id.kind, Kind::Member | Kind::RedisNode));
-        members.filter(|part| matches!(part.runs, Runs::Pods(_))).map(|part| part.origin.clone()).collect()
+        let members = self
+            .components
+            .iter()
+            .filter(|part| matches!(part.id.kind, Kind::Member | Kind::RedisNode));
+        members
+            .filter(|part| matches!(part.runs, Runs::Pods(_)))
+            .map(|part| part.origin.clone())
+            .collect()
     }
 
     /// The names of the Secrets that the chosen items of the blueprint read.
     pub(crate) fn secrets_read_by(&self, is_chosen: impl Fn(&Path) -> bool) -> BTreeSet<&str> {
-        self.keys.iter().filter(|key| is_chosen(&key.user)).map(|key| key.secret.as_str()).collect()
+        self.keys
+            .iter()
+            .filter(|key| is_chosen(&key.user))
+            .map(|key| key.secret.as_str())
+            .collect()
     }
 
     /// The traffic of one part of a data store. All components of one kind in a store have the same.
     pub(crate) fn traffic_of(&self, store: &Path, kind: Kind) -> Traffic {
-        self.components_of(store).find(|part| part.id.kind == kind).map(|part| part.traffic.clone()).unwrap_or_default()
+        self.components_of(store)
+            .find(|part| part.id.kind == kind)
+            .map(|part| part.traffic.clone())
+            .unwrap_or_default()
     }
 
     /// The Kubernetes Secrets that somebody creates, each with its keys and what they hold.
@@ -101,7 +154,11 @@ impl<'a> RegionPlan<'a> {
         }
         for key in self.keys.iter().filter(|key| key.maker == maker) {
             // Stores come before services, so a shared password is described by its owner.
-            let holds = all.entry(&key.secret).or_default().entry(&key.key).or_insert(&key.description);
+            let holds = all
+                .entry(&key.secret)
+                .or_default()
+                .entry(&key.key)
+                .or_insert(&key.description);
             if key.kind == Kind::Certificate {
                 *holds = &key.description;
             }

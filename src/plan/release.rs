@@ -45,23 +45,35 @@ pub(crate) fn is_awaited(job: &Service) -> bool {
 }
 
 pub(super) fn waiting_services(job: &Service) -> impl Iterator<Item = &str> {
-    job.spec.job.iter().flat_map(|settings| &settings.before).map(|reference| reference.parts().1)
+    job.spec
+        .job
+        .iter()
+        .flat_map(|settings| &settings.before)
+        .map(|reference| reference.parts().1)
 }
 
 impl ReleaseOrder {
     /// `None` if everything may be applied at once. Only the primary region runs jobs.
     pub(crate) fn new(here: &RegionPlan<'_>) -> Option<Self> {
-        let mut pending: Vec<&ServiceClient<'_>> =
-            here.jobs.iter().filter(|job| job.service.spec.schedule.is_none()).collect();
+        let mut pending: Vec<&ServiceClient<'_>> = here
+            .jobs
+            .iter()
+            .filter(|job| job.service.spec.schedule.is_none())
+            .collect();
         if pending.is_empty() || !here.region.is_primary() {
             return None;
         }
         let jobs = || pending.iter().map(|job| job.service);
-        let awaited_jobs: BTreeSet<Path> =
-            jobs().filter(|job| is_awaited(job)).map(|job| path!["services", &job.name]).collect();
+        let awaited_jobs: BTreeSet<Path> = jobs()
+            .filter(|job| is_awaited(job))
+            .map(|job| path!["services", &job.name])
+            .collect();
         let waiting: BTreeSet<&str> = jobs().flat_map(waiting_services).collect();
-        let mut unvisited: BTreeMap<&str, &ServiceClient<'_>> =
-            here.clients.iter().map(|client| (client.service.name.as_str(), client)).collect();
+        let mut unvisited: BTreeMap<&str, &ServiceClient<'_>> = here
+            .clients
+            .iter()
+            .map(|client| (client.service.name.as_str(), client))
+            .collect();
         let stores = here.stores_in_pods();
         let mut reached = BTreeMap::new();
         while let Some(client) = pending.pop() {
@@ -71,8 +83,11 @@ impl ReleaseOrder {
                 let name = connection.need.name.as_str();
                 if precedes_rollout && matches!(connection.peer, Peer::Service(_)) {
                     // A service that waits for a job answers it with its former release.
-                    let phase =
-                        if waiting.contains(name) { ReleasePhase::Rollout } else { ReleasePhase::Prerequisites };
+                    let phase = if waiting.contains(name) {
+                        ReleasePhase::Rollout
+                    } else {
+                        ReleasePhase::Prerequisites
+                    };
                     pending.extend(unvisited.remove(name).filter(|_| phase == ReleasePhase::Prerequisites));
                     reached.extend([
                         (path!["services", name], phase),

@@ -43,13 +43,24 @@ pub(crate) struct Detection {
 
 /// The router must drop a primary before its successor is promoted: `max_detection_time` ≤ `ttl − loopWait` (R-PG-39).
 pub(crate) fn detection_settings(spec: &raw::Postgres) -> Detection {
-    let budget = spec.failover.ttl.millis().saturating_sub(spec.failover.loop_wait.millis());
-    Detection { fall: fall_count(spec.router.interval.millis(), budget), timeout: TIMEOUT, budget }
+    let budget = spec
+        .failover
+        .ttl
+        .millis()
+        .saturating_sub(spec.failover.loop_wait.millis());
+    Detection {
+        fall: fall_count(spec.router.interval.millis(), budget),
+        timeout: TIMEOUT,
+        budget,
+    }
 }
 
 /// The number of failed checks, from one to three, that fits into `budget`. Times are in milliseconds.
 pub(crate) fn fall_count(interval: u64, budget: u64) -> u64 {
-    [3, 2].into_iter().find(|fall| max_detection_time(interval, *fall) <= budget).unwrap_or(1)
+    [3, 2]
+        .into_iter()
+        .find(|fall| max_detection_time(interval, *fall) <= budget)
+        .unwrap_or(1)
 }
 
 /// The worst-case time to mark a member down, in milliseconds: it fails just after a good check, and each failed check

@@ -19,7 +19,11 @@ pub(crate) struct RunningPods {
 
 impl RunningPods {
     pub(crate) fn new(blueprint: &Blueprint, service: &Service, region: &Region) -> Option<Self> {
-        let rest = service.spec.adopted.as_ref().filter(|_| region.is_primary() && !service.spec.is_job())?;
+        let rest = service
+            .spec
+            .adopted
+            .as_ref()
+            .filter(|_| region.is_primary() && !service.spec.is_job())?;
         let mut pods = rest.places.clone()?;
         for pod in &mut pods {
             pod.zone = match region.spec.zones.as_slice() {
@@ -29,9 +33,21 @@ impl RunningPods {
             };
         }
         let follows_replicas = rest.kind != WorkloadKind::DaemonSet && rest.autoscaler.is_none();
-        let surplus = if follows_replicas { (pods.len() as u64).saturating_sub(service.max().into()) } else { 0 };
-        let has_nodes = blueprint.extensions().cluster.as_ref().is_some_and(|cluster| !cluster.nodes.is_empty());
-        Some(Self { has_nodes: has_nodes && pods.iter().all(|pod| pod.node.is_some()), pods, surplus })
+        let surplus = if follows_replicas {
+            (pods.len() as u64).saturating_sub(service.max().into())
+        } else {
+            0
+        };
+        let has_nodes = blueprint
+            .extensions()
+            .cluster
+            .as_ref()
+            .is_some_and(|cluster| !cluster.nodes.is_empty());
+        Some(Self {
+            has_nodes: has_nodes && pods.iter().all(|pod| pod.node.is_some()),
+            pods,
+            surplus,
+        })
     }
 
     pub(crate) const fn count(&self) -> u64 {
@@ -52,7 +68,11 @@ impl RunningPods {
         let knows_zones = self.knows_zones();
         let mut all = BTreeMap::new();
         for pod in self.pods.iter().filter(|pod| counts(pod)) {
-            let key = pod.node.as_deref().filter(|_| knows_nodes).or(pod.zone.as_deref().filter(|_| knows_zones));
+            let key = pod
+                .node
+                .as_deref()
+                .filter(|_| knows_nodes)
+                .or(pod.zone.as_deref().filter(|_| knows_zones));
             *all.entry(key.unwrap_or_default()).or_insert(0) += 1;
         }
         let mut all = Vec::from_iter(all);
@@ -63,7 +83,12 @@ impl RunningPods {
     /// The pods that surely outlive these zones and any so many nodes.
     pub(crate) fn fewest_left(&self, lost_zones: &[&str], lost_nodes: u64) -> u64 {
         let nodes = self.fullest_nodes(|pod| !may_lie_in(pod.zone.as_deref(), lost_zones));
-        nodes.iter().skip(lost_nodes as usize).map(|(_, pods)| pods).sum::<u64>().saturating_sub(self.surplus)
+        nodes
+            .iter()
+            .skip(lost_nodes as usize)
+            .map(|(_, pods)| pods)
+            .sum::<u64>()
+            .saturating_sub(self.surplus)
     }
 }
 

@@ -28,8 +28,11 @@ pub(crate) struct SecretKeyUse {
 }
 
 /// The keys of a Secret with a certificate. The authority comes last.
-const TLS: [(&str, &str); 3] =
-    [("tls.crt", "the certificate"), ("tls.key", "the private key"), ("ca.crt", "the certificate authority")];
+const TLS: [(&str, &str); 3] = [
+    ("tls.crt", "the certificate"),
+    ("tls.key", "the private key"),
+    ("ca.crt", "the certificate authority"),
+];
 
 /// The field whose Secrets every pod needs.
 pub(crate) fn registry_logins() -> Path {
@@ -42,12 +45,28 @@ pub(crate) fn collect_keys<'a>(
     region: &Region,
     clients: impl Iterator<Item = &'a ServiceClient<'a>>,
 ) -> Vec<SecretKeyUse> {
-    let mut keys = SecretKeyCollector { blueprint, user: Path::root(), all: Vec::new() };
-    blueprint.postgres_in(region).for_each(|cluster| keys.add_postgres(cluster));
-    blueprint.cnpg_clusters_in(region).for_each(|cluster| keys.add_cnpg(cluster));
-    blueprint.redis.iter().filter(|r| r.on_kubernetes() && r.in_region(region)).for_each(|store| keys.add_redis(store));
-    let of_stores: BTreeSet<String> =
-        keys.all.iter().filter(|key| key.kind == Kind::Certificate).map(|key| key.secret.clone()).collect();
+    let mut keys = SecretKeyCollector {
+        blueprint,
+        user: Path::root(),
+        all: Vec::new(),
+    };
+    blueprint
+        .postgres_in(region)
+        .for_each(|cluster| keys.add_postgres(cluster));
+    blueprint
+        .cnpg_clusters_in(region)
+        .for_each(|cluster| keys.add_cnpg(cluster));
+    blueprint
+        .redis
+        .iter()
+        .filter(|r| r.on_kubernetes() && r.in_region(region))
+        .for_each(|store| keys.add_redis(store));
+    let of_stores: BTreeSet<String> = keys
+        .all
+        .iter()
+        .filter(|key| key.kind == Kind::Certificate)
+        .map(|key| key.secret.clone())
+        .collect();
     let mut in_urls = BTreeSet::new();
     let mut services = Vec::new();
     for client in clients {
@@ -64,8 +83,10 @@ pub(crate) fn collect_keys<'a>(
         }
         // The External Secrets operator escapes a password, and Kubernetes does not.
         let is_plain = blueprint.spec.platform.secrets.backend == raw::SecretsBackend::Reference;
-        for piece in
-            client.composed_variables().filter(|(_, pieces)| is_plain && is_url(pieces)).flat_map(|(_, pieces)| pieces)
+        for piece in client
+            .composed_variables()
+            .filter(|(_, pieces)| is_plain && is_url(pieces))
+            .flat_map(|(_, pieces)| pieces)
         {
             if let EnvFragment::Secret(_, secret) = piece {
                 in_urls.insert((secret.secret.to_string(), secret.key));
@@ -73,15 +94,21 @@ pub(crate) fn collect_keys<'a>(
         }
         // A service also mounts the authority of a store that has no pods here.
         for connection in client.env_connections() {
-            if let Some(secret) = connection.authority.as_ref().filter(|secret| !of_stores.contains(*secret)) {
+            if let Some(secret) = connection
+                .authority
+                .as_ref()
+                .filter(|secret| !of_stores.contains(*secret))
+            {
                 keys.add_certificate(secret, &TLS[2..], &connection.need.reference, Maker::People);
             }
         }
     }
     for export in super::exports::in_region(blueprint, region) {
         keys.user = export.origin.clone();
-        for (reference, description) in
-            export.scheduled_jobs(blueprint).into_iter().flat_map(|run| run.secrets.into_values())
+        for (reference, description) in export
+            .scheduled_jobs(blueprint)
+            .into_iter()
+            .flat_map(|run| run.secrets.into_values())
         {
             keys.add_credential(&reference, description);
         }
@@ -90,13 +117,23 @@ pub(crate) fn collect_keys<'a>(
     super::hosted::metrics_login(blueprint, region)
         .for_each(|(reference, description)| keys.add_credential(&reference, description));
     // Kubernetes puts a password into a URL as it is.
-    for key in keys.all.iter_mut().filter(|key| in_urls.contains(&(key.secret.clone(), key.key.clone()))) {
-        key.description.push_str("; it stands in a URL, so use only letters, digits and hyphens");
+    for key in keys
+        .all
+        .iter_mut()
+        .filter(|key| in_urls.contains(&(key.secret.clone(), key.key.clone())))
+    {
+        key.description
+            .push_str("; it stands in a URL, so use only letters, digits and hyphens");
     }
     if edge::has_certificate_secret(blueprint) {
         keys.user = path!["edge"];
         let owner = "the public and per-region host names";
-        keys.add_certificate(&edge::certificate_secret(blueprint), &TLS[..2], owner, certificate_maker(blueprint));
+        keys.add_certificate(
+            &edge::certificate_secret(blueprint),
+            &TLS[..2],
+            owner,
+            certificate_maker(blueprint),
+        );
     }
     // A registry login has a type of its own, which only an entry of `platform.secrets` can give it.
     keys.user = registry_logins();
@@ -113,7 +150,11 @@ pub(crate) fn collect_keys<'a>(
 }
 
 fn certificate_maker(blueprint: &Blueprint) -> Maker {
-    if platform::has_cert_manager(blueprint) { Maker::CertManager } else { Maker::People }
+    if platform::has_cert_manager(blueprint) {
+        Maker::CertManager
+    } else {
+        Maker::People
+    }
 }
 
 /// The keys found so far, and the item whose keys are being added.
@@ -143,10 +184,25 @@ impl SecretKeyCollector<'_> {
         let fetched: BTreeSet<String> = fetched.map(|key| key.secret.clone()).collect();
         for service in services.iter().filter(|service| service.block.is_some()) {
             self.user = path!["services", &service.name];
-            for PodReference { kind, name, keys, is_optional, .. } in service.block_references(region) {
+            for PodReference {
+                kind,
+                name,
+                keys,
+                is_optional,
+                ..
+            } in service.block_references(region)
+            {
                 let is_made = fetched.contains(name) || self.blueprint.secret_entries().contains_key(name);
-                for key in keys.into_iter().filter(|_| kind == ReferencedKind::Secret && is_made && !is_optional) {
-                    self.add(Kind::Secret, (name, key), format!("{} reads it", service.name), Maker::ExternalSecrets);
+                for key in keys
+                    .into_iter()
+                    .filter(|_| kind == ReferencedKind::Secret && is_made && !is_optional)
+                {
+                    self.add(
+                        Kind::Secret,
+                        (name, key),
+                        format!("{} reads it", service.name),
+                        Maker::ExternalSecrets,
+                    );
                 }
             }
         }
@@ -158,7 +214,12 @@ impl SecretKeyCollector<'_> {
             raw::SecretsBackend::Reference => Maker::People,
             raw::SecretsBackend::ExternalSecrets => Maker::ExternalSecrets,
         };
-        self.add(Kind::Secret, (reference.secret.as_str(), &reference.key), description, maker);
+        self.add(
+            Kind::Secret,
+            (reference.secret.as_str(), &reference.key),
+            description,
+            maker,
+        );
     }
 
     fn add_certificate(&mut self, secret: &str, keys: &[(&str, &str)], owner: &str, maker: Maker) {
@@ -190,7 +251,10 @@ impl SecretKeyCollector<'_> {
         }
         if cluster.has_pool() {
             // PgBouncer's user file lies beside the password that it repeats.
-            let users = raw::SecretRef { secret: own.application.secret.clone(), key: names::POOL_USERS.to_owned() };
+            let users = raw::SecretRef {
+                secret: own.application.secret.clone(),
+                key: names::POOL_USERS.to_owned(),
+            };
             self.add_credential(
                 &users,
                 format!("{owner}: PgBouncer's user list, with the roles of the services and the exporter"),
@@ -218,11 +282,21 @@ impl SecretKeyCollector<'_> {
             if self.blueprint.spec.platform.secrets.backend == raw::SecretsBackend::Reference {
                 let description =
                     format!("the text {role}; label the Secret cnpg.io/reload, so that a new password takes effect");
-                self.add(Kind::Secret, (login.secret.as_str(), "username"), description, Maker::People);
+                self.add(
+                    Kind::Secret,
+                    (login.secret.as_str(), "username"),
+                    description,
+                    Maker::People,
+                );
             }
         }
         self.store_certificate(cluster.spec.tls.as_ref(), &owner);
-        cluster.spec.backup.iter().flat_map(|backup| &backup.to).for_each(|to| self.add_destination(to));
+        cluster
+            .spec
+            .backup
+            .iter()
+            .flat_map(|backup| &backup.to)
+            .for_each(|to| self.add_destination(to));
     }
 
     fn add_redis(&mut self, store: &Redis) {
@@ -237,9 +311,15 @@ impl SecretKeyCollector<'_> {
             ] {
                 self.add_credential(reference, format!("{owner}: the password of {role}"));
             }
-            self.add_credential(&store.users, format!("{owner}: the users (ACL) with the hashes of their passwords"));
+            self.add_credential(
+                &store.users,
+                format!("{owner}: the users (ACL) with the hashes of their passwords"),
+            );
             if store.spec.is_sentinel() {
-                self.add_credential(&store.sentinel, format!("{owner}: the password that sentinels log in with"));
+                self.add_credential(
+                    &store.sentinel,
+                    format!("{owner}: the password that sentinels log in with"),
+                );
                 self.add_credential(
                     &store.sentinel_users,
                     format!("{owner}: the sentinels' own users (ACL), with hashes"),
@@ -247,13 +327,20 @@ impl SecretKeyCollector<'_> {
             }
         }
         self.store_certificate(store.spec.tls.as_ref(), &owner);
-        store.spec.backup.iter().flat_map(|backup| &backup.to).for_each(|to| self.add_destination(to));
+        store
+            .spec
+            .backup
+            .iter()
+            .flat_map(|backup| &backup.to)
+            .for_each(|to| self.add_destination(to));
     }
 
     /// The credentials of a backup destination.
     fn add_destination(&mut self, reference: &raw::Reference) {
         let (_, name) = reference.parts();
-        let Some(destination) = self.blueprint.spec.backup.get(name) else { return };
+        let Some(destination) = self.blueprint.spec.backup.get(name) else {
+            return;
+        };
         for (secret, what) in [
             (&destination.access_key, "the access key"),
             (&destination.secret_key, "the secret key"),

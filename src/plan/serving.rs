@@ -12,7 +12,11 @@ use crate::blueprint::{Blueprint, Region, dns, names};
 use crate::path;
 
 fn component_id(region: &Region, kind: Kind, name: &str) -> Id {
-    Id { region: Some(region.name.clone()), kind, name: name.to_owned() }
+    Id {
+        region: Some(region.name.clone()),
+        kind,
+        name: name.to_owned(),
+    }
 }
 
 /// The name of a region's public load balancer in the plan.
@@ -22,7 +26,12 @@ const BALANCER: &str = "public";
 fn proxy_component(plan: &PlanBuilder<'_>, name: &str, field: &str) -> Component {
     let zones = plan.region.spec.zones.clone();
     let runs = Runs::Pods(edge::PROXIES as usize);
-    Component { zones, runs, maker: Maker::Controller, ..plan.component(Kind::Proxy, name, &path!["edge", field]) }
+    Component {
+        zones,
+        runs,
+        maker: Maker::Controller,
+        ..plan.component(Kind::Proxy, name, &path!["edge", field])
+    }
 }
 
 /// Adds the jobs and the services. Each starts after its data stores, but not after other services: those may call each
@@ -30,19 +39,34 @@ fn proxy_component(plan: &PlanBuilder<'_>, name: &str, field: &str) -> Component
 pub(super) fn add_services<'a>(plan: &mut PlanBuilder<'_>, clients: impl Iterator<Item = &'a ServiceClient<'a>>) {
     let mut waits: BTreeMap<&str, Vec<Id>> = BTreeMap::new();
     let waypoint = edge::has_waypoint(plan.blueprint).then(|| plan.add(proxy_component(plan, edge::WAYPOINT, "mesh")));
-    for client @ ServiceClient { service, connections, inbound } in clients {
+    for client @ ServiceClient {
+        service,
+        connections,
+        inbound,
+    } in clients
+    {
         let at = path!["services", &service.name];
         let mut pods = if service.spec.is_job() {
             plan.pod_component(Kind::Job, &service.name, &at, 0)
         } else {
-            plan.pod_component(Kind::Service, &service.name, &at, service.replicas(plan.region).0 as usize)
+            plan.pod_component(
+                Kind::Service,
+                &service.name,
+                &at,
+                service.replicas(plan.region).0 as usize,
+            )
         };
         pods.ports = service.exposed_ports();
-        pods.ports.extend(service.scraped_port().filter(|port| *port != service.spec.port));
-        pods.after.extend(waits.remove(service.name.as_str()).into_iter().flatten());
+        pods.ports
+            .extend(service.scraped_port().filter(|port| *port != service.spec.port));
+        pods.after
+            .extend(waits.remove(service.name.as_str()).into_iter().flatten());
         if let Some(secret) = client.composed_secret(plan.blueprint) {
             let secret = plan.component(Kind::Secret, &secret, &at.key("env"));
-            pods.after.push(plan.add(Component { maker: Maker::ExternalSecrets, ..secret }));
+            pods.after.push(plan.add(Component {
+                maker: Maker::ExternalSecrets,
+                ..secret
+            }));
         }
         pods.traffic.inbound.clone_from(inbound);
         for connection in connections {
@@ -50,23 +74,36 @@ pub(super) fn add_services<'a>(plan: &mut PlanBuilder<'_>, clients: impl Iterato
             let need = &connection.need;
             let target = || path![need.reference.split('.').next().unwrap_or_default(), &need.name];
             if let Some(secret) = &connection.authority {
-                pods.after.push(plan.add_prerequisite(Kind::Certificate, secret, &target().key("tls")));
+                pods.after
+                    .push(plan.add_prerequisite(Kind::Certificate, secret, &target().key("tls")));
             }
             match (&connection.peer, &connection.entry) {
                 (Peer::Service(name), _) => pods.needs.push(component_id(plan.region, Kind::Service, name)),
                 (_, Some((part, region))) => pods.after.extend(plan.entry_points(&need.reference, *part, region)),
-                (_, None) => pods.needs.push(plan.add_prerequisite(Kind::External, &need.reference, &target())),
+                (_, None) => pods
+                    .needs
+                    .push(plan.add_prerequisite(Kind::External, &need.reference, &target())),
             }
         }
+        pods.traffic.outbound.extend(
+            CredentialSource::for_service(plan.blueprint, service)
+                .iter()
+                .map(|source| source.flow()),
+        );
         pods.traffic
             .outbound
-            .extend(CredentialSource::for_service(plan.blueprint, service).iter().map(|source| source.flow()));
-        pods.traffic.outbound.extend(service.calls_api_server(plan.region).then(super::egress::to_api_server));
+            .extend(service.calls_api_server(plan.region).then(super::egress::to_api_server));
         if pods.needs.iter().any(|needed| needed.kind == Kind::Service) {
             pods.needs.extend(waypoint.clone());
         }
         let added = plan.add_after(pods, &[&plan.secrets_of(&at)]);
-        for waiting in service.spec.job.iter().flat_map(|job| &job.before).filter(|_| plan.region.is_primary()) {
+        for waiting in service
+            .spec
+            .job
+            .iter()
+            .flat_map(|job| &job.before)
+            .filter(|_| plan.region.is_primary())
+        {
             waits.entry(waiting.parts().1).or_default().push(added.clone());
         }
     }
@@ -81,13 +118,24 @@ pub(super) fn add_ingress(plan: &mut PlanBuilder<'_>) {
     if ingress == Ingress::None && region.spec.load_balancer.is_none() {
         return;
     }
-    let mut needs: Vec<Id> =
-        edge::public_services(blueprint).iter().map(|p| component_id(region, Kind::Service, &p.service.name)).collect();
+    let mut needs: Vec<Id> = edge::public_services(blueprint)
+        .iter()
+        .map(|p| component_id(region, Kind::Service, &p.service.name))
+        .collect();
     let mut after = plan.secrets_of(&path!["edge"]);
-    let ports = if ingress == Ingress::None { Vec::new() } else { vec![80, 443] };
+    let ports = if ingress == Ingress::None {
+        Vec::new()
+    } else {
+        vec![80, 443]
+    };
     if ingress == Ingress::GatewayApi && blueprint.owns_istio_gateway() {
         let pods = proxy_component(plan, gateway.name.as_str(), "gateway");
-        after = vec![plan.add(Component { ports: ports.clone(), needs: std::mem::take(&mut needs), after, ..pods })];
+        after = vec![plan.add(Component {
+            ports: ports.clone(),
+            needs: std::mem::take(&mut needs),
+            after,
+            ..pods
+        })];
     }
     let maker = match ingress {
         Ingress::GatewayApi if blueprint.shares_gateway() => Maker::People,
@@ -95,8 +143,19 @@ pub(super) fn add_ingress(plan: &mut PlanBuilder<'_>) {
         // The load balancer comes with an ingress controller that people install.
         Ingress::Nginx | Ingress::None | Ingress::GoogleGlobal => Maker::People,
     };
-    let balancer = plan.component(Kind::Balancer, BALANCER, &path!["regions", &region.name, "loadBalancer"]);
-    plan.add(Component { zones: region.spec.zones.clone(), ports, needs, after, maker, ..balancer });
+    let balancer = plan.component(
+        Kind::Balancer,
+        BALANCER,
+        &path!["regions", &region.name, "loadBalancer"],
+    );
+    plan.add(Component {
+        zones: region.spec.zones.clone(),
+        ports,
+        needs,
+        after,
+        maker,
+        ..balancer
+    });
 }
 
 /// The public DNS names: one for each region that serves a host, then the host itself.

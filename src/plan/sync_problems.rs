@@ -26,14 +26,22 @@ fn check_job_cycle(blueprint: &Blueprint, job: &Service, waiting: &BTreeSet<&str
         for need in caller.needs.iter().filter(|need| need.target == NeedTarget::Service) {
             if waiting.contains(need.name.as_str()) {
                 let place = Place::Key(path!["services", &caller.name, "needs", &need.reference]);
-                let title = format!("the job `{}` depends on `{}`, which starts after the jobs", job.name, need.name);
+                let title = format!(
+                    "the job `{}` depends on `{}`, which starts after the jobs",
+                    job.name, need.name
+                );
                 let problem = Diagnostic::warning("BP513", place, title)
                     .because("it gets the previous release, and a first installation has none")
-                    .fix(format!("remove this need, or take `{}` out of `job.before`", need.reference));
+                    .fix(format!(
+                        "remove this need, or take `{}` out of `job.before`",
+                        need.reference
+                    ));
                 return Some(problem);
             }
             pending.extend(
-                blueprint.service(&need.name).filter(|service| service.on_kubernetes() && seen.insert(&need.name)),
+                blueprint
+                    .service(&need.name)
+                    .filter(|service| service.on_kubernetes() && seen.insert(&need.name)),
             );
         }
     }
@@ -41,7 +49,15 @@ fn check_job_cycle(blueprint: &Blueprint, job: &Service, waiting: &BTreeSet<&str
 }
 
 fn adopted_annotation<'a>(service: &'a Service, key: &str) -> Option<&'a str> {
-    service.spec.adopted.as_ref()?.metadata.0.get("annotations")?.get(key)?.as_str()
+    service
+        .spec
+        .adopted
+        .as_ref()?
+        .metadata
+        .0
+        .get("annotations")?
+        .get(key)?
+        .as_str()
 }
 
 /// An adopted workload keeps its own annotations, and they win over the rendered wave.
@@ -53,10 +69,22 @@ fn inverted_waves(job: &Service, service: &Service) -> Option<Diagnostic> {
         return None;
     }
     let owner = if own_wave(service).is_some() { service } else { job };
-    let place = Place::Key(path!["services", &owner.name, "adopted", "metadata", "annotations", names::ARGO_WAVE]);
-    let title = format!("under Argo CD, `{}` does not wait for the job `{}`", service.name, job.name);
+    let place = Place::Key(path![
+        "services",
+        &owner.name,
+        "adopted",
+        "metadata",
+        "annotations",
+        names::ARGO_WAVE
+    ]);
+    let title = format!(
+        "under Argo CD, `{}` does not wait for the job `{}`",
+        service.name, job.name
+    );
     let problem = Diagnostic::warning("BP514", place, title)
-        .because(format!("the service is in wave {of_service}, and the job in wave {of_job}"))
+        .because(format!(
+            "the service is in wave {of_service}, and the job in wave {of_job}"
+        ))
         .fix("remove this annotation; hagen renders the waves");
     Some(problem)
 }
@@ -64,23 +92,38 @@ fn inverted_waves(job: &Service, service: &Service) -> Option<Diagnostic> {
 /// An ExternalSecret that stays in the tree is rewritten without the keys of a store that left.
 fn mixed_secrets(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let mut of_stores: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    let postgres = blueprint.postgres_on_kubernetes().map(|entry| path!["postgres", &entry.name]);
-    let redis = blueprint.redis.iter().filter(|entry| entry.on_kubernetes()).map(|entry| path!["redis", &entry.name]);
+    let postgres = blueprint
+        .postgres_on_kubernetes()
+        .map(|entry| path!["postgres", &entry.name]);
+    let redis = blueprint
+        .redis
+        .iter()
+        .filter(|entry| entry.on_kubernetes())
+        .map(|entry| path!["redis", &entry.name]);
     let stores: BTreeSet<_> = postgres.chain(redis).collect();
-    for key in blueprint.regions.iter().flat_map(|region| secrets::collect_keys(blueprint, region, std::iter::empty()))
+    for key in blueprint
+        .regions
+        .iter()
+        .flat_map(|region| secrets::collect_keys(blueprint, region, std::iter::empty()))
     {
         if key.maker == Maker::ExternalSecrets && stores.contains(&key.user) {
             of_stores.entry(key.secret).or_default().insert(key.key);
         }
     }
     let of_services = calls::kubernetes_workloads(blueprint).flat_map(|service| {
-        service.spec.secrets.iter().map(|(name, entry)| (path!["services", &service.name, "secrets", name], entry))
+        service
+            .spec
+            .secrets
+            .iter()
+            .map(|(name, entry)| (path!["services", &service.name, "secrets", name], entry))
     });
     let of_external = (blueprint.spec.external.iter())
         .filter_map(|(name, entry)| Some((path!["external", name, "credential"], entry.credential.as_ref()?)));
-    let mixed = of_services
-        .chain(of_external)
-        .filter(|(_, entry)| of_stores.get(entry.secret.as_str()).is_some_and(|keys| !keys.contains(&entry.key)));
+    let mixed = of_services.chain(of_external).filter(|(_, entry)| {
+        of_stores
+            .get(entry.secret.as_str())
+            .is_some_and(|keys| !keys.contains(&entry.key))
+    });
     mixed
         .map(|(at, entry)| {
             Diagnostic::warning(

@@ -51,8 +51,12 @@ pub(crate) struct ScenarioTarget {
 }
 
 /// The losses that another member of the same cluster makes up for.
-pub(crate) const FAILOVER: [Scenario; 4] =
-    [Scenario::PrimaryLoss, Scenario::ZoneLoss, Scenario::NodeLoss, Scenario::PodLoss];
+pub(crate) const FAILOVER: [Scenario; 4] = [
+    Scenario::PrimaryLoss,
+    Scenario::ZoneLoss,
+    Scenario::NodeLoss,
+    Scenario::PodLoss,
+];
 
 /// A target and where it is written.
 #[derive(Debug, Clone)]
@@ -79,21 +83,34 @@ impl<'a> Item<'a> {
     /// A service or store by its reference.
     pub(crate) fn from_reference(blueprint: &'a Blueprint, item: &str) -> Option<Self> {
         Some(match ItemRef::parse(item)? {
-            ItemRef::Service(name) => {
-                blueprint.service(name).or_else(|| blueprint.jobs.iter().find(|job| job.name == name))?.into()
-            }
+            ItemRef::Service(name) => blueprint
+                .service(name)
+                .or_else(|| blueprint.jobs.iter().find(|job| job.name == name))?
+                .into(),
             ItemRef::Postgres(name) => blueprint.postgres(name)?.into(),
             ItemRef::Storage(name) => {
                 let bucket = blueprint.spec.storage.get(name)?;
-                Self { at: path!["storage", name], own: Some(&bucket.objectives), tier: bucket.tier.as_ref() }
+                Self {
+                    at: path!["storage", name],
+                    own: Some(&bucket.objectives),
+                    tier: bucket.tier.as_ref(),
+                }
             }
             ItemRef::Broker(name) => {
                 let broker = blueprint.spec.brokers.get(name)?;
-                Self { at: path!["brokers", name], own: Some(&broker.objectives), tier: broker.tier.as_ref() }
+                Self {
+                    at: path!["brokers", name],
+                    own: Some(&broker.objectives),
+                    tier: broker.tier.as_ref(),
+                }
             }
             ItemRef::Store(name) => {
                 let store = blueprint.declared_store(name)?;
-                Self { at: path!["stores", name], own: store.objectives.as_ref(), tier: store.tier.as_ref() }
+                Self {
+                    at: path!["stores", name],
+                    own: store.objectives.as_ref(),
+                    tier: store.tier.as_ref(),
+                }
             }
             ItemRef::Redis(name) => blueprint.redis(name)?.into(),
             ItemRef::External(_) | ItemRef::Backup(_) | ItemRef::Platform(_) => return None,
@@ -102,7 +119,11 @@ impl<'a> Item<'a> {
 
     /// The whole system.
     pub(crate) const fn system() -> Self {
-        Self { at: Path::root(), own: None, tier: None }
+        Self {
+            at: Path::root(),
+            own: None,
+            tier: None,
+        }
     }
 }
 
@@ -133,7 +154,10 @@ pub(crate) fn rpo(blueprint: &Blueprint, item: &Item<'_>, scenario: Option<Scena
 /// The path of an item's availability objective.
 pub(crate) fn availability_path(blueprint: &Blueprint, item: &Item<'_>) -> Path {
     let is_set = |tier: &Tier| tier.availability.is_some();
-    match item.tier.filter(|name| blueprint.spec.objectives.tiers.get(*name).is_some_and(is_set)) {
+    match item
+        .tier
+        .filter(|name| blueprint.spec.objectives.tiers.get(*name).is_some_and(is_set))
+    {
         _ if item.own.is_some_and(is_set) => item.at.key("objectives").key("availability"),
         Some(name) => path!["objectives", "tiers", name, "availability"],
         None => path!["objectives", "availability"],
@@ -165,14 +189,21 @@ pub(crate) fn account_target(
 ) -> Option<DeclaredTarget> {
     let written = Some(&blueprint.extensions().account_targets.0).filter(|all| !all.is_empty())?;
     let tier = item.tier.map(|name| path!["objectives", "tiers", name]);
-    [item.at.key("objectives")].into_iter().chain(tier).chain([path!["objectives"]]).find_map(|owner| {
-        let target = written.get(&owner)?;
-        let (field, value) = match objective {
-            ObjectiveKind::Rto => ("rto", target.rto?),
-            ObjectiveKind::Rpo => ("rpo", target.rpo?),
-        };
-        Some(DeclaredTarget { value, at: owner.key("scenarios").key(ACCOUNT_LOSS).key(field) })
-    })
+    [item.at.key("objectives")]
+        .into_iter()
+        .chain(tier)
+        .chain([path!["objectives"]])
+        .find_map(|owner| {
+            let target = written.get(&owner)?;
+            let (field, value) = match objective {
+                ObjectiveKind::Rto => ("rto", target.rto?),
+                ObjectiveKind::Rpo => ("rpo", target.rpo?),
+            };
+            Some(DeclaredTarget {
+                value,
+                at: owner.key("scenarios").key(ACCOUNT_LOSS).key(field),
+            })
+        })
 }
 
 pub(crate) fn effective_target(
@@ -203,11 +234,27 @@ fn targets_by_precedence(
     let in_scenario =
         |targets: &BTreeMap<Scenario, Target>| targets.get(&scenario?).and_then(|own| select(own.rto, own.rpo));
     let chain = [
-        (item.own.and_then(|own| in_scenario(&own.scenarios)), TargetOwner::Item, scenario),
-        (item.own.and_then(|own| select(own.rto, own.rpo)), TargetOwner::Item, None),
-        (tier.and_then(|tier| in_scenario(&tier.scenarios)), TargetOwner::Tier, scenario),
+        (
+            item.own.and_then(|own| in_scenario(&own.scenarios)),
+            TargetOwner::Item,
+            scenario,
+        ),
+        (
+            item.own.and_then(|own| select(own.rto, own.rpo)),
+            TargetOwner::Item,
+            None,
+        ),
+        (
+            tier.and_then(|tier| in_scenario(&tier.scenarios)),
+            TargetOwner::Tier,
+            scenario,
+        ),
         (in_scenario(&all.scenarios), TargetOwner::System, scenario),
-        (tier.and_then(|tier| select(tier.rto, tier.rpo)), TargetOwner::Tier, None),
+        (
+            tier.and_then(|tier| select(tier.rto, tier.rpo)),
+            TargetOwner::Tier,
+            None,
+        ),
         (select(all.rto, all.rpo), TargetOwner::System, None),
     ];
     let field = if objective == ObjectiveKind::Rto { "rto" } else { "rpo" };
@@ -219,8 +266,13 @@ fn targets_by_precedence(
             TargetOwner::Tier => path!["objectives", "tiers"].key(item.tier?),
             TargetOwner::System => path!["objectives"],
         };
-        let at = scenario.into_iter().fold(at, |at, scenario| at.key("scenarios").key(scenario_name(scenario)));
-        Some(DeclaredTarget { value, at: at.key(field) })
+        let at = scenario
+            .into_iter()
+            .fold(at, |at, scenario| at.key("scenarios").key(scenario_name(scenario)));
+        Some(DeclaredTarget {
+            value,
+            at: at.key(field),
+        })
     })
 }
 
@@ -242,7 +294,9 @@ pub(crate) fn strictest_target<'a, S: Into<Item<'a>> + Copy>(
     objective: ObjectiveKind,
     scenarios: &[Scenario],
 ) -> Option<ScenarioTarget> {
-    let candidates = scenarios.iter().filter_map(|scenario| scenario_target(blueprint, store, objective, *scenario));
+    let candidates = scenarios
+        .iter()
+        .filter_map(|scenario| scenario_target(blueprint, store, objective, *scenario));
     candidates.min_by_key(|target| target.time)
 }
 
@@ -278,17 +332,39 @@ mod tests {
     #[test]
     fn targets_match_the_model_and_have_a_path() {
         let text = include_str!("../../tests/assess/large.yaml").to_owned();
-        let loaded = load(&parse(vec![Input { name: "b.yaml".into(), text, directory: None }]), 0, None);
+        let loaded = load(
+            &parse(vec![Input {
+                name: "b.yaml".into(),
+                text,
+                directory: None,
+            }]),
+            0,
+            None,
+        );
         let blueprint = loaded.blueprint.unwrap();
         let cluster = blueprint.postgres("main").unwrap();
-        let at = |scenario| scenario_target(&blueprint, cluster, ObjectiveKind::Rpo, scenario).unwrap().at.to_string();
-        assert_eq!(at(Scenario::ZoneLoss), "postgres.main.objectives.scenarios.zone-loss.rpo");
+        let at = |scenario| {
+            scenario_target(&blueprint, cluster, ObjectiveKind::Rpo, scenario)
+                .unwrap()
+                .at
+                .to_string()
+        };
+        assert_eq!(
+            at(Scenario::ZoneLoss),
+            "postgres.main.objectives.scenarios.zone-loss.rpo"
+        );
         assert_eq!(at(Scenario::RegionLoss), "objectives.scenarios.region-loss.rpo");
         assert_eq!(at(Scenario::DataCorruption), "objectives.tiers.critical.rpo");
-        for scenario in FAILOVER.into_iter().chain([Scenario::RegionLoss, Scenario::DataCorruption]) {
+        for scenario in FAILOVER
+            .into_iter()
+            .chain([Scenario::RegionLoss, Scenario::DataCorruption])
+        {
             let targets = blueprint.targets(&cluster.spec.objectives, cluster.spec.tier.as_ref(), Some(scenario));
             let time = |objective| scenario_target(&blueprint, cluster, objective, scenario).map(|target| target.time);
-            assert_eq!((time(ObjectiveKind::Rto), time(ObjectiveKind::Rpo)), (targets.rto, targets.rpo));
+            assert_eq!(
+                (time(ObjectiveKind::Rto), time(ObjectiveKind::Rpo)),
+                (targets.rto, targets.rpo)
+            );
         }
         let strictest = strictest_target(&blueprint, cluster, ObjectiveKind::Rpo, &FAILOVER).unwrap();
         assert_eq!((strictest.scenario, strictest.time.millis()), (Scenario::ZoneLoss, 0));

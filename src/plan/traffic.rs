@@ -17,7 +17,11 @@ pub(super) fn build_traffic(mut inbound: Vec<Flow>, mut outbound: Vec<Flow>) -> 
 /// The namespace of the monitoring, if there is one and it has the exporter.
 fn monitoring_peer(blueprint: &Blueprint, has: fn(&raw::Exporters) -> bool) -> Option<Peer> {
     let namespace = blueprint.spec.platform.monitoring.namespace.to_string();
-    blueprint.spec.prometheus().filter(|m| has(&m.exporters)).map(|_| Peer::Namespace(Some(namespace)))
+    blueprint
+        .spec
+        .prometheus()
+        .filter(|m| has(&m.exporters))
+        .map(|_| Peer::Namespace(Some(namespace)))
 }
 
 /// blackbox_exporter reads certificates. It has no credentials, so it gets no further than the handshake.
@@ -29,7 +33,9 @@ fn caller_peers(blueprint: &Blueprint, reference: &str, picks: impl Fn(&Need) ->
     // `into_iter` would hand the much larger block of the needs on to the peers, and the plan would keep it.
     let all = calls::find_callers(blueprint, reference);
     let all = all.iter();
-    all.filter(|(_, need)| picks(need)).map(|(service, _)| Peer::Service(service.name.clone())).collect()
+    all.filter(|(_, need)| picks(need))
+        .map(|(service, _)| Peer::Service(service.name.clone()))
+        .collect()
 }
 
 /// The inbound flows of a service. Each has peers of one kind.
@@ -67,8 +73,9 @@ impl PostgresTraffic<'_> {
 
     pub(super) fn caller_peers(&self, pooled: bool) -> Vec<Peer> {
         let reference = ItemRef::Postgres(&self.cluster.name).to_string();
-        let mut all =
-            caller_peers(self.blueprint, &reference, |need| calls::through_pool(self.blueprint, need) == pooled);
+        let mut all = caller_peers(self.blueprint, &reference, |need| {
+            calls::through_pool(self.blueprint, need) == pooled
+        });
         if self.is_probed() && pooled == self.cluster.has_pool() {
             all.extend(self.part_peer(Kind::Member));
         }
@@ -89,22 +96,44 @@ impl PostgresTraffic<'_> {
             local.extend(self.part_peer(Kind::Pool));
         }
         let follows = |new: &&Postgres| {
-            self.blueprint.followed_cluster(new, self.region).is_some_and(|old| old.name == self.cluster.name)
+            self.blueprint
+                .followed_cluster(new, self.region)
+                .is_some_and(|old| old.name == self.cluster.name)
         };
-        local.extend(self.blueprint.cnpg_clusters().filter(follows).map(|new| Peer::Store(Kind::Member, new.object())));
-        [flow(local, ports), flow(spec.cross_region.as_ref().map(|_| Peer::Private), &[spec.ports.postgres])]
+        local.extend(
+            self.blueprint
+                .cnpg_clusters()
+                .filter(follows)
+                .map(|new| Peer::Store(Kind::Member, new.object())),
+        );
+        [
+            flow(local, ports),
+            flow(
+                spec.cross_region.as_ref().map(|_| Peer::Private),
+                &[spec.ports.postgres],
+            ),
+        ]
     }
 
     fn to_primary_region(&self) -> Flow {
-        let endpoint = self.cluster.endpoint(&self.cluster.primary_region).filter(|_| !self.region.is_primary());
-        flow(endpoint.map(|host| Peer::Hosts(vec![host])), &[self.cluster.spec.ports.postgres])
+        let endpoint = self
+            .cluster
+            .endpoint(&self.cluster.primary_region)
+            .filter(|_| !self.region.is_primary());
+        flow(
+            endpoint.map(|host| Peer::Hosts(vec![host])),
+            &[self.cluster.spec.ports.postgres],
+        )
     }
 
     pub(crate) fn etcd_traffic(&self) -> Traffic {
         let ports = self.cluster.spec.consensus.ports;
         let peers = flow(self.part_peer(Kind::Etcd), &[ports.client, ports.peer]);
         // Without TLS, the prober could read and write keys.
-        let probed = flow(self.cluster.spec.tls.as_ref().and(blackbox_peer(self.blueprint)), &[ports.client]);
+        let probed = flow(
+            self.cluster.spec.tls.as_ref().and(blackbox_peer(self.blueprint)),
+            &[ports.client],
+        );
         let inbound = vec![
             flow(self.part_peer(Kind::Member), &[ports.client]),
             probed,
@@ -149,18 +178,34 @@ impl PostgresTraffic<'_> {
 
     pub(crate) fn router_traffic(&self) -> Traffic {
         let spec = &self.cluster.spec;
-        let mut inbound = self.client_flows(&[spec.ports.postgres, spec.router.replica_port]).to_vec();
+        let mut inbound = self
+            .client_flows(&[spec.ports.postgres, spec.router.replica_port])
+            .to_vec();
         inbound.push(self.scrape_flow(&[spec.router.metrics_port]));
-        build_traffic(inbound, vec![flow(self.part_peer(Kind::Member), &[spec.ports.postgres, spec.ports.rest])])
+        build_traffic(
+            inbound,
+            vec![flow(
+                self.part_peer(Kind::Member),
+                &[spec.ports.postgres, spec.ports.rest],
+            )],
+        )
     }
 
     pub(crate) fn pool_traffic(&self) -> Traffic {
         let spec = &self.cluster.spec;
         let mut front = flow(self.part_peer(Kind::front_of(self.cluster)), &[spec.ports.postgres]);
-        front.ports.extend(self.cluster.has_router().then_some(spec.router.replica_port));
-        let inbound = vec![flow(self.caller_peers(true), &[spec.pool.port]), self.pool_scrape_flow()];
+        front
+            .ports
+            .extend(self.cluster.has_router().then_some(spec.router.replica_port));
+        let inbound = vec![
+            flow(self.caller_peers(true), &[spec.pool.port]),
+            self.pool_scrape_flow(),
+        ];
         // The primary region is among the witnesses of every other one.
-        build_traffic(inbound, vec![front, self.to_witnesses().unwrap_or_else(|| self.to_primary_region())])
+        build_traffic(
+            inbound,
+            vec![front, self.to_witnesses().unwrap_or_else(|| self.to_primary_region())],
+        )
     }
 
     pub(super) fn fence_port(&self) -> Option<u16> {
@@ -168,7 +213,10 @@ impl PostgresTraffic<'_> {
     }
 
     pub(super) fn pool_scrape_flow(&self) -> Flow {
-        let ports: Vec<u16> = [names::PORT_PGBOUNCER_EXPORTER].into_iter().chain(self.fence_port()).collect();
+        let ports: Vec<u16> = [names::PORT_PGBOUNCER_EXPORTER]
+            .into_iter()
+            .chain(self.fence_port())
+            .collect();
         self.scrape_flow(&ports)
     }
 
@@ -182,7 +230,11 @@ impl PostgresTraffic<'_> {
     pub(crate) fn job_traffic(&self) -> Traffic {
         let spec = &self.cluster.spec;
         let mut outbound = vec![flow(self.part_peer(Kind::Member), &[spec.ports.backup])];
-        outbound.extend(spec.backup.iter().flat_map(|backup| to_stores(self.blueprint, &backup.to)));
+        outbound.extend(
+            spec.backup
+                .iter()
+                .flat_map(|backup| to_stores(self.blueprint, &backup.to)),
+        );
         outbound.extend(to_pushgateway(self.blueprint));
         build_traffic(Vec::new(), outbound)
     }
@@ -191,7 +243,11 @@ impl PostgresTraffic<'_> {
 /// The ports that a client of Redis uses. Under Sentinel it first asks a sentinel for the primary.
 fn client_ports(store: &Redis) -> Vec<u16> {
     let ports = store.spec.ports;
-    if store.spec.is_sentinel() { vec![ports.redis, ports.sentinel] } else { vec![ports.redis] }
+    if store.spec.is_sentinel() {
+        vec![ports.redis, ports.sentinel]
+    } else {
+        vec![ports.redis]
+    }
 }
 
 /// The traffic of a Redis node, which reaches the other nodes on these ports.
@@ -199,18 +255,27 @@ pub(crate) fn redis_node(blueprint: &Blueprint, store: &Redis, between: &[u16]) 
     let ports = client_ports(store);
     let peers = flow([Peer::Store(Kind::RedisNode, store.object())], between);
     let inbound = vec![
-        flow(caller_peers(blueprint, &ItemRef::Redis(&store.name).to_string(), |_| true), &ports),
+        flow(
+            caller_peers(blueprint, &ItemRef::Redis(&store.name).to_string(), |_| true),
+            &ports,
+        ),
         peers.clone(),
         flow([Peer::RedisJobs(store.object())], &ports),
         flow(store.spec.tls.as_ref().and(blackbox_peer(blueprint)), &ports),
-        flow(monitoring_peer(blueprint, |exporters| exporters.redis.is_some()), &[store.spec.ports.exporter]),
+        flow(
+            monitoring_peer(blueprint, |exporters| exporters.redis.is_some()),
+            &[store.spec.ports.exporter],
+        ),
     ];
     build_traffic(inbound, vec![peers])
 }
 
 /// The traffic of the jobs of a Redis store.
 pub(crate) fn redis_jobs(blueprint: &Blueprint, store: &Redis) -> Traffic {
-    let mut outbound = vec![flow([Peer::Store(Kind::RedisNode, store.object())], &client_ports(store))];
+    let mut outbound = vec![flow(
+        [Peer::Store(Kind::RedisNode, store.object())],
+        &client_ports(store),
+    )];
     if let Some(backup) = &store.spec.backup {
         outbound.extend(to_stores(blueprint, &backup.to));
         outbound.extend(to_pushgateway(blueprint));

@@ -82,8 +82,11 @@ pub(crate) enum VersionSupport {
 }
 
 static TABLE: LazyLock<BTreeMap<OutsideProgram, SupportedVersions>> = LazyLock::new(|| {
-    let rows = include_str!("versions.tsv").lines().filter(|line| !line.starts_with('#'));
-    rows.map(|row| parse_row(row).expect("every row of versions.tsv is valid")).collect()
+    let rows = include_str!("versions.tsv")
+        .lines()
+        .filter(|line| !line.starts_with('#'));
+    rows.map(|row| parse_row(row).expect("every row of versions.tsv is valid"))
+        .collect()
 });
 
 fn parse_row(row: &'static str) -> Option<(OutsideProgram, SupportedVersions)> {
@@ -106,7 +109,10 @@ fn parse_variant<T: Deserialize<'static>>(cell: &'static str) -> Option<T> {
 
 /// Shortens `1.30.2` to `1.30`.
 fn without_patch(version: &str) -> &str {
-    version.match_indices('.').nth(1).map_or(version, |(end, _)| &version[..end])
+    version
+        .match_indices('.')
+        .nth(1)
+        .map_or(version, |(end, _)| &version[..end])
 }
 
 /// The major and minor version of a tag such as `v1.31.0-ubi9`.
@@ -135,7 +141,11 @@ impl SupportedVersions {
             "" => "not tested".to_owned(),
             newest => format!("tested up to {newest}"),
         };
-        if least.is_empty() { tested } else { format!("at least {least}, {tested}") }
+        if least.is_empty() {
+            tested
+        } else {
+            format!("at least {least}, {tested}")
+        }
     }
 
     /// Compares the tag of an image with the table. All patch releases of a minor version count alike. Returns `None`

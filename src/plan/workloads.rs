@@ -20,7 +20,10 @@ const HIGHEST_PRIORITY: u64 = 1_000_000;
 /// The priority of a tier without an RTO.
 const LOWEST_PRIORITY: u64 = 1_000;
 /// The requests of a PostgreSQL member where none are written.
-pub(crate) const MEMBER: raw::Requests = raw::Requests { cpu: Cpu::from_millis(500), memory: cloudnative::MEMORY };
+pub(crate) const MEMBER: raw::Requests = raw::Requests {
+    cpu: Cpu::from_millis(500),
+    memory: cloudnative::MEMORY,
+};
 
 /// An amount of CPU and memory.
 #[derive(Debug, Clone, Copy, Default)]
@@ -33,12 +36,19 @@ pub(crate) struct ResourceRequest {
 
 impl ResourceRequest {
     pub(crate) const fn new(cpu: Cpu, memory: Bytes) -> Self {
-        Self { cpu: cpu.millis(), memory: memory.get() }
+        Self {
+            cpu: cpu.millis(),
+            memory: memory.get(),
+        }
     }
 
     /// The requests of a Redis node's server container.
     pub(crate) fn for_redis(redis: &Redis) -> Self {
-        let cpu = redis.spec.resources.as_ref().map_or(Cpu::from_millis(Redis::CPU), |resources| resources.cpu);
+        let cpu = redis
+            .spec
+            .resources
+            .as_ref()
+            .map_or(Cpu::from_millis(Redis::CPU), |resources| resources.cpu);
         Self::new(cpu, Redis::node_memory(&redis.spec))
     }
 
@@ -46,7 +56,9 @@ impl ResourceRequest {
     pub(crate) fn for_service(service: &Service, region: &Region) -> Self {
         let resources = &service.spec.resources;
         let mut total = Self::new(resources.cpu(), resources.memory());
-        let Some(fields) = service.pod_fields(Some(region)) else { return total };
+        let Some(fields) = service.pod_fields(Some(region)) else {
+            return total;
+        };
         let usual = raw::Resources::default();
         let mut usual = Self::new(usual.cpu(), usual.memory());
         if service.spec.adopted.is_some() {
@@ -55,15 +67,23 @@ impl ResourceRequest {
                 "requests": {"cpu": resources.requests.cpu, "memory": resources.requests.memory.map(Bytes::get)},
                 "limits": {"cpu": resources.limits.cpu, "memory": resources.limits.memory.map(Bytes::get)},
             });
-            merge_value(&mut resources, &Value::Object(FieldMap::new(fields.container.field("resources")).0.clone()));
+            merge_value(
+                &mut resources,
+                &Value::Object(FieldMap::new(fields.container.field("resources")).0.clone()),
+            );
             total = usual.overridden_by(&resources);
         }
         let reserved = |part: fn(Self) -> u64| {
             let amount = |container: &Value| i128::from(part(usual.overridden_by(&container["resources"])));
             let running = i128::from(part(total)) + fields.pod.list("containers").iter().map(amount).sum::<i128>();
-            with_init_containers(running, fields.pod.list("initContainers"), amount).try_into().unwrap_or(u64::MAX)
+            with_init_containers(running, fields.pod.list("initContainers"), amount)
+                .try_into()
+                .unwrap_or(u64::MAX)
         };
-        Self { cpu: reserved(|request| request.cpu), memory: reserved(|request| request.memory) }
+        Self {
+            cpu: reserved(|request| request.cpu),
+            memory: reserved(|request| request.memory),
+        }
     }
 
     /// The requests in a container's `resources`, with these as defaults. Kubernetes takes a limit as the request.
@@ -83,7 +103,13 @@ impl ResourceRequest {
 
     /// Adds a container if the pod has it. `tests/assess/state.rs` compares these figures with the rendered ones.
     const fn with_container(mut self, present: bool, cpu: u64, mebibytes: u64) -> Self {
-        self.add(present as u64, Self { cpu, memory: mebibytes << 20 });
+        self.add(
+            present as u64,
+            Self {
+                cpu,
+                memory: mebibytes << 20,
+            },
+        );
         self
     }
 }
@@ -139,7 +165,10 @@ impl ScheduledWorkload<'_> {
 
 /// The workloads of a region, in the order of the plan.
 pub(crate) fn region_workloads<'a>(blueprint: &Blueprint, plan: &'a RegionPlan<'_>) -> Vec<ScheduledWorkload<'a>> {
-    plan.components.iter().filter_map(|component| build_workload(blueprint, plan, component)).collect()
+    plan.components
+        .iter()
+        .filter_map(|component| build_workload(blueprint, plan, component))
+        .collect()
 }
 
 fn service_workload<'a>(
@@ -155,11 +184,19 @@ fn service_workload<'a>(
             && (profile.is_exclusive(domain) || (mode == SpreadMode::Hard && profile.skew(domain) == 1))
     };
     let is_daemon = profile.kind == WorkloadKind::DaemonSet;
-    let over_zones = if is_daemon { profile.subset.is_none() } else { is_even(PodDomain::Zone, spread.zone) };
+    let over_zones = if is_daemon {
+        profile.subset.is_none()
+    } else {
+        is_even(PodDomain::Zone, spread.zone)
+    };
     ScheduledWorkload {
         pods: profile.running_pods(region, running_pods(service, region)),
         // `regions.*.nodes` is what the DaemonSets leave.
-        request: if is_daemon { ResourceRequest::default() } else { plain.request },
+        request: if is_daemon {
+            ResourceRequest::default()
+        } else {
+            plain.request
+        },
         zones: if over_zones { Zones::Even } else { Zones::Any },
         apart: is_even(PodDomain::Node, spread.node),
         budget: service.spec.disruption.into(),
@@ -174,10 +211,14 @@ fn build_workload<'a>(
     plan: &RegionPlan<'_>,
     component: &'a Component,
 ) -> Option<ScheduledWorkload<'a>> {
-    let Runs::Pods(pods @ 1..) = component.runs else { return None };
+    let Runs::Pods(pods @ 1..) = component.runs else {
+        return None;
+    };
     let exporters = blueprint.spec.prometheus().map(|monitoring| &monitoring.exporters);
     let new = |tier: Option<&raw::Name>, zones: Zones, request| {
-        let priority = tier.and_then(|name| blueprint.spec.objectives.tiers.get(name)).map_or(0, tier_priority);
+        let priority = tier
+            .and_then(|name| blueprint.spec.objectives.tiers.get(name))
+            .map_or(0, tier_priority);
         ScheduledWorkload {
             component,
             pods: pods as u64,
@@ -195,7 +236,11 @@ fn build_workload<'a>(
     Some(match component.id.kind {
         Kind::Service => {
             let service = blueprint.service(component.item())?;
-            let plain = new(service.spec.tier.as_ref(), Zones::Any, ResourceRequest::for_service(service, plan.region));
+            let plain = new(
+                service.spec.tier.as_ref(),
+                Zones::Any,
+                ResourceRequest::for_service(service, plan.region),
+            );
             service_workload(blueprint, service, plan.region, plain)
         }
         // The installation of Istio decides these requests, so they are an assumption.
@@ -210,7 +255,11 @@ fn build_workload<'a>(
             new(
                 spec.tier.as_ref(),
                 Zones::Even,
-                request.with_container(exporters.is_some_and(|e| e.pgbouncer.is_some()) && !spec.uses_cnpg(), 10, 32),
+                request.with_container(
+                    exporters.is_some_and(|e| e.pgbouncer.is_some()) && !spec.uses_cnpg(),
+                    10,
+                    32,
+                ),
             )
         }
         Kind::Member => {
@@ -221,14 +270,25 @@ fn build_workload<'a>(
             let request = ResourceRequest::new(resources.cpu, resources.memory)
                 .with_container(spec.backup.is_some(), 100, 128)
                 .with_container(exporters.is_some_and(|e| e.postgres.is_some()), 20, 64)
-                .with_container(spec.backup.is_some() && exporters.is_some_and(|e| e.pgbackrest.is_some()), 20, 64);
+                .with_container(
+                    spec.backup.is_some() && exporters.is_some_and(|e| e.pgbackrest.is_some()),
+                    20,
+                    64,
+                );
             new(spec.tier.as_ref(), Zones::Bound, request)
         }
         Kind::RedisNode => {
             let store = blueprint.redis(component.item())?;
             let nodes = store.nodes(plan.region);
-            let shard = nodes.iter().find(|node| node.is_primary() && node.name == component.id.name)?.shard;
-            let zones: Vec<_> = nodes.into_iter().filter(|node| node.shard == shard).map(|node| node.zone).collect();
+            let shard = nodes
+                .iter()
+                .find(|node| node.is_primary() && node.name == component.id.name)?
+                .shard;
+            let zones: Vec<_> = nodes
+                .into_iter()
+                .filter(|node| node.shard == shard)
+                .map(|node| node.zone)
+                .collect();
             let exported = exporters.is_some_and(|e| e.redis.is_some());
             let request = ResourceRequest::for_redis(store)
                 .with_container(store.spec.is_sentinel(), 20, 64)
@@ -245,19 +305,32 @@ fn build_workload<'a>(
 /// The pods needed for the declared load. 1 in a secondary region, whose share of the load is not declared.
 pub(crate) fn needed_pods(service: &Service, region: &Region) -> u64 {
     let load = service.spec.load.filter(|_| region.is_primary());
-    load.map_or(1, |load| load.base.per_minute().div_ceil(load.per_pod.per_minute().max(1)).max(1))
+    load.map_or(1, |load| {
+        load.base.per_minute().div_ceil(load.per_pod.per_minute().max(1)).max(1)
+    })
 }
 
 /// The minimum replicas, or the count that the autoscaler reaches under the declared load.
 pub(crate) fn running_pods(service: &Service, region: &Region) -> u64 {
     let (min, max) = service.replicas(region);
-    if service.autoscaled(region) { needed_pods(service, region).clamp(min.into(), max.into()) } else { min.into() }
+    if service.autoscaled(region) {
+        needed_pods(service, region).clamp(min.into(), max.into())
+    } else {
+        min.into()
+    }
 }
 
 /// The tier of the mesh's proxies: the one with the shortest RTO, if a service uses it.
 pub(crate) fn proxy_tier(blueprint: &Blueprint) -> Option<&raw::Name> {
-    let (name, _) = blueprint.spec.objectives.tiers.iter().min_by_key(|(_, tier)| (tier.rto.is_none(), tier.rto))?;
-    kubernetes_services(blueprint).any(|service| service.spec.tier.as_ref() == Some(name)).then_some(name)
+    let (name, _) = blueprint
+        .spec
+        .objectives
+        .tiers
+        .iter()
+        .min_by_key(|(_, tier)| (tier.rto.is_none(), tier.rto))?;
+    kubernetes_services(blueprint)
+        .any(|service| service.spec.tier.as_ref() == Some(name))
+        .then_some(name)
 }
 
 /// The value of a tier's PriorityClass.
@@ -268,7 +341,9 @@ pub(crate) fn tier_priority(tier: &raw::Tier) -> u64 {
 /// The shorter the RTO, the higher. It depends on the tier's own RTO alone: the value of a PriorityClass is immutable,
 /// so another tier must not shift it.
 fn default_priority(rto: Option<Duration>) -> u64 {
-    rto.map_or(LOWEST_PRIORITY, |rto| HIGHEST_PRIORITY.saturating_sub(rto.secs()).max(LOWEST_PRIORITY + 1))
+    rto.map_or(LOWEST_PRIORITY, |rto| {
+        HIGHEST_PRIORITY.saturating_sub(rto.secs()).max(LOWEST_PRIORITY + 1)
+    })
 }
 
 #[cfg(test)]

@@ -20,7 +20,10 @@ pub(crate) fn prefers_same_zone(blueprint: &Blueprint, region: &Region, service:
     if let Some(choice) = written_choice(blueprint, service) {
         return choice;
     }
-    if service.block_in(Some(region)).is_some_and(|block| block.value["service"]["trafficDistribution"].is_string()) {
+    if service
+        .block_in(Some(region))
+        .is_some_and(|block| block.value["service"]["trafficDistribution"].is_string())
+    {
         return true;
     }
     // An imported Service had no such routing, or its block would have the field.
@@ -39,11 +42,19 @@ pub(crate) fn prefers_same_zone(blueprint: &Blueprint, region: &Region, service:
 }
 
 fn written_choice(blueprint: &Blueprint, service: &Service) -> Option<bool> {
-    blueprint.extensions().services.get(service.name.as_str())?.same_zone_routing
+    blueprint
+        .extensions()
+        .services
+        .get(service.name.as_str())?
+        .same_zone_routing
 }
 
 fn zone_count(blueprint: &Blueprint, region: &Region) -> u64 {
-    if blueprint.has_zone_labels(region) { region.spec.zones.len().max(1) as u64 } else { 1 }
+    if blueprint.has_zone_labels(region) {
+        region.spec.zones.len().max(1) as u64
+    } else {
+        1
+    }
 }
 
 /// The client that loads the service most unevenly, and the load that it can put on one pod, in percent of the average.
@@ -52,7 +63,9 @@ fn busiest_pod<'a>(blueprint: &'a Blueprint, region: &Region, service: &Service)
     let zones = zone_count(blueprint, region);
     let sizes = |workload| {
         let is_spread = is_spread(workload, region);
-        pod_counts(blueprint, region, workload).into_iter().map(move |count| PlacedPods { count, is_spread })
+        pod_counts(blueprint, region, workload)
+            .into_iter()
+            .map(move |count| PlacedPods { count, is_spread })
     };
     let mut loads = Vec::new();
     for (client, _) in calls::find_callers(blueprint, &ItemRef::Service(&service.name).to_string()) {
@@ -72,7 +85,11 @@ struct PlacedPods {
 impl PlacedPods {
     /// The most of these pods that can run in `some` of the zones.
     fn most_in(self, some: u64, zones: u64) -> u64 {
-        if self.is_spread { self.count / zones * some + (self.count % zones).min(some) } else { self.count }
+        if self.is_spread {
+            self.count / zones * some + (self.count % zones).min(some)
+        } else {
+            self.count
+        }
     }
 }
 
@@ -82,8 +99,14 @@ impl PlacedPods {
 /// 2/4 × 6/2 = 150% of the average.
 fn peak_load(senders: PlacedPods, receivers: PlacedPods, zones: u64) -> u64 {
     // Without a spread, one receiver can be alone in its zone while all others share a second zone.
-    let served_zones = receivers.count.min(if receivers.is_spread { zones } else { zones.min(2) });
-    let local_receivers = if receivers.is_spread { (receivers.count / zones).max(1) } else { 1 };
+    let served_zones = receivers
+        .count
+        .min(if receivers.is_spread { zones } else { zones.min(2) });
+    let local_receivers = if receivers.is_spread {
+        (receivers.count / zones).max(1)
+    } else {
+        1
+    };
     let local_senders = senders.most_in(1, zones);
     // A sender in a zone without receivers sends to all of them.
     let remote_senders = senders.most_in(1 + zones - served_zones, zones) - local_senders;
@@ -100,7 +123,11 @@ fn pod_counts(blueprint: &Blueprint, region: &Region, service: &Service) -> Vec<
         return vec![1];
     }
     let is_active = strategy::for_service(&blueprint.spec, &service.spec) == raw::Strategy::ActiveActive;
-    let least = if is_active { service.replicas(region).0 } else { service.spec.replicas.min };
+    let least = if is_active {
+        service.replicas(region).0
+    } else {
+        service.spec.replicas.min
+    };
     let least = u64::from(least.max(1));
     if service.spec.autoscale.is_none() {
         return vec![least];
@@ -117,7 +144,9 @@ fn pod_counts(blueprint: &Blueprint, region: &Region, service: &Service) -> Vec<
 fn is_spread(service: &Service, region: &Region) -> bool {
     let selects_zones = service.block_in(Some(region)).is_some_and(|block| {
         let pod = &block.value["pod"];
-        [&pod["nodeSelector"], &pod["affinity"]].iter().any(|rule| rule.to_string().contains(names::ZONE))
+        [&pod["nodeSelector"], &pod["affinity"]]
+            .iter()
+            .any(|rule| rule.to_string().contains(names::ZONE))
     });
     service.spec.adopted.is_none() && service.spec.spread.zone != raw::SpreadMode::None && !selects_zones
 }
@@ -126,7 +155,12 @@ fn is_spread(service: &Service, region: &Region) -> bool {
 pub(super) fn check_forced_routing(blueprint: &Blueprint) -> Vec<Diagnostic> {
     calls::kubernetes_services(blueprint)
         .filter(|service| written_choice(blueprint, service) == Some(true))
-        .filter_map(|service| blueprint.regions.iter().find_map(|region| overload_warning(blueprint, region, service)))
+        .filter_map(|service| {
+            blueprint
+                .regions
+                .iter()
+                .find_map(|region| overload_warning(blueprint, region, service))
+        })
         .collect()
 }
 
@@ -137,7 +171,10 @@ fn overload_warning(blueprint: &Blueprint, region: &Region, service: &Service) -
         return None;
     }
     let place = Place::Value(path!["services", &service.name, "sameZoneRouting"]);
-    let title = format!("same-zone routing can overload the pods of `{}` in one zone", service.name);
+    let title = format!(
+        "same-zone routing can overload the pods of `{}` in one zone",
+        service.name
+    );
     let why = format!(
         "in {}, `{}` can send one pod {load}% of the average load; an autoscaler and `hagen assess` count only the \
          average (X-K8-17)",

@@ -24,7 +24,9 @@ pub struct Outcome {
 
 /// The level of a rule by its name, as conftest knows it; none for a rule that finds nothing.
 fn rule_level(name: &str) -> Option<Level> {
-    let (kind, suffix) = name.split_once('_').map_or((name, None), |(kind, suffix)| (kind, Some(suffix)));
+    let (kind, suffix) = name
+        .split_once('_')
+        .map_or((name, None), |(kind, suffix)| (kind, Some(suffix)));
     let part = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_alphanumeric());
     if !suffix.is_none_or(|suffix| suffix.split('_').all(part)) {
         return None;
@@ -57,14 +59,22 @@ impl Policies {
 
     /// The ids of the rules to evaluate, limited to `namespaces` unless that is empty.
     pub fn ids(&self, namespaces: &[String]) -> Vec<String> {
-        self.selected_rules(namespaces).iter().map(|(rule, _)| rule_id(rule)).collect()
+        self.selected_rules(namespaces)
+            .iter()
+            .map(|(rule, _)| rule_id(rule))
+            .collect()
     }
 
     /// The rules to evaluate, each with its level.
     fn selected_rules(&self, namespaces: &[String]) -> Vec<(RegoRule, Level)> {
         let picked = |rule: &RegoRule| namespaces.is_empty() || namespaces.contains(&rule.package.name);
-        let rules = self.find_rules(|name| rule_level(name).is_some()).into_iter().filter(picked);
-        rules.filter_map(|rule| rule_level(&rule.name).map(|level| (rule, level))).collect()
+        let rules = self
+            .find_rules(|name| rule_level(name).is_some())
+            .into_iter()
+            .filter(picked);
+        rules
+            .filter_map(|rule| rule_level(&rule.name).map(|level| (rule, level)))
+            .collect()
     }
 }
 
@@ -77,7 +87,11 @@ pub fn evaluate(
 ) -> Result<Outcome, Box<Problems>> {
     let rules = policies.selected_rules(namespaces);
     let exceptions = policies.find_rules(|name| name == "exception");
-    let mut run = RegoEvaluator { policies, engine: policies.engine.clone(), outcome: Outcome::default() };
+    let mut run = RegoEvaluator {
+        policies,
+        engine: policies.engine.clone(),
+        outcome: Outcome::default(),
+    };
     let mut findings = Findings::default();
     for subject in subjects {
         let concerned = |rule: &RegoRule| is_blueprint_package(&rule.package.name) == subject.object.is_none();
@@ -86,7 +100,9 @@ pub fn evaluate(
         }
         run.set_subject(subject)?;
         for (rule, level) in rules.iter().filter(|(rule, _)| concerned(rule)) {
-            let except = exceptions.iter().find(|except| except.package.path == rule.package.path);
+            let except = exceptions
+                .iter()
+                .find(|except| except.package.path == rule.package.path);
             let (file, line) = policies.rule_position(rule);
             let at = format!("`{}` in {file}:{line}", rule.name);
             on_rule(&at);
@@ -112,8 +128,11 @@ pub fn evaluate(
 
 /// Turns a panic of the engine into an error; the engine must not be used afterwards.
 pub(super) fn try_eval(engine: &mut Engine, rule: &RegoRule) -> anyhow::Result<Value> {
-    std::panic::catch_unwind(AssertUnwindSafe(|| engine.eval_rule(rule.path())))
-        .unwrap_or_else(|_| Err(anyhow::anyhow!("the policy engine crashed on it; this is a bug in the engine")))
+    std::panic::catch_unwind(AssertUnwindSafe(|| engine.eval_rule(rule.path()))).unwrap_or_else(|_| {
+        Err(anyhow::anyhow!(
+            "the policy engine crashed on it; this is a bug in the engine"
+        ))
+    })
 }
 
 struct RegoEvaluator<'a> {
@@ -125,7 +144,9 @@ struct RegoEvaluator<'a> {
 impl RegoEvaluator<'_> {
     fn set_subject(&mut self, subject: &Subject) -> Result<(), Box<Problems>> {
         self.engine.set_input(subject.input.clone());
-        let Some(object) = subject.object.as_ref().filter(|_| self.policies.needs_file_data) else { return Ok(()) };
+        let Some(object) = subject.object.as_ref().filter(|_| self.policies.needs_file_data) else {
+            return Ok(());
+        };
         self.engine.clear_data();
         let mine = Value::from(object.file_data());
         for value in self.policies.data.iter().chain([&mine]) {
@@ -145,7 +166,11 @@ impl RegoEvaluator<'_> {
         try_eval(&mut self.engine, rule).map_err(|error| {
             let engine_error = messages::parse_error(&error);
             let place = engine_error.place_or(&self.policies.document.sources, rule.span);
-            self.policies.to_problems(messages::evaluation_failed(&engine_error, place, &format!("`{}`", rule.name)))
+            self.policies.to_problems(messages::evaluation_failed(
+                &engine_error,
+                place,
+                &format!("`{}`", rule.name),
+            ))
         })
     }
 
@@ -158,8 +183,14 @@ impl RegoEvaluator<'_> {
     fn is_excepted(&mut self, rule: &RegoRule, except: Option<&RegoRule>) -> Result<bool, Box<Problems>> {
         let Some(except) = except else { return Ok(false) };
         let value = serde_json::to_value(self.eval_value(except)?).unwrap_or_default();
-        let lists = value.as_array().into_iter().flatten().filter_map(serde_json::Value::as_array);
-        Ok(lists.flatten().any(|name| name.as_str() == Some(exception_name(&rule.name))))
+        let lists = value
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter_map(serde_json::Value::as_array);
+        Ok(lists
+            .flatten()
+            .any(|name| name.as_str() == Some(exception_name(&rule.name))))
     }
 
     /// The error for a result that cannot be reported.
@@ -190,6 +221,9 @@ mod tests {
         for name in ["denyx", "deny_", "deny__x", "allow", "deny_é", "warning", "exception"] {
             assert_eq!(rule_level(name), None, "{name}");
         }
-        assert_eq!((exception_name("deny_run_as_root"), exception_name("deny")), ("run_as_root", ""));
+        assert_eq!(
+            (exception_name("deny_run_as_root"), exception_name("deny")),
+            ("run_as_root", "")
+        );
     }
 }

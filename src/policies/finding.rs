@@ -53,9 +53,16 @@ fn parse_message(json: &Json) -> Result<Option<Message>, String> {
     let mut lines = body.lines();
     // conftest treats an empty message as a pass.
     let Some(title) = lines.next() else { return Ok(None) };
-    let mut more: Vec<String> = lines.filter(|line| !line.trim().is_empty()).map(str::to_owned).collect();
+    let mut more: Vec<String> = lines
+        .filter(|line| !line.trim().is_empty())
+        .map(str::to_owned)
+        .collect();
     more.extend(text("why").map(truncate_message));
-    let path = json.get("path").filter(|_| json.is_object()).map(parse_path).transpose()?;
+    let path = json
+        .get("path")
+        .filter(|_| json.is_object())
+        .map(parse_path)
+        .transpose()?;
     Ok(Some(Message {
         title: title.trim_end().to_owned(),
         details: more,
@@ -77,18 +84,24 @@ fn parse_path(json: &Json) -> Result<Path, String> {
     let path = match json {
         Json::String(text) => {
             let text = text.strip_prefix("blueprint.").unwrap_or(text);
-            text.parse::<Path>().map_err(|error| format!("its `path` {text:?} cannot be read: {error}"))?
+            text.parse::<Path>()
+                .map_err(|error| format!("its `path` {text:?} cannot be read: {error}"))?
         }
         Json::Array(steps) => {
             let skipped = usize::from(steps.first().and_then(Json::as_str) == Some("blueprint"));
-            steps.iter().skip(skipped).try_fold(Path::root(), |path, step| match step {
-                Json::String(key) => Ok(path.key(key)),
-                Json::Number(index) => {
-                    let index = index.as_u64().and_then(|index| usize::try_from(index).ok());
-                    index.map(|index| path.index(index)).ok_or("its `path` has a number that is not a list index")
-                }
-                _ => Err("its `path` has a step that is neither a name nor a number"),
-            })?
+            steps
+                .iter()
+                .skip(skipped)
+                .try_fold(Path::root(), |path, step| match step {
+                    Json::String(key) => Ok(path.key(key)),
+                    Json::Number(index) => {
+                        let index = index.as_u64().and_then(|index| usize::try_from(index).ok());
+                        index
+                            .map(|index| path.index(index))
+                            .ok_or("its `path` has a number that is not a list index")
+                    }
+                    _ => Err("its `path` has a step that is neither a name nor a number"),
+                })?
         }
         _ => return Err("its `path` is neither a string nor a list".to_owned()),
     };
@@ -97,7 +110,13 @@ fn parse_path(json: &Json) -> Result<Path, String> {
 
 /// The id of a rule: what levels, waivers and reports call it.
 pub(crate) fn rule_id(rule: &RegoRule) -> String {
-    let plain = |c: char| if c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.') { c } else { '-' };
+    let plain = |c: char| {
+        if c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.') {
+            c
+        } else {
+            '-'
+        }
+    };
     let package: String = rule.package.name.chars().map(plain).collect();
     format!("{OWN}.{package}.{}", rule.name)
 }
@@ -129,7 +148,10 @@ impl Findings {
             (None, Some(path)) => Place::Value(path),
             _ => subject.place.clone(),
         };
-        let object = subject.object.as_ref().map(|object| format!("{} in {}", object.name, object.file));
+        let object = subject
+            .object
+            .as_ref()
+            .map(|object| format!("{} in {}", object.name, object.file));
         let key = (rule.path(), message.title.clone(), format!("{place:?}"));
         if let Some(found) = self.known.get(&key).and_then(|at| self.found.get_mut(*at)) {
             found.objects.extend(object);
@@ -139,11 +161,19 @@ impl Findings {
         let mut diagnostic = Diagnostic::new(rule_id(rule), level, place, message.title);
         diagnostic.fix = message.fix;
         let objects = object.into_iter().collect();
-        self.found.push(GroupedRegoFinding { diagnostic, rule: at.to_owned(), details: message.details, objects });
+        self.found.push(GroupedRegoFinding {
+            diagnostic,
+            rule: at.to_owned(),
+            details: message.details,
+            objects,
+        });
     }
 
     pub(crate) fn into_diagnostics(self) -> Vec<Diagnostic> {
-        self.found.into_iter().map(GroupedRegoFinding::into_diagnostic).collect()
+        self.found
+            .into_iter()
+            .map(GroupedRegoFinding::into_diagnostic)
+            .collect()
     }
 }
 
@@ -183,7 +213,10 @@ mod tests {
             .unwrap();
         assert_eq!(all.len(), 2);
         assert_eq!((all[0].title.as_str(), all[1].title.as_str()), ("one", "two"));
-        assert_eq!((all[1].details.as_slice(), all[1].fix.as_deref()), (&["three".to_owned()][..], Some("four")));
+        assert_eq!(
+            (all[1].details.as_slice(), all[1].fix.as_deref()),
+            (&["three".to_owned()][..], Some("four"))
+        );
         assert_eq!(all[1].path.as_ref().unwrap().to_string(), "\"a.b\"[0]");
         assert!(
             parse_json("false").unwrap().is_empty()

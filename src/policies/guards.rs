@@ -20,17 +20,26 @@ pub(crate) fn install(engine: &mut Engine) -> Result<()> {
         Box::new(|arguments: Vec<Value>| bounded_range(&arguments, None)),
     )?;
     let stepped = |arguments: Vec<Value>| {
-        let step = arguments.get(2).and_then(|step| step.as_i64().ok()).filter(|step| *step > 0);
+        let step = arguments
+            .get(2)
+            .and_then(|step| step.as_i64().ok())
+            .filter(|step| *step > 0);
         // A step that is not a positive integer makes the call undefined.
         step.map_or(Ok(Value::Undefined), |step| bounded_range(&arguments, Some(step)))
     };
     engine.add_extension("numbers.range_step".to_owned(), 3, Box::new(stepped))?;
-    engine.add_extension("bits.lsh".to_owned(), 2, Box::new(|arguments: Vec<Value>| bounded_shift(&arguments)))
+    engine.add_extension(
+        "bits.lsh".to_owned(),
+        2,
+        Box::new(|arguments: Vec<Value>| bounded_shift(&arguments)),
+    )
 }
 
 /// An inclusive range of integers.
 fn bounded_range(arguments: &[Value], step: Option<i64>) -> Result<Value> {
-    let [Ok(from), Ok(to)] = [0, 1].map(|at| integer_argument(arguments, at)) else { return Ok(Value::Undefined) };
+    let [Ok(from), Ok(to)] = [0, 1].map(|at| integer_argument(arguments, at)) else {
+        return Ok(Value::Undefined);
+    };
     let step = step.unwrap_or(1);
     let many = i128::from(from).abs_diff(i128::from(to)) / u128::from(step.unsigned_abs());
     if many >= u128::from(limits::RANGE.unsigned_abs()) {
@@ -43,8 +52,12 @@ fn bounded_range(arguments: &[Value], step: Option<i64>) -> Result<Value> {
 
 /// A left shift by at most 64 bits; a larger one could allocate without bound.
 fn bounded_shift(arguments: &[Value]) -> Result<Value> {
-    let [Ok(number), Ok(by)] = [0, 1].map(|at| integer_argument(arguments, at)) else { return Ok(Value::Undefined) };
-    let Ok(by) = u32::try_from(by) else { return Ok(Value::Undefined) };
+    let [Ok(number), Ok(by)] = [0, 1].map(|at| integer_argument(arguments, at)) else {
+        return Ok(Value::Undefined);
+    };
+    let Ok(by) = u32::try_from(by) else {
+        return Ok(Value::Undefined);
+    };
     if by > 64 {
         return Err(anyhow!("a shift by more than 64 bits"));
     }
@@ -53,7 +66,10 @@ fn bounded_shift(arguments: &[Value]) -> Result<Value> {
 }
 
 fn integer_argument(arguments: &[Value], at: usize) -> Result<i64> {
-    arguments.get(at).ok_or_else(|| anyhow!("an argument is missing"))?.as_i64()
+    arguments
+        .get(at)
+        .ok_or_else(|| anyhow!("an argument is missing"))?
+        .as_i64()
 }
 
 #[cfg(test)]
@@ -84,7 +100,10 @@ mod tests {
             bounded_shift(&[Value::from(i64::MIN), Value::from(64)]).unwrap(),
             Value::from(i128::from(i64::MIN) << 64)
         );
-        assert_eq!(bounded_range(&[Value::from("a"), Value::from(1)], None).unwrap(), Value::Undefined);
+        assert_eq!(
+            bounded_range(&[Value::from("a"), Value::from(1)], None).unwrap(),
+            Value::Undefined
+        );
         assert_eq!(bounded_range(&[], None).unwrap(), Value::Undefined);
     }
 }

@@ -8,7 +8,10 @@ use crate::env::bounded::Bounds;
 pub const ONE: Duration = Duration::from_secs(5);
 
 /// The limits of all policies of a run together.
-pub const ALL: Bounds = Bounds { time: Duration::from_secs(60), memory: 1 << 30 };
+pub const ALL: Bounds = Bounds {
+    time: Duration::from_secs(60),
+    memory: 1 << 30,
+};
 
 /// The largest file of a policy, and of data.
 pub const FILE_BYTES: u64 = 1 << 20;

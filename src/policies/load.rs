@@ -59,14 +59,21 @@ pub struct Problems {
 /// Loads policies, given as file name and text, and their data. Reports all errors at once.
 pub fn load(texts: Vec<(String, String)>, data: Vec<serde_json::Value>) -> Result<Policies, Box<Problems>> {
     let sources: Vec<Source> = texts.into_iter().map(|(name, text)| Source::new(name, text)).collect();
-    let root = Node { span: Span::default(), kind: NodeKind::Map(Vec::new()) };
+    let root = Node {
+        span: Span::default(),
+        kind: NodeKind::Map(Vec::new()),
+    };
     let document = Document { sources, root };
     let mut found = Vec::new();
     let mut engine = new_engine();
     let mut packages = Vec::new();
     let mut functions = Functions::default();
     if let Err(error) = guards::install(&mut engine) {
-        found.push(messages::evaluation_failed(&messages::parse_error(&error), Place::Span(Span::default()), "hagen"));
+        found.push(messages::evaluation_failed(
+            &messages::parse_error(&error),
+            Place::Span(Span::default()),
+            "hagen",
+        ));
     }
     for (index, source) in document.sources.iter().enumerate() {
         let RegoScan { words, deepest } = scan_policy(&source.text);
@@ -121,7 +128,13 @@ pub fn load(texts: Vec<(String, String)>, data: Vec<serde_json::Value>) -> Resul
         return Err(Box::new(Problems { document, found }));
     }
     let needs_file_data = document.sources.iter().any(|source| source.text.contains("conftest"));
-    Ok(Policies { engine, document, packages, data: values, needs_file_data })
+    Ok(Policies {
+        engine,
+        document,
+        packages,
+        data: values,
+        needs_file_data,
+    })
 }
 
 /// An engine with its limits.
@@ -131,11 +144,18 @@ fn new_engine() -> Engine {
     engine.set_strict_builtin_errors(false);
     engine.set_gather_prints(true);
     let interval = NonZeroU32::new(64).unwrap_or(NonZeroU32::MIN);
-    engine.set_execution_timer_config(ExecutionTimerConfig { limit: limits::ONE, check_interval: interval });
+    engine.set_execution_timer_config(ExecutionTimerConfig {
+        limit: limits::ONE,
+        check_interval: interval,
+    });
     let bytes = NonZeroUsize::new(limits::FILE_BYTES as usize).unwrap_or(NonZeroUsize::MIN);
     let lines = NonZeroUsize::new(limits::LINES as usize).unwrap_or(NonZeroUsize::MIN);
     let columns = NonZeroU32::new(limits::COLUMNS).unwrap_or(NonZeroU32::MIN);
-    engine.set_policy_length_config(PolicyLengthConfig { max_col: columns, max_file_bytes: bytes, max_lines: lines });
+    engine.set_policy_length_config(PolicyLengthConfig {
+        max_col: columns,
+        max_file_bytes: bytes,
+        max_lines: lines,
+    });
     engine
 }
 
@@ -147,7 +167,11 @@ fn check_forbidden_call(file: usize, word: &RegoToken<'_>) -> Option<Diagnostic>
         place,
         format!("`{}` is refused: it {}", refused.name, refused.reason),
     );
-    Some(problem.because("a policy may read only its input and its data").fix(refused.fix))
+    Some(
+        problem
+            .because("a policy may read only its input and its data")
+            .fix(refused.fix),
+    )
 }
 
 fn nesting_error(file: usize, start: usize) -> Diagnostic {
@@ -160,9 +184,13 @@ fn nesting_error(file: usize, start: usize) -> Diagnostic {
 fn recursion_error(cycle: &RecursiveFunction) -> Diagnostic {
     let name = cycle.name.rsplit('.').next().unwrap_or_default();
     let place = Place::Span(messages::new_span(cycle.file, cycle.start, cycle.start + name.len()));
-    Diagnostic::error(messages::INVALID_POLICY, place, format!("`{name}` calls itself through `{}`", cycle.via))
-        .because("Rego has no recursion, so that every policy terminates")
-        .fix("use `walk` or `graph.reachable` to traverse nested values")
+    Diagnostic::error(
+        messages::INVALID_POLICY,
+        place,
+        format!("`{name}` calls itself through `{}`", cycle.via),
+    )
+    .because("Rego has no recursion, so that every policy terminates")
+    .fix("use `walk` or `graph.reachable` to traverse nested values")
 }
 
 /// Parses a file into the engine: as Rego v1, or as v0 where only that can be. The package, or the error and the
@@ -218,12 +246,19 @@ impl Policies {
     pub(super) fn find_rules(&self, wanted: impl Fn(&str) -> bool) -> Vec<RegoRule> {
         let mut rules: Vec<RegoRule> = Vec::new();
         for (index, (source, package)) in self.document.sources.iter().zip(&self.packages).enumerate() {
-            for word in scan_words(&source.text).iter().filter(|word| word.depth == 0 && wanted(word.text)) {
+            for word in scan_words(&source.text)
+                .iter()
+                .filter(|word| word.depth == 0 && wanted(word.text))
+            {
                 let same = |rule: &RegoRule| rule.name == word.text && rule.package.path == package.path;
                 // The engine knows whether the word is the head of a rule.
                 if !rules.iter().any(same) && self.declares_rule(source, word.text) {
                     let span = messages::new_span(index, word.start, word.start + word.text.len());
-                    rules.push(RegoRule { package: package.clone(), name: word.text.to_owned(), span });
+                    rules.push(RegoRule {
+                        package: package.clone(),
+                        name: word.text.to_owned(),
+                        span,
+                    });
                 }
             }
         }
@@ -232,16 +267,23 @@ impl Policies {
     }
 
     fn declares_rule(&self, source: &Source, name: &str) -> bool {
-        self.engine.has_declared_rule_rooted_at(&source.name, name).unwrap_or(false)
+        self.engine
+            .has_declared_rule_rooted_at(&source.name, name)
+            .unwrap_or(false)
     }
 
     /// The file and line of a rule's declaration.
     pub(super) fn rule_position(&self, rule: &RegoRule) -> (String, usize) {
         let source = self.document.sources.get(rule.span.file as usize);
-        source.map_or_else(Default::default, |source| (source.name.clone(), source.position(rule.span.start).line))
+        source.map_or_else(Default::default, |source| {
+            (source.name.clone(), source.position(rule.span.start).line)
+        })
     }
 
     pub(super) fn to_problems(&self, found: Diagnostic) -> Box<Problems> {
-        Box::new(Problems { document: self.document.clone(), found: vec![found] })
+        Box::new(Problems {
+            document: self.document.clone(),
+            found: vec![found],
+        })
     }
 }

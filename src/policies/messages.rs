@@ -29,10 +29,16 @@ pub(crate) fn parse_error(error: &anyhow::Error) -> RegoEngineError {
         Some((parts.next()?.to_owned(), line, column))
     });
     let message_of = |line: &str| line.strip_prefix("error: ").map(str::to_owned);
-    let text = whole.lines().rev().find_map(message_of).unwrap_or_else(|| whole.trim().to_owned());
+    let text = whole
+        .lines()
+        .rev()
+        .find_map(message_of)
+        .unwrap_or_else(|| whole.trim().to_owned());
     // An error that passes through a function of the policy loses its type and keeps only its text.
-    let timed_out = matches!(error.downcast_ref(), Some(regorus::LimitError::TimeLimitExceeded { .. }))
-        || text.starts_with("execution exceeded time limit (");
+    let timed_out = matches!(
+        error.downcast_ref(),
+        Some(regorus::LimitError::TimeLimitExceeded { .. })
+    ) || text.starts_with("execution exceeded time limit (");
     RegoEngineError { text, at, timed_out }
 }
 
@@ -54,9 +60,16 @@ impl RegoEngineError {
         let mut start = 0;
         for (at, here) in text.split('\n').enumerate() {
             if at + 1 == *line {
-                let within = here.char_indices().nth(column.saturating_sub(1)).map_or(here.len(), |(at, _)| at);
+                let within = here
+                    .char_indices()
+                    .nth(column.saturating_sub(1))
+                    .map_or(here.len(), |(at, _)| at);
                 let rest = here.get(within..).unwrap_or_default();
-                let word = rest.bytes().take_while(|byte| byte.is_ascii_alphanumeric() || *byte == b'_').count().max(1);
+                let word = rest
+                    .bytes()
+                    .take_while(|byte| byte.is_ascii_alphanumeric() || *byte == b'_')
+                    .count()
+                    .max(1);
                 return Some(new_span(index, start + within, (start + within + word).min(text.len())));
             }
             start += here.len() + 1;
@@ -68,26 +81,38 @@ impl RegoEngineError {
 /// A span of bytes in a file.
 pub(crate) fn new_span(file: usize, start: usize, end: usize) -> Span {
     let small = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
-    Span { file: small(file), start: small(start), end: small(end) }
+    Span {
+        file: small(file),
+        start: small(start),
+        end: small(end),
+    }
 }
 
 /// The file cannot be read as Rego.
 pub(crate) fn invalid_policy(error: &RegoEngineError, place: Place, version: &str) -> Diagnostic {
-    Diagnostic::error(INVALID_POLICY, place, format!("this is not a valid policy: {}", error.text))
-        .because(format!("it was read as {version}"))
-        .fix("run `opa check` or `conftest verify` for more detail; docs/policies.md lists how hagen differs")
+    Diagnostic::error(
+        INVALID_POLICY,
+        place,
+        format!("this is not a valid policy: {}", error.text),
+    )
+    .because(format!("it was read as {version}"))
+    .fix("run `opa check` or `conftest verify` for more detail; docs/policies.md lists how hagen differs")
 }
 
 /// A rule could not be evaluated.
 pub(crate) fn evaluation_failed(error: &RegoEngineError, place: Place, subject: &str) -> Diagnostic {
     if error.timed_out {
         let limit = super::limits::ONE.as_secs();
-        return Diagnostic::error(FAILED, place, format!("{subject} runs longer than {limit} s on one input"))
-            .because("a policy that does not terminate would block the check forever")
-            .fix(
-                "look for a function that calls itself, or assign the common part of nested comprehensions to a \
+        return Diagnostic::error(
+            FAILED,
+            place,
+            format!("{subject} runs longer than {limit} s on one input"),
+        )
+        .because("a policy that does not terminate would block the check forever")
+        .fix(
+            "look for a function that calls itself, or assign the common part of nested comprehensions to a \
                  variable",
-            );
+        );
     }
     let unknown = error.text.strip_prefix("could not find function ");
     let title = match unknown {
@@ -115,14 +140,29 @@ mod tests {
 
     #[test]
     fn engine_errors_are_parsed() {
-        let error =
-            parse_error(&anyhow::anyhow!("\n--> C:/a.rego:2:3\n  |\n2 | x é y\n  |   ^\nerror: expecting :: here"));
+        let error = parse_error(&anyhow::anyhow!(
+            "\n--> C:/a.rego:2:3\n  |\n2 | x é y\n  |   ^\nerror: expecting :: here"
+        ));
         assert_eq!(error.text, "expecting :: here");
         let sources = [Source::new("C:/a.rego", "one\nx é y\n")];
-        assert_eq!(error.find_span(&sources), Some(Span { file: 0, start: 6, end: 7 }));
+        assert_eq!(
+            error.find_span(&sources),
+            Some(Span {
+                file: 0,
+                start: 6,
+                end: 7
+            })
+        );
         let error = parse_error(&anyhow::anyhow!("something else"));
         assert!(error.text == "something else" && error.find_span(&sources).is_none());
         let error = parse_error(&anyhow::anyhow!("--> C:/a.rego:99:99\nerror: x"));
-        assert_eq!(error.find_span(&sources), Some(Span { file: 0, start: 11, end: 11 }));
+        assert_eq!(
+            error.find_span(&sources),
+            Some(Span {
+                file: 0,
+                start: 11,
+                end: 11
+            })
+        );
     }
 }

@@ -43,9 +43,10 @@ impl Functions {
             if word.depth == 0 && word.first && before != "if" && !KEYWORDS.contains(&word.text) {
                 inside = word.called.then(|| format!("{package}.{}", word.text));
                 if let Some(name) = &inside {
-                    self.all
-                        .entry(name.clone())
-                        .or_insert_with(|| RegoFunction { at: (file, word.start), calls: BTreeSet::new() });
+                    self.all.entry(name.clone()).or_insert_with(|| RegoFunction {
+                        at: (file, word.start),
+                        calls: BTreeSet::new(),
+                    });
                 }
             } else if word.called
                 && let Some(function) = inside.as_ref().and_then(|name| self.all.get_mut(name))
@@ -58,8 +59,16 @@ impl Functions {
 
     pub(crate) fn find_cycles(&self) -> Vec<RecursiveFunction> {
         let cycle = |(name, function): (&String, &RegoFunction)| {
-            let by = function.calls.iter().find(|called| *called == name || self.can_reach(called, name))?;
-            Some(RecursiveFunction { name: name.clone(), file: function.at.0, start: function.at.1, via: by.clone() })
+            let by = function
+                .calls
+                .iter()
+                .find(|called| *called == name || self.can_reach(called, name))?;
+            Some(RecursiveFunction {
+                name: name.clone(),
+                file: function.at.0,
+                start: function.at.1,
+                via: by.clone(),
+            })
         };
         self.all.iter().filter_map(cycle).collect()
     }
@@ -73,7 +82,13 @@ impl Functions {
                 return true;
             }
             if seen.insert(name) {
-                open.extend(self.all.get(name).into_iter().flat_map(|function| &function.calls).map(String::as_str));
+                open.extend(
+                    self.all
+                        .get(name)
+                        .into_iter()
+                        .flat_map(|function| &function.calls)
+                        .map(String::as_str),
+                );
             }
         }
         false
@@ -83,8 +98,16 @@ impl Functions {
 /// Maps import aliases to paths: `import data.lib.workload as w`.
 fn import_aliases<'a>(words: &[RegoToken<'a>]) -> BTreeMap<&'a str, &'a str> {
     let mut aliases = BTreeMap::new();
-    for (at, _) in words.iter().enumerate().filter(|(_, word)| word.text == "import" && word.first) {
-        let Some(path) = words.get(at + 1).map(|word| word.text).filter(|path| path.starts_with("data.")) else {
+    for (at, _) in words
+        .iter()
+        .enumerate()
+        .filter(|(_, word)| word.text == "import" && word.first)
+    {
+        let Some(path) = words
+            .get(at + 1)
+            .map(|word| word.text)
+            .filter(|path| path.starts_with("data."))
+        else {
             continue;
         };
         let alias = match (words.get(at + 2), words.get(at + 3)) {
@@ -98,7 +121,9 @@ fn import_aliases<'a>(words: &[RegoToken<'a>]) -> BTreeMap<&'a str, &'a str> {
 
 /// The package and name that a call means.
 fn resolve_call(call: &str, package: &str, aliases: &BTreeMap<&str, &str>) -> String {
-    let (first, rest) = call.split_once('.').map_or((call, None), |(first, rest)| (first, Some(rest)));
+    let (first, rest) = call
+        .split_once('.')
+        .map_or((call, None), |(first, rest)| (first, Some(rest)));
     match (first, rest, aliases.get(first)) {
         ("data", ..) => call.to_owned(),
         (_, Some(rest), Some(path)) => format!("{path}.{rest}"),
@@ -140,12 +165,18 @@ mod tests {
     #[test]
     fn other_functions_are_not_reported() {
         assert!(
-            recursive_names(&[("data.a", "f(x) := g(x)\nf(x) := count(x)\ng(x) := 1\ndeny contains f(1) if f(2)\n")])
-                .is_empty()
+            recursive_names(&[(
+                "data.a",
+                "f(x) := g(x)\nf(x) := count(x)\ng(x) := 1\ndeny contains f(1) if f(2)\n"
+            )])
+            .is_empty()
         );
         assert!(
-            recursive_names(&[("data.a", "count(x) := 1\n"), ("data.b", "f(x) := count(f2(x))\nf2(x) := count(x)\n")])
-                .is_empty()
+            recursive_names(&[
+                ("data.a", "count(x) := 1\n"),
+                ("data.b", "f(x) := count(f2(x))\nf2(x) := count(x)\n")
+            ])
+            .is_empty()
         );
         // The engine itself detects cycles through rules.
         assert!(recursive_names(&[("data.a", "r if f(1)\nf(x) if r\n")]).is_empty());

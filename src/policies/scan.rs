@@ -73,7 +73,13 @@ pub(crate) fn scan_policy(text: &str) -> RegoScan<'_> {
             _ if is_name(*byte) && !byte.is_ascii_digit() => {
                 let end = word_end(bytes, at);
                 let called = bytes.get(end) == Some(&b'(');
-                words.push(RegoToken { text: &text[at..end], start: at, depth, called, first });
+                words.push(RegoToken {
+                    text: &text[at..end],
+                    start: at,
+                    depth,
+                    called,
+                    first,
+                });
                 at = end;
                 first = false;
             }
@@ -98,7 +104,11 @@ const fn is_name(byte: u8) -> bool {
 
 /// The place of the next such byte, or the end.
 fn find_byte(bytes: &[u8], from: usize, wanted: u8) -> usize {
-    bytes.iter().skip(from).position(|byte| *byte == wanted).map_or(bytes.len(), |at| from + at)
+    bytes
+        .iter()
+        .skip(from)
+        .position(|byte| *byte == wanted)
+        .map_or(bytes.len(), |at| from + at)
 }
 
 /// The offset after a double-quoted string; an unclosed one ends with its line.
@@ -119,7 +129,10 @@ fn string_end(bytes: &[u8], start: usize) -> usize {
 fn word_end(bytes: &[u8], start: usize) -> usize {
     let mut at = start;
     while let Some(byte) = bytes.get(at) {
-        let dot = *byte == b'.' && bytes.get(at + 1).is_some_and(|next| is_name(*next) && !next.is_ascii_digit());
+        let dot = *byte == b'.'
+            && bytes
+                .get(at + 1)
+                .is_some_and(|next| is_name(*next) && !next.is_ascii_digit());
         if !(is_name(*byte) || dot) {
             break;
         }
@@ -133,7 +146,10 @@ mod tests {
     use super::scan_words;
 
     fn token_tuples(text: &str) -> Vec<(&str, usize, bool)> {
-        scan_words(text).iter().map(|word| (word.text, word.depth, word.called)).collect()
+        scan_words(text)
+            .iter()
+            .map(|word| (word.text, word.depth, word.called))
+            .collect()
     }
 
     #[test]

@@ -30,14 +30,21 @@ pub(super) struct SubjectObject {
 /// The input of packages below `hagen`: the resolved blueprint, as `validate --resolved --format json` prints it.
 pub fn model(blueprint: &Blueprint, document: &Document) -> Subject {
     let input = Value::from(resolved::json(blueprint, document));
-    Subject { input, place: Place::Key(Path::root()), object: None }
+    Subject {
+        input,
+        place: Place::Key(Path::root()),
+        object: None,
+    }
 }
 
 /// Every object of Kubernetes among rendered files. A finding about it belongs to the part of the blueprint that its
 /// file comes from first.
 pub fn objects(files: &ArtifactSet) -> Result<Vec<Subject>, String> {
     let mut subjects = Vec::new();
-    for artifact in files.values().filter(|artifact| artifact.kind == ArtifactKind::Kubernetes) {
+    for artifact in files
+        .values()
+        .filter(|artifact| artifact.kind == ArtifactKind::Kubernetes)
+    {
         let place = Place::Key(artifact.origins.first().cloned().unwrap_or_default());
         let source = Source::new(artifact.path.clone(), artifact.text.clone());
         let (documents, problems) = yaml::parse_foreign(&source, 0);
@@ -45,7 +52,9 @@ pub fn objects(files: &ArtifactSet) -> Result<Vec<Subject>, String> {
             return Err(format!("{}: {}", artifact.path, problem.title));
         }
         subjects.extend(
-            documents.iter().filter_map(|node| object_subject(plain::json(node), &artifact.path, place.clone())),
+            documents
+                .iter()
+                .filter_map(|node| object_subject(plain::json(node), &artifact.path, place.clone())),
         );
     }
     Ok(subjects)
@@ -64,10 +73,24 @@ fn object_subject(value: serde_json::Value, file: &str, place: Place) -> Option<
     }
     let text = |pointer: &str| value.pointer(pointer).and_then(serde_json::Value::as_str);
     let kind = text("/kind").unwrap_or("document");
-    let name =
-        [text("/metadata/namespace"), text("/metadata/name")].into_iter().flatten().collect::<Vec<_>>().join("/");
-    let name = if name.is_empty() { kind.to_owned() } else { format!("{kind} {name}") };
-    Some(Subject { input: Value::from(value), place, object: Some(SubjectObject { file: file.to_owned(), name }) })
+    let name = [text("/metadata/namespace"), text("/metadata/name")]
+        .into_iter()
+        .flatten()
+        .collect::<Vec<_>>()
+        .join("/");
+    let name = if name.is_empty() {
+        kind.to_owned()
+    } else {
+        format!("{kind} {name}")
+    };
+    Some(Subject {
+        input: Value::from(value),
+        place,
+        object: Some(SubjectObject {
+            file: file.to_owned(),
+            name,
+        }),
+    })
 }
 
 impl SubjectObject {

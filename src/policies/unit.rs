@@ -35,8 +35,11 @@ pub struct Test {
 /// Runs every test, and returns the results by file and line. Calls `on_test` before each.
 pub fn test(policies: &Policies, on_test: impl Fn(&str)) -> Vec<Test> {
     let is_test = |name: &str| name.starts_with("test_") || name.starts_with("todo_test_");
-    let mut tests: Vec<Test> =
-        policies.find_rules(is_test).iter().map(|rule| run_test(policies, rule, &on_test)).collect();
+    let mut tests: Vec<Test> = policies
+        .find_rules(is_test)
+        .iter()
+        .map(|rule| run_test(policies, rule, &on_test))
+        .collect();
     tests.sort_by(|a, b| (&a.file, a.line).cmp(&(&b.file, b.line)));
     tests
 }
@@ -55,7 +58,13 @@ fn run_test(policies: &Policies, rule: &RegoRule, on_test: &impl Fn(&str)) -> Te
         }
     };
     let prints = engine.take_prints().unwrap_or_default();
-    Test { name: format!("{}.{}", rule.package.name, rule.name), file, line, verdict, prints }
+    Test {
+        name: format!("{}.{}", rule.package.name, rule.name),
+        file,
+        line,
+        verdict,
+        prints,
+    }
 }
 
 /// Whether a test holds: it is true, or it has cases (`test_x[case]`) of which every one is.

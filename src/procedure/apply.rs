@@ -48,7 +48,10 @@ impl StageObjects<'_> {
     fn common_flags(self) -> Vec<String> {
         let manager = field_manager(self.gitops);
         let selector = self.labels.map(|labels| format!("--selector={labels}"));
-        [format!("--field-manager={manager}")].into_iter().chain(selector).collect()
+        [format!("--field-manager={manager}")]
+            .into_iter()
+            .chain(selector)
+            .collect()
     }
 
     /// The objects that the region runs before the stage.
@@ -65,7 +68,10 @@ impl StageObjects<'_> {
 
     fn difference_command(self, from: Option<String>, to: &str) -> CommandCall {
         CommandCall::new(&COMMAND)
-            .with_args(&[format!("--context={}", self.site.context), format!("--namespace={}", self.site.namespace)])
+            .with_args(&[
+                format!("--context={}", self.site.context),
+                format!("--namespace={}", self.site.namespace),
+            ])
             .with_args(&self.common_flags())
             .with_args(from.map(|from| format!("--from={from}")).as_slice())
             .with_args(&[format!("--to={to}")])
@@ -73,17 +79,22 @@ impl StageObjects<'_> {
     }
 
     pub(super) fn change_command(self, flags: &[&str]) -> CommandCall {
-        self.difference_command(self.former_directory(), &self.site.objects_directory(self.stage)).with_args(flags)
+        self.difference_command(self.former_directory(), &self.site.objects_directory(self.stage))
+            .with_args(flags)
     }
 
     /// Creates the objects that the cluster lacks, as the tree `top` of the plan has them.
     pub(super) fn creation_command(self, top: &str) -> CommandCall {
-        self.difference_command(None, &format!("{top}/{}/kubernetes", self.site.region)).with_args(&["--missing"])
+        self.difference_command(None, &format!("{top}/{}/kubernetes", self.site.region))
+            .with_args(&["--missing"])
     }
 
     /// The change from another stage.
     pub(super) fn change_since(self, before: RecoveryStage) -> CommandCall {
-        self.difference_command(Some(self.site.objects_directory(before)), &self.site.objects_directory(self.stage))
+        self.difference_command(
+            Some(self.site.objects_directory(before)),
+            &self.site.objects_directory(self.stage),
+        )
     }
 
     /// Takes back a change that was made with `--keep-epoch`.
@@ -96,22 +107,31 @@ impl StageObjects<'_> {
     /// incident.
     fn server_side(self, verb: &str) -> CommandCall {
         let directory = format!("--kustomize={}", self.site.objects_directory(self.stage));
-        let call = self.site.kubectl(&[verb, "--server-side", "--force-conflicts", &directory]);
+        let call = self
+            .site
+            .kubectl(&[verb, "--server-side", "--force-conflicts", &directory]);
         call.with_args(&self.common_flags()).with_timeout(600)
     }
 
     pub(super) fn apply_command(self) -> CommandCall {
-        if self.site.part == SiteRole::New { self.server_side("apply") } else { self.change_command(&[]) }
+        if self.site.part == SiteRole::New {
+            self.server_side("apply")
+        } else {
+            self.change_command(&[])
+        }
     }
 
     pub(super) fn check_applied(self) -> StepCheck {
         let name = self.stage.name();
         // A GitOps tool adds its labels and the team's patches, so its objects never equal the stage.
         if self.site.part == SiteRole::New && self.gitops.is_none() {
-            return self.server_side("diff").into_check(Expect::Applied, format!("the objects equal the stage {name}"));
+            return self
+                .server_side("diff")
+                .into_check(Expect::Applied, format!("the objects equal the stage {name}"));
         }
         let description =
             format!("the cluster has all changes of the stage \"{name}\", and the command prints nothing");
-        self.change_command(&["--check"]).into_check(Expect::Applied, description)
+        self.change_command(&["--check"])
+            .into_check(Expect::Applied, description)
     }
 }

@@ -11,27 +11,36 @@ use crate::assess::region as times;
 /// How many of a standby's archives the blueprint places in the lost region.
 fn count_lost_archives(here: SiteDatabase<'_>, lost: &str) -> usize {
     let blueprint = here.blueprint;
-    let Some(region) = blueprint.region(&here.site.region) else { return 0 };
+    let Some(region) = blueprint.region(&here.site.region) else {
+        return 0;
+    };
     let Some(lost) = blueprint.region(lost) else { return 0 };
     let references = here.cluster.spec.backup.iter().flat_map(|backup| &backup.to);
     let destinations = references.filter_map(|to| blueprint.spec.backup.get(to.parts().1));
-    destinations.filter(|to| region.near(to).region.is_some_and(|name| lost.is_called(name))).count()
+    destinations
+        .filter(|to| region.near(to).region.is_some_and(|name| lost.is_called(name)))
+        .count()
 }
 
 /// Adds the step after which a standby waits for no archive. Every standby with backups has it, because a bucket
 /// elsewhere may still depend on the lost region, for its credentials or its network.
 pub(super) fn add_replay_step(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>) {
-    let Some(archives) = SiteArchives::new(here) else { return };
+    let Some(archives) = SiteArchives::new(here) else {
+        return;
+    };
     let Some(lost) = &script.intent.lost else { return };
     let id = here.site.step_id(here.step_id(StepKind::PgReplay));
-    let mut step = RecoveryStep::new(id, format!("Make {} skip WAL archives that do not answer", here.title()))
-        .at_site(here.site)
-        .note(
-            "PostgreSQL would wait about 20 min for an archive that is gone. If all archives answer, these \
+    let mut step = RecoveryStep::new(
+        id,
+        format!("Make {} skip WAL archives that do not answer", here.title()),
+    )
+    .at_site(here.site)
+    .note(
+        "PostgreSQL would wait about 20 min for an archive that is gone. If all archives answer, these \
              commands change nothing and print nothing.",
-        )
-        .with_action(StepAction::Warn(archives.choose_command()))
-        .with_action(StepAction::Warn(archives.release_command()));
+    )
+    .with_action(StepAction::Warn(archives.choose_command()))
+    .with_action(StepAction::Warn(archives.release_command()));
     if let count @ 1.. = count_lost_archives(here, lost) {
         step = step.with_estimate(times::lost_archive_time(here.cluster, count as u64));
     }
@@ -40,7 +49,10 @@ pub(super) fn add_replay_step(script: &mut ProcedureBuilder<'_>, here: SiteDatab
     } else {
         step.non_blocking()
     };
-    script.add_step(RecoveryStep { undo: Some(archives.undo_command()), ..step });
+    script.add_step(RecoveryStep {
+        undo: Some(archives.undo_command()),
+        ..step
+    });
 }
 
 /// Adds the steps that take those changes back, as far as the archives answer again.
@@ -53,10 +65,15 @@ pub(super) fn add_resume_steps(script: &mut ProcedureBuilder<'_>) {
             let here = script.database(cluster, &site);
             let replay = site.step_id(here.step_id(StepKind::PgReplay));
             let has_left = script.steps.iter().any(|step| step.id == replay);
-            let Some(archives) = SiteArchives::new(here).filter(|_| has_left) else { continue };
+            let Some(archives) = SiteArchives::new(here).filter(|_| has_left) else {
+                continue;
+            };
             let title = format!("Let {} read the reachable WAL archives again", here.title());
             let step = RecoveryStep::new(site.step_id(here.step_id(StepKind::PgFetch)), title).at_site(&site);
-            script.add_step(step.with_action(StepAction::Warn(archives.resume_command())).non_blocking());
+            script.add_step(
+                step.with_action(StepAction::Warn(archives.resume_command()))
+                    .non_blocking(),
+            );
         }
     }
 }

@@ -12,7 +12,15 @@ pub(super) fn add_tell_step(script: &mut ProcedureBuilder<'_>) {
         "Send the first messages now; the rendered tree has them in runbooks/incident.md. The recovery \
              continues in the meantime.",
     );
-    step.notes.extend(blueprint.spec.operations.channels.status.iter().map(|status| format!("Update {status}.")));
+    step.notes.extend(
+        blueprint
+            .spec
+            .operations
+            .channels
+            .status
+            .iter()
+            .map(|status| format!("Update {status}.")),
+    );
     if intent.to.is_some() && !blueprint.is_run_by_providers() {
         step = step.note(
             "Ask everybody to deploy nothing until the step git.merge. After the failover, use the pages in \
@@ -27,8 +35,14 @@ pub(super) fn add_tell_step(script: &mut ProcedureBuilder<'_>) {
     }
     let (copied, alone): (Vec<_>, Vec<_>) = blueprint.redis.iter().partition(|store| store.spec.is_replicated());
     if !alone.is_empty() {
-        let which = if copied.is_empty() { "Redis" } else { "Redis without `crossRegion.to`" };
-        step = step.note(format!("{which} is not replicated between regions. A failover loses its data in {lost}."));
+        let which = if copied.is_empty() {
+            "Redis"
+        } else {
+            "Redis without `crossRegion.to`"
+        };
+        step = step.note(format!(
+            "{which} is not replicated between regions. A failover loses its data in {lost}."
+        ));
     }
     let jobs: Vec<&str> = blueprint.jobs.iter().map(|job| job.name.as_str()).collect();
     if !jobs.is_empty() && script.moves_primary() {
@@ -45,5 +59,10 @@ pub(super) fn add_tell_step(script: &mut ProcedureBuilder<'_>) {
 pub(super) fn project_warning(script: &ProcedureBuilder<'_>) -> Option<String> {
     let lost = script.blueprint.region(script.intent.lost.as_deref()?)?;
     lost.is_called(&script.blueprint.spec.platform.supabase.as_ref()?.region)
-        .then(|| format!("The Supabase project is in {}. A new project has another URL and other keys.", lost.name))
+        .then(|| {
+            format!(
+                "The Supabase project is in {}. A new project has another URL and other keys.",
+                lost.name
+            )
+        })
 }

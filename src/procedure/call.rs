@@ -40,18 +40,34 @@ pub(crate) struct CommandCall {
 
 impl CommandCall {
     pub(crate) fn new(words: &[&str]) -> Self {
-        Self { seconds: 30, ..Self::default() }.with_args(words)
+        Self {
+            seconds: 30,
+            ..Self::default()
+        }
+        .with_args(words)
     }
 
     /// A command from the blueprint.
     pub(crate) fn of_user(words: &[impl AsRef<str>]) -> Self {
-        Self { beside_blueprint: true, ..Self::new(&[]) }.with_args(words)
+        Self {
+            beside_blueprint: true,
+            ..Self::new(&[])
+        }
+        .with_args(words)
     }
 
     /// Makes a pipeline in `bash -c` fail if any of its programs does. jq 1.6 succeeds on the empty output of a failed one.
     pub(crate) fn with_strict_shell(mut self) -> Self {
-        let is_bash = self.words.first().is_some_and(|program| program.rsplit('/').next() == Some("bash"));
-        let mut flags = self.words.iter().enumerate().skip(1).take_while(|(_, word)| word.starts_with('-'));
+        let is_bash = self
+            .words
+            .first()
+            .is_some_and(|program| program.rsplit('/').next() == Some("bash"));
+        let mut flags = self
+            .words
+            .iter()
+            .enumerate()
+            .skip(1)
+            .take_while(|(_, word)| word.starts_with('-'));
         let line_flag = flags.find(|(_, flag)| !flag.starts_with("--") && flag.contains('c'));
         // A word that is no flag ends the search, so a second call adds nothing.
         if let Some((at, _)) = line_flag.filter(|_| is_bash) {
@@ -71,11 +87,17 @@ impl CommandCall {
     }
 
     pub(crate) fn with_stdin(self, input: impl Into<String>) -> Self {
-        Self { input: Some(input.into()), ..self }
+        Self {
+            input: Some(input.into()),
+            ..self
+        }
     }
 
     pub(crate) fn piped_from(self, other: Self) -> Self {
-        Self { input_of: Some(Box::new(other)), ..self }
+        Self {
+            input_of: Some(Box::new(other)),
+            ..self
+        }
     }
 
     /// Whether it runs in pods.
@@ -85,7 +107,14 @@ impl CommandCall {
 
     /// An HTTP request that fails on an error status.
     pub(crate) fn curl(seconds: u64, words: &[&str]) -> Self {
-        let call = Self::new(&["curl", "--silent", "--show-error", "--fail", "--max-time", &seconds.to_string()]);
+        let call = Self::new(&[
+            "curl",
+            "--silent",
+            "--show-error",
+            "--fail",
+            "--max-time",
+            &seconds.to_string(),
+        ]);
         call.with_args(words).with_timeout(seconds + 5)
     }
 
@@ -114,8 +143,10 @@ impl CommandCall {
             return line;
         }
         let end = if self.name.is_some() { "" } else { " && break" };
-        let pods =
-            self.pods_of.as_ref().map_or_else(|| self.pods.join(" "), |list| format!("$({})", list.shell_line()));
+        let pods = self
+            .pods_of
+            .as_ref()
+            .map_or_else(|| self.pods.join(" "), |list| format!("$({})", list.shell_line()));
         format!("for pod in {pods}; do {line}{end}; done")
     }
 
@@ -159,11 +190,17 @@ pub(crate) struct StepCheck {
 
 impl StepCheck {
     pub(crate) fn compared_with(self, other: CommandCall) -> Self {
-        Self { other: Some(other), ..self }
+        Self {
+            other: Some(other),
+            ..self
+        }
     }
 
     pub(crate) fn check_once(self) -> Self {
-        Self { check_once: true, ..self }
+        Self {
+            check_once: true,
+            ..self
+        }
     }
 
     pub(crate) fn required_in_dry_run(self) -> Self {
@@ -171,7 +208,10 @@ impl StepCheck {
     }
 
     pub(crate) fn overrulable(self) -> Self {
-        Self { overrulable: true, ..self }
+        Self {
+            overrulable: true,
+            ..self
+        }
     }
 }
 

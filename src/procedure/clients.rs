@@ -16,7 +16,11 @@ fn unmanaged_names(script: &ProcedureBuilder<'_>) -> Vec<String> {
     let managed: BTreeSet<String> = script.dns_records().into_iter().map(|record| record.host).collect();
     let names: BTreeSet<String> = (script.blueprint.services.iter())
         .filter(|it| it.is_public() && !spec.balances_globally(&it.spec) && !it.spec.is_hosted(&spec.platform))
-        .map(|it| it.host.clone().unwrap_or_else(|| format!("the public name of {}", it.name)))
+        .map(|it| {
+            it.host
+                .clone()
+                .unwrap_or_else(|| format!("the public name of {}", it.name))
+        })
         .collect();
     names.difference(&managed).cloned().collect()
 }
@@ -35,13 +39,23 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, to: &RecoverySite) {
         Some(lost) => format!("Remove {lost} from {subject}, if it gets clients"),
         None => format!("Point {subject} at {}", to.region),
     };
-    let balancer = script.blueprint.region(&to.region).and_then(|region| region.spec.load_balancer.as_ref());
-    let address = balancer.filter(|_| script.intent.to.is_some()).map(|it| format!(", {}", it.dns_name));
+    let balancer = script
+        .blueprint
+        .region(&to.region)
+        .and_then(|region| region.spec.load_balancer.as_ref());
+    let address = balancer
+        .filter(|_| script.intent.to.is_some())
+        .map(|it| format!(", {}", it.dns_name));
     let public = || script.blueprint.services.iter().filter(|service| service.is_public());
-    let change = DNS_CHANGE.for_services(script.blueprint, public()).with_description("people move the public names");
+    let change = DNS_CHANGE
+        .for_services(script.blueprint, public())
+        .with_description("people move the public names");
     let step = script
         .manual_step(StepKind::DnsMove, title)
-        .note(format!("hagen does not manage {}, so no other step moves those clients.", names.join(", ")))
+        .note(format!(
+            "hagen does not manage {}, so no other step moves those clients.",
+            names.join(", ")
+        ))
         .note(format!(
             "At your DNS provider or CDN, point the names to the load balancer of {}{}. Approve when they answer from \
              there.",
@@ -52,7 +66,11 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, to: &RecoverySite) {
         .with_estimate(change.then(DNS_TTL.for_services(script.blueprint, public())).into());
     // After a planned move, the former region goes on serving unless the strategy stops its services.
     let is_urgent = script.moves_primary() && (script.intent.lost.is_some() || script.has_cold_standby());
-    script.add_step(if is_urgent { step.with_mark(Mark::Serves) } else { step.non_blocking() });
+    script.add_step(if is_urgent {
+        step.with_mark(Mark::Serves)
+    } else {
+        step.non_blocking()
+    });
 }
 
 /// Only the team knows whether its DNS sends clients to a secondary region.
@@ -64,6 +82,11 @@ pub(super) fn admit_new_region(script: &mut ProcedureBuilder<'_>, new: &Recovery
             "hagen does not manage {}. If only the primary region should get clients, just approve.",
             names.join(", ")
         );
-        script.add_step(script.manual_step(StepKind::DnsMove.qualified(&new.region), title).note(note).non_blocking());
+        script.add_step(
+            script
+                .manual_step(StepKind::DnsMove.qualified(&new.region), title)
+                .note(note)
+                .non_blocking(),
+        );
     }
 }

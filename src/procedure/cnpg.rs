@@ -24,9 +24,14 @@ pub(crate) fn release_role_step(
         format!("Remove the promotion token of {}", database.title()),
     )
     .at_site(database.site)
-    .before([applied.into_check(Expect::Epoch(epoch, u32::MAX), format!("the Cluster has reached epoch {epoch}"))])
+    .before([applied.into_check(
+        Expect::Epoch(epoch, u32::MAX),
+        format!("the Cluster has reached epoch {epoch}"),
+    )])
     .with_command(here.patch_replica(&serde_json::json!({"promotionToken": null})))
-    .after([token.into_check(Expect::Prints(String::new()), description).check_once()])
+    .after([token
+        .into_check(Expect::Prints(String::new()), description)
+        .check_once()])
     .non_blocking()
 }
 
@@ -50,7 +55,10 @@ pub(crate) fn await_restart_step(here: CnpgDatabase<'_>) -> RecoveryStep {
     )
     .after(
         [
-            mode.into_check(Expect::PrintsNot("always".into()), "`archive_mode` is no longer `always` on any member"),
+            mode.into_check(
+                Expect::PrintsNot("always".into()),
+                "`archive_mode` is no longer `always` on any member",
+            ),
             phase,
         ]
         .map(|check| check.check_once().overrulable()),
@@ -69,11 +77,21 @@ pub(crate) fn start_backup_step(
 ) -> Option<RecoveryStep> {
     let database = here.0;
     let (backup, create) = here.backup_command(script.epoch(stage))?;
-    let exists =
-        database.site.kubectl(&["get", &backup, "--output=name"]).into_check(Expect::Succeeds, "the Backup exists");
-    let step = RecoveryStep::new(database.step_id(step), format!("Start a full backup of {}", database.title()))
-        .at_site(database.site);
-    Some(step.before([database.check_writer()]).with_command(create).after([exists]).non_blocking())
+    let exists = database
+        .site
+        .kubectl(&["get", &backup, "--output=name"])
+        .into_check(Expect::Succeeds, "the Backup exists");
+    let step = RecoveryStep::new(
+        database.step_id(step),
+        format!("Start a full backup of {}", database.title()),
+    )
+    .at_site(database.site);
+    Some(
+        step.before([database.check_writer()])
+            .with_command(create)
+            .after([exists])
+            .non_blocking(),
+    )
 }
 
 /// Waits for the backup that the step `started` began.
@@ -85,19 +103,33 @@ pub(crate) fn await_backup_step(
 ) -> Option<RecoveryStep> {
     let database = here.0;
     let (backup, _) = here.backup_command(script.epoch(stage))?;
-    let get = |template: &str| database.site.kubectl(&["get", &backup, &format!("--output={template}")]);
+    let get = |template: &str| {
+        database
+            .site
+            .kubectl(&["get", &backup, &format!("--output={template}")])
+    };
     let phase = concat!(
         r#"go-template={{if eq (print .status.phase) "completed"}}Complete"#,
         r#"{{else if eq (print .status.phase) "failed"}}Failed{{end}}"#
     );
-    let step = RecoveryStep::new(database.step_id(step), format!("Wait for the full backup of {}", database.title()))
-        .at_site(database.site)
-        .after([get(phase).into_check(Expect::Completed, "the command prints Complete").check_once().overrulable()])
-        .with_estimate(times::copy_time(database.cluster).then(times::pod_start_time(1)))
-        .cause_with_command("Read the reason.", get("jsonpath={.status.phase} {.status.error}"))
-        .cause_with_command(
-            "To try again, delete the Backup and run again.",
-            database.site.kubectl(&["delete", &backup]),
-        );
-    Some(RecoveryStep { needs: vec![database.step_id(started)], strict: true, ..step.non_blocking() })
+    let step = RecoveryStep::new(
+        database.step_id(step),
+        format!("Wait for the full backup of {}", database.title()),
+    )
+    .at_site(database.site)
+    .after([get(phase)
+        .into_check(Expect::Completed, "the command prints Complete")
+        .check_once()
+        .overrulable()])
+    .with_estimate(times::copy_time(database.cluster).then(times::pod_start_time(1)))
+    .cause_with_command("Read the reason.", get("jsonpath={.status.phase} {.status.error}"))
+    .cause_with_command(
+        "To try again, delete the Backup and run again.",
+        database.site.kubectl(&["delete", &backup]),
+    );
+    Some(RecoveryStep {
+        needs: vec![database.step_id(started)],
+        strict: true,
+        ..step.non_blocking()
+    })
 }

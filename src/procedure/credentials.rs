@@ -14,8 +14,10 @@ pub(crate) fn credential_checks(script: &ProcedureBuilder<'_>) -> Vec<StepCheck>
     }
     let mut works =
         |call: CommandCall, description: String| checks.push(call.into_check(Expect::Succeeds, description));
-    for site in
-        script.kubernetes_sites().iter().filter(|site| matches!(site.part, SiteRole::Primary | SiteRole::Living))
+    for site in script
+        .kubernetes_sites()
+        .iter()
+        .filter(|site| matches!(site.part, SiteRole::Primary | SiteRole::Living))
     {
         let own = [
             ("create", "leases"),
@@ -24,20 +26,34 @@ pub(crate) fn credential_checks(script: &ProcedureBuilder<'_>) -> Vec<StepCheck>
             ("update", "configmaps"),
             ("create", "jobs"),
         ];
-        for (verb, resource) in own.into_iter().filter(|(_, it)| site.part == SiteRole::Primary || *it == "leases") {
-            works(site.kubectl(&["auth", "can-i", verb, resource]), format!("{} may {verb} {resource}", site.context));
+        for (verb, resource) in own
+            .into_iter()
+            .filter(|(_, it)| site.part == SiteRole::Primary || *it == "leases")
+        {
+            works(
+                site.kubectl(&["auth", "can-i", verb, resource]),
+                format!("{} may {verb} {resource}", site.context),
+            );
         }
         // The database of a restore may be gone.
         if script.intent.restore.is_some() {
             continue;
         }
-        for cluster in
-            script.blueprint.postgres_on_kubernetes().filter(|cluster| script.initial_role(cluster, site).is_some())
+        for cluster in script
+            .blueprint
+            .postgres_on_kubernetes()
+            .filter(|cluster| script.initial_role(cluster, site).is_some())
         {
             let here = script.database(cluster, site);
-            works(here.member_status(), format!("{} may run commands in {}", site.context, here.title()));
+            works(
+                here.member_status(),
+                format!("{} may run commands in {}", site.context, here.title()),
+            );
             if let Some(secret) = here.as_cnpg().map(CnpgDatabase::application_secret) {
-                works(site.kubectl(&["auth", "can-i", "get", &secret]), format!("{} may read {secret}", site.context));
+                works(
+                    site.kubectl(&["auth", "can-i", "get", &secret]),
+                    format!("{} may read {secret}", site.context),
+                );
                 if let Some(store) = SiteArchives::new(here).map(|archives| archives.object_store()) {
                     let description = format!("{} may patch {store}", site.context);
                     works(site.kubectl(&["auth", "can-i", "patch", &store]), description);
@@ -52,7 +68,10 @@ pub(crate) fn credential_checks(script: &ProcedureBuilder<'_>) -> Vec<StepCheck>
             Some(_) => ProcedureBuilder::dns_script(script.first_stage(), &["--dry-run"]),
             None => CommandCall::new(&["aws", "route53", "get-hosted-zone", "--id", &dns.hosted_zone_id]),
         };
-        works(read, "Route 53 lets you read the zone (it has no dry run for changes)".into());
+        works(
+            read,
+            "Route 53 lets you read the zone (it has no dry run for changes)".into(),
+        );
     }
     let operations = &script.blueprint.spec.operations;
     if operations.gitops.is_some() {
@@ -62,9 +81,15 @@ pub(crate) fn credential_checks(script: &ProcedureBuilder<'_>) -> Vec<StepCheck>
         );
     }
     if let Some(address) = &operations.recovery.prometheus {
-        works(CommandCall::prometheus_query(address.as_str(), "vector(1)"), "the global Prometheus answers".into());
+        works(
+            CommandCall::prometheus_query(address.as_str(), "vector(1)"),
+            "the global Prometheus answers".into(),
+        );
     }
-    let held = script.kubernetes_sites().into_iter().filter(|site| site.part != SiteRole::New);
+    let held = script
+        .kubernetes_sites()
+        .into_iter()
+        .filter(|site| site.part != SiteRole::New);
     checks.extend(held.filter_map(|site| script.gitops_hold(&site)?.check_preserved()));
     checks
 }

@@ -37,15 +37,32 @@ pub(crate) enum StoreMethod {
 
 /// A store may name a region as its provider does.
 fn region_key<'a>(blueprint: &'a Blueprint, name: &'a str) -> &'a str {
-    blueprint.regions.iter().find(|region| region.is_called(name)).map_or(name, |region| &region.name)
+    blueprint
+        .regions
+        .iter()
+        .find(|region| region.is_called(name))
+        .map_or(name, |region| &region.name)
 }
 
 pub(crate) fn list_moves<'a>(blueprint: &'a Blueprint, intent: &Intent) -> Vec<StoreMove<'a>> {
     let primary = &blueprint.primary().name;
-    let target = intent.to.as_ref().or(intent.new.as_ref().map(|new| &new.name)).unwrap_or(primary);
+    let target = intent
+        .to
+        .as_ref()
+        .or(intent.new.as_ref().map(|new| &new.name))
+        .unwrap_or(primary);
     // Without a survivor, every running region is given up.
-    let lost = blueprint.spec.regions.iter().filter(|it| intent.to.is_none() || intent.lost.as_ref() == Some(it.0));
-    let lost: Vec<Region> = lost.map(|(name, spec)| Region { name: name.clone(), spec: spec.clone() }).collect();
+    let lost = blueprint
+        .spec
+        .regions
+        .iter()
+        .filter(|it| intent.to.is_none() || intent.lost.as_ref() == Some(it.0));
+    let lost: Vec<Region> = lost
+        .map(|(name, spec)| Region {
+            name: name.clone(),
+            spec: spec.clone(),
+        })
+        .collect();
     let lost: Vec<&Region> = lost.iter().collect();
     let plan = |(name, store): (&'a str, &'a DeclaredStore)| {
         let from = region_key(blueprint, store.region.as_ref().unwrap_or(primary));
@@ -61,15 +78,30 @@ pub(crate) fn list_moves<'a>(blueprint: &'a Blueprint, intent: &Intent) -> Vec<S
             DeclaredRecovery::Restore(copy) => StoreMethod::Restore(copy.name, copy.work.into()),
             DeclaredRecovery::Gone(need) => StoreMethod::GiveUp(need),
         };
-        let to = if matches!(method, StoreMethod::Stay) { from.to_owned() } else { to };
-        StoreMove { blueprint, name, store, from, to, method }
+        let to = if matches!(method, StoreMethod::Stay) {
+            from.to_owned()
+        } else {
+            to
+        };
+        StoreMove {
+            blueprint,
+            name,
+            store,
+            from,
+            to,
+            method,
+        }
     };
     blueprint.declared_stores().map(plan).collect()
 }
 
 fn planned_method(blueprint: &Blueprint, name: &str, store: &DeclaredStore, target: &str) -> StoreMethod {
     let field = |region: &str| path!["stores", name, "standbys", region, "failover"];
-    match store.standbys.iter().find(|(region, _)| region_key(blueprint, region) == target) {
+    match store
+        .standbys
+        .iter()
+        .find(|(region, _)| region_key(blueprint, region) == target)
+    {
         Some((region, standby)) => StoreMethod::Promote(Estimate::from_field(standby.failover, &field(region))),
         None if store.services.is_empty() => StoreMethod::Stay,
         None if store.cache => StoreMethod::StartEmpty,
@@ -93,20 +125,30 @@ impl StoreMove<'_> {
 
     /// The key of its standby in a region.
     pub(crate) fn standby_key(&self, region: &str) -> Option<&String> {
-        self.store.standbys.keys().find(|key| region_key(self.blueprint, key) == region)
+        self.store
+            .standbys
+            .keys()
+            .find(|key| region_key(self.blueprint, key) == region)
     }
 
     /// The names of its backups in a region.
     pub(crate) fn backups_in(&self, region: &str) -> Vec<&str> {
         let is_there = |place: &str| region_key(self.blueprint, place) == region;
-        let backups = self.store.backups.iter().filter(|(_, backup)| backup.region.as_deref().is_some_and(is_there));
+        let backups = self
+            .store
+            .backups
+            .iter()
+            .filter(|(_, backup)| backup.region.as_deref().is_some_and(is_there));
         backups.map(|(name, _)| name.as_str()).collect()
     }
 
     /// Whether the recovery leaves it with one standby less.
     fn loses_standby(&self, intent: &Intent) -> bool {
         let is_promoted = matches!(self.method, StoreMethod::Promote(_));
-        intent.lost.as_ref().is_some_and(|lost| is_promoted || self.standby_key(lost).is_some())
+        intent
+            .lost
+            .as_ref()
+            .is_some_and(|lost| is_promoted || self.standby_key(lost).is_some())
     }
 
     fn callers_note(&self) -> String {
@@ -130,12 +172,16 @@ impl StoreMove<'_> {
 
 /// From this step on, a returning region stops nothing.
 pub(super) fn first_succession(script: &ProcedureBuilder<'_>) -> Option<StepId> {
-    list_moves(script.blueprint, script.intent).iter().find_map(StoreMove::succession)
+    list_moves(script.blueprint, script.intent)
+        .iter()
+        .find_map(StoreMove::succession)
 }
 
 /// Whether a store takes no writes until people act.
 pub(super) fn awaits_people(script: &ProcedureBuilder<'_>) -> bool {
-    list_moves(script.blueprint, script.intent).iter().any(|it| !matches!(it.method, StoreMethod::Stay))
+    list_moves(script.blueprint, script.intent)
+        .iter()
+        .any(|it| !matches!(it.method, StoreMethod::Stay))
 }
 
 /// Stops the writes to every store that gets another primary.
@@ -146,10 +192,12 @@ pub(super) fn add_stop(script: &mut ProcedureBuilder<'_>) {
     let items: Vec<String> = moves.iter().map(|it| it.item().to_string()).collect();
     let title = format!("Stop the writes to {} in {}", items.join(", "), first.from);
     let step = match script.intent.lost {
-        Some(_) => script.manual_step(StepKind::FenceProvided.qualified("stores"), title).note(
-            "Stop each old primary, or cut it off, so that it takes no write if the region returns. hagen does not \
+        Some(_) => script
+            .manual_step(StepKind::FenceProvided.qualified("stores"), title)
+            .note(
+                "Stop each old primary, or cut it off, so that it takes no write if the region returns. hagen does not \
              watch it, and two stores that both take writes cannot be merged.",
-        ),
+            ),
         None => script
             .manual_step(StepKind::StoreDrain, title)
             .note("Make each primary read-only, or stop its callers. Then wait until its standby has every write."),
@@ -169,7 +217,14 @@ pub(super) fn add_takeovers(script: &mut ProcedureBuilder<'_>) {
 
 fn takeover_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Option<RecoveryStep> {
     let item = change.item();
-    let StoreMove { name, store, from, to, method, .. } = change;
+    let StoreMove {
+        name,
+        store,
+        from,
+        to,
+        method,
+        ..
+    } = change;
     let is_planned = script.intent.lost.is_none();
     let step = match method {
         StoreMethod::Stay if is_planned && *from == script.blueprint.primary().name => {
@@ -182,7 +237,10 @@ fn takeover_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Optio
         StoreMethod::StartEmpty if !store.services.is_empty() => return None,
         StoreMethod::GiveUp(need) => return Some(loss_step(script, change, need)),
         StoreMethod::StartEmpty => script
-            .manual_step(StepKind::StoreEmpty.qualified(name), format!("Create {item} in {to}, empty"))
+            .manual_step(
+                StepKind::StoreEmpty.qualified(name),
+                format!("Create {item} in {to}, empty"),
+            )
             .note("It is a cache. Expect more load behind it until it has filled.")
             .with_estimate(NEW_DATABASE.to_term(script.blueprint, &item.to_string()).into()),
         StoreMethod::Promote(time) => script
@@ -194,10 +252,16 @@ fn takeover_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Optio
             })
             .with_estimate(time.clone()),
         StoreMethod::Restore(backup, time) => {
-            let place = store.backups.get(backup.as_str()).map(|it| format!(", which is kept {}", it.describe_place()));
+            let place = store
+                .backups
+                .get(backup.as_str())
+                .map(|it| format!(", which is kept {}", it.describe_place()));
             script
                 .manual_step(change.succession()?, format!("Restore {item} in {to}"))
-                .note(format!("Take the newest copy of the backup {backup}{}.", place.unwrap_or_default()))
+                .note(format!(
+                    "Take the newest copy of the backup {backup}{}.",
+                    place.unwrap_or_default()
+                ))
                 .note("Check the restored data, and note the time of its last write: later ones are lost.")
                 .with_estimate(time.clone())
         }
@@ -206,7 +270,11 @@ fn takeover_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Optio
             .note("It has no standby there, and its volumes do not move. Take a last backup, and restore that."),
     };
     let step = step.note(change.callers_note()).with_mark(Mark::Writes);
-    Some(RecoveryStep { again: RepeatPolicy::Once, irreversible: change.succession().is_some(), ..step })
+    Some(RecoveryStep {
+        again: RepeatPolicy::Once,
+        irreversible: change.succession().is_some(),
+        ..step
+    })
 }
 
 /// Holds the run until a person accepts the loss. It has no time, so that other services keep their figures.
@@ -214,14 +282,20 @@ fn loss_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>, need: &Requi
     let item = change.item();
     let StoreMove { name, from, to, .. } = change;
     let step = script
-        .manual_step(StepKind::StoreLost.qualified(name), format!("Continue without the data of {item}?"))
+        .manual_step(
+            StepKind::StoreLost.qualified(name),
+            format!("Continue without the data of {item}?"),
+        )
         .note(format!("hagen knows no way to bring it back: {}.", need.reason))
         .note(format!(
             "If you have another copy, restore it in {to} now. Otherwise ALL ITS DATA IS LOST unless {from} returns: \
              wait for that, or start it empty in {to}."
         ))
         .with_estimate(Estimate::up_to(0, "the decision to give the region up includes it"));
-    RecoveryStep { confirm: Some((*name).to_owned()), ..step }
+    RecoveryStep {
+        confirm: Some((*name).to_owned()),
+        ..step
+    }
 }
 
 /// Gives the stores their backups and standbys again. The way back needs them.
@@ -229,28 +303,46 @@ pub(super) fn add_protection(script: &mut ProcedureBuilder<'_>) {
     let intent = script.intent;
     for change in list_moves(script.blueprint, intent) {
         let item = change.item();
-        let StoreMove { name, store, from, to, method, .. } = &change;
+        let StoreMove {
+            name,
+            store,
+            from,
+            to,
+            method,
+            ..
+        } = &change;
         let mut step = script.manual_step(
             StepKind::StoreProtect.qualified(name),
             format!("Set up the backups and standbys of {item} again"),
         );
         if !matches!(method, StoreMethod::Stay) && !store.cache {
             step = step.note(format!("Turn on its backups in {to}, and take the first one."));
-        } else if intent.lost.as_ref().is_some_and(|lost| !change.backups_in(lost).is_empty()) {
+        } else if intent
+            .lost
+            .as_ref()
+            .is_some_and(|lost| !change.backups_in(lost).is_empty())
+        {
             step = step.note("Its backups went to the lost region. Choose another destination, and take a backup.");
         }
         if change.loses_standby(intent) {
             step = step.note(match intent.new.as_ref().filter(|new| new.name != *to) {
-                Some(new) => format!("Build a standby in {} from a new copy. A planned move there needs it.", new.name),
+                Some(new) => format!(
+                    "Build a standby in {} from a new copy. A planned move there needs it.",
+                    new.name
+                ),
                 None => "The store has lost a standby. Make sure that the primary no longer retains its log for that \
                          standby."
                     .to_owned(),
             });
         }
         if intent.lost.is_some() && change.succession().is_some() {
-            step = step.note(format!("Never start the old primary in {from} as it is. Keep its data aside."));
+            step = step.note(format!(
+                "Never start the old primary in {from} as it is. Keep its data aside."
+            ));
         } else if matches!(method, StoreMethod::Promote(_)) {
-            step = step.note(format!("Make the old primary in {from} a standby. The move back needs it."));
+            step = step.note(format!(
+                "Make the old primary in {from} a standby. The move back needs it."
+            ));
         }
         if !step.notes.is_empty() {
             script.add_step(step.non_blocking());

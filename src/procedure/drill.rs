@@ -32,18 +32,28 @@ fn push_metrics(
         _ => None,
     };
     // The Pushgateway of a system without clusters and hosts outlives its regions.
-    let parts =
-        if script.blueprint.is_run_by_providers() && script.intent.to.is_none() { &[SiteRole::Lost] } else { parts };
-    let calls = script.sites_with_roles(parts).into_iter().map(|site| match service.filter(|_| site.on_kubernetes) {
-        Some((name, space)) => {
-            let url = format!("--raw=/api/v1/namespaces/{space}/services/{name}:{port}/proxy/{path}");
-            site.kubectl(&["create", &url, "--filename=-"])
-        }
-        None => CommandCall::curl(10, &["--data-binary", "@-", &format!("http://{address}/{path}")]),
-    });
-    step.actions.extend(calls.map(|call| StepAction::Push(call.with_stdin(metrics))));
+    let parts = if script.blueprint.is_run_by_providers() && script.intent.to.is_none() {
+        &[SiteRole::Lost]
+    } else {
+        parts
+    };
+    let calls = script
+        .sites_with_roles(parts)
+        .into_iter()
+        .map(|site| match service.filter(|_| site.on_kubernetes) {
+            Some((name, space)) => {
+                let url = format!("--raw=/api/v1/namespaces/{space}/services/{name}:{port}/proxy/{path}");
+                site.kubectl(&["create", &url, "--filename=-"])
+            }
+            None => CommandCall::curl(10, &["--data-binary", "@-", &format!("http://{address}/{path}")]),
+        });
+    step.actions
+        .extend(calls.map(|call| StepAction::Push(call.with_stdin(metrics))));
     // Until the only region is rebuilt, there is no Pushgateway.
-    (!step.actions.is_empty()).then_some(RecoveryStep { mode: Mode::Drill, ..step })
+    (!step.actions.is_empty()).then_some(RecoveryStep {
+        mode: Mode::Drill,
+        ..step
+    })
 }
 
 pub(super) fn add_announcement(script: &mut ProcedureBuilder<'_>) {
@@ -57,7 +67,10 @@ pub(super) fn add_announcement(script: &mut ProcedureBuilder<'_>) {
 }
 
 pub(super) fn add_result(script: &mut ProcedureBuilder<'_>) {
-    let metrics = format!("{} {{now}}\nhagen_drill_duration_seconds {{outage}}\n", names::METRIC_DRILL);
+    let metrics = format!(
+        "{} {{now}}\nhagen_drill_duration_seconds {{outage}}\n",
+        names::METRIC_DRILL
+    );
     let step = RecoveryStep::new(StepKind::DrillRecord, "Record the drill and its outage").non_blocking();
     if let Some(step) = push_metrics(script, step, &[SiteRole::Primary, SiteRole::Living], &metrics) {
         script.add_step(step);
@@ -66,9 +79,12 @@ pub(super) fn add_result(script: &mut ProcedureBuilder<'_>) {
 
 pub(super) fn add_end(script: &mut ProcedureBuilder<'_>) {
     let step = RecoveryStep::new(StepKind::DrillEnd, "Remove the drill mark from the alerts");
-    if let Some(step) =
-        push_metrics(script, step, &[SiteRole::Primary, SiteRole::Living], &format!("{UNTIL} {{now}}\n"))
-    {
+    if let Some(step) = push_metrics(
+        script,
+        step,
+        &[SiteRole::Primary, SiteRole::Living],
+        &format!("{UNTIL} {{now}}\n"),
+    ) {
         script.add_step(step);
     }
 }

@@ -8,7 +8,11 @@ use crate::blueprint::raw::HealthProtocol;
 /// Asks for the health path of a record: by DNS, or at one load balancer.
 pub(crate) fn health_request(record: &Record<'_>, balancer: Option<&str>) -> CommandCall {
     let check = &record.spec.health;
-    let scheme = if check.protocol == HealthProtocol::Http { "http" } else { "https" };
+    let scheme = if check.protocol == HealthProtocol::Http {
+        "http"
+    } else {
+        "https"
+    };
     let port = check.port.map(|port| format!(":{port}")).unwrap_or_default();
     let url = format!("{scheme}://{}{port}{}", record.host, check.path);
     let call = CommandCall::curl(SILENCE, &["--output", "/dev/null", &url]);

@@ -12,7 +12,9 @@ use crate::blueprint::raw::{DnsFailover, OwnPhase};
 use crate::blueprint::{PostgresRole, PostgresRuntime, names};
 
 pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
-    let Some(lost) = script.find_site(SiteRole::Lost) else { return };
+    let Some(lost) = script.find_site(SiteRole::Lost) else {
+        return;
+    };
     let witnesses = add_witness_step(script, &lost);
     add_decision(script, &lost, witnesses);
     gitops::add_suspend_steps(script);
@@ -27,16 +29,25 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
         own::add_promotions(script);
         takeover::redirect_clients(script, &site);
         // If health checks have already moved the clients, the smoke tests do not block.
-        let is_held = script.dns_records().iter().any(|record| record.failover != DnsFailover::Automatic)
+        let is_held = script
+            .dns_records()
+            .iter()
+            .any(|record| record.failover != DnsFailover::Automatic)
             || own::has_steps(script, OwnPhase::Dns);
         let tests = traffic::smoke_tests(script, &site);
-        tests.iter().filter(|_| is_held).for_each(|test| script.add_step(test.clone()));
+        tests
+            .iter()
+            .filter(|_| is_held)
+            .for_each(|test| script.add_step(test.clone()));
         takeover::public_names(script, &site);
         clients::add_steps(script, &site);
         fencing::publish_fence(script, &lost);
         takeover::start_backups(script, &site);
         takeover::release_roles(script, &site);
-        tests.into_iter().filter(|_| !is_held).for_each(|test| script.add_step(test.non_blocking()));
+        tests
+            .into_iter()
+            .filter(|_| !is_held)
+            .for_each(|test| script.add_step(test.non_blocking()));
     }
     add_bucket_steps(script, &lost);
     if script.intent.to.is_some() {
@@ -49,11 +60,22 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
 fn add_bucket_steps(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
     let blueprint = script.blueprint;
     let stage = script.first_stage().name();
-    let Some(region) = blueprint.region(&lost.region) else { return };
-    for (name, bucket) in blueprint.spec.storage.iter().filter(|(_, it)| region.is_called(it.home_region(blueprint))) {
-        let Some(replica) = &bucket.replica_bucket else { continue };
-        let step = script
-            .manual_step(StepKind::Bucket.qualified(name), format!("Switch the services to the bucket {replica}"));
+    let Some(region) = blueprint.region(&lost.region) else {
+        return;
+    };
+    for (name, bucket) in blueprint
+        .spec
+        .storage
+        .iter()
+        .filter(|(_, it)| region.is_called(it.home_region(blueprint)))
+    {
+        let Some(replica) = &bucket.replica_bucket else {
+            continue;
+        };
+        let step = script.manual_step(
+            StepKind::Bucket.qualified(name),
+            format!("Switch the services to the bucket {replica}"),
+        );
         let step = step.note(format!(
             "The services in the plan's {stage}/ use this bucket. Apply them in every region that does not have them \
              yet."
@@ -73,20 +95,31 @@ fn add_witness_step(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> u
     let blueprint = script.blueprint;
     let mut checks = Vec::new();
     // Until then, a region that comes back stops the failover.
-    let mut point_of_no_return =
-        StepId::from(if script.intent.to.is_some() { StepKind::PgClients } else { StepKind::NewBase });
-    if script.find_site(SiteRole::Primary).is_some_and(|site| !restore::clusters_to_restore(script, &site).is_empty()) {
+    let mut point_of_no_return = StepId::from(if script.intent.to.is_some() {
+        StepKind::PgClients
+    } else {
+        StepKind::NewBase
+    });
+    if script
+        .find_site(SiteRole::Primary)
+        .is_some_and(|site| !restore::clusters_to_restore(script, &site).is_empty())
+    {
         point_of_no_return = StepKind::RestoreBase.into();
     }
     if lost.on_kubernetes {
-        let command = lost.kubectl(&["get", "--raw=/readyz", &format!("--request-timeout={}s", times::SILENCE)]);
-        checks.push(
-            command
-                .with_timeout(times::SILENCE + 1)
-                .into_check(Expect::Silent, format!("the API server of {} does not answer", lost.region)),
-        );
+        let command = lost.kubectl(&[
+            "get",
+            "--raw=/readyz",
+            &format!("--request-timeout={}s", times::SILENCE),
+        ]);
+        checks.push(command.with_timeout(times::SILENCE + 1).into_check(
+            Expect::Silent,
+            format!("the API server of {} does not answer", lost.region),
+        ));
     }
-    let balancer = blueprint.region(&lost.region).and_then(|region| region.spec.load_balancer.as_ref());
+    let balancer = blueprint
+        .region(&lost.region)
+        .and_then(|region| region.spec.load_balancer.as_ref());
     if let Some(balancer) = balancer
         && let Some(record) = script.dns_records().first()
     {
@@ -103,7 +136,11 @@ fn add_witness_step(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> u
     for site in script.sites_with_roles(&[SiteRole::Primary, SiteRole::Living]) {
         let clusters = script.standby_clusters(&site).into_iter();
         for cluster in clusters.filter(|cluster| script.initial_role(cluster, lost) == Some(PostgresRole::Primary)) {
-            checks.push(script.database(cluster, &site).is_cut_off(script.database(cluster, lost)));
+            checks.push(
+                script
+                    .database(cluster, &site)
+                    .is_cut_off(script.database(cluster, lost)),
+            );
         }
     }
     if let Some(first) = super::managed::first_promotion(script)
@@ -130,7 +167,11 @@ fn add_witness_step(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> u
                 "If the region answers but its database is beyond repair, approve this step. The fence then stops \
                  that database.",
             );
-        let step = if step.after.iter().any(|check| matches!(check.expect, Expect::Members(_))) {
+        let step = if step
+            .after
+            .iter()
+            .any(|check| matches!(check.expect, Expect::Members(_)))
+        {
             step.note(
                 "While you wait, the value of committed must not advance on any standby: a primary that is only cut \
                  off still sends its writes through the archive. After any sign of life, make sure that the old \
@@ -141,7 +182,12 @@ fn add_witness_step(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> u
         };
         let hold = blueprint.spec.operations.recovery.witness.secs();
         let confirm = Some(lost.region.clone());
-        script.add_step(RecoveryStep { mode: Mode::Incident, hold, confirm, ..step.with_mark(Mark::Witnesses) });
+        script.add_step(RecoveryStep {
+            mode: Mode::Incident,
+            hold,
+            confirm,
+            ..step.with_mark(Mark::Witnesses)
+        });
     }
     count
 }
@@ -151,7 +197,12 @@ fn add_decision(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, witnesse
     let site = script.find_site(SiteRole::Primary);
     let standbys: Vec<_> = site
         .iter()
-        .flat_map(|site| script.standby_clusters(site).into_iter().map(|p| script.database(p, site)))
+        .flat_map(|site| {
+            script
+                .standby_clusters(site)
+                .into_iter()
+                .map(|p| script.database(p, site))
+        })
         .collect();
     for &here in &standbys {
         let step = RecoveryStep::new(
@@ -163,7 +214,10 @@ fn add_decision(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, witnesse
             .after([here.check_follows(script.database(here.cluster, lost))])
             .superseded_by([here.step_id(StepKind::FenceTry)])
             .superseded_by(own::fence_ids(script));
-        script.add_step(RecoveryStep { mode: Mode::Drill, ..step });
+        script.add_step(RecoveryStep {
+            mode: Mode::Drill,
+            ..step
+        });
     }
     // The other witnesses are asked from the computer of the run, which may itself be the one that is cut off.
     if decision.is_automatic() && witnesses >= 2 && !standbys.is_empty() {
@@ -201,8 +255,14 @@ fn add_database_steps(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, si
                     .filter(|site| script.initial_role(cluster, site).is_some())
                 {
                     let third = script.database(cluster, third);
-                    step = step.before([third.check_standby(1).overrulable(), here.has_caught_up(third).overrulable()]);
-                    step = step.cause(format!("If {0} is ahead or promoted, plan with --to {0}.", third.site.region));
+                    step = step.before([
+                        third.check_standby(1).overrulable(),
+                        here.has_caught_up(third).overrulable(),
+                    ]);
+                    step = step.cause(format!(
+                        "If {0} is ahead or promoted, plan with --to {0}.",
+                        third.site.region
+                    ));
                 }
                 script.add_step(
                     step.cause("If WAL still arrives, the old primary is still running. Stop it, or cut it off."),
@@ -221,7 +281,10 @@ fn add_database_steps(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, si
 
 /// The slot of a lost secondary would fill the primary's disk.
 fn drop_slot(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, lost: &RecoverySite) {
-    let slot = match script.initial_role(here.cluster, lost).filter(|_| here.cluster.uses_patroni()) {
+    let slot = match script
+        .initial_role(here.cluster, lost)
+        .filter(|_| here.cluster.uses_patroni())
+    {
         Some(PostgresRole::Standby) => names::standby_slot(&lost.region),
         Some(PostgresRole::Subscriber) => names::subscriber_slot(&lost.region),
         _ => return,
@@ -239,18 +302,22 @@ fn drop_slot(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, lost: &R
         here.step_id(StepKind::PgRelease),
         format!("Drop the slot of {} in {}", lost.region, here.title()),
     );
-    script.add_step(step.note(format!("On a member, run: patronictl edit-config --force --set slots.{slot}=null")));
+    script.add_step(step.note(format!(
+        "On a member, run: patronictl edit-config --force --set slots.{slot}=null"
+    )));
 }
 
 /// Records the positions from which the report derives the data loss.
 fn note_position(here: SiteDatabase<'_>, lost: &RecoverySite) -> RecoveryStep {
-    let mut step =
-        RecoveryStep::new(here.step_id(StepKind::PgFar), format!("Record the WAL position of {}", here.title()))
-            .at_site(here.site)
-            .note("The highest position and the time of the last commit are your recovery point.")
-            .before([here.check_standby(1)])
-            .with_action(StepAction::Note("members".to_owned(), here.member_status()))
-            .superseded_by([here.step_id(StepKind::PgPromote)]);
+    let mut step = RecoveryStep::new(
+        here.step_id(StepKind::PgFar),
+        format!("Record the WAL position of {}", here.title()),
+    )
+    .at_site(here.site)
+    .note("The highest position and the time of the last commit are your recovery point.")
+    .before([here.check_standby(1)])
+    .with_action(StepAction::Note("members".to_owned(), here.member_status()))
+    .superseded_by([here.step_id(StepKind::PgPromote)]);
     if let Some(address) = &here.blueprint.spec.operations.recovery.prometheus {
         match here.cluster.runtime() {
             PostgresRuntime::Cnpg => {
@@ -286,5 +353,8 @@ fn note_position(here: SiteDatabase<'_>, lost: &RecoverySite) -> RecoveryStep {
             }
         }
     }
-    RecoveryStep { again: RepeatPolicy::Once, ..step }
+    RecoveryStep {
+        again: RepeatPolicy::Once,
+        ..step
+    }
 }

@@ -10,22 +10,35 @@ use crate::assess::region as times;
 use crate::blueprint::{PostgresRole, PostgresRuntime, Region, Service};
 
 pub(super) fn add_fencing(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
-    let mut on_hosts = script.blueprint.postgres.iter().filter(|p| p.uses_patroni() && !p.on_kubernetes());
+    let mut on_hosts = script
+        .blueprint
+        .postgres
+        .iter()
+        .filter(|p| p.uses_patroni() && !p.on_kubernetes());
     if on_hosts.any(|cluster| script.initial_role(cluster, lost) == Some(PostgresRole::Primary)) {
-        let step = script.manual_step(StepKind::FenceHosts, format!("Stop the PostgreSQL hosts of {}", lost.region));
+        let step = script.manual_step(
+            StepKind::FenceHosts,
+            format!("Stop the PostgreSQL hosts of {}", lost.region),
+        );
         script.add_step(step.note(
             "Power them off, or cut off their network. hagen does not watch them, so make sure that they stay off.",
         ));
     }
-    let clusters: Vec<_> =
-        script.blueprint.postgres_on_kubernetes().filter(|p| script.initial_role(p, lost).is_some()).collect();
+    let clusters: Vec<_> = script
+        .blueprint
+        .postgres_on_kubernetes()
+        .filter(|p| script.initial_role(p, lost).is_some())
+        .collect();
     let returns = script.intent.rebuilds_in_place();
     for cluster in clusters {
         let here = script.database(cluster, lost);
-        let mut step =
-            RecoveryStep::new(here.step_id(StepKind::FenceTry), format!("Stop {}, if it can be reached", here.title()))
-                .at_site(lost);
-        step.actions.extend(script.suspend_command(lost, true).map(StepAction::Try));
+        let mut step = RecoveryStep::new(
+            here.step_id(StepKind::FenceTry),
+            format!("Stop {}, if it can be reached", here.title()),
+        )
+        .at_site(lost);
+        step.actions
+            .extend(script.suspend_command(lost, true).map(StepAction::Try));
         let step = step
             .note("If the cluster does not answer, continue. Cut the region off at the provider as soon as you can.")
             .note(
@@ -36,7 +49,11 @@ pub(super) fn add_fencing(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite
             .with_action(StepAction::Try(here.fence_command(true)))
             .after([here.is_fenced()])
             .with_estimate(times::stop_time(here.cluster))
-            .superseded_by([if returns { StepKind::NewReady } else { StepKind::FenceEnd }])
+            .superseded_by([if returns {
+                StepKind::NewReady
+            } else {
+                StepKind::FenceEnd
+            }])
             .cause(match cluster.runtime() {
                 PostgresRuntime::Cnpg => {
                     "Fencing needs the CloudNativePG operator, which admits the change and counts the ready members. \
@@ -54,8 +71,10 @@ pub(super) fn add_fencing(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite
     }
     stop_workloads(script, lost);
     if super::managed::first_promotion(script).is_some() {
-        let step =
-            script.manual_step(StepKind::FenceProvided, format!("Stop the writes to the databases of {}", lost.region));
+        let step = script.manual_step(
+            StepKind::FenceProvided,
+            format!("Stop the writes to the databases of {}", lost.region),
+        );
         script.add_step(step.note(
             "hagen cannot stop a provider's primary. Stop whatever still writes to it, or cut that off, as far as \
              you can reach it.",
@@ -66,7 +85,9 @@ pub(super) fn add_fencing(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite
 /// Jobs must not run in two regions, and services must not write to a provider's old primary.
 fn stop_workloads(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
     let blueprint = script.blueprint;
-    let Some(region) = blueprint.region(&lost.region) else { return };
+    let Some(region) = blueprint.region(&lost.region) else {
+        return;
+    };
     let workloads = SiteWorkloads::new(blueprint, region, lost, |_| true);
     let commands = workloads.stop_commands();
     if commands.is_empty() {
@@ -81,22 +102,50 @@ fn stop_workloads(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
         )
         .note("Pods get their grace period to end. Runs of jobs that have not succeeded are deleted.")
         .after([workloads.check_stopped(blueprint.spec.metadata.epoch)])
-        .superseded_by([if script.intent.rebuilds_in_place() { StepKind::NewBase } else { StepKind::FenceEnd }])
+        .superseded_by([if script.intent.rebuilds_in_place() {
+            StepKind::NewBase
+        } else {
+            StepKind::FenceEnd
+        }])
         .cause("A GitOps tool or another controller may start them again. Stop that, or cut the region off.");
-    step.actions.extend(script.suspend_command(lost, true).into_iter().chain(commands).map(StepAction::Try));
-    let step = workloads.start_commands().into_iter().fold(step, RecoveryStep::with_undo);
-    script.add_step(RecoveryStep { again: RepeatPolicy::Always, ..step.non_blocking() });
+    step.actions.extend(
+        script
+            .suspend_command(lost, true)
+            .into_iter()
+            .chain(commands)
+            .map(StepAction::Try),
+    );
+    let step = workloads
+        .start_commands()
+        .into_iter()
+        .fold(step, RecoveryStep::with_undo);
+    script.add_step(RecoveryStep {
+        again: RepeatPolicy::Always,
+        ..step.non_blocking()
+    });
 }
 
 /// Puts the stopped region into git. That cannot come before the promotion, because the stage also changes the roles.
 pub(super) fn publish_fence(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
-    let Some(tool) = script.blueprint.spec.operations.gitops.as_ref().filter(|_| lost.on_kubernetes) else { return };
+    let Some(tool) = script
+        .blueprint
+        .spec
+        .operations
+        .gitops
+        .as_ref()
+        .filter(|_| lost.on_kubernetes)
+    else {
+        return;
+    };
     let region = &lost.region;
     let stage = script.first_stage();
     let step = script
         .manual_step(
             StepKind::GitFence,
-            format!("Merge the tree {}/ into your repository to keep {region} stopped", stage.name()),
+            format!(
+                "Merge the tree {}/ into your repository to keep {region} stopped",
+                stage.name()
+            ),
         )
         .note(format!(
             "Do it now. Until the repository has {}/{region}/kubernetes, the GitOps tool there runs the previous tree \
@@ -125,10 +174,17 @@ pub(super) fn lift_fence(
         return apply;
     }
     script.add_step(apply.with_estimate(times::pod_start_time(1)));
-    let step = RecoveryStep::new(StepKind::FenceLift, format!("Start the stopped workloads of {} again", site.region))
-        .at_site(site)
-        .note("An autoscaler does not start a workload that has no pods.")
-        .after([workloads.check_started()]);
+    let step = RecoveryStep::new(
+        StepKind::FenceLift,
+        format!("Start the stopped workloads of {} again", site.region),
+    )
+    .at_site(site)
+    .note("An autoscaler does not start a workload that has no pods.")
+    .after([workloads.check_started()]);
     let actions = commands.into_iter().map(StepAction::Run).collect();
-    RecoveryStep { actions, progress: site.diagnostic_commands(), ..step }
+    RecoveryStep {
+        actions,
+        progress: site.diagnostic_commands(),
+        ..step
+    }
 }

@@ -49,7 +49,9 @@ impl ForecastFigure {
     /// The value beside its target.
     pub(crate) fn describe(&self) -> String {
         let value = self.value();
-        let target = self.target.map_or_else(|| "none".to_owned(), |seconds| Duration::from_secs(seconds).human());
+        let target = self
+            .target
+            .map_or_else(|| "none".to_owned(), |seconds| Duration::from_secs(seconds).human());
         match (&self.reason, self.misses_target) {
             (Some(reason), true) => format!("{value}, because {reason}; it MISSES the target of {target}"),
             (Some(reason), false) if self.target.is_none() => format!("{value}, because {reason}"),

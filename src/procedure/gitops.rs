@@ -30,8 +30,14 @@ pub(super) fn add_suspend_steps(script: &mut ProcedureBuilder<'_>) {
                     Some(_) => "If the tool's object is gone, create it suspended.",
                     None => "If the tool ran in the lost region, make sure that it stays off, and approve.",
                 };
-                let mut step = step.with_command(hold.command(true)).after([hold.check_held()]).cause(advice);
-                if script.find_site(SiteRole::Lost).is_some_and(|lost| lost.context == hold.hub.context) {
+                let mut step = step
+                    .with_command(hold.command(true))
+                    .after([hold.check_held()])
+                    .cause(advice);
+                if script
+                    .find_site(SiteRole::Lost)
+                    .is_some_and(|lost| lost.context == hold.hub.context)
+                {
                     step = step.note("The tool runs in the lost region, so expect this step to need your approval.");
                 }
                 match hold.check_preserved() {
@@ -53,12 +59,17 @@ pub(super) fn add_suspend_steps(script: &mut ProcedureBuilder<'_>) {
                 let step = step.cause(
                     "Suspend the tool yourself and approve. If you set operations.gitops, hagen suspends it for you.",
                 );
-                RecoveryStep { strict: true, ..step.after([free.check_once().overrulable().required_in_dry_run()]) }
+                RecoveryStep {
+                    strict: true,
+                    ..step.after([free.check_once().overrulable().required_in_dry_run()])
+                }
             }
         };
         // A failover does not wait for a third region.
-        script
-            .add_step(RecoveryStep { blocks: site.part == SiteRole::Primary || script.intent.lost.is_none(), ..step });
+        script.add_step(RecoveryStep {
+            blocks: site.part == SiteRole::Primary || script.intent.lost.is_none(),
+            ..step
+        });
     }
 }
 
@@ -67,8 +78,13 @@ pub(crate) fn check_merged(gitops: &GitOps, stage: RecoveryStage) -> [StepCheck;
     let branch = &gitops.branch;
     let path = &gitops.path;
     let name = stage.name();
-    let fetch =
-        CommandCall::new(&["git", "fetch", "--quiet", "origin", &format!("+{branch}:refs/remotes/origin/{branch}")]);
+    let fetch = CommandCall::new(&[
+        "git",
+        "fetch",
+        "--quiet",
+        "origin",
+        &format!("+{branch}:refs/remotes/origin/{branch}"),
+    ]);
     let same = CommandCall::new(&["git", "rev-parse", &format!("origin/{branch}:{path}/hagen.lock.json")])
         .into_check(
             Expect::Same,
@@ -76,9 +92,16 @@ pub(crate) fn check_merged(gitops: &GitOps, stage: RecoveryStage) -> [StepCheck;
                 "{path} on origin/{branch} holds the tree of the stage \"{name}\", so both commands print the same"
             ),
         )
-        .compared_with(CommandCall::new(&["git", "hash-object", &format!("{name}/hagen.lock.json")]));
+        .compared_with(CommandCall::new(&[
+            "git",
+            "hash-object",
+            &format!("{name}/hagen.lock.json"),
+        ]));
     [
-        fetch.with_timeout(120).into_check(Expect::Succeeds, "the repository answers").check_once(),
+        fetch
+            .with_timeout(120)
+            .into_check(Expect::Succeeds, "the repository answers")
+            .check_once(),
         same.check_once().overrulable(),
     ]
 }
@@ -86,16 +109,32 @@ pub(crate) fn check_merged(gitops: &GitOps, stage: RecoveryStage) -> [StepCheck;
 /// Makes the last stage the blueprint of the repository, and resumes the tool.
 pub(super) fn add_resume_steps(script: &mut ProcedureBuilder<'_>, stage: RecoveryStage) {
     let name = stage.name();
-    let merge =
-        script.manual_step(StepKind::GitMerge, format!("Add overlays/{name}.yaml to your blueprint")).note(format!(
+    let merge = script
+        .manual_step(
+            StepKind::GitMerge,
+            format!("Add overlays/{name}.yaml to your blueprint"),
+        )
+        .note(format!(
             "The plan's overlays/{name}.yaml describes the system as it is after this recovery. Copy it to your \
              blueprint's overlays, render and commit, because the clusters now refuse the previous tree. Then plan \
              again for the loss of each region."
         ));
-    let Some(gitops) = &script.blueprint.spec.operations.gitops else { return script.add_step(merge) };
-    script.add_step(merge.with_action(StepAction::Publish(stage)).after(check_merged(gitops, stage)));
-    for site in script.kubernetes_sites().into_iter().filter(|site| site.part != SiteRole::Lost) {
-        let Some(hold) = script.gitops_hold(&site) else { continue };
+    let Some(gitops) = &script.blueprint.spec.operations.gitops else {
+        return script.add_step(merge);
+    };
+    script.add_step(
+        merge
+            .with_action(StepAction::Publish(stage))
+            .after(check_merged(gitops, stage)),
+    );
+    for site in script
+        .kubernetes_sites()
+        .into_iter()
+        .filter(|site| site.part != SiteRole::Lost)
+    {
+        let Some(hold) = script.gitops_hold(&site) else {
+            continue;
+        };
         let applied = script.stage_objects(&site, stage, None).check_applied().overrulable();
         let step = RecoveryStep::new(
             site.step_id(StepKind::GitopsRelease),
@@ -103,7 +142,10 @@ pub(super) fn add_resume_steps(script: &mut ProcedureBuilder<'_>, stage: Recover
         );
         let step = step.note("The tool will undo what people have changed in the cluster and not in git.");
         script.add_step(
-            step.at_site(&site).before([applied]).with_command(hold.command(false)).after([hold.check_resumed()]),
+            step.at_site(&site)
+                .before([applied])
+                .with_command(hold.command(false))
+                .after([hold.check_resumed()]),
         );
     }
 }

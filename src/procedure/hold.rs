@@ -24,13 +24,28 @@ impl GitOpsHold {
             GitOpsTool::Flux => ("kustomizations.kustomize.toolkit.fluxcd.io", "flux-system"),
         };
         let context = gitops.kube_context.as_ref().unwrap_or(&site.context).clone();
-        let namespace = gitops.namespace.as_ref().map_or(namespace, |name| name.as_str()).to_owned();
+        let namespace = gitops
+            .namespace
+            .as_ref()
+            .map_or(namespace, |name| name.as_str())
+            .to_owned();
         let object = format!("{kind}/{}", gitops.name.replace("{region}", &site.region));
-        Self { tool: gitops.tool, hub: RecoverySite { context, namespace, ..site.clone() }, object }
+        Self {
+            tool: gitops.tool,
+            hub: RecoverySite {
+                context,
+                namespace,
+                ..site.clone()
+            },
+            object,
+        }
     }
 
     fn kubectl(&self, verb: &str, flags: &[&str]) -> CommandCall {
-        self.hub.kubectl(&[verb, &self.object]).with_args(flags).with_timeout(10)
+        self.hub
+            .kubectl(&[verb, &self.object])
+            .with_args(flags)
+            .with_timeout(10)
     }
 
     /// Suspends or resumes the tool.
@@ -44,7 +59,14 @@ impl GitOpsHold {
             }),
         };
         // Flux removes what kubectl's own field managers have set.
-        self.kubectl("patch", &["--field-manager=hagen-recover", "--type=merge", &format!("--patch={patch}")])
+        self.kubectl(
+            "patch",
+            &[
+                "--field-manager=hagen-recover",
+                "--type=merge",
+                &format!("--patch={patch}"),
+            ],
+        )
     }
 
     /// Prints `true` if the tool is suspended.
@@ -58,19 +80,30 @@ impl GitOpsHold {
 
     pub(super) fn check_held(&self) -> StepCheck {
         let description = "the GitOps tool is suspended, and the command prints true";
-        self.query().into_check(Expect::Prints("true".into()), description).check_once().overrulable()
+        self.query()
+            .into_check(Expect::Prints("true".into()), description)
+            .check_once()
+            .overrulable()
     }
 
     pub(super) fn check_resumed(&self) -> StepCheck {
-        self.query().into_check(Expect::PrintsNot("true".into()), "the GitOps tool is not suspended").check_once()
+        self.query()
+            .into_check(Expect::PrintsNot("true".into()), "the GitOps tool is not suspended")
+            .check_once()
     }
 
     /// An ApplicationSet removes every annotation of its Applications that it is not told to keep.
     pub(super) fn check_preserved(&self) -> Option<StepCheck> {
         let owner = r#"--output=jsonpath={.metadata.ownerReferences[?(@.kind=="ApplicationSet")].name}"#;
         let kept = jsonpath_per_item("{.metadata.name} {.spec.preservedFields.annotations[*]}");
-        let sets = self.hub.kubectl(&["get", "applicationsets.argoproj.io", &kept]).with_timeout(10);
-        let description = format!("no ApplicationSet would undo the pause of deployments to {}", self.hub.region);
+        let sets = self
+            .hub
+            .kubectl(&["get", "applicationsets.argoproj.io", &kept])
+            .with_timeout(10);
+        let description = format!(
+            "no ApplicationSet would undo the pause of deployments to {}",
+            self.hub.region
+        );
         let check = sets.into_check(Expect::Preserves(SKIP_RECONCILE.to_owned()), description);
         match self.tool {
             GitOpsTool::ArgoCd => Some(check.compared_with(self.kubectl("get", &[owner]))),

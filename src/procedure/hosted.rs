@@ -17,12 +17,20 @@ use crate::plan::exports::{self, ExportSubject, ScheduledExport};
 
 /// Whether the recovery replaces the Supabase project. A drill of that works on a copy and stops nothing.
 pub(crate) fn replaces_project(blueprint: &Blueprint) -> bool {
-    let project = blueprint.spec.platform.supabase.as_ref().filter(|_| blueprint.is_all_hosted());
+    let project = blueprint
+        .spec
+        .platform
+        .supabase
+        .as_ref()
+        .filter(|_| blueprint.is_all_hosted());
     project.is_some_and(|project| blueprint.primary().is_called(&project.region))
 }
 
 pub(crate) fn creation_line(blueprint: &Blueprint, region: &str) -> String {
-    format!("supabase projects create {} --org-id ORGANIZATION --region {region}", blueprint.name)
+    format!(
+        "supabase projects create {} --org-id ORGANIZATION --region {region}",
+        blueprint.name
+    )
 }
 
 /// The shell lines that load an export into the new project.
@@ -30,7 +38,9 @@ pub(crate) fn restore_lines(export: &ScheduledExport<'_>, region: &str) -> Vec<S
     let script = export.script_path();
     match export.subject {
         ExportSubject::Database(..) => vec![format!("{script} list"), format!("{script} restore")],
-        ExportSubject::Objects(..) => vec![format!("SUPABASE_PROJECT=NEW SUPABASE_REGION={region} {script} restore")],
+        ExportSubject::Objects(..) => vec![format!(
+            "SUPABASE_PROJECT=NEW SUPABASE_REGION={region} {script} restore"
+        )],
         ExportSubject::Secrets => Vec::new(),
     }
 }
@@ -38,31 +48,60 @@ pub(crate) fn restore_lines(export: &ScheduledExport<'_>, region: &str) -> Vec<S
 /// A URL that the site on Vercel answers.
 pub(crate) fn health_url(blueprint: &Blueprint) -> Option<String> {
     let (_, service) = blueprint.on_vercel()?;
-    let path = service.spec.probes.readiness.as_ref().and_then(|probe| probe.http.as_ref());
-    Some(format!("https://{}{}", service.host.as_ref()?, path.map_or("/", |path| path.as_str())))
+    let path = service
+        .spec
+        .probes
+        .readiness
+        .as_ref()
+        .and_then(|probe| probe.http.as_ref());
+    Some(format!(
+        "https://{}{}",
+        service.host.as_ref()?,
+        path.map_or("/", |path| path.as_str())
+    ))
 }
 
 /// The reference of the project's database, or nothing.
 fn database_item(blueprint: &Blueprint) -> String {
-    blueprint.supabase_database().map(|cluster| ItemRef::Postgres(&cluster.name).to_string()).unwrap_or_default()
+    blueprint
+        .supabase_database()
+        .map(|cluster| ItemRef::Postgres(&cluster.name).to_string())
+        .unwrap_or_default()
 }
 
 /// The switches that are on while the database is replaced.
 fn maintenance_switches(blueprint: &Blueprint) -> Vec<(&Name, &Switch)> {
     let item = database_item(blueprint);
     let applies = replaces_project(blueprint);
-    blueprint.spec.switches.iter().filter(|(_, it)| applies && it.during.iter().any(|to| to.as_str() == item)).collect()
+    blueprint
+        .spec
+        .switches
+        .iter()
+        .filter(|(_, it)| applies && it.during.iter().any(|to| to.as_str() == item))
+        .collect()
 }
 
 /// There is no stage that would give the services the replica of a lost bucket.
 fn switch_buckets(script: &mut ProcedureBuilder<'_>) {
     let blueprint = script.blueprint;
     let lost = script.blueprint.primary();
-    for (name, bucket) in blueprint.spec.storage.iter().filter(|(_, it)| lost.is_called(it.home_region(blueprint))) {
-        let Some(replica) = &bucket.replica_bucket else { continue };
+    for (name, bucket) in blueprint
+        .spec
+        .storage
+        .iter()
+        .filter(|(_, it)| lost.is_called(it.home_region(blueprint)))
+    {
+        let Some(replica) = &bucket.replica_bucket else {
+            continue;
+        };
         let step = script
-            .manual_step(StepKind::Bucket.qualified(name), format!("Give the services the bucket {replica}"))
-            .note(format!("Change their variables before you deploy. See runbooks/bucket-{name}.md."));
+            .manual_step(
+                StepKind::Bucket.qualified(name),
+                format!("Give the services the bucket {replica}"),
+            )
+            .note(format!(
+                "Change their variables before you deploy. See runbooks/bucket-{name}.md."
+            ));
         script.add_step(step.non_blocking());
     }
 }
@@ -73,10 +112,18 @@ fn section_note(number: u8) -> String {
 
 pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     let blueprint = script.blueprint;
-    let Some(lost) = script.find_site(SiteRole::Lost) else { return };
-    let Some(new) = script.find_site(SiteRole::New) else { return };
+    let Some(lost) = script.find_site(SiteRole::Lost) else {
+        return;
+    };
+    let Some(new) = script.find_site(SiteRole::New) else {
+        return;
+    };
     // Without a reserve or --as, people choose.
-    let region = if script.intent.rebuilds_in_place() { "REGION" } else { &new.region };
+    let region = if script.intent.rebuilds_in_place() {
+        "REGION"
+    } else {
+        &new.region
+    };
     script.add_step(script.loss_decision(&lost.region).note(
         "hagen cannot check whether the region is down: read the providers' status pages. If the region will be back \
          in time, waiting loses no data.",
@@ -95,21 +142,28 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     switch_buckets(script);
     script.add_step(repoint_step(script));
     own::add_steps(script, OwnPhase::Dns);
-    traffic::smoke_tests(script, &new).into_iter().for_each(|test| script.add_step(test));
+    traffic::smoke_tests(script, &new)
+        .into_iter()
+        .for_each(|test| script.add_step(test));
     admit_clients(script);
     declared::add_protection(script);
     own::add_steps(script, OwnPhase::Finish);
     if !replaces_project(blueprint) {
         return drill::add_result(script);
     }
-    let protect = script.manual_step(StepKind::ProjectProtect, "Back up and watch the new project").note(
-        "Give the new project's secrets to your backup jobs and your monitoring. If the old project returns, keep \
+    let protect = script
+        .manual_step(StepKind::ProjectProtect, "Back up and watch the new project")
+        .note(
+            "Give the new project's secrets to your backup jobs and your monitoring. If the old project returns, keep \
          clients away.",
-    );
+        );
     script.add_step(protect.note(section_note(5)).with_mark(Mark::Redundant));
     // Everything but the copy concerns production.
-    for (_, step) in
-        script.steps.iter_mut().enumerate().filter(|(at, step)| !copy.contains(at) && step.mode == Mode::Always)
+    for (_, step) in script
+        .steps
+        .iter_mut()
+        .enumerate()
+        .filter(|(at, step)| !copy.contains(at) && step.mode == Mode::Always)
     {
         step.mode = Mode::Incident;
     }
@@ -117,7 +171,10 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     let delete = script
         .manual_step(StepKind::ProjectDelete, "Delete the project that this drill created")
         .note("Until you delete it, only read from it, because its webhooks call the real receivers.");
-    script.add_step(RecoveryStep { mode: Mode::Drill, ..delete });
+    script.add_step(RecoveryStep {
+        mode: Mode::Drill,
+        ..delete
+    });
 }
 
 fn turn_switches_on(script: &mut ProcedureBuilder<'_>) {
@@ -132,14 +189,21 @@ fn turn_switches_on(script: &mut ProcedureBuilder<'_>) {
         if switch.takes.is_some() {
             step = step.with_estimate(Estimate::from_field(switch.takes, &path!["switches", name, "takes"]));
         }
-        script.add_step(RecoveryStep { undo: Some(bash(&switch.off)), ..step.non_blocking() });
+        script.add_step(RecoveryStep {
+            undo: Some(bash(&switch.off)),
+            ..step.non_blocking()
+        });
     }
 }
 
 fn copy_project(script: &mut ProcedureBuilder<'_>, region: &str) {
     let blueprint = script.blueprint;
     let mut all = exports::all_exports(script.blueprint);
-    all.retain(|export| backup_locations(&blueprint.spec, export.to).iter().any(|it| !it.is_in(blueprint.primary())));
+    all.retain(|export| {
+        backup_locations(&blueprint.spec, export.to)
+            .iter()
+            .any(|it| !it.is_in(blueprint.primary()))
+    });
     let create = script
         .manual_step(StepKind::ProjectCreate, "Create an empty Supabase project")
         .note("Choose the compute, the disk and the extensions of the old one. Its reference is NEW in later steps.")
@@ -147,8 +211,14 @@ fn copy_project(script: &mut ProcedureBuilder<'_>, region: &str) {
         .by_hand(vec![creation_line(blueprint, region)]);
     script.add_step(create.with_estimate(NEW_DATABASE.to_term(blueprint, &database_item(blueprint)).into()));
     if let Some(cluster) = blueprint.supabase_database() {
-        let step = script.manual_step(StepKind::ProjectLoad, format!("Load the data of PostgreSQL {}", cluster.name));
-        let step = match all.iter().find(|export| matches!(export.subject, ExportSubject::Database(..))) {
+        let step = script.manual_step(
+            StepKind::ProjectLoad,
+            format!("Load the data of PostgreSQL {}", cluster.name),
+        );
+        let step = match all
+            .iter()
+            .find(|export| matches!(export.subject, ExportSubject::Database(..)))
+        {
             Some(export) => step
                 .note("Export the URL of the new project's session pooler as TARGET_URL.")
                 .note("Expect \"restored\". Give the time in that line as your reason: later writes are lost.")
@@ -160,7 +230,10 @@ fn copy_project(script: &mut ProcedureBuilder<'_>, region: &str) {
         // A drill ends here, so this is its result.
         script.add_step(step.with_mark(Mark::Serves));
     }
-    for export in all.iter().filter(|export| matches!(export.subject, ExportSubject::Objects(..))) {
+    for export in all
+        .iter()
+        .filter(|export| matches!(export.subject, ExportSubject::Objects(..)))
+    {
         let name = &export.item;
         let step = script
             .manual_step(StepKind::Bucket.qualified(name), format!("Load {}", export.title()))
@@ -181,29 +254,46 @@ fn repoint_step(script: &ProcedureBuilder<'_>) -> RecoveryStep {
             )
             .note("Follow sections 3 and 4 of runbooks/supabase-lost.md. Users must sign in again.")
             .note("That changes the blueprint, so from here on run this plan with --keep-plan.");
-        RecoveryStep { irreversible: true, ..step.with_mark(Mark::Writes) }
+        RecoveryStep {
+            irreversible: true,
+            ..step.with_mark(Mark::Writes)
+        }
     } else {
         let how = match blueprint.on_vercel() {
             Some(_) => "Follow \"Vercel is down\" in runbooks/vercel.md.",
             None => "The Supabase project is in another region. If it fails too, follow runbooks/supabase.md.",
         };
-        let step = script.manual_step(StepKind::FunctionsMove, "Make the functions run outside the lost region");
+        let step = script.manual_step(
+            StepKind::FunctionsMove,
+            "Make the functions run outside the lost region",
+        );
         step.note(how).with_mark(Mark::Serves)
     };
     step.with_estimate(REPOINT.to_term(blueprint, &database_item(blueprint)).into())
 }
 
 fn admit_clients(script: &mut ProcedureBuilder<'_>) {
-    let lines: Vec<String> = maintenance_switches(script.blueprint).iter().map(|(_, it)| it.off.clone()).collect();
+    let lines: Vec<String> = maintenance_switches(script.blueprint)
+        .iter()
+        .map(|(_, it)| it.off.clone())
+        .collect();
     if !lines.is_empty() {
         // The check of a switch also fails when it cannot ask, so it does not show that the switch is off.
-        let step = script.manual_step(StepKind::SwitchOff, "Turn the switches off").by_hand(lines);
-        script.add_step(step.with_estimate(script.constant_time(INTERVENTION)).with_mark(Mark::Serves));
+        let step = script
+            .manual_step(StepKind::SwitchOff, "Turn the switches off")
+            .by_hand(lines);
+        script.add_step(
+            step.with_estimate(script.constant_time(INTERVENTION))
+                .with_mark(Mark::Serves),
+        );
     }
     if let Some(url) = health_url(script.blueprint) {
         let request = CommandCall::curl(10, &["--output", "/dev/null", &url]);
         let step = RecoveryStep::new(StepKind::EdgeAnswers, "Check that the site answers")
-            .after([request.into_check(Expect::Succeeds, format!("{url} answers")).check_once().overrulable()])
+            .after([request
+                .into_check(Expect::Succeeds, format!("{url} answers"))
+                .check_once()
+                .overrulable()])
             .cause("A deployment keeps its old variables and its region until you redeploy: runbooks/vercel.md.");
         script.add_step(step.with_mark(Mark::Serves));
     }

@@ -21,18 +21,28 @@ pub(crate) struct Intent {
 
 impl Intent {
     pub(crate) fn for_restore(blueprint: &Blueprint, target: RestoreTarget) -> Self {
-        Self { lost: None, to: Some(blueprint.primary().name.clone()), new: None, restore: Some(target) }
+        Self {
+            lost: None,
+            to: Some(blueprint.primary().name.clone()),
+            new: None,
+            restore: Some(target),
+        }
     }
 
     /// Whether the lost region is built again under its own name.
     pub(crate) fn rebuilds_in_place(&self) -> bool {
-        self.new.as_ref().is_some_and(|new| self.lost.as_ref() == Some(&new.name))
+        self.new
+            .as_ref()
+            .is_some_and(|new| self.lost.as_ref() == Some(&new.name))
     }
 
     /// Whether the new region has the name of one that is lost, now or since an earlier recovery.
     pub(crate) fn reuses_name(&self, blueprint: &Blueprint) -> bool {
         self.rebuilds_in_place()
-            || self.new.as_ref().is_some_and(|new| blueprint.spec.lost_regions.contains_key(&new.name))
+            || self
+                .new
+                .as_ref()
+                .is_some_and(|new| blueprint.spec.lost_regions.contains_key(&new.name))
     }
 
     /// The region that is primary after a loss: the primary if it lives, or else the one with most databases.
@@ -90,7 +100,15 @@ impl NewRegion {
 
     /// The region that pages and derived times assume: the first reserve, or a placeholder.
     pub(crate) fn default_for(blueprint: &Blueprint) -> Self {
-        Self::from_name(blueprint, blueprint.spec.reserve_regions.keys().next().map_or("NEW", String::as_str))
+        Self::from_name(
+            blueprint,
+            blueprint
+                .spec
+                .reserve_regions
+                .keys()
+                .next()
+                .map_or("NEW", String::as_str),
+        )
     }
 }
 

@@ -114,7 +114,10 @@ impl Procedure {
             rpo: targets.rpo.map(|time| time.secs()),
             notice,
             heals_itself: cloud_run::heals_itself(&script) && !declared::awaits_people(&script),
-            missing: briefing::project_warning(&script).into_iter().chain(guided::context_warning(&script)).collect(),
+            missing: briefing::project_warning(&script)
+                .into_iter()
+                .chain(guided::context_warning(&script))
+                .collect(),
             forecast: None,
             gitops: blueprint.spec.operations.gitops.clone(),
             credentials: [credentials::credential_checks(&script), own::program_checks(&script)].concat(),
@@ -159,7 +162,11 @@ impl Procedure {
     /// The expected time of an incident, step by step. A saved procedure has lost its derivations.
     pub(crate) fn derivation(&self, marks: &[Mark]) -> Option<Derivation> {
         let (before, steps) = self.steps_until(marks, false)?;
-        Some(steps.iter().fold(before.derivation, |sum, step| sum.then(step.to_term())))
+        Some(
+            steps
+                .iter()
+                .fold(before.derivation, |sum, step| sum.then(step.to_term())),
+        )
     }
 
     /// The time before the first step of the outage, and the steps up to the last one with one of these marks.
@@ -167,8 +174,13 @@ impl Procedure {
         let is_needed = |step: &RecoveryStep| {
             step.people.is_some() && self.steps.iter().any(|later| later.needs.contains(&step.id))
         };
-        let steps: Vec<&RecoveryStep> = self.steps_of(is_drill).filter(|step| step.blocks || is_needed(step)).collect();
-        let last = steps.iter().rposition(|step| step.mark.is_some_and(|mark| marks.contains(&mark)))?;
+        let steps: Vec<&RecoveryStep> = self
+            .steps_of(is_drill)
+            .filter(|step| step.blocks || is_needed(step))
+            .collect();
+        let last = steps
+            .iter()
+            .rposition(|step| step.mark.is_some_and(|mark| marks.contains(&mark)))?;
         let stops = steps.iter().position(|step| step.mark == Some(Mark::Stops));
         let stops_itself = self.intent.restore.is_none() && (is_drill || self.intent.lost.is_none());
         let (first, before) = match stops.filter(|_| stops_itself) {
@@ -180,7 +192,9 @@ impl Procedure {
         // People restore the volumes side by side, so only the slowest one adds to the outage.
         let is_volume = |step: &RecoveryStep| step.id.kind() == Some(StepKind::VolumeRestore);
         let volumes = steps.iter().copied().filter(|step| is_volume(step));
-        let slowest = volumes.max_by_key(|step| step.expected.seconds.unwrap_or(u64::MAX)).map(|step| &step.id);
+        let slowest = volumes
+            .max_by_key(|step| step.expected.seconds.unwrap_or(u64::MAX))
+            .map(|step| &step.id);
         steps.retain(|step| !is_volume(step) || Some(&step.id) == slowest);
         Some((before, steps))
     }

@@ -26,22 +26,34 @@ struct StepRegions {
 impl StepRegions {
     fn find(script: &ProcedureBuilder<'_>) -> Option<Self> {
         // In a planned move, the former primary region is the first of the living ones.
-        let from = script.find_site(SiteRole::Lost).or_else(|| script.find_site(SiteRole::Living))?;
+        let from = script
+            .find_site(SiteRole::Lost)
+            .or_else(|| script.find_site(SiteRole::Living))?;
         let new = script.find_site(SiteRole::New);
         let to = script.find_site(SiteRole::Primary).or_else(|| new.clone())?;
-        Some(Self { from, new: new.unwrap_or_else(|| to.clone()), to })
+        Some(Self {
+            from,
+            new: new.unwrap_or_else(|| to.clone()),
+            to,
+        })
     }
 
     /// One for each time that a step runs. A move to a reserve on Cloud Run leaves every running region.
     fn list(script: &ProcedureBuilder<'_>, phase: OwnPhase) -> Vec<Self> {
         let blueprint = script.blueprint;
-        let Some(regions) = Self::find(script) else { return Vec::new() };
+        let Some(regions) = Self::find(script) else {
+            return Vec::new();
+        };
         if !blueprint.spec.is_serverless() || script.intent.to.is_some() {
             return vec![regions];
         }
         let is_left = |region: &&Region| region.is_primary() || matches!(phase, OwnPhase::Fence | OwnPhase::Dns);
         let leave = |region: &Region| Self {
-            from: RecoverySite { region: region.name.clone(), context: region.name.clone(), ..regions.from.clone() },
+            from: RecoverySite {
+                region: region.name.clone(),
+                context: region.name.clone(),
+                ..regions.from.clone()
+            },
             ..regions.clone()
         };
         blueprint.regions.iter().filter(is_left).map(leave).collect()
@@ -60,7 +72,10 @@ impl StepRegions {
         let mut parts = word.split('{');
         let mut text = parts.next().unwrap_or_default().to_owned();
         for part in parts {
-            match values.iter().find_map(|(name, value)| Some((value.as_str(), part.strip_prefix(name)?))) {
+            match values
+                .iter()
+                .find_map(|(name, value)| Some((value.as_str(), part.strip_prefix(name)?)))
+            {
                 // `${to}` is a variable of the user's shell.
                 Some((value, rest)) if !text.ends_with('$') => text.extend([value, rest]),
                 _ => text.extend(["{", part]),
@@ -76,11 +91,25 @@ impl StepRegions {
 }
 
 pub(super) fn has_steps(script: &ProcedureBuilder<'_>, phase: OwnPhase) -> bool {
-    script.blueprint.spec.operations.recovery.steps.iter().any(|step| step.phase == phase)
+    script
+        .blueprint
+        .spec
+        .operations
+        .recovery
+        .steps
+        .iter()
+        .any(|step| step.phase == phase)
 }
 
 pub(super) fn fence_ids(script: &ProcedureBuilder<'_>) -> Vec<StepId> {
-    let fences = script.blueprint.spec.operations.recovery.steps.iter().filter(|step| step.phase == OwnPhase::Fence);
+    let fences = script
+        .blueprint
+        .spec
+        .operations
+        .recovery
+        .steps
+        .iter()
+        .filter(|step| step.phase == OwnPhase::Fence);
     fences.map(|step| StepKind::FenceOwn.qualified(&step.name)).collect()
 }
 
@@ -88,11 +117,22 @@ pub(super) fn fence_ids(script: &ProcedureBuilder<'_>) -> Vec<StepId> {
 pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, phase: OwnPhase) {
     let blueprint = script.blueprint;
     let all = StepRegions::list(script, phase);
-    for (index, own) in blueprint.spec.operations.recovery.steps.iter().enumerate().filter(|it| it.1.phase == phase) {
+    for (index, own) in blueprint
+        .spec
+        .operations
+        .recovery
+        .steps
+        .iter()
+        .enumerate()
+        .filter(|it| it.1.phase == phase)
+    {
         let field = path!["operations", "recovery", "steps"].index(index).key("timeout");
         for regions in &all {
-            let name =
-                if all.len() > 1 { format!("{}.{}", own.name, regions.from.region) } else { own.name.to_string() };
+            let name = if all.len() > 1 {
+                format!("{}.{}", own.name, regions.from.region)
+            } else {
+                own.name.to_string()
+            };
             let step = own_step(script, own, &name, regions);
             script.add_step(step.with_estimate(Estimate::from_field(Some(own.timeout), &field)));
             // Other steps get twice their expected time. This limit is the user's.
@@ -113,14 +153,19 @@ pub(super) fn add_promotions(script: &mut ProcedureBuilder<'_>) {
         None => (OwnPhase::Demote, "demote"),
     };
     if !has_steps(script, stop) {
-        let title = format!("Stop the writes to your own stores in {}", script.blueprint.primary().name);
+        let title = format!(
+            "Stop the writes to your own stores in {}",
+            script.blueprint.primary().name
+        );
         let step = script
             .manual_step(StepKind::StoresStop, title)
             .note(
                 "Your steps of the phase promote come next and promote the copies of these stores, and two stores \
                  that both take writes cannot be merged.",
             )
-            .note(format!("A step of the phase {name} in operations.recovery.steps would replace this one."));
+            .note(format!(
+                "A step of the phase {name} in operations.recovery.steps would replace this one."
+            ));
         script.add_step(step.with_estimate(script.constant_time(constants::INTERVENTION)));
     }
     add_steps(script, OwnPhase::Promote);
@@ -135,7 +180,11 @@ fn own_step(script: &ProcedureBuilder<'_>, own: &OwnStep, name: &str, regions: &
         OwnPhase::Demote => (StepKind::Own, Some(Mark::Stops), format!("stops the writes in {from}")),
         OwnPhase::Promote => (StepKind::Own, Some(Mark::Writes), format!("promotes {to}")),
         OwnPhase::Dns => (StepKind::Own, Some(Mark::Serves), format!("sends the clients to {to}")),
-        OwnPhase::Rebuild => (StepKind::Own, Some(Mark::Redundant), format!("prepares {}", regions.new.region)),
+        OwnPhase::Rebuild => (
+            StepKind::Own,
+            Some(Mark::Redundant),
+            format!("prepares {}", regions.new.region),
+        ),
         OwnPhase::Finish => (StepKind::Own, None, "is done".to_owned()),
     };
     let id = kind.qualified(name);
@@ -143,22 +192,40 @@ fn own_step(script: &ProcedureBuilder<'_>, own: &OwnStep, name: &str, regions: &
     let mut step = match regions.command(&own.run, seconds) {
         Some(call) => RecoveryStep::new(id, title)
             .with_action(StepAction::Run(call.clone()))
-            .cause_with_command("The journal keeps none of its output. To see all of it, run the command.", call)
+            .cause_with_command(
+                "The journal keeps none of its output. To see all of it, run the command.",
+                call,
+            )
             .cause("If you do this step in another way, use hagen recover skip. You may then overrule the check."),
         None => script
             .manual_step(id, title)
             .note("This step has no command, so do it by hand. hagen waits until its check passes."),
     };
     if let Some(call) = regions.command(&own.check, seconds.min(CHECK_LIMIT)) {
-        let check = call.clone().into_check(Expect::Passes, format!("the check of {name} ends with status 0"));
+        let check = call
+            .clone()
+            .into_check(Expect::Passes, format!("the check of {name} ends with status 0"));
         // A run that is resumed must not promote behind a fence that was lifted in the meantime.
-        let check = StepCheck { check_once: own.phase != OwnPhase::Fence, ..check.overrulable() };
-        step = step.after([check]).cause_with_command("To see why the check fails, run it.", call);
+        let check = StepCheck {
+            check_once: own.phase != OwnPhase::Fence,
+            ..check.overrulable()
+        };
+        step = step
+            .after([check])
+            .cause_with_command("To see why the check fails, run it.", call);
     }
-    let step = RecoveryStep { mark, undo: regions.command(&own.undo, seconds), ..step };
+    let step = RecoveryStep {
+        mark,
+        undo: regions.command(&own.undo, seconds),
+        ..step
+    };
     match own.phase {
         OwnPhase::Fence => step.superseded_by([StepKind::PgClients, StepKind::NewName, StepKind::FenceEnd]),
-        OwnPhase::Promote => RecoveryStep { again: RepeatPolicy::Once, irreversible: true, ..step },
+        OwnPhase::Promote => RecoveryStep {
+            again: RepeatPolicy::Once,
+            irreversible: true,
+            ..step
+        },
         OwnPhase::Finish => step.non_blocking(),
         OwnPhase::Demote | OwnPhase::Dns | OwnPhase::Rebuild => step,
     }
@@ -183,16 +250,26 @@ fn started_programs(call: &CommandCall) -> impl Iterator<Item = &str> {
         }
         _ => None,
     };
-    call.words.first().map(String::as_str).into_iter().chain(inner.filter(is_plain))
+    call.words
+        .first()
+        .map(String::as_str)
+        .into_iter()
+        .chain(inner.filter(is_plain))
 }
 
 /// A dry run cannot try the team's commands, so it makes sure that their programs exist.
 pub(super) fn program_checks(script: &ProcedureBuilder<'_>) -> Vec<StepCheck> {
-    let calls = script.steps.iter().flat_map(RecoveryStep::calls).filter(|call| call.beside_blueprint);
+    let calls = script
+        .steps
+        .iter()
+        .flat_map(RecoveryStep::calls)
+        .filter(|call| call.beside_blueprint);
     let programs: BTreeSet<&str> = calls.flat_map(started_programs).collect();
     let check = |program: &str| {
-        CommandCall::of_user(&["sh", "-c", START_TEST, "sh", program])
-            .into_check(Expect::Prints("executable".to_owned()), format!("your program {program} can be started"))
+        CommandCall::of_user(&["sh", "-c", START_TEST, "sh", program]).into_check(
+            Expect::Prints("executable".to_owned()),
+            format!("your program {program} can be started"),
+        )
     };
     programs.into_iter().map(check).collect()
 }

@@ -23,7 +23,10 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
         return;
     };
     let clusters = script.standby_clusters(&site);
-    let pairs: Vec<_> = clusters.iter().map(|c| (script.database(c, &home), script.database(c, &site))).collect();
+    let pairs: Vec<_> = clusters
+        .iter()
+        .map(|c| (script.database(c, &home), script.database(c, &site)))
+        .collect();
     for &(old, new) in &pairs {
         let step = RecoveryStep::new(
             new.step_id(StepKind::PgHealthy),
@@ -40,7 +43,10 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     let decide = decide
         .note("Writes fail from the step pg.demote until the pools connect to the new primary. Clients must retry.")
         .note("Tell people about that pause before you approve.");
-    script.add_step(RecoveryStep { confirm: Some(site.region.clone()), ..decide });
+    script.add_step(RecoveryStep {
+        confirm: Some(site.region.clone()),
+        ..decide
+    });
     gitops::add_suspend_steps(script);
     for &(old, new) in &pairs {
         takeover::keep_wal(script, new);
@@ -51,16 +57,19 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     own::add_steps(script, OwnPhase::Demote);
     declared::add_stop(script);
     for &(old, new) in &pairs {
-        let step = RecoveryStep::new(old.step_id(StepKind::PgDemote), format!("Demote {} to a standby", old.title()))
-            .at_site(&home)
-            .note("You can undo this only before the step pg.promote.")
-            .before([new.check_follows(old)])
-            .with_action(StepAction::Try(old.checkpoint_command()))
-            .with_command(old.demote_command(new))
-            .after([old.check_standby(old.member_count())])
-            .after(old.as_cnpg().map(CnpgDatabase::has_token))
-            .with_estimate(times::demotion_time(old.cluster))
-            .superseded_by([new.step_id(StepKind::PgPromote)]);
+        let step = RecoveryStep::new(
+            old.step_id(StepKind::PgDemote),
+            format!("Demote {} to a standby", old.title()),
+        )
+        .at_site(&home)
+        .note("You can undo this only before the step pg.promote.")
+        .before([new.check_follows(old)])
+        .with_action(StepAction::Try(old.checkpoint_command()))
+        .with_command(old.demote_command(new))
+        .after([old.check_standby(old.member_count())])
+        .after(old.as_cnpg().map(CnpgDatabase::has_token))
+        .with_estimate(times::demotion_time(old.cluster))
+        .superseded_by([new.step_id(StepKind::PgPromote)]);
         let step = match old.cluster.runtime() {
             PostgresRuntime::Cnpg => step.cause_with_command(
                 "The operator archives the last WAL before the members start again.",
@@ -72,21 +81,31 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
             ),
         };
         let undo = Some(old.promote_command());
-        script.add_step(RecoveryStep { again: RepeatPolicy::Once, undo: undo.clone(), ..step.with_mark(Mark::Stops) });
-        let step =
-            RecoveryStep::new(new.step_id(StepKind::PgFar), format!("Wait until {} has every write", new.title()))
-                .at_site(&site);
+        script.add_step(RecoveryStep {
+            again: RepeatPolicy::Once,
+            undo: undo.clone(),
+            ..step.with_mark(Mark::Stops)
+        });
+        let step = RecoveryStep::new(
+            new.step_id(StepKind::PgFar),
+            format!("Wait until {} has every write", new.title()),
+        )
+        .at_site(&site);
         let wait = match old.cluster.runtime() {
             PostgresRuntime::Cnpg => times::pod_start_time(1),
             PostgresRuntime::Patroni | PostgresRuntime::External => times::restart_time(old.cluster),
         };
         let step = step.after([new.has_caught_up(old)]).with_estimate(wait);
-        script.add_step(RecoveryStep { undo, ..step.superseded_by([new.step_id(StepKind::PgPromote)]) });
+        script.add_step(RecoveryStep {
+            undo,
+            ..step.superseded_by([new.step_id(StepKind::PgPromote)])
+        });
     }
     // Until here, every database can still go back.
     for &(old, new) in &pairs {
-        let promotion =
-            new.as_cnpg().map_or_else(|| new.promote_command(), |own| own.promotion_after(CnpgDatabase(old)));
+        let promotion = new
+            .as_cnpg()
+            .map_or_else(|| new.promote_command(), |own| own.promotion_after(CnpgDatabase(old)));
         let guards = [old.check_standby(old.member_count()), new.has_caught_up(old)];
         script.add_step(takeover::promotion_step(
             new,
@@ -94,7 +113,11 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
             guards.into_iter().chain(old.as_cnpg().map(CnpgDatabase::has_token)),
         ));
     }
-    for cluster in blueprint.postgres.iter().filter(|cluster| clusters.iter().all(|moved| moved.name != cluster.name)) {
+    for cluster in blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| clusters.iter().all(|moved| moved.name != cluster.name))
+    {
         if super::managed::promote_postgres(script, script.database(cluster, &site)) {
             continue;
         }
@@ -121,7 +144,9 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
 /// Moves the public names, and leaves both regions to the tree again.
 fn finish_move(script: &mut ProcedureBuilder<'_>, site: &RecoverySite, home: &RecoverySite) {
     takeover::start_backups(script, site);
-    traffic::smoke_tests(script, site).into_iter().for_each(|test| script.add_step(test));
+    traffic::smoke_tests(script, site)
+        .into_iter()
+        .for_each(|test| script.add_step(test));
     takeover::public_names(script, site);
     clients::add_steps(script, site);
     if takeover::stops_services_last(script) {
@@ -134,11 +159,18 @@ fn finish_move(script: &mut ProcedureBuilder<'_>, site: &RecoverySite, home: &Re
 
 /// A primary's router drops a leader that stops writing, and with it the last WAL. A standby's router does not.
 fn router_step(script: &ProcedureBuilder<'_>, old: SiteDatabase<'_>, new: SiteDatabase<'_>) -> RecoveryStep {
-    let labels = format!("{}={},{}=router", names::INSTANCE, old.cluster.object(), names::COMPONENT);
+    let labels = format!(
+        "{}={},{}=router",
+        names::INSTANCE,
+        old.cluster.object(),
+        names::COMPONENT
+    );
     let router = script.stage_objects(old.site, RecoveryStage::Moved, Some(&labels));
     // With a later epoch, the router would refuse the deployed tree after an abort.
     let applied = router.change_command(&["--keep-epoch", "--check"]);
-    let applied = applied.into_check(Expect::Applied, "the router has all changes of the stage \"moved\"").check_once();
+    let applied = applied
+        .into_check(Expect::Applied, "the router has all changes of the stage \"moved\"")
+        .check_once();
     let step = RecoveryStep::new(
         old.step_id(StepKind::PgRoute),
         format!("Let the router of {} also route to a standby", old.title()),
@@ -149,8 +181,15 @@ fn router_step(script: &ProcedureBuilder<'_>, old: SiteDatabase<'_>, new: SiteDa
          clients reconnect once.",
     )
     .with_command(router.change_command(&["--keep-epoch"]))
-    .after([applied, old.site.check_available("router", "every router has"), new.check_follows(old)])
+    .after([
+        applied,
+        old.site.check_available("router", "every router has"),
+        new.check_follows(old),
+    ])
     .with_estimate(times::pod_start_time(3))
     .superseded_by([old.step_id(StepKind::PgDemote)]);
-    RecoveryStep { undo: router.undo_command(), ..step }
+    RecoveryStep {
+        undo: router.undo_command(),
+        ..step
+    }
 }

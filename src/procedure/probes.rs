@@ -50,10 +50,20 @@ pub(crate) struct LagMetric {
 
 /// Every copy outside the lost region.
 pub(crate) fn copy_probes(blueprint: &Blueprint, procedure: &Procedure) -> Vec<CopyProbe> {
-    let site = |name: &str| procedure.sites.iter().find(|site| site.region == name && site.part != SiteRole::New);
+    let site = |name: &str| {
+        procedure
+            .sites
+            .iter()
+            .find(|site| site.region == name && site.part != SiteRole::New)
+    };
     let survives = |region: &&Region| !region.is_primary() && procedure.intent.lost.as_ref() != Some(&region.name);
     let mut probes = Vec::new();
-    for region in blueprint.regions.iter().filter(survives).filter(|_| procedure.intent.restore.is_none()) {
+    for region in blueprint
+        .regions
+        .iter()
+        .filter(survives)
+        .filter(|_| procedure.intent.restore.is_none())
+    {
         let mut add = |item: String, source| {
             let target = Item::from_reference(blueprint, &item)
                 .and_then(|found| targets::rpo(blueprint, &found, Some(Scenario::RegionLoss)));
@@ -63,13 +73,19 @@ pub(crate) fn copy_probes(blueprint: &Blueprint, procedure: &Procedure) -> Vec<C
                 source,
             });
         };
-        let own =
-            blueprint.postgres.iter().filter(|it| ManagedStore::find_postgres(&blueprint.spec, &it.name).is_none());
+        let own = blueprint
+            .postgres
+            .iter()
+            .filter(|it| ManagedStore::find_postgres(&blueprint.spec, &it.name).is_none());
         for cluster in own.filter(|cluster| cluster.role(region).is_some()) {
             let in_pods = cluster.is_self_hosted() && cluster.on_kubernetes();
             let source = match (cluster.role(region), site(&region.name), site(&cluster.primary_region)) {
                 (Some(PostgresRole::Standby), Some(here), Some(there)) if in_pods => {
-                    let [here, there] = [here, there].map(|site| SiteDatabase { blueprint, cluster, site });
+                    let [here, there] = [here, there].map(|site| SiteDatabase {
+                        blueprint,
+                        cluster,
+                        site,
+                    });
                     LagSource::Members(Box::new(standby_probe(here, there)))
                 }
                 _ => LagSource::Alerts,
@@ -77,7 +93,10 @@ pub(crate) fn copy_probes(blueprint: &Blueprint, procedure: &Procedure) -> Vec<C
             add(ItemRef::Postgres(&cluster.name).to_string(), source);
         }
         for store in vendor::managed_stores(&blueprint.spec).filter(|it| it.is_replicated() && it.in_region(region)) {
-            add(store.item_ref(), lag_metric(&store, region).map_or(LagSource::Alerts, LagSource::CloudWatch));
+            add(
+                store.item_ref(),
+                lag_metric(&store, region).map_or(LagSource::Alerts, LagSource::CloudWatch),
+            );
         }
     }
     probes
@@ -96,13 +115,41 @@ fn standby_probe(here: SiteDatabase<'_>, primary: SiteDatabase<'_>) -> StandbyPr
 /// `None` unless CloudWatch has one series for the whole copy, under an identifier that the blueprint gives.
 fn lag_metric(store: &ManagedStore<'_>, region: &Region) -> Option<Box<LagMetric>> {
     let offer = store.vendor.offer();
-    let MetricSource::CloudWatch { namespace, dimension, per_node: false } = offer.metric_source? else { return None };
+    let MetricSource::CloudWatch {
+        namespace,
+        dimension,
+        per_node: false,
+    } = offer.metric_source?
+    else {
+        return None;
+    };
     let is_known = store.instance().is_some() && store.has_native_replication() && region.has_aws_name();
-    let metric = offer.metrics.iter().find(|metric| metric.gauge == Gauge::Lag).filter(|_| is_known)?;
-    let query = CommandCall::new(&["aws", "cloudwatch", "get-metric-statistics", "--region", region.aws_region()])
-        .with_args(&["--namespace", namespace, "--metric-name", metric.name, "--period=60", "--statistics=Maximum"])
-        .with_args(&[format!("--dimensions=Name={dimension},Value={}", store.id_in(region))])
-        .with_args(&["--output=text", "--query=sort_by(Datapoints, &Timestamp)[-1].Maximum"]);
+    let metric = offer
+        .metrics
+        .iter()
+        .find(|metric| metric.gauge == Gauge::Lag)
+        .filter(|_| is_known)?;
+    let query = CommandCall::new(&[
+        "aws",
+        "cloudwatch",
+        "get-metric-statistics",
+        "--region",
+        region.aws_region(),
+    ])
+    .with_args(&[
+        "--namespace",
+        namespace,
+        "--metric-name",
+        metric.name,
+        "--period=60",
+        "--statistics=Maximum",
+    ])
+    .with_args(&[format!("--dimensions=Name={dimension},Value={}", store.id_in(region))])
+    .with_args(&["--output=text", "--query=sort_by(Datapoints, &Timestamp)[-1].Maximum"]);
     let idle = offer.min_lag_threshold.map(|(lag, _)| lag);
-    Some(Box::new(LagMetric { query, units_per_second: metric.unit, idle }))
+    Some(Box::new(LagMetric {
+        query,
+        units_per_second: metric.unit,
+        idle,
+    }))
 }

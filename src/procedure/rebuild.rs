@@ -20,18 +20,28 @@ use crate::plan::{Kind, Layer, Maker, RegionPlan};
 
 pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     script.phase = Phase::Rebuild;
-    let Some(site) = script.find_site(SiteRole::New) else { return };
+    let Some(site) = script.find_site(SiteRole::New) else {
+        return;
+    };
     let Some(model) = script.new_region() else { return };
     let blueprint = script.blueprint;
     let primary = script.find_site(SiteRole::Primary);
-    let clusters: Vec<&Postgres> =
-        blueprint.postgres.iter().filter(|p| runs_store(model, "postgres", &p.name)).collect();
+    let clusters: Vec<&Postgres> = blueprint
+        .postgres
+        .iter()
+        .filter(|p| runs_store(model, "postgres", &p.name))
+        .collect();
     let streams = |cluster: &&Postgres| {
         let mode = cluster.spec.cross_region.as_ref().map(|cross| cross.mode);
         primary.is_some() && cluster.on_kubernetes() && mode == Some(CrossRegionMode::StreamingStandby)
     };
     let (streamed, others): (Vec<&Postgres>, Vec<&Postgres>) = clusters.into_iter().partition(streams);
-    let pair = |cluster| Some((script.database(cluster, &site), script.database(cluster, primary.as_ref()?)));
+    let pair = |cluster| {
+        Some((
+            script.database(cluster, &site),
+            script.database(cluster, primary.as_ref()?),
+        ))
+    };
     let pairs: Vec<_> = streamed.into_iter().filter_map(pair).collect();
     add_prerequisite_steps(script, &site, model);
     for &(_, source) in pairs.iter().filter(|(here, _)| !here.cluster.uses_cnpg()) {
@@ -44,14 +54,24 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
         new_archive(script, source);
     }
     if site.on_kubernetes {
-        script.add_step(waves::base_wave(script, StepKind::NewBase, &site, model, RecoveryStage::Joining));
+        script.add_step(waves::base_wave(
+            script,
+            StepKind::NewBase,
+            &site,
+            model,
+            RecoveryStage::Joining,
+        ));
     }
     for &(here, source) in &pairs {
         add_seed_steps(script, here, source);
     }
     // Without a running member, the last wave would start an empty primary.
-    let filled = others.iter().filter(|p| p.on_kubernetes() && (primary.is_some() || p.spec.backup.is_some()));
-    let filled: Vec<StepCheck> = filled.map(|cluster| script.database(cluster, &site).check_writer()).collect();
+    let filled = others
+        .iter()
+        .filter(|p| p.on_kubernetes() && (primary.is_some() || p.spec.backup.is_some()));
+    let filled: Vec<StepCheck> = filled
+        .map(|cluster| script.database(cluster, &site).check_writer())
+        .collect();
     for cluster in others {
         let here = script.database(cluster, &site);
         if primary.is_none() && restore::restores_itself(cluster) {
@@ -73,13 +93,22 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
             }
         };
         let step = script
-            .manual_step(here.step_id(StepKind::PgSeed), format!("Load the data into {}", here.title()))
+            .manual_step(
+                here.step_id(StepKind::PgSeed),
+                format!("Load the data into {}", here.title()),
+            )
             .with_mark(Mark::Redundant);
         let step = script.with_restore_time(step, here.cluster);
-        script
-            .add_step(step.note(what).note("Send no clients there before that, or they write into an empty database."));
+        script.add_step(
+            step.note(what)
+                .note("Send no clients there before that, or they write into an empty database."),
+        );
     }
-    for cluster in blueprint.postgres.iter().filter(|p| primary.is_none() && !runs_store(model, "postgres", &p.name)) {
+    for cluster in blueprint
+        .postgres
+        .iter()
+        .filter(|p| primary.is_none() && !runs_store(model, "postgres", &p.name))
+    {
         script.add_step(takeover::promote_by_hand(script, script.database(cluster, &site)));
     }
     super::managed::in_new_region(script, &site);
@@ -89,27 +118,50 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
         volumes::add_steps(script, &site);
         own::add_promotions(script);
     }
-    for store in blueprint.redis.iter().filter(|store| runs_store(model, "redis", &store.name)) {
+    for store in blueprint
+        .redis
+        .iter()
+        .filter(|store| runs_store(model, "redis", &store.name))
+    {
         waves::add_redis_steps(script, &site, store, RecoveryStage::Joining);
     }
     if site.on_kubernetes {
-        let step = RecoveryStep::new(StepKind::SvcStart, format!("Start the remaining workloads in {}", site.region));
-        let step = step.before(pairs.iter().map(|(here, source)| here.check_follows(*source))).before(filled);
-        let cnpg: Vec<_> = blueprint.cnpg_clusters().filter(|p| runs_store(model, "postgres", &p.name)).collect();
-        let pools: Vec<StepCheck> = cnpg.iter().filter_map(|p| script.database(p, &site).pool_is_available()).collect();
-        let deployed =
-            model.components.iter().filter(|part| matches!(part.id.kind, Kind::Service | Kind::Pool | Kind::Router));
+        let step = RecoveryStep::new(
+            StepKind::SvcStart,
+            format!("Start the remaining workloads in {}", site.region),
+        );
+        let step = step
+            .before(pairs.iter().map(|(here, source)| here.check_follows(*source)))
+            .before(filled);
+        let cnpg: Vec<_> = blueprint
+            .cnpg_clusters()
+            .filter(|p| runs_store(model, "postgres", &p.name))
+            .collect();
+        let pools: Vec<StepCheck> = cnpg
+            .iter()
+            .filter_map(|p| script.database(p, &site).pool_is_available())
+            .collect();
+        let deployed = model
+            .components
+            .iter()
+            .filter(|part| matches!(part.id.kind, Kind::Service | Kind::Pool | Kind::Router));
         let runs = deployed.count() > pools.len();
         let step = script.with_apply(step, &site, RecoveryStage::Joining, None);
         let step = fencing::lift_fence(script, step, &site, model.region);
         let step =
             step.after(runs.then(|| site.check_available("router,pool,service", "every router, pool and service has")));
-        let pooled = pairs.iter().filter(|(here, _)| here.cluster.has_pool() || here.cluster.uses_cnpg());
+        let pooled = pairs
+            .iter()
+            .filter(|(here, _)| here.cluster.has_pool() || here.cluster.uses_cnpg());
         script.add_step(
             step.after(pools)
                 .after(pooled.map(|(here, source)| here.accepts_clients(&source.site.region)))
                 .with_estimate(times::pod_start_time(1).then(times::scale_up_time(blueprint, &site.region)))
-                .with_mark(if primary.is_some() { Mark::Redundant } else { Mark::Serves }),
+                .with_mark(if primary.is_some() {
+                    Mark::Redundant
+                } else {
+                    Mark::Serves
+                }),
         );
     }
     takeover::start_backups(script, &site);
@@ -117,20 +169,29 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
 
 /// Whether the tree makes anything of a data store in a region.
 fn runs_store(model: &RegionPlan<'_>, section: &str, name: &str) -> bool {
-    model.components_of(&path![section, name]).any(|part| part.instances() > 0)
+    model
+        .components_of(&path![section, name])
+        .any(|part| part.instances() > 0)
 }
 
 /// Adds the manual provisioning steps. They do not block each other, so one run reports everything that is missing.
 fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite, model: &RegionPlan<'_>) {
-    let mut name =
-        script.clerical_step(StepKind::NewName, format!("Review the blueprint of {}", site.region), BLUEPRINT_REVIEW);
+    let mut name = script.clerical_step(
+        StepKind::NewName,
+        format!("Review the blueprint of {}", site.region),
+        BLUEPRINT_REVIEW,
+    );
     name = name.note(
         "Read overlays/joining.yaml. To correct a value, write it into an overlay and plan again with --with FILE.",
     );
-    name.notes.extend(script.inputs.guessed.iter().map(|guess| format!("Guessed: {guess}")));
+    name.notes
+        .extend(script.inputs.guessed.iter().map(|guess| format!("Guessed: {guess}")));
     script.add_step(name);
     let infra = script
-        .manual_step(StepKind::NewInfra, format!("Provide the machines and the network of {}", site.region))
+        .manual_step(
+            StepKind::NewInfra,
+            format!("Provide the machines and the network of {}", site.region),
+        )
         .at_site(site);
     if !site.on_kubernetes {
         return script.add_step(infra.note("joining/README.md lists the hosts and what they need."));
@@ -143,19 +204,33 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
                     .filter(|p| p.layer == layer && p.regions.contains(&site.region))
                     .map(|p| p.text.clone()),
             ),
-            None => step.notes.push("See \"Prerequisites\" in joining/README.md.".to_owned()),
+            None => step
+                .notes
+                .push("See \"Prerequisites\" in joining/README.md.".to_owned()),
         }
         step.at_site(site)
     };
-    let infra = infra.note(format!("Provide a Kubernetes cluster with the context {}.", site.context));
-    let is_replicated = script.blueprint.spec.backup.values().any(|store| store.replicate_to.is_some());
+    let infra = infra.note(format!(
+        "Provide a Kubernetes cluster with the context {}.",
+        site.context
+    ));
+    let is_replicated = script
+        .blueprint
+        .spec
+        .backup
+        .values()
+        .any(|store| store.replicate_to.is_some());
     let infra = if is_replicated {
         infra.note("Copy the existing backups into a new replica bucket. Replication copies only new objects.")
     } else {
         infra
     };
     let infra = listed(infra, Layer::Infrastructure).after([site.has_nodes()]);
-    let is_autoscaled = script.blueprint.services.iter().any(|s| s.on_kubernetes() && s.autoscaled(model.region));
+    let is_autoscaled = script
+        .blueprint
+        .services
+        .iter()
+        .any(|s| s.on_kubernetes() && s.autoscaled(model.region));
     let metrics = site
         .kubectl(&["get", "--raw=/apis/metrics.k8s.io/v1beta1"])
         .into_check(Expect::Succeeds, "metrics-server answers");
@@ -187,24 +262,33 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
             Some(_) => "Use the password and the keys of the Supabase project that the blueprint names now.",
             None => "Passwords must equal those of the other regions.",
         };
-        listed(step.note(format!("Create the namespace first. {values}")), Layer::Authority).after([check])
+        listed(
+            step.note(format!("Create the namespace first. {values}")),
+            Layer::Authority,
+        )
+        .after([check])
     });
     let claims = site.selector(&format!("{}=database", names::COMPONENT));
-    let mut ready = RecoveryStep::new(StepKind::NewReady, format!("Check that {} holds no old data", site.region))
-        .at_site(site)
-        .after([waves::has_no_volumes(site, &claims)])
-        .superseded_by([StepKind::NewBase])
-        .cause(
-            if script.blueprint.postgres_in_pods().next().is_none() && script.blueprint.cnpg_clusters().next().is_some()
-            {
-                "Old data, or a tree with a renamed region, starts a second primary. Send no clients there."
-            } else {
-                "Old data, or a tree with a renamed region, starts a second primary. Send no clients there. Follow \
+    let mut ready = RecoveryStep::new(
+        StepKind::NewReady,
+        format!("Check that {} holds no old data", site.region),
+    )
+    .at_site(site)
+    .after([waves::has_no_volumes(site, &claims)])
+    .superseded_by([StepKind::NewBase])
+    .cause(
+        if script.blueprint.postgres_in_pods().next().is_none() && script.blueprint.cnpg_clusters().next().is_some() {
+            "Old data, or a tree with a renamed region, starts a second primary. Send no clients there."
+        } else {
+            "Old data, or a tree with a renamed region, starts a second primary. Send no clients there. Follow \
                      \"Start over, with the old volumes kept\" on the cluster's page in joining/."
-            },
-        );
+        },
+    );
     let blueprint = script.blueprint;
-    for (advice, delete) in blueprint.cnpg_clusters().map(|p| CnpgDatabase(script.database(p, site)).start_over()) {
+    for (advice, delete) in blueprint
+        .cnpg_clusters()
+        .map(|p| CnpgDatabase(script.database(p, site)).start_over())
+    {
         ready = ready.cause_with_command(advice, delete);
     }
     for step in [infra, operators].into_iter().chain(made) {
@@ -216,20 +300,32 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
 
 /// Lets the living regions know the new one.
 fn admit_new_region(script: &mut ProcedureBuilder<'_>, new: &RecoverySite) {
-    for site in script.sites_with_roles(&[SiteRole::Primary, SiteRole::Living]).iter().filter(|site| site.on_kubernetes)
+    for site in script
+        .sites_with_roles(&[SiteRole::Primary, SiteRole::Living])
+        .iter()
+        .filter(|site| site.on_kubernetes)
     {
         let mut step = RecoveryStep::new(
             site.step_id(StepKind::OldOpen),
             format!("Prepare {} for the new region {}", site.region, new.region),
         );
         if site.part == SiteRole::Primary {
-            step =
-                step.before(script.blueprint.postgres_on_kubernetes().map(|p| script.database(p, site).check_writer()));
+            step = step.before(
+                script
+                    .blueprint
+                    .postgres_on_kubernetes()
+                    .map(|p| script.database(p, site).check_writer()),
+            );
         } else {
             step.needs.push(StepKind::PgFollow.qualified(&site.region));
         }
-        let step = script.with_apply(step, site, RecoveryStage::Joining, None).with_estimate(times::pod_start_time(1));
-        script.add_step(RecoveryStep { blocks: site.part == SiteRole::Primary, ..step });
+        let step = script
+            .with_apply(step, site, RecoveryStage::Joining, None)
+            .with_estimate(times::pod_start_time(1));
+        script.add_step(RecoveryStep {
+            blocks: site.part == SiteRole::Primary,
+            ..step
+        });
     }
 }
 
@@ -264,11 +360,15 @@ fn add_seed_steps(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, sou
          start it over.",
     )
     .cause_with_command(
-        format!("The new region must reach {}, with the same passwords and certificate authority.", source.endpoint()),
+        format!(
+            "The new region must reach {}, with the same passwords and certificate authority.",
+            source.endpoint()
+        ),
         here.logs_command(),
     );
-    let mut step =
-        script.with_apply(step, site, RecoveryStage::Joining, Some(&labels)).after([here.check_follows(source)]);
+    let mut step = script
+        .with_apply(step, site, RecoveryStage::Joining, Some(&labels))
+        .after([here.check_follows(source)]);
     step.progress.insert(0, source.copy_progress());
     script.add_step(step);
     let zones = here.member_count().min(site.zones.len());
@@ -291,7 +391,11 @@ fn add_seed_steps(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, sou
         // The operator copies one member after the other.
         Some(cnpg) => (2..here.member_count())
             .fold(step, |step, _| RecoveryStep {
-                expected: step.expected.clone().then(times::copy_time(cluster)).then(times::pod_start_time(2)),
+                expected: step
+                    .expected
+                    .clone()
+                    .then(times::copy_time(cluster))
+                    .then(times::pod_start_time(2)),
                 ..step
             })
             .after(cnpg.check_archiving())
@@ -301,6 +405,8 @@ fn add_seed_steps(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, sou
             ),
         None => step,
     };
-    script
-        .add_step(RecoveryStep { progress: [vec![here.copy_progress()], site.diagnostic_commands()].concat(), ..step });
+    script.add_step(RecoveryStep {
+        progress: [vec![here.copy_progress()], site.diagnostic_commands()].concat(),
+        ..step
+    });
 }

@@ -23,28 +23,48 @@ pub(super) fn clusters_to_restore<'a>(script: &ProcedureBuilder<'a>, site: &Reco
         SiteRole::New => script.intent.to.is_none(),
         _ => script.initial_role(cluster, site).is_none(),
     };
-    script.blueprint.postgres.iter().filter(|cluster| restores_itself(cluster) && has_no_copy(cluster)).collect()
+    script
+        .blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| restores_itself(cluster) && has_no_copy(cluster))
+        .collect()
 }
 
 /// Builds the stores that the surviving region lacks. The lost region is the model for what they need.
 pub(super) fn in_survivor(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, site: &RecoverySite) {
     let blueprint = script.blueprint;
     let clusters = clusters_to_restore(script, site);
-    let Some(model) = script.plan.regions.first().filter(|home| home.region.name == lost.region) else { return };
-    let is_absent =
-        |store| blueprint.region(&site.region).is_some_and(|here| restore::is_recreated(blueprint, store, here));
+    let Some(model) = script
+        .plan
+        .regions
+        .first()
+        .filter(|home| home.region.name == lost.region)
+    else {
+        return;
+    };
+    let is_absent = |store| {
+        blueprint
+            .region(&site.region)
+            .is_some_and(|here| restore::is_recreated(blueprint, store, here))
+    };
     let stores: Vec<_> = blueprint.redis.iter().filter(|store| is_absent(store)).collect();
     if clusters.is_empty() && stores.is_empty() {
         return;
     }
-    let empty =
-        clusters.iter().map(|cluster| waves::has_no_volumes(site, &script.database(cluster, site).volume_selector()));
+    let empty = clusters
+        .iter()
+        .map(|cluster| waves::has_no_volumes(site, &script.database(cluster, site).volume_selector()));
     let ready = RecoveryStep::new(
         StepKind::RestoreReady,
         format!("Check that {} can take the restored data", site.region),
     )
     .at_site(site)
-    .after(empty.chain(waves::check_secrets(site, model, Maker::People)).map(|check| check.required_in_dry_run()))
+    .after(
+        empty
+            .chain(waves::check_secrets(site, model, Maker::People))
+            .map(|check| check.required_in_dry_run()),
+    )
     .after(waves::storage_classes(script, site))
     .superseded_by([StepKind::RestoreBase])
     .cause("Create the Secrets that alone/README.md lists, with the passwords of the lost region.")
@@ -69,7 +89,11 @@ pub(super) fn in_survivor(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite
 
 /// The stage whose files restore a cluster at a site.
 pub(crate) fn restoring_stage(site: &RecoverySite) -> RecoveryStage {
-    if site.part == SiteRole::New { RecoveryStage::Joining } else { RecoveryStage::Alone }
+    if site.part == SiteRole::New {
+        RecoveryStage::Joining
+    } else {
+        RecoveryStage::Alone
+    }
 }
 
 /// The path in the plan of the script that lists the later archives of a cluster.
@@ -93,18 +117,29 @@ pub(super) fn add_source_step(script: &mut ProcedureBuilder<'_>, here: SiteDatab
     // The script reads the ObjectStore. The Cluster must not exist yet, or the operator would begin the restore.
     let labels = waves::database_selector(cluster);
     let objects = script.stage_objects(here.site, stage, Some(&labels));
-    let create_store = objects.creation_command(&stage.name()).with_args(&[waves::WITHOUT_PODS]);
+    let create_store = objects
+        .creation_command(&stage.name())
+        .with_args(&[waves::WITHOUT_PODS]);
 
     let description = format!("no later archive has replaced {archive}, and the command prints nothing");
     let list = CommandCall::new(&["bash", &successor_script(cluster)]).with_timeout(660);
-    let is_newest = list.into_check(Expect::Prints(String::new()), description).check_once().overrulable();
+    let is_newest = list
+        .into_check(Expect::Prints(String::new()), description)
+        .check_once()
+        .overrulable();
 
-    let title = format!("Check that {archive} is the newest archive of PostgreSQL {}", cluster.name);
+    let title = format!(
+        "Check that {archive} is the newest archive of PostgreSQL {}",
+        cluster.name
+    );
     let step = RecoveryStep::new(here.step_id(StepKind::RestoreSource), title)
         .at_site(here.site)
         .with_command(create_store)
         // The script starts a Job, which a dry run must not do.
-        .after([StepCheck { writes: true, ..is_newest }])
+        .after([StepCheck {
+            writes: true,
+            ..is_newest
+        }])
         .with_estimate(times::pod_start_time(1))
         .superseded_by([here.step_id(StepKind::PgRestore)])
         .cause(format!(
@@ -122,32 +157,45 @@ pub(super) fn restore_step(script: &ProcedureBuilder<'_>, here: SiteDatabase<'_>
         .find_site(SiteRole::Lost)
         .filter(|_| !script.intent.rebuilds_in_place() || stage == RecoveryStage::Alone);
     let data = restore::data_restore_time(script.blueprint, here.cluster, false).unwrap_or_default();
-    let step =
-        RecoveryStep::new(here.step_id(StepKind::PgRestore), format!("Restore {} from its backups", here.title()))
-            .note(
-                "Writes that the archive lacks are lost. Without a readable backup the cluster does not start; it \
+    let step = RecoveryStep::new(
+        here.step_id(StepKind::PgRestore),
+        format!("Restore {} from its backups", here.title()),
+    )
+    .note(
+        "Writes that the archive lacks are lost. Without a readable backup the cluster does not start; it \
                  never starts empty.",
-            )
-            .before(lost.iter().map(|lost| script.database(here.cluster, lost).is_fenced()))
-            .with_estimate(times::pod_start_time(2).then(Estimate::from(data)).then(match here.cluster.runtime() {
+    )
+    .before(lost.iter().map(|lost| script.database(here.cluster, lost).is_fenced()))
+    .with_estimate(
+        times::pod_start_time(2)
+            .then(Estimate::from(data))
+            .then(match here.cluster.runtime() {
                 PostgresRuntime::Cnpg => times::promotion_time(here.cluster),
                 PostgresRuntime::Patroni | PostgresRuntime::External => times::restart_time(here.cluster),
-            }))
-            .cause_with_command(
-                "The members must reach the backups, with their keys and passphrase.",
-                here.logs_command(),
-            );
+            }),
+    )
+    .cause_with_command(
+        "The members must reach the backups, with their keys and passphrase.",
+        here.logs_command(),
+    );
     let step = script
         .with_apply(step, here.site, stage, Some(&waves::database_selector(here.cluster)))
         .after([here.check_writer()]);
-    RecoveryStep { again: RepeatPolicy::Once, irreversible: true, ..step }
+    RecoveryStep {
+        again: RepeatPolicy::Once,
+        irreversible: true,
+        ..step
+    }
 }
 
 /// The clusters that a recovery from the loss of a region starts from their backups.
 fn restored_clusters<'a>(blueprint: &'a Blueprint, intent: &Intent) -> impl Iterator<Item = &'a Postgres> {
     let survivor = intent.to.as_ref().and_then(|name| blueprint.region(name));
     let has_no_copy = move |cluster: &Postgres| survivor.and_then(|region| cluster.role(region)).is_none();
-    blueprint.postgres.iter().filter(move |cluster| restores_itself(cluster) && has_no_copy(cluster))
+    blueprint
+        .postgres
+        .iter()
+        .filter(move |cluster| restores_itself(cluster) && has_no_copy(cluster))
 }
 
 /// The stage that people commit. It never starts a database from a former archive.
@@ -162,12 +210,19 @@ pub(crate) fn last_stage(blueprint: &Blueprint, intent: &Intent) -> RecoveryStag
 
 /// Takes the former archive out of each restored cluster, once it has a backup of its own.
 pub(super) fn forget_archives(script: &mut ProcedureBuilder<'_>, site: &RecoverySite, last: RecoveryStage) {
-    let before = if last == RecoveryStage::Serving { RecoveryStage::Joining } else { RecoveryStage::Alone };
+    let before = if last == RecoveryStage::Serving {
+        RecoveryStage::Joining
+    } else {
+        RecoveryStage::Alone
+    };
     for cluster in restored_clusters(script.blueprint, script.intent) {
         let here = script.database(cluster, site);
         let labels = waves::database_selector(cluster);
         let change = script.stage_objects(site, last, Some(&labels)).change_since(before);
-        let applied = change.clone().with_args(&["--check"]).into_check(Expect::Applied, "the command prints nothing");
+        let applied = change
+            .clone()
+            .with_args(&["--check"])
+            .into_check(Expect::Applied, "the command prints nothing");
         let title = format!("Remove the former archive from the settings of {}", here.title());
         let mut step = RecoveryStep::new(here.step_id(StepKind::PgForget), title)
             .at_site(site)
@@ -175,7 +230,8 @@ pub(super) fn forget_archives(script: &mut ProcedureBuilder<'_>, site: &Recovery
             .with_command(change)
             .after([applied.check_once().overrulable()]);
         let saved = here.step_id(StepKind::PgSaved);
-        step.needs.extend(script.steps.iter().any(|earlier| earlier.id == saved).then_some(saved));
+        step.needs
+            .extend(script.steps.iter().any(|earlier| earlier.id == saved).then_some(saved));
         script.add_step(step);
     }
 }

@@ -52,7 +52,11 @@ impl<'a> ProcedureBuilder<'a> {
                 context: spec.kube_context.clone().unwrap_or_else(|| name.clone()),
                 namespace: blueprint.namespace.clone(),
                 system: blueprint.name.clone(),
-                zones: if blueprint.has_zone_labels(here.region) { spec.zones.clone() } else { Vec::new() },
+                zones: if blueprint.has_zone_labels(here.region) {
+                    spec.zones.clone()
+                } else {
+                    Vec::new()
+                },
                 cluster_id: spec.cluster_id.clone(),
             }
         };
@@ -62,21 +66,46 @@ impl<'a> ProcedureBuilder<'a> {
             _ => SiteRole::Living,
         };
         let is_concerned = |here: &&RegionPlan<'_>| intent.restore.is_none() || here.region.is_primary();
-        let regions =
-            plan.regions.iter().filter(is_concerned).map(|here| site(here, part(&here.region.name))).collect();
-        let mut script = Self { plan, blueprint, intent, inputs, phase: Phase::Failover, steps: Vec::new(), regions };
+        let regions = plan
+            .regions
+            .iter()
+            .filter(is_concerned)
+            .map(|here| site(here, part(&here.region.name)))
+            .collect();
+        let mut script = Self {
+            plan,
+            blueprint,
+            intent,
+            inputs,
+            phase: Phase::Failover,
+            steps: Vec::new(),
+            regions,
+        };
         if let Some(new) = &intent.new
             && let Some(model) = script.new_region()
         {
-            let mut new_site = RecoverySite { region: new.name.clone(), ..site(model, SiteRole::New) };
-            if inputs.joining.is_some_and(|joining| !joining.blueprint.has_zone_labels(model.region)) {
+            let mut new_site = RecoverySite {
+                region: new.name.clone(),
+                ..site(model, SiteRole::New)
+            };
+            if inputs
+                .joining
+                .is_some_and(|joining| !joining.blueprint.has_zone_labels(model.region))
+            {
                 new_site.zones.clear();
             }
             if inputs.joining.is_none() {
-                let written =
-                    blueprint.spec.reserve_regions.get(&new.name).and_then(|reserve| reserve.kube_context.clone());
+                let written = blueprint
+                    .spec
+                    .reserve_regions
+                    .get(&new.name)
+                    .and_then(|reserve| reserve.kube_context.clone());
                 new_site.context = written.unwrap_or_else(|| {
-                    if blueprint.is_run_by_providers() { new.name.clone() } else { format!("{}-CONTEXT", new.name) }
+                    if blueprint.is_run_by_providers() {
+                        new.name.clone()
+                    } else {
+                        format!("{}-CONTEXT", new.name)
+                    }
                 });
             }
             script.regions.push(new_site);
@@ -103,7 +132,11 @@ impl<'a> ProcedureBuilder<'a> {
 
     /// The regions that have these parts, in the order of the parts.
     pub(crate) fn sites_with_roles(&self, parts: &[SiteRole]) -> Vec<RecoverySite> {
-        parts.iter().flat_map(|part| self.regions.iter().filter(move |site| site.part == *part)).cloned().collect()
+        parts
+            .iter()
+            .flat_map(|part| self.regions.iter().filter(move |site| site.part == *part))
+            .cloned()
+            .collect()
     }
 
     pub(crate) fn kubernetes_sites(&self) -> Vec<RecoverySite> {
@@ -123,7 +156,11 @@ impl<'a> ProcedureBuilder<'a> {
     where
         'a: 's,
     {
-        SiteDatabase { blueprint: self.blueprint, cluster, site }
+        SiteDatabase {
+            blueprint: self.blueprint,
+            cluster,
+            site,
+        }
     }
 
     /// A cluster's role in a region before the recovery.
@@ -141,12 +178,19 @@ impl<'a> ProcedureBuilder<'a> {
 
     /// Whether a strategy keeps a public service at zero outside the primary region.
     pub(crate) fn has_cold_standby(&self) -> bool {
-        self.blueprint.services.iter().any(|service| service.is_public() && !service.cold_regions.is_empty())
+        self.blueprint
+            .services
+            .iter()
+            .any(|service| service.is_public() && !service.cold_regions.is_empty())
     }
 
     /// The stage that the failover ends in.
     pub(crate) const fn first_stage(&self) -> RecoveryStage {
-        if self.intent.lost.is_some() { RecoveryStage::Alone } else { RecoveryStage::Moved }
+        if self.intent.lost.is_some() {
+            RecoveryStage::Alone
+        } else {
+            RecoveryStage::Moved
+        }
     }
 
     pub(crate) const fn epoch(&self, stage: RecoveryStage) -> u32 {
@@ -165,7 +209,11 @@ impl<'a> ProcedureBuilder<'a> {
         if step.people.is_none() {
             // Postconditions also run once before the step.
             let commands = times::command_time(step.calls().count() + step.after.len());
-            step.expected = if step.expected.source.is_empty() { commands } else { step.expected.then(commands) };
+            step.expected = if step.expected.source.is_empty() {
+                commands
+            } else {
+                step.expected.then(commands)
+            };
         }
         step.approval |= step.people.is_some() && step.after.is_empty();
         let limit = |expected: &Estimate| expected.seconds.map_or(UNKNOWN_LIMIT, |seconds| 2 * seconds + 30);
@@ -173,10 +221,16 @@ impl<'a> ProcedureBuilder<'a> {
         if let Some((time, input)) = constants::find_override(self.blueprint, &step.constant_key()) {
             let term = Term::new("", "", time, format!("{} from {}", time.worst, input.field));
             // The usual time of a clerical step is no measure for a team's own.
-            let is_usual =
-                matches!(step.id.kind(), Some(StepKind::NewName | StepKind::NewOperators | StepKind::NewSecrets));
+            let is_usual = matches!(
+                step.id.kind(),
+                Some(StepKind::NewName | StepKind::NewOperators | StepKind::NewSecrets)
+            );
             let replaces = (!is_usual).then_some(step.expected.derivation.time);
-            step.expected = Term { inputs: vec![Input { replaces, ..input }], ..term }.into();
+            step.expected = Term {
+                inputs: vec![Input { replaces, ..input }],
+                ..term
+            }
+            .into();
             step.limit = step.limit.max(limit(&step.expected));
         }
         let mut credentials: Vec<String> = step.calls().filter_map(required_credential).collect();
@@ -190,12 +244,17 @@ impl<'a> ProcedureBuilder<'a> {
         let first = self.blueprint.spec.operations.escalation.first();
         let step = RecoveryStep::new(id, title);
         let expected = Estimate::from_field(None, &constants::override_path(&step.constant_key()));
-        RecoveryStep { people: Some(first.map_or_else(|| "on-call".to_owned(), ToString::to_string)), expected, ..step }
+        RecoveryStep {
+            people: Some(first.map_or_else(|| "on-call".to_owned(), ToString::to_string)),
+            expected,
+            ..step
+        }
     }
 
     /// A manual step that takes about as long in every system.
     pub(crate) fn clerical_step(&self, kind: StepKind, title: String, usual: constants::Constant) -> RecoveryStep {
-        self.manual_step(kind, title).with_estimate(usual.to_term(self.blueprint, "").into())
+        self.manual_step(kind, title)
+            .with_estimate(usual.to_term(self.blueprint, "").into())
     }
 
     /// The decision to give a region up.
@@ -204,13 +263,21 @@ impl<'a> ProcedureBuilder<'a> {
         let step = self
             .manual_step(StepKind::DecideLost, format!("Give up {lost}?"))
             .note("The coordinator of the incident decides. Until one has joined, that is you.")
-            .with_estimate(Estimate::from_field(time, &crate::path!["operations", "decision", "regionFailover"]));
-        RecoveryStep { confirm: Some(lost.to_owned()), ..step }
+            .with_estimate(Estimate::from_field(
+                time,
+                &crate::path!["operations", "decision", "regionFailover"],
+            ));
+        RecoveryStep {
+            confirm: Some(lost.to_owned()),
+            ..step
+        }
     }
 
     /// The time of a step that serves all services.
     pub(crate) fn constant_time(&self, constant: constants::Constant) -> Estimate {
-        constant.for_services(self.blueprint, self.blueprint.services.iter()).into()
+        constant
+            .for_services(self.blueprint, self.blueprint.services.iter())
+            .into()
     }
 
     /// Whether the primary region is lost or left.
@@ -234,7 +301,12 @@ impl<'a> ProcedureBuilder<'a> {
         stage: RecoveryStage,
         labels: Option<&'s str>,
     ) -> StageObjects<'s> {
-        StageObjects { site, stage, labels, gitops: self.blueprint.spec.operations.gitops.as_ref() }
+        StageObjects {
+            site,
+            stage,
+            labels,
+            gitops: self.blueprint.spec.operations.gitops.as_ref(),
+        }
     }
 
     /// Makes a step apply the objects of a stage, or those with these labels.
@@ -247,18 +319,26 @@ impl<'a> ProcedureBuilder<'a> {
     ) -> RecoveryStep {
         let epoch = self.epoch(stage);
         let objects = self.stage_objects(site, stage, labels);
-        let not_later =
-            site.epoch_query().into_check(Expect::Epoch(0, epoch), format!("the namespace has no epoch above {epoch}"));
-        let reached = site
-            .epoch_query()
-            .into_check(Expect::Epoch(epoch, u32::MAX), format!("the namespace has reached epoch {epoch}"));
+        let not_later = site.epoch_query().into_check(
+            Expect::Epoch(0, epoch),
+            format!("the namespace has no epoch above {epoch}"),
+        );
+        let reached = site.epoch_query().into_check(
+            Expect::Epoch(epoch, u32::MAX),
+            format!("the namespace has reached epoch {epoch}"),
+        );
         // A GitOps tool would apply all waves at once, past the guards between them.
         let resume = self.suspend_command(site, false).filter(|_| labels.is_none());
         let is_running = site.part != SiteRole::New;
         let prepare = (is_running && resume.is_some()).then(|| Box::new(objects.change_command(&["--hand-over"])));
         // hagen derives the other stages alone, so all their changes are planned. This one has the user's corrections.
         let mild = (is_running && stage == RecoveryStage::Joining).then(|| self.low_risk(site));
-        let apply = StepAction::Apply { stage, call: objects.apply_command(), prepare, resume };
+        let apply = StepAction::Apply {
+            stage,
+            call: objects.apply_command(),
+            prepare,
+            resume,
+        };
         let step = step.at_site(site).before([not_later]).before(mild).with_action(apply);
         RecoveryStep {
             progress: site.diagnostic_commands(),
@@ -276,17 +356,31 @@ impl<'a> ProcedureBuilder<'a> {
             .with_timeout(300);
         let databases = self.blueprint.postgres_on_kubernetes().map(Postgres::object).collect();
         let description = "no rated change is riskier than a rolling restart, except the planned ones of PostgreSQL";
-        diff.into_check(Expect::LowRisk { databases, demoted: false }, description).overrulable().required_in_dry_run()
+        diff.into_check(
+            Expect::LowRisk {
+                databases,
+                demoted: false,
+            },
+            description,
+        )
+        .overrulable()
+        .required_in_dry_run()
     }
 
     /// The rendered DNS script of a stage.
     pub(crate) fn dns_script(stage: RecoveryStage, flags: &[&str]) -> CommandCall {
-        CommandCall::new(&["bash", &format!("{}/global/dns/apply.sh", stage.name())]).with_args(flags).with_timeout(60)
+        CommandCall::new(&["bash", &format!("{}/global/dns/apply.sh", stage.name())])
+            .with_args(flags)
+            .with_timeout(60)
     }
 
     /// The command that applies the records of a stage; none where Terraform owns them.
     pub(crate) fn dns_change(&self, stage: RecoveryStage) -> Option<CommandCall> {
-        self.blueprint.spec.route53().is_none_or(|dns| !dns.is_in_terraform()).then(|| Self::dns_script(stage, &[]))
+        self.blueprint
+            .spec
+            .route53()
+            .is_none_or(|dns| !dns.is_in_terraform())
+            .then(|| Self::dns_script(stage, &[]))
     }
 
     /// A step that applies the records of a stage.
@@ -309,7 +403,9 @@ impl<'a> ProcedureBuilder<'a> {
                 ))
                 .note("To go back, apply the previous tree in the same way."),
         };
-        step.after([Self::dns_script(stage, &["--check"]).into_check(Expect::Succeeds, description).check_once()])
+        step.after([Self::dns_script(stage, &["--check"])
+            .into_check(Expect::Succeeds, description)
+            .check_once()])
             .with_estimate(times::dns_change())
             .cause("Route 53's API runs in us-east-1 and may be down. Health checks work without it. Try again later.")
     }
@@ -325,7 +421,11 @@ impl<'a> ProcedureBuilder<'a> {
 
     /// A step that suspends the GitOps tool says how to resume it. One that cannot be undone asks for the hold again.
     fn with_holds(&self, mut step: RecoveryStep) -> RecoveryStep {
-        for site in self.regions.iter().filter(|site| site.on_kubernetes && site.part != SiteRole::New) {
+        for site in self
+            .regions
+            .iter()
+            .filter(|site| site.on_kubernetes && site.part != SiteRole::New)
+        {
             let Some(hold) = self.gitops_hold(site) else { break };
             if step.site == Some(site.key()) && step.calls().any(|call| *call == hold.command(true)) {
                 step = step.with_undo(hold.command(false));

@@ -11,12 +11,24 @@ use crate::blueprint::raw::OwnPhase;
 
 pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     let intent = script.intent;
-    let Some(to) = script.find_site(SiteRole::Primary).or_else(|| script.find_site(SiteRole::New)) else { return };
+    let Some(to) = script
+        .find_site(SiteRole::Primary)
+        .or_else(|| script.find_site(SiteRole::New))
+    else {
+        return;
+    };
     script.add_step(decision_step(script, &to.region));
     if intent.lost.is_none() {
         cloud_run::prepare_target(script, &to.region);
     }
-    own::add_steps(script, if intent.lost.is_some() { OwnPhase::Fence } else { OwnPhase::Demote });
+    own::add_steps(
+        script,
+        if intent.lost.is_some() {
+            OwnPhase::Fence
+        } else {
+            OwnPhase::Demote
+        },
+    );
     declared::add_stop(script);
     if intent.to.is_none() {
         prepare_region(script, &to.region);
@@ -24,7 +36,9 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     declared::add_takeovers(script);
     own::add_promotions(script);
     clients::add_steps(script, &to);
-    traffic::smoke_tests(script, &to).into_iter().for_each(|test| script.add_step(test));
+    traffic::smoke_tests(script, &to)
+        .into_iter()
+        .for_each(|test| script.add_step(test));
     declared::add_protection(script);
     own::add_steps(script, OwnPhase::Finish);
     drill::add_result(script);
@@ -44,7 +58,10 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>) {
         }
         cloud_run::add_reserve(script, &new.name);
     }
-    script.add_step(RecoveryStep { mode: Mode::Drill, ..back });
+    script.add_step(RecoveryStep {
+        mode: Mode::Drill,
+        ..back
+    });
 }
 
 fn decision_step(script: &ProcedureBuilder<'_>, to: &str) -> RecoveryStep {
@@ -52,14 +69,20 @@ fn decision_step(script: &ProcedureBuilder<'_>, to: &str) -> RecoveryStep {
         let step = script
             .manual_step(StepKind::DecideMove, format!("Move the clients to {to}?"))
             .note("Tell people first. The keys and messages in Memorystore do not move with the clients.");
-        return RecoveryStep { confirm: Some(to.to_owned()), ..step };
+        return RecoveryStep {
+            confirm: Some(to.to_owned()),
+            ..step
+        };
     };
     let step = script.loss_decision(lost).note(
         "hagen cannot check whether the region is down: trust the alerts and Google's status page. If the trouble \
          began with a release, roll that back instead.",
     );
     if script.intent.to.is_none() && script.blueprint.regions.len() > 1 {
-        return RecoveryStep { title: format!("Give up EVERY running region for {to}?"), ..step };
+        return RecoveryStep {
+            title: format!("Give up EVERY running region for {to}?"),
+            ..step
+        };
     }
     step
 }
@@ -73,12 +96,19 @@ fn prepare_region(script: &mut ProcedureBuilder<'_>, name: &str) {
                 .note("To build another region instead, plan again with --as and its name.")
         } else {
             script
-                .manual_step(StepKind::NewName, format!("Add {name} as a reserve, or wait for Google"))
+                .manual_step(
+                    StepKind::NewName,
+                    format!("Add {name} as a reserve, or wait for Google"),
+                )
                 .note("Write it into the blueprint with the role reserve, render, and plan again.")
         };
         let source = "no reserve is used, and Google's repair has no time limit".to_owned();
         let time = script.constant_time(PROVIDER_REPAIR);
-        script.add_step(step.with_estimate(if time.seconds.is_some() { time } else { Estimate { source, ..time } }));
+        script.add_step(step.with_estimate(if time.seconds.is_some() {
+            time
+        } else {
+            Estimate { source, ..time }
+        }));
     }
     own::add_steps(script, OwnPhase::Rebuild);
 }

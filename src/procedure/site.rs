@@ -45,12 +45,20 @@ pub(crate) fn jsonpath_per_item(template: &str) -> String {
 impl RecoverySite {
     /// The site's name in steps. Distinguishes a new region from a lost one of the same name.
     pub(crate) fn key(&self) -> String {
-        if self.part == SiteRole::New { format!("the new {}", self.region) } else { self.region.clone() }
+        if self.part == SiteRole::New {
+            format!("the new {}", self.region)
+        } else {
+            self.region.clone()
+        }
     }
 
     /// The id of a step that each living region has.
     pub(super) fn step_id(&self, id: impl Into<StepId>) -> StepId {
-        if self.part == SiteRole::Primary { id.into() } else { id.into().qualified(&self.region) }
+        if self.part == SiteRole::Primary {
+            id.into()
+        } else {
+            id.into().qualified(&self.region)
+        }
     }
 
     pub(crate) fn kubectl(&self, words: &[&str]) -> CommandCall {
@@ -64,14 +72,21 @@ impl RecoverySite {
 
     /// Lists each node with its zone.
     pub(crate) fn list_nodes(&self) -> CommandCall {
-        self.kubectl(&["get", "nodes", &jsonpath_per_item(&format!("{{.metadata.name}} {ZONE}"))])
+        self.kubectl(&[
+            "get",
+            "nodes",
+            &jsonpath_per_item(&format!("{{.metadata.name}} {ZONE}")),
+        ])
     }
 
     pub(super) fn has_nodes(&self) -> StepCheck {
         if self.zones.is_empty() {
             let ready = jsonpath_per_item(READY);
             let wanted = Expect::Lists(vec!["Ready=True".to_owned()]);
-            return self.kubectl(&["get", "nodes", &ready]).into_check(wanted, "a node is Ready").check_once();
+            return self
+                .kubectl(&["get", "nodes", &ready])
+                .into_check(wanted, "a node is Ready")
+                .check_once();
         }
         let ready = jsonpath_per_item(&format!("{ZONE} {READY}"));
         let wanted = self.zones.iter().map(|zone| format!("{zone} Ready=True")).collect();
@@ -99,7 +114,10 @@ impl RecoverySite {
     /// The Deployments that a flag selects have rolled out.
     pub(super) fn rolled_out(&self, selector: &str, what: &str) -> StepCheck {
         self.kubectl(&["get", "deployments,horizontalpodautoscalers", selector, "--output=json"])
-            .into_check(Expect::Available, format!("{what} rolled out, with at least the minimum of pods available"))
+            .into_check(
+                Expect::Available,
+                format!("{what} rolled out, with at least the minimum of pods available"),
+            )
             .check_once()
             .overrulable()
     }

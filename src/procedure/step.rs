@@ -124,8 +124,16 @@ impl StepAction {
 
 /// The command that [`StepAction::NameBalancer`] runs, without the name.
 pub(crate) fn plan_again() -> CommandCall {
-    CommandCall::new(&["hagen", "recover", "plan", "--no-config", "--again", "--output=.", "--balancer"])
-        .with_timeout(600)
+    CommandCall::new(&[
+        "hagen",
+        "recover",
+        "plan",
+        "--no-config",
+        "--again",
+        "--output=.",
+        "--balancer",
+    ])
+    .with_timeout(600)
 }
 
 /// A likely cause of a step's failure.
@@ -250,7 +258,10 @@ impl RecoveryStep {
     }
 
     pub(super) fn at_site(self, site: &RecoverySite) -> Self {
-        Self { site: site.on_kubernetes.then(|| site.key()), ..self }
+        Self {
+            site: site.on_kubernetes.then(|| site.key()),
+            ..self
+        }
     }
 
     pub(super) fn note(mut self, text: impl Into<String>) -> Self {
@@ -266,7 +277,11 @@ impl RecoveryStep {
     #[cfg(feature = "live")]
     pub(crate) fn instructions(&self) -> impl Iterator<Item = String> {
         let commands = self.by_hand.iter().map(|line| format!("  {line}"));
-        self.notes.iter().cloned().chain(self.by_hand.first().map(|_| BY_HAND.to_owned())).chain(commands)
+        self.notes
+            .iter()
+            .cloned()
+            .chain(self.by_hand.first().map(|_| BY_HAND.to_owned()))
+            .chain(commands)
     }
 
     /// Whether it comes from `operations.recovery.steps`.
@@ -280,23 +295,34 @@ impl RecoveryStep {
     }
 
     pub(super) fn cause(mut self, text: impl Into<String>) -> Self {
-        self.causes.push(FailureCause { description: text.into(), look: None });
+        self.causes.push(FailureCause {
+            description: text.into(),
+            look: None,
+        });
         self
     }
 
     /// Adds a cause with the command that diagnoses or fixes it.
     pub(super) fn cause_with_command(mut self, text: impl Into<String>, call: CommandCall) -> Self {
-        self.causes.push(FailureCause { description: text.into(), look: Some(call) });
+        self.causes.push(FailureCause {
+            description: text.into(),
+            look: Some(call),
+        });
         self
     }
 
     pub(super) fn unless(self, check: StepCheck) -> Self {
-        Self { unless: Some(Box::new(check)), ..self }
+        Self {
+            unless: Some(Box::new(check)),
+            ..self
+        }
     }
 
     #[cfg(feature = "live")]
     pub(crate) fn runs_restore_script(&self) -> bool {
-        self.actions.iter().any(|action| matches!(action, StepAction::Restore(_)))
+        self.actions
+            .iter()
+            .any(|action| matches!(action, StepAction::Restore(_)))
     }
 
     pub(super) fn before(mut self, checks: impl IntoIterator<Item = StepCheck>) -> Self {
@@ -341,7 +367,10 @@ impl RecoveryStep {
     }
 
     pub(super) fn with_mark(self, mark: Mark) -> Self {
-        Self { mark: Some(mark), ..self }
+        Self {
+            mark: Some(mark),
+            ..self
+        }
     }
 
     /// The later steps do not wait for it.
@@ -355,8 +384,18 @@ impl RecoveryStep {
             check.other.iter().chain([&check.ask])
         }
         let actions = self.actions.iter().filter_map(StepAction::call);
-        let all =
-            self.before.iter().flat_map(check_calls).chain(actions).chain(self.after.iter().flat_map(check_calls));
-        all.flat_map(|call| [&call.pods_of, &call.input_of].into_iter().flatten().map(Box::as_ref).chain([call]))
+        let all = self
+            .before
+            .iter()
+            .flat_map(check_calls)
+            .chain(actions)
+            .chain(self.after.iter().flat_map(check_calls));
+        all.flat_map(|call| {
+            [&call.pods_of, &call.input_of]
+                .into_iter()
+                .flatten()
+                .map(Box::as_ref)
+                .chain([call])
+        })
     }
 }

@@ -160,9 +160,15 @@ step_kinds! {
 impl StepKind {
     /// Finds the kind of a stored id. The longest name wins, because `dns.out` also begins with `dns`.
     pub(crate) fn from_id(id: &str) -> Option<Self> {
-        let is_prefix =
-            |kind: &Self| id.strip_prefix(kind.name()).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'));
-        Self::ALL.iter().copied().filter(is_prefix).max_by_key(|kind| kind.name().len())
+        let is_prefix = |kind: &Self| {
+            id.strip_prefix(kind.name())
+                .is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+        };
+        Self::ALL
+            .iter()
+            .copied()
+            .filter(is_prefix)
+            .max_by_key(|kind| kind.name().len())
     }
 
     /// The id of this step for one store, region or share of the traffic.
@@ -210,7 +216,8 @@ impl StepId {
 
     /// The step of another kind for the same store or region.
     pub(crate) fn with_kind(&self, kind: StepKind) -> Self {
-        self.qualifier().map_or_else(|| kind.into(), |qualifier| kind.qualified(qualifier))
+        self.qualifier()
+            .map_or_else(|| kind.into(), |qualifier| kind.qualified(qualifier))
     }
 
     pub(crate) fn as_str(&self) -> &str {

@@ -45,7 +45,10 @@ pub(crate) fn promotion_step(
                 "The operator must be running, because its webhook admits the change.",
                 cnpg.phase_command(),
             )
-            .cause_with_command("WAL may still be replayed, or the archive does not answer.", here.logs_command()),
+            .cause_with_command(
+                "WAL may still be replayed, or the archive does not answer.",
+                here.logs_command(),
+            ),
         None => step
             .cause("Patroni promotes nothing while it is paused. Run patronictl resume in a member.")
             .cause_with_command(
@@ -53,7 +56,11 @@ pub(crate) fn promotion_step(
                 here.logs_command(),
             ),
     };
-    RecoveryStep { again: RepeatPolicy::Once, irreversible: true, ..step }
+    RecoveryStep {
+        again: RepeatPolicy::Once,
+        irreversible: true,
+        ..step
+    }
 }
 
 /// The promotion of a cluster that hagen has no commands for.
@@ -68,10 +75,15 @@ pub(crate) fn promote_by_hand(script: &ProcedureBuilder<'_>, here: SiteDatabase<
         }
     };
     // A region that is built again under its name has lost its copy.
-    let role = script.initial_role(here.cluster, here.site).filter(|_| here.site.part != SiteRole::New);
+    let role = script
+        .initial_role(here.cluster, here.site)
+        .filter(|_| here.site.part != SiteRole::New);
     let how = match (here.cluster.is_self_hosted(), role) {
         (false, _)
-            if script.blueprint.supabase_database().is_some_and(|database| database.name == here.cluster.name) =>
+            if script
+                .blueprint
+                .supabase_database()
+                .is_some_and(|database| database.name == here.cluster.name) =>
         {
             "If the Supabase project still answers, approve. If it is lost too, follow runbooks/supabase-lost.md of \
              the tree that is deployed: sections 1 to 3, then steps 1, 2 and 4 of section 4. Step 2 deploys the edge \
@@ -111,15 +123,30 @@ pub(crate) fn promote_by_hand(script: &ProcedureBuilder<'_>, here: SiteDatabase<
         ),
     };
     // A project has no copy to promote, so there is no old primary to fence either.
-    let is_project = script.blueprint.supabase_database().is_some_and(|database| database.name == here.cluster.name);
-    let kind = if is_project && script.intent.to.is_none() { StepKind::PgReplace } else { StepKind::PgPromote };
+    let is_project = script
+        .blueprint
+        .supabase_database()
+        .is_some_and(|database| database.name == here.cluster.name);
+    let kind = if is_project && script.intent.to.is_none() {
+        StepKind::PgReplace
+    } else {
+        StepKind::PgPromote
+    };
     let title = match role {
         Some(_) => format!("Make {} the primary", here.title()),
         None => format!("Bring back {}, which has no copy there", here.title()),
     };
     let step = script.manual_step(here.step_id(kind), title).note(how);
-    let step = if role.is_none() { script.with_restore_time(step, here.cluster) } else { step };
-    RecoveryStep { again: RepeatPolicy::Once, irreversible: true, ..step.with_mark(Mark::Writes) }
+    let step = if role.is_none() {
+        script.with_restore_time(step, here.cluster)
+    } else {
+        step
+    };
+    RecoveryStep {
+        again: RepeatPolicy::Once,
+        irreversible: true,
+        ..step.with_mark(Mark::Writes)
+    }
 }
 
 /// Creates the replication slots of other regions.
@@ -127,14 +154,23 @@ pub(crate) fn create_slots(kind: StepKind, here: SiteDatabase<'_>, regions: &[&s
     let slots: Vec<String> = regions.iter().map(|region| names::standby_slot(region)).collect();
     let settings: Vec<String> = slots.iter().map(|slot| format!("slots.{slot}.type=physical")).collect();
     let description = format!("the slots include {}", slots.join(", "));
-    let undo = Some(here.edit_config(&slots.iter().map(|slot| format!("slots.{slot}=null")).collect::<Vec<_>>()));
-    let step =
-        RecoveryStep::new(here.step_id(kind), format!("Make {} keep WAL for {}", here.title(), regions.join(", ")))
-            .at_site(here.site)
-            .note("Without its slot, a standby becomes Ready and receives nothing.")
-            .with_command(here.edit_config(&settings))
-            .after([here.list_slots().into_check(Expect::Lists(slots), description)])
-            .with_estimate(times::patroni_reload_time(here.cluster));
+    let undo = Some(
+        here.edit_config(
+            &slots
+                .iter()
+                .map(|slot| format!("slots.{slot}=null"))
+                .collect::<Vec<_>>(),
+        ),
+    );
+    let step = RecoveryStep::new(
+        here.step_id(kind),
+        format!("Make {} keep WAL for {}", here.title(), regions.join(", ")),
+    )
+    .at_site(here.site)
+    .note("Without its slot, a standby becomes Ready and receives nothing.")
+    .with_command(here.edit_config(&settings))
+    .after([here.list_slots().into_check(Expect::Lists(slots), description)])
+    .with_estimate(times::patroni_reload_time(here.cluster));
     RecoveryStep { undo, ..step }
 }
 
@@ -143,7 +179,10 @@ pub(crate) fn drop_slots(here: SiteDatabase<'_>, slots: &[String]) -> RecoverySt
     let settings: Vec<String> = slots.iter().map(|slot| format!("slots.{slot}=null")).collect();
     let gone = |slot: &String| {
         here.list_slots()
-            .into_check(Expect::PrintsNot(slot.clone()), format!("the slots do not include {slot}"))
+            .into_check(
+                Expect::PrintsNot(slot.clone()),
+                format!("the slots do not include {slot}"),
+            )
             .check_once()
     };
     RecoveryStep::new(
@@ -160,7 +199,9 @@ pub(crate) fn drop_slots(here: SiteDatabase<'_>, slots: &[String]) -> RecoverySt
 /// Creates the slots of the living regions that will follow this one. Under the operator they stream without one.
 pub(crate) fn keep_wal(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>) {
     let others = script.sites_with_roles(&[SiteRole::Living]);
-    let others = others.iter().filter(|site| script.initial_role(here.cluster, site).is_some());
+    let others = others
+        .iter()
+        .filter(|site| script.initial_role(here.cluster, site).is_some());
     let regions: Vec<&str> = others.map(|site| site.region.as_str()).collect();
     if !regions.is_empty() && !here.cluster.uses_cnpg() {
         script.add_step(create_slots(StepKind::PgKeep, here, &regions));
@@ -169,16 +210,25 @@ pub(crate) fn keep_wal(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>
 
 /// The checks that the clients of a region can write.
 pub(crate) fn clients_write(here: SiteDatabase<'_>, primary: &RecoverySite) -> Vec<StepCheck> {
-    here.pool_is_available().into_iter().chain([here.accepts_clients(&primary.region)]).collect()
+    here.pool_is_available()
+        .into_iter()
+        .chain([here.accepts_clients(&primary.region)])
+        .collect()
 }
 
 /// Applies the stage in the new primary region and the other living ones, and waits for the services.
 pub(crate) fn redirect_clients(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     let blueprint = script.blueprint;
     let stage = script.first_stage();
-    if blueprint.postgres.iter().any(|cluster| cluster.uses_patroni() && !cluster.on_kubernetes()) {
-        let step =
-            script.manual_step(StepKind::HostsFiles, format!("Install the files of {}/ on the hosts", stage.name()));
+    if blueprint
+        .postgres
+        .iter()
+        .any(|cluster| cluster.uses_patroni() && !cluster.on_kubernetes())
+    {
+        let step = script.manual_step(
+            StepKind::HostsFiles,
+            format!("Install the files of {}/ on the hosts", stage.name()),
+        );
         script.add_step(
             step.note(format!(
                 "{}/README.md lists the files. The pools then connect to the new primary.",
@@ -190,8 +240,14 @@ pub(crate) fn redirect_clients(script: &mut ProcedureBuilder<'_>, site: &Recover
     if !site.on_kubernetes {
         return;
     }
-    let databases: Vec<_> = blueprint.postgres_on_kubernetes().map(|cluster| script.database(cluster, site)).collect();
-    let pools = databases.iter().filter(|db| db.cluster.has_pool()).map(|db| u64::from(db.cluster.spec.pool.replicas));
+    let databases: Vec<_> = blueprint
+        .postgres_on_kubernetes()
+        .map(|cluster| script.database(cluster, site))
+        .collect();
+    let pools = databases
+        .iter()
+        .filter(|db| db.cluster.has_pool())
+        .map(|db| u64::from(db.cluster.spec.pool.replicas));
     let note = if !databases.is_empty() && databases.iter().all(|db| db.cluster.uses_cnpg()) {
         "This points the region's services to the database in the same region, which restarts them. It needs no \
              DNS change."
@@ -199,11 +255,15 @@ pub(crate) fn redirect_clients(script: &mut ProcedureBuilder<'_>, site: &Recover
         "This points the region's clients to the database in the same region, and turns on its backups. It needs \
              no DNS change."
     };
-    let step = RecoveryStep::new(StepKind::PgClients, format!("Configure {} as the primary region", site.region))
-        .note(note)
-        .before(databases.iter().map(|db| db.check_writer()));
-    let step =
-        script.with_apply(step, site, stage, None).after(databases.iter().flat_map(|db| clients_write(*db, site)));
+    let step = RecoveryStep::new(
+        StepKind::PgClients,
+        format!("Configure {} as the primary region", site.region),
+    )
+    .note(note)
+    .before(databases.iter().map(|db| db.check_writer()));
+    let step = script
+        .with_apply(step, site, stage, None)
+        .after(databases.iter().flat_map(|db| clients_write(*db, site)));
     script.add_step(
         step.with_estimate(times::pod_start_time(pools.max().unwrap_or(1)))
             .superseded_by([StepKind::OldOpen])
@@ -213,13 +273,18 @@ pub(crate) fn redirect_clients(script: &mut ProcedureBuilder<'_>, site: &Recover
         repoint_other_regions(script, site);
     }
     if script.has_component(Kind::Service) {
-        let step =
-            RecoveryStep::new(StepKind::SvcSize, format!("Wait for the services of {} to scale up", site.region))
-                .at_site(site)
-                .after([site.check_available("service", "every service has")])
-                .with_estimate(times::scale_up_time(blueprint, &site.region))
-                .cause("Pending pods need more nodes or quota. Images may be in a registry of the lost region.");
-        script.add_step(RecoveryStep { progress: site.diagnostic_commands(), ..step.with_mark(Mark::Serves) });
+        let step = RecoveryStep::new(
+            StepKind::SvcSize,
+            format!("Wait for the services of {} to scale up", site.region),
+        )
+        .at_site(site)
+        .after([site.check_available("service", "every service has")])
+        .with_estimate(times::scale_up_time(blueprint, &site.region))
+        .cause("Pending pods need more nodes or quota. Images may be in a registry of the lost region.");
+        script.add_step(RecoveryStep {
+            progress: site.diagnostic_commands(),
+            ..step.with_mark(Mark::Serves)
+        });
     }
 }
 
@@ -232,7 +297,11 @@ pub(crate) fn stops_services_last(script: &ProcedureBuilder<'_>) -> bool {
 pub(crate) fn repoint_other_regions(script: &mut ProcedureBuilder<'_>, primary: &RecoverySite) {
     let blueprint = script.blueprint;
     let stage = script.first_stage();
-    for site in script.sites_with_roles(&[SiteRole::Living]).iter().filter(|site| site.on_kubernetes) {
+    for site in script
+        .sites_with_roles(&[SiteRole::Living])
+        .iter()
+        .filter(|site| site.on_kubernetes)
+    {
         let title = format!("Make {} follow {}", site.region, primary.region);
         let mut step = RecoveryStep::new(StepKind::PgFollow.qualified(&site.region), title);
         step.needs.push(site.step_id(StepKind::GitopsHold));
@@ -245,14 +314,22 @@ pub(crate) fn repoint_other_regions(script: &mut ProcedureBuilder<'_>, primary: 
             super::archive::add_replay_step(script, here);
             step = step.before([there.check_writer(), here.check_no_divergence(there)]);
             // Under the operator, the stage itself names the source.
-            step.actions.extend((!cluster.uses_cnpg()).then(|| StepAction::Run(here.demote_command(there))));
+            step.actions
+                .extend((!cluster.uses_cnpg()).then(|| StepAction::Run(here.demote_command(there))));
             step = step.cause_with_command(
                 "A standby that was ahead of the new primary must be copied again.",
                 here.logs_command(),
             );
-            streams.extend([here.check_follows(there)].into_iter().chain(clients_write(here, primary)));
+            streams.extend(
+                [here.check_follows(there)]
+                    .into_iter()
+                    .chain(clients_write(here, primary)),
+            );
         }
-        let step = script.with_apply(step, site, stage, None).after(streams).with_estimate(times::pod_start_time(3));
+        let step = script
+            .with_apply(step, site, stage, None)
+            .after(streams)
+            .with_estimate(times::pod_start_time(3));
         let step = step.superseded_by([StepKind::OldOpen.qualified(&site.region)]);
         // A planned move is not over until the old primary follows. A failover does not wait for a third region.
         script.add_step(if site.region != blueprint.primary().name {
@@ -267,7 +344,9 @@ pub(crate) fn repoint_other_regions(script: &mut ProcedureBuilder<'_>, primary: 
 
 /// Ends what steps have set by themselves in the Clusters of the operator.
 pub(crate) fn release_roles(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
-    let Some(primary) = script.find_site(SiteRole::Primary) else { return };
+    let Some(primary) = script.find_site(SiteRole::Primary) else {
+        return;
+    };
     for cluster in script.standby_clusters(&primary) {
         if let Some(here) = script.database(cluster, site).as_cnpg() {
             script.add_step(cnpg::release_role_step(script, here, script.first_stage()));
@@ -283,7 +362,9 @@ pub(crate) fn public_names(script: &mut ProcedureBuilder<'_>, site: &RecoverySit
         return;
     }
     let was_secondary = site.region != script.blueprint.primary().name;
-    let gated = records.iter().filter(|record| is_lost && was_secondary && record.failover == DnsFailover::Gated);
+    let gated = records
+        .iter()
+        .filter(|record| is_lost && was_secondary && record.failover == DnsFailover::Gated);
     let former = &script.blueprint.primary().name;
     let (gates, shut_outs): (Vec<String>, Vec<String>) = gated
         .filter_map(|record| record.spec.gate.as_ref())
@@ -297,13 +378,27 @@ pub(crate) fn public_names(script: &mut ProcedureBuilder<'_>, site: &RecoverySit
         )));
     }
     let change = script
-        .dns_step(StepKind::DnsOut, "Update the DNS records for the new roles", script.first_stage())
+        .dns_step(
+            StepKind::DnsOut,
+            "Update the DNS records for the new roles",
+            script.first_stage(),
+        )
         .superseded_by([StepKind::DnsName]);
-    let balancer = script.blueprint.region(&site.region).and_then(|region| region.spec.load_balancer.as_ref());
-    let ways = || balancer.map(|balancer| Some(balancer.dns_name.as_str())).into_iter().chain([None]);
+    let balancer = script
+        .blueprint
+        .region(&site.region)
+        .and_then(|region| region.spec.load_balancer.as_ref());
+    let ways = || {
+        balancer
+            .map(|balancer| Some(balancer.dns_name.as_str()))
+            .into_iter()
+            .chain([None])
+    };
     // Health checks work from the moment of the loss, beside the steps before this one.
     let mut wait = times::dns_failover(script.blueprint);
-    let needs_edit = records.iter().any(|record| record.needs_edit(|it| script.intent.lost.as_ref() == Some(&it.name)));
+    let needs_edit = records
+        .iter()
+        .any(|record| record.needs_edit(|it| script.intent.lost.as_ref() == Some(&it.name)));
     let is_automatic = is_lost && !needs_edit && records.iter().all(|record| record.failover == DnsFailover::Automatic);
     if is_automatic
         && !script.has_cold_standby()
@@ -312,7 +407,11 @@ pub(crate) fn public_names(script: &mut ProcedureBuilder<'_>, site: &RecoverySit
         wait = Estimate::up_to(0, "DNS has moved while hagen confirmed the loss (X-DN-2)");
     }
     let answers = RecoveryStep::new(StepKind::EdgeAnswers, "Check that the public names answer")
-        .after(records.iter().flat_map(|record| ways().map(|way| edge::check_health(record, way))))
+        .after(
+            records
+                .iter()
+                .flat_map(|record| ways().map(|way| edge::check_health(record, way))),
+        )
         .with_estimate(wait)
         .cause_with_command(
             "If the load balancer answers and the public name does not, DNS has not moved. Move it.",
@@ -321,18 +420,26 @@ pub(crate) fn public_names(script: &mut ProcedureBuilder<'_>, site: &RecoverySit
                 .unwrap_or_else(|| ProcedureBuilder::dns_script(script.first_stage(), &["--check"])),
         );
     // A drill has no witnesses, so the limit leaves time for DNS in any case.
-    let answers =
-        RecoveryStep { limit: 2 * times::dns_failover(script.blueprint).seconds.unwrap_or_default(), ..answers };
+    let answers = RecoveryStep {
+        limit: 2 * times::dns_failover(script.blueprint).seconds.unwrap_or_default(),
+        ..answers
+    };
     if !is_lost {
         script.add_step(change);
-        script.add_step(if script.has_cold_standby() { answers.with_mark(Mark::Serves) } else { answers });
+        script.add_step(if script.has_cold_standby() {
+            answers.with_mark(Mark::Serves)
+        } else {
+            answers
+        });
     } else if needs_edit {
         script.add_step(change.note("A record without failover moves only by this change."));
         script.add_step(answers.with_mark(Mark::Serves));
     } else {
         script.add_step(answers.with_mark(Mark::Serves));
         script.add_step(
-            change.note("This keeps clients away from the lost region if it comes back by itself.").non_blocking(),
+            change
+                .note("This keeps clients away from the lost region if it comes back by itself.")
+                .non_blocking(),
         );
     }
     if !gates.is_empty() {
@@ -340,19 +447,28 @@ pub(crate) fn public_names(script: &mut ProcedureBuilder<'_>, site: &RecoverySit
             .manual_step(StepKind::GateClose, "Close the DNS gate again")
             .note(format!("Create {}.", gates.join(" and ")))
             .note(format!("Delete {}.", shut_outs.join(" and ")));
-        script.add_step(RecoveryStep { needs: vec![StepKind::DnsOut.into()], ..step.non_blocking() });
+        script.add_step(RecoveryStep {
+            needs: vec![StepKind::DnsOut.into()],
+            ..step.non_blocking()
+        });
     }
 }
 
 fn backup_job(script: &ProcedureBuilder<'_>, here: SiteDatabase<'_>) -> Option<(String, String)> {
     let schedule = names::postgres_backup(&here.cluster.name, "full");
     let job = format!("{schedule}-e{}", script.epoch(script.first_stage()));
-    here.cluster.backup_jobs().contains(&schedule).then_some((schedule, job))
+    here.cluster
+        .backup_jobs()
+        .contains(&schedule)
+        .then_some((schedule, job))
 }
 
 /// The clusters that were promoted or restored at a site.
 fn new_writers<'a>(script: &ProcedureBuilder<'a>, site: &RecoverySite) -> Vec<&'a Postgres> {
-    let promoted = script.standby_clusters(site).into_iter().filter(|_| site.part == SiteRole::Primary);
+    let promoted = script
+        .standby_clusters(site)
+        .into_iter()
+        .filter(|_| site.part == SiteRole::Primary);
     promoted.chain(restore::clusters_to_restore(script, site)).collect()
 }
 
@@ -369,12 +485,20 @@ pub(crate) fn start_backups(script: &mut ProcedureBuilder<'_>, site: &RecoverySi
             // The restart would end the backup.
             let needs = Vec::from_iter(settles.as_ref().map(|settle| settle.id.clone()));
             settles.into_iter().for_each(|settle| script.add_step(settle));
-            script.add_step(RecoveryStep { needs, ..step.superseded_by([here.step_id(StepKind::PgSaved)]) });
+            script.add_step(RecoveryStep {
+                needs,
+                ..step.superseded_by([here.step_id(StepKind::PgSaved)])
+            });
             continue;
         }
         settles.into_iter().for_each(|settle| script.add_step(settle));
-        let Some((schedule, job)) = backup_job(script, here) else { continue };
-        if let Some(has_left) = here.has_left_archive().filter(|_| script.intent.lost.is_some() && was_standby) {
+        let Some((schedule, job)) = backup_job(script, here) else {
+            continue;
+        };
+        if let Some(has_left) = here
+            .has_left_archive()
+            .filter(|_| script.intent.lost.is_some() && was_standby)
+        {
             let step = RecoveryStep::new(
                 here.step_id(StepKind::PgArchive),
                 format!("Move the WAL archive of {} to a new path", here.title()),
@@ -386,11 +510,14 @@ pub(crate) fn start_backups(script: &mut ProcedureBuilder<'_>, site: &RecoverySi
             step.actions.extend(here.prepare_archive().map(StepAction::Try));
             script.add_step(step.after([has_left]).with_estimate(times::mounted_file()));
         }
-        let exists =
-            site.kubectl(&["get", "job", &job, "--output=name"]).into_check(Expect::Succeeds, "the job exists");
-        let step =
-            RecoveryStep::new(here.step_id(StepKind::PgBackup), format!("Start a full backup of {}", here.title()))
-                .at_site(site);
+        let exists = site
+            .kubectl(&["get", "job", &job, "--output=name"])
+            .into_check(Expect::Succeeds, "the job exists");
+        let step = RecoveryStep::new(
+            here.step_id(StepKind::PgBackup),
+            format!("Start a full backup of {}", here.title()),
+        )
+        .at_site(site);
         let create = site.kubectl(&["create", "job", &job, &format!("--from=cronjob/{schedule}")]);
         script.add_step(
             step.before([here.check_writer()])
@@ -408,20 +535,27 @@ pub(crate) fn await_backups(script: &mut ProcedureBuilder<'_>, site: &RecoverySi
         let here = script.database(cluster, site);
         let ids = (StepKind::PgBackup, StepKind::PgSaved);
         let stage = script.first_stage();
-        if let Some(step) = here.as_cnpg().and_then(|cnpg| cnpg::await_backup_step(script, cnpg, ids, stage)) {
+        if let Some(step) = here
+            .as_cnpg()
+            .and_then(|cnpg| cnpg::await_backup_step(script, cnpg, ids, stage))
+        {
             script.add_step(step);
             continue;
         }
-        let Some((_, job)) = backup_job(script, here) else { continue };
+        let Some((_, job)) = backup_job(script, here) else {
+            continue;
+        };
         let state = site.kubectl(&["get", "job", &job, "--output=jsonpath={.status.conditions[*].type}"]);
         let done = state.into_check(Expect::Completed, "the job is Complete");
-        let step =
-            RecoveryStep::new(here.step_id(StepKind::PgSaved), format!("Wait for the full backup of {}", here.title()))
-                .at_site(site)
-                .after([done.check_once().overrulable()])
-                .with_estimate(times::copy_time(cluster).then(times::pod_start_time(1)))
-                .cause_with_command("Read the log.", site.kubectl(&["logs", &format!("job/{job}")]))
-                .cause(format!("To try again, delete the job {job} and run again."));
+        let step = RecoveryStep::new(
+            here.step_id(StepKind::PgSaved),
+            format!("Wait for the full backup of {}", here.title()),
+        )
+        .at_site(site)
+        .after([done.check_once().overrulable()])
+        .with_estimate(times::copy_time(cluster).then(times::pod_start_time(1)))
+        .cause_with_command("Read the log.", site.kubectl(&["logs", &format!("job/{job}")]))
+        .cause(format!("To try again, delete the job {job} and run again."));
         script.add_step(RecoveryStep {
             progress: site.diagnostic_commands(),
             needs: vec![here.step_id(StepKind::PgBackup)],

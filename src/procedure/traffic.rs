@@ -29,7 +29,9 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
             clients::add_steps(script, site);
         }
         if will_serve(script) {
-            smoke_tests(script, site).into_iter().for_each(|test| script.add_step(test));
+            smoke_tests(script, site)
+                .into_iter()
+                .for_each(|test| script.add_step(test));
         }
         if script.blueprint.spec.prometheus().is_some() {
             add_monitoring_step(script, site);
@@ -58,7 +60,10 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
         && let Some(primary) = primary
     {
         let step = script.manual_step(StepKind::DecideHome, format!("Keep the primary in {}?", primary.region));
-        script.add_step(step.note(format!("To move it later without loss, plan with --planned --to {}.", new.region)));
+        script.add_step(step.note(format!(
+            "To move it later without loss, plan with --planned --to {}.",
+            new.region
+        )));
     }
 }
 
@@ -69,7 +74,10 @@ fn will_serve(script: &ProcedureBuilder<'_>) -> bool {
 
 fn add_balancer_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     let known = script.intent.new.as_ref().and_then(|new| new.balancer.as_deref());
-    let gateway = format!("gateways.gateway.networking.k8s.io/{}", script.blueprint.spec.edge.gateway.name);
+    let gateway = format!(
+        "gateways.gateway.networking.k8s.io/{}",
+        script.blueprint.spec.edge.gateway.name
+    );
     let mut owner = site.clone();
     if let Some(namespace) = &script.blueprint.extensions().edge.gateway.namespace {
         owner.namespace = namespace.to_string();
@@ -90,14 +98,16 @@ fn add_balancer_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     let by_hand = "Plan again with --again --balancer and the DNS name of the load balancer.";
     match address {
         Some(command) => {
-            let is_named = command
-                .clone()
-                .into_check(Expect::Prints(name.to_owned()), "the plan has the name that the command prints");
+            let is_named = command.clone().into_check(
+                Expect::Prints(name.to_owned()),
+                "the plan has the name that the command prints",
+            );
             let mut step = RecoveryStep::new(StepKind::EdgeName, title)
                 .at_site(site)
                 .after([is_named.overrulable()])
                 .with_estimate(times::pod_start_time(6));
-            step.actions.extend(known.is_none().then_some(StepAction::NameBalancer(command)));
+            step.actions
+                .extend(known.is_none().then_some(StepAction::NameBalancer(command)));
             script.add_step(RecoveryStep {
                 progress: site.diagnostic_commands(),
                 strict: known.is_some(),
@@ -110,13 +120,24 @@ fn add_balancer_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     if !will_serve(script) {
         return;
     }
-    let step =
-        RecoveryStep::new(StepKind::EdgeReady, format!("Check that the load balancer of {} serves", site.region));
+    let step = RecoveryStep::new(
+        StepKind::EdgeReady,
+        format!("Check that the load balancer of {} serves", site.region),
+    );
     // With the name, the stage has gained the probe of the region.
-    let step = if site.on_kubernetes { script.with_apply(step, site, RecoveryStage::Joining, None) } else { step }
-        .after(script.dns_records().iter().map(|record| edge::check_health(record, Some(name))))
-        .with_estimate(times::dns_change())
-        .cause("The certificate may not be issued yet, or the load balancer has no healthy target.");
+    let step = if site.on_kubernetes {
+        script.with_apply(step, site, RecoveryStage::Joining, None)
+    } else {
+        step
+    }
+    .after(
+        script
+            .dns_records()
+            .iter()
+            .map(|record| edge::check_health(record, Some(name))),
+    )
+    .with_estimate(times::dns_change())
+    .cause("The certificate may not be issued yet, or the load balancer has no healthy target.");
     script.add_step(step);
 }
 
@@ -126,13 +147,19 @@ pub(crate) fn smoke_tests(script: &ProcedureBuilder<'_>, site: &RecoverySite) ->
     for (name, test) in &script.blueprint.spec.operations.checks {
         let words = test.command_line(&site.region, &site.context, &site.namespace);
         let call = CommandCall::of_user(&words).with_timeout(test.timeout.secs());
-        let passes = call.into_check(Expect::Passes, "the test ends with status 0").check_once().overrulable();
+        let passes = call
+            .into_check(Expect::Passes, "the test ends with status 0")
+            .check_once()
+            .overrulable();
         let step = RecoveryStep::new(
             StepKind::Check.qualified(name).qualified(&site.region),
             format!("Run your smoke test {name} in {}", site.region),
         )
         .after([StepCheck { writes: true, ..passes }])
-        .with_estimate(Estimate::from_field(Some(test.timeout), &path!["operations", "checks", name, "timeout"]));
+        .with_estimate(Estimate::from_field(
+            Some(test.timeout),
+            &path!["operations", "checks", name, "timeout"],
+        ));
         steps.push(RecoveryStep { strict: true, ..step });
     }
     steps
@@ -144,24 +171,41 @@ fn shift_traffic(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
         format!("Create the DNS name and health check of {}", site.region),
         RecoveryStage::Joining,
     );
-    let ids: Vec<StepId> =
-        SHARES.iter().map(|percent| StepKind::DnsShare.qualified(percent)).chain([StepKind::DnsApply.into()]).collect();
+    let ids: Vec<StepId> = SHARES
+        .iter()
+        .map(|percent| StepKind::DnsShare.qualified(percent))
+        .chain([StepKind::DnsApply.into()])
+        .collect();
     let survives = script.intent.to.is_some();
     let shares = shares_traffic(script.blueprint, script.intent);
     if survives {
         let earlier = script.steps.iter().map(|step| step.id.clone());
-        let needs = earlier.filter(|id| matches!(id.kind(), Some(StepKind::DnsOut | StepKind::GateClose))).collect();
-        script.add_step(RecoveryStep { needs, ..step.superseded_by(&ids) });
+        let needs = earlier
+            .filter(|id| matches!(id.kind(), Some(StepKind::DnsOut | StepKind::GateClose)))
+            .collect();
+        script.add_step(RecoveryStep {
+            needs,
+            ..step.superseded_by(&ids)
+        });
     }
-    script.add_step(script.manual_step(StepKind::DecideTraffic, format!("Let DNS send clients to {}?", site.region)));
+    script.add_step(script.manual_step(
+        StepKind::DecideTraffic,
+        format!("Let DNS send clients to {}?", site.region),
+    ));
     let back = script.dns_change(RecoveryStage::Joining).filter(|_| survives);
     let healthy = ProcedureBuilder::dns_script(RecoveryStage::Joining, &["--healthy", &site.region]);
-    let healthy = healthy.into_check(Expect::Succeeds, format!("Route 53 finds {} healthy", site.region)).overrulable();
+    let healthy = healthy
+        .into_check(Expect::Succeeds, format!("Route 53 finds {} healthy", site.region))
+        .overrulable();
     // After somebody has moved the traffic back, an idle region must not pass as a healthy one.
     let still = |at: usize| {
         let percent = *SHARES.get(at.checked_sub(1)?).filter(|_| shares)?;
         let command = ProcedureBuilder::dns_script(RecoveryStage::Share(percent), &["--check"]);
-        Some(command.into_check(Expect::Succeeds, format!("{} still has {percent}%", site.region)).overrulable())
+        Some(
+            command
+                .into_check(Expect::Succeeds, format!("{} still has {percent}%", site.region))
+                .overrulable(),
+        )
     };
     for (at, percent) in SHARES.into_iter().enumerate().filter(|_| shares) {
         let step = script.dns_step(
@@ -171,7 +215,10 @@ fn shift_traffic(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
         );
         script.add_step(RecoveryStep {
             undo: back.clone(),
-            ..step.before([healthy.clone()]).before(still(at)).superseded_by(&ids[at + 1..])
+            ..step
+                .before([healthy.clone()])
+                .before(still(at))
+                .superseded_by(&ids[at + 1..])
         });
         script.add_step(RecoveryStep {
             undo: back.clone(),
@@ -183,14 +230,19 @@ fn shift_traffic(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
         format!("Give {} its full share in DNS", site.region),
         RecoveryStage::Serving,
     );
-    let step = step.before(shares.then_some(healthy)).before(still(SHARES.len())).with_mark(if survives {
-        Mark::Redundant
-    } else {
-        Mark::Serves
+    let step = step
+        .before(shares.then_some(healthy))
+        .before(still(SHARES.len()))
+        .with_mark(if survives { Mark::Redundant } else { Mark::Serves });
+    script.add_step(RecoveryStep {
+        undo: back.clone(),
+        ..step
     });
-    script.add_step(RecoveryStep { undo: back.clone(), ..step });
     if shares {
-        script.add_step(RecoveryStep { undo: back, ..budget_watch_step(script, StepKind::Watch.into(), site) });
+        script.add_step(RecoveryStep {
+            undo: back,
+            ..budget_watch_step(script, StepKind::Watch.into(), site)
+        });
     }
 }
 
@@ -199,14 +251,22 @@ fn budget_watch_step(script: &ProcedureBuilder<'_>, id: StepId, site: &RecoveryS
     let blueprint = script.inputs.joining.unwrap_or(script.plan).blueprint;
     let recovery = &blueprint.spec.operations.recovery;
     let time = Estimate::from_field(Some(recovery.watch), &path!["operations", "recovery", "watch"]);
-    let regional = blueprint.spec.prometheus().and_then(|m| m.prometheus.endpoints.get(&site.region));
-    let address =
-        recovery.prometheus.as_ref().map(ToString::to_string).or(regional.map(|host| format!("http://{host}")));
+    let regional = blueprint
+        .spec
+        .prometheus()
+        .and_then(|m| m.prometheus.endpoints.get(&site.region));
+    let address = recovery
+        .prometheus
+        .as_ref()
+        .map(ToString::to_string)
+        .or(regional.map(|host| format!("http://{host}")));
     let title = format!("Watch the error budget of {} for {:#}", site.region, recovery.watch);
     let Some(address) = address else {
         return script
             .manual_step(id, title)
-            .note(format!("Watch the error rate. Go back if the budget burns {BURN} times too fast."))
+            .note(format!(
+                "Watch the error rate. Go back if the budget burns {BURN} times too fast."
+            ))
             .with_estimate(time);
     };
     let by_service = |series: &str| format!("max by (service) (service:{series}{{region=\"{}\"}})", site.region);
@@ -217,10 +277,16 @@ fn budget_watch_step(script: &ProcedureBuilder<'_>, id: StepId, site: &RecoveryS
     );
     let quiet = CommandCall::prometheus_query(&address, &query)
         .into_check(Expect::Below(BURN), format!("the highest burn rate is below {BURN}"));
-    let step = RecoveryStep::new(id, title).after([quiet.check_once().overrulable()]).with_estimate(time);
+    let step = RecoveryStep::new(id, title)
+        .after([quiet.check_once().overrulable()])
+        .with_estimate(time);
     let step =
         step.cause("If the query has no value, the region has no requests yet, or this Prometheus does not scrape it.");
-    RecoveryStep { hold: recovery.watch.secs(), strict: true, ..step }
+    RecoveryStep {
+        hold: recovery.watch.secs(),
+        strict: true,
+        ..step
+    }
 }
 
 fn add_monitoring_step(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
@@ -230,14 +296,22 @@ fn add_monitoring_step(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
         CommandCall::prometheus_query(url.as_str(), &query)
             .into_check(Expect::Below(1.0), "the region's Watchdog arrives")
     });
-    let step = script.manual_step(StepKind::MonGlobal, format!("Add {} to the global monitoring", site.region));
-    script
-        .add_step(step.note("Deploy serving/global/alerts.").after(arrives.map(StepCheck::overrulable)).non_blocking());
+    let step = script.manual_step(
+        StepKind::MonGlobal,
+        format!("Add {} to the global monitoring", site.region),
+    );
+    script.add_step(
+        step.note("Deploy serving/global/alerts.")
+            .after(arrives.map(StepCheck::overrulable))
+            .non_blocking(),
+    );
 }
 
 /// Ends the watch over the lost region, and removes its records.
 fn retire_lost_region(script: &mut ProcedureBuilder<'_>, stage: RecoveryStage) {
-    let Some(lost) = script.intent.lost.as_ref() else { return };
+    let Some(lost) = script.intent.lost.as_ref() else {
+        return;
+    };
     if script.intent.rebuilds_in_place() {
         return;
     }
@@ -255,13 +329,25 @@ fn retire_lost_region(script: &mut ProcedureBuilder<'_>, stage: RecoveryStage) {
     // Terraform has deleted them with the first stage.
     if !script.dns_records().is_empty() && script.dns_change(stage).is_some() {
         let prune = ProcedureBuilder::dns_script(stage, &["--prune", lost]).with_timeout(600);
-        let gone =
-            prune.clone().with_args(&["--check"]).into_check(Expect::Succeeds, "none of them is left").check_once();
-        let step = RecoveryStep::new(StepKind::Clean, format!("Delete the DNS records and health checks of {lost}"))
-            .note(format!("To list them first, run: {}", prune.clone().with_args(&["--dry-run"]).shell_line()))
-            .with_command(prune)
-            .after([gone])
-            .with_estimate(times::dns_change());
-        script.add_step(RecoveryStep { needs: vec![StepKind::FenceEnd.into()], ..step.non_blocking() });
+        let gone = prune
+            .clone()
+            .with_args(&["--check"])
+            .into_check(Expect::Succeeds, "none of them is left")
+            .check_once();
+        let step = RecoveryStep::new(
+            StepKind::Clean,
+            format!("Delete the DNS records and health checks of {lost}"),
+        )
+        .note(format!(
+            "To list them first, run: {}",
+            prune.clone().with_args(&["--dry-run"]).shell_line()
+        ))
+        .with_command(prune)
+        .after([gone])
+        .with_estimate(times::dns_change());
+        script.add_step(RecoveryStep {
+            needs: vec![StepKind::FenceEnd.into()],
+            ..step.non_blocking()
+        });
     }
 }

@@ -52,15 +52,25 @@ fn list_volumes<'a>(script: &ProcedureBuilder<'a>) -> Vec<MovedVolume<'a>> {
 
     // The steps of a declared store cover the volumes of its pods.
     let store_moves = list_moves(blueprint, script.intent);
-    let moved_stores = store_moves.iter().filter(|change| !matches!(change.method, StoreMethod::Stay));
-    let store_pods: Vec<&str> =
-        moved_stores.flat_map(|change| &change.store.services).map(|name| name.as_str()).collect();
+    let moved_stores = store_moves
+        .iter()
+        .filter(|change| !matches!(change.method, StoreMethod::Stay));
+    let store_pods: Vec<&str> = moved_stores
+        .flat_map(|change| &change.store.services)
+        .map(|name| name.as_str())
+        .collect();
 
     let mut by_name = BTreeMap::<String, MovedVolume<'a>>::new();
     let workloads = blueprint.services.iter().chain(&blueprint.jobs);
     for service in workloads.filter(|service| !store_pods.contains(&service.name.as_str())) {
-        for volume in pod_volumes(blueprint, service).into_iter().filter(|volume| is_moved(service, volume)) {
-            let moved = by_name.entry(volume.name.clone()).or_insert(MovedVolume { volume, workloads: Vec::new() });
+        for volume in pod_volumes(blueprint, service)
+            .into_iter()
+            .filter(|volume| is_moved(service, volume))
+        {
+            let moved = by_name.entry(volume.name.clone()).or_insert(MovedVolume {
+                volume,
+                workloads: Vec::new(),
+            });
             moved.workloads.push(service);
         }
     }
@@ -75,25 +85,46 @@ fn volume_step(script: &ProcedureBuilder<'_>, moved: &MovedVolume<'_>, to: &str)
         VolumeOrigin::Template => format!("the PVCs {name}-0 and so on"),
         VolumeOrigin::Inline | VolumeOrigin::NodeDisk | VolumeOrigin::Ephemeral => format!("the volume {name}"),
     };
-    let workloads = moved.workloads.iter().map(|service| service.name.as_str()).collect::<Vec<_>>().join(", ");
+    let workloads = moved
+        .workloads
+        .iter()
+        .map(|service| service.name.as_str())
+        .collect::<Vec<_>>()
+        .join(", ");
     let id = StepKind::VolumeRestore.qualified(name);
 
     let step = if is_primary_lost(script) {
-        let place = volume.claim.backup.as_ref().and_then(|backup| backup.region.as_deref()).unwrap_or(to);
+        let place = volume
+            .claim
+            .backup
+            .as_ref()
+            .and_then(|backup| backup.region.as_deref())
+            .unwrap_or(to);
         script
             .manual_step(id, format!("Restore {subject} in {to}"))
-            .note(format!("Use the newest backup, which is kept in {place}. Writes after that backup are lost."))
+            .note(format!(
+                "Use the newest backup, which is kept in {place}. Writes after that backup are lost."
+            ))
     } else {
         let from = &script.blueprint.primary().name;
         script
             .manual_step(id, format!("Copy {subject} from {from} to {to}"))
-            .note(format!("A volume does not move with its pods. Stop {workloads} in {from}, and then copy the data."))
+            .note(format!(
+                "A volume does not move with its pods. Stop {workloads} in {from}, and then copy the data."
+            ))
     };
     let step = step
         .note(format!(
             "If {workloads} has pods in {to} already, stop them while you do this, and start them again afterwards."
         ))
         .note("Approve when the data is there. Without it, the pods would work on an empty or stale volume.")
-        .with_estimate(VOLUME_RESTORE.for_services(script.blueprint, moved.workloads.iter().copied()).into());
-    RecoveryStep { again: RepeatPolicy::Once, ..step }
+        .with_estimate(
+            VOLUME_RESTORE
+                .for_services(script.blueprint, moved.workloads.iter().copied())
+                .into(),
+        );
+    RecoveryStep {
+        again: RepeatPolicy::Once,
+        ..step
+    }
 }

@@ -53,7 +53,9 @@ impl WatchedDatabase {
     #[cfg_attr(not(feature = "live"), allow(dead_code, reason = "only a run asks"))]
     pub(crate) fn noted_call<'a>(&self, procedure: &'a Procedure, wanted: &str) -> Option<&'a CommandCall> {
         let mut actions = self.step(procedure, StepKind::PgFar)?.actions.iter();
-        actions.find(|action| matches!(action, StepAction::Note(name, _) if name == wanted))?.call()
+        actions
+            .find(|action| matches!(action, StepAction::Note(name, _) if name == wanted))?
+            .call()
     }
 }
 
@@ -65,14 +67,18 @@ impl Procedure {
 }
 
 pub(super) fn list_databases(script: &ProcedureBuilder<'_>) -> Vec<WatchedDatabase> {
-    let Some(lost) = script.find_site(SiteRole::Lost) else { return Vec::new() };
+    let Some(lost) = script.find_site(SiteRole::Lost) else {
+        return Vec::new();
+    };
     let blueprint = script.blueprint;
     let living = script.sites_with_roles(&[SiteRole::Primary, SiteRole::Living]);
     let scenario = Some(Scenario::RegionLoss);
     let watch = |cluster: &Postgres| {
         let was_primary = script.initial_role(cluster, &lost)? == PostgresRole::Primary;
         let copies = |role| {
-            let sites = living.iter().filter(|site| script.initial_role(cluster, site) == Some(role));
+            let sites = living
+                .iter()
+                .filter(|site| script.initial_role(cluster, site) == Some(role));
             let copy = |site: &RecoverySite| DatabaseCopy {
                 region: site.region.clone(),
                 members: script.database(cluster, site).member_status(),
@@ -90,7 +96,11 @@ pub(super) fn list_databases(script: &ProcedureBuilder<'_>) -> Vec<WatchedDataba
             old_members: is_physical.then(|| old.member_status()),
             old_host: old.endpoint(),
             primary: copies(PostgresRole::Primary).pop(),
-            standbys: if was_primary { copies(PostgresRole::Standby) } else { Vec::new() },
+            standbys: if was_primary {
+                copies(PostgresRole::Standby)
+            } else {
+                Vec::new()
+            },
             rpo: rpo.map(|time| time.secs()),
             archive_delay: spec.backup.as_ref().map(|backup| backup.archive_timeout.secs()),
         })
@@ -101,8 +111,14 @@ pub(super) fn list_databases(script: &ProcedureBuilder<'_>) -> Vec<WatchedDataba
 /// Derives the list for a plan of format 1, which has the same commands among the checks of its promotions.
 pub(crate) fn derive_from_checks(procedure: &Procedure) -> Vec<WatchedDatabase> {
     let copy = |check: &StepCheck| {
-        let site = procedure.sites.iter().find(|site| check.ask.words.get(CONTEXT) == Some(&site.context))?;
-        Some(DatabaseCopy { region: site.region.clone(), members: check.ask.clone() })
+        let site = procedure
+            .sites
+            .iter()
+            .find(|site| check.ask.words.get(CONTEXT) == Some(&site.context))?;
+        Some(DatabaseCopy {
+            region: site.region.clone(),
+            members: check.ask.clone(),
+        })
     };
     let watch = |fence: &RecoveryStep| {
         let promotion = procedure.step(&fence.id.with_kind(StepKind::PgPromote));
@@ -113,7 +129,10 @@ pub(crate) fn derive_from_checks(procedure: &Procedure) -> Vec<WatchedDatabase> 
         });
         let standbys = checks().filter(|check| matches!(check.expect, Expect::Members(Members::StandBy(_))));
         WatchedDatabase {
-            name: fence.id.qualifier().map_or_else(|| "PostgreSQL".to_owned(), |name| format!("PostgreSQL {name}")),
+            name: fence
+                .id
+                .qualifier()
+                .map_or_else(|| "PostgreSQL".to_owned(), |name| format!("PostgreSQL {name}")),
             fence: fence.id.clone(),
             old_members: None,
             old_host: host.unwrap_or_default(),
@@ -123,5 +142,10 @@ pub(crate) fn derive_from_checks(procedure: &Procedure) -> Vec<WatchedDatabase> 
             archive_delay: None,
         }
     };
-    procedure.steps.iter().filter(|step| step.id.kind() == Some(StepKind::FenceTry)).map(watch).collect()
+    procedure
+        .steps
+        .iter()
+        .filter(|step| step.id.kind() == Some(StepKind::FenceTry))
+        .map(watch)
+        .collect()
 }

@@ -31,7 +31,13 @@ impl<'a> SiteWorkloads<'a> {
         is_picked: impl Fn(&Service) -> bool,
     ) -> Self {
         let (scaled, daemons, schedules) = Default::default();
-        let mut all = Self { site, scaled, daemons, schedules, runs_jobs: false };
+        let mut all = Self {
+            site,
+            scaled,
+            daemons,
+            schedules,
+            runs_jobs: false,
+        };
         let is_here = |service: &&Service| {
             site.on_kubernetes && service.on_kubernetes() && service.unmanaged_object().is_none() && is_picked(service)
         };
@@ -47,7 +53,8 @@ impl<'a> SiteWorkloads<'a> {
         // The other regions have theirs suspended.
         for job in blueprint.jobs.iter().filter(is_here).filter(|_| region.is_primary()) {
             let is_off = job.is_suspended(region);
-            all.schedules.extend((job.spec.schedule.is_some() && !is_off).then(|| format!("CronJob/{}", job.name)));
+            all.schedules
+                .extend((job.spec.schedule.is_some() && !is_off).then(|| format!("CronJob/{}", job.name)));
             all.runs_jobs = true;
         }
         all
@@ -67,29 +74,50 @@ impl<'a> SiteWorkloads<'a> {
 
     fn patch_commands(&self, is_stopped: bool) -> impl Iterator<Item = CommandCall> {
         let patch = |objects: &[String], spec: Value| {
-            self.command("patch", objects, &["--type=merge", &format!("--patch={}", json!({"spec": spec}))])
+            self.command(
+                "patch",
+                objects,
+                &["--type=merge", &format!("--patch={}", json!({"spec": spec}))],
+            )
         };
         let nodes = json!({"template": {"spec": {"nodeSelector": {names::STOPPED: is_stopped.then_some("true")}}}});
-        [patch(&self.schedules, json!({"suspend": is_stopped})), patch(&self.daemons, nodes)].into_iter().flatten()
+        [
+            patch(&self.schedules, json!({"suspend": is_stopped})),
+            patch(&self.daemons, nodes),
+        ]
+        .into_iter()
+        .flatten()
     }
 
     pub(super) fn stop_commands(&self) -> Vec<CommandCall> {
         // A suspended run would count as active for ever, and block the next ones of its CronJob.
         let own = self.site.selector(&format!("{}=service", names::COMPONENT));
         let flags = [own.as_str(), "--field-selector=status.successful=0", "--wait=false"];
-        let unfinished = self.command("delete", &["jobs".to_owned()], &flags).filter(|_| self.runs_jobs);
-        let (stateful, stateless): (Vec<_>, Vec<_>) =
-            self.scaled_objects().into_iter().partition(|object| object.starts_with("StatefulSet/"));
+        let unfinished = self
+            .command("delete", &["jobs".to_owned()], &flags)
+            .filter(|_| self.runs_jobs);
+        let (stateful, stateless): (Vec<_>, Vec<_>) = self
+            .scaled_objects()
+            .into_iter()
+            .partition(|object| object.starts_with("StatefulSet/"));
         // One write, because scaling alone may delete the volumes.
         let spec = json!({"spec": {"replicas": 0, "persistentVolumeClaimRetentionPolicy": {"whenScaled": "Retain"}}});
         let retain = self.command("patch", &stateful, &["--type=merge", &format!("--patch={spec}")]);
         let scale = self.command("scale", &stateless, &["--replicas=0"]);
-        self.patch_commands(true).chain(unfinished).chain(retain).chain(scale).collect()
+        self.patch_commands(true)
+            .chain(unfinished)
+            .chain(retain)
+            .chain(scale)
+            .collect()
     }
 
     pub(super) fn start_commands(&self) -> Vec<CommandCall> {
         let scale = |(pods, objects): (_, &Vec<_>)| self.command("scale", objects, &[&format!("--replicas={pods}")]);
-        self.scaled.range(1..).filter_map(scale).chain(self.patch_commands(false)).collect()
+        self.scaled
+            .range(1..)
+            .filter_map(scale)
+            .chain(self.patch_commands(false))
+            .collect()
     }
 
     /// Prints `line` for each workload that is not stopped, with `$id` as its `Kind/name`. It lists whole kinds,
@@ -102,7 +130,11 @@ impl<'a> SiteWorkloads<'a> {
             (&self.daemons, ".status.desiredNumberScheduled"),
             (&self.schedules, "(not .spec.suspend)"),
         ] {
-            kinds.extend(objects.iter().filter_map(|object| Some(object.split_once('/')?.0.to_lowercase() + "s")));
+            kinds.extend(
+                objects
+                    .iter()
+                    .filter_map(|object| Some(object.split_once('/')?.0.to_lowercase() + "s")),
+            );
             conditions
                 .extend((!objects.is_empty()).then(|| format!("(and (eq $id \"{}\") {runs})", objects.join("\" \""))));
         }
@@ -111,7 +143,9 @@ impl<'a> SiteWorkloads<'a> {
             let system = has(names::PART_OF, &self.site.system);
             let component = has(names::COMPONENT, "service");
             kinds.push("jobs".to_owned());
-            conditions.push(format!("(and (eq .kind \"Job\") .status.active .metadata.labels {system} {component})"));
+            conditions.push(format!(
+                "(and (eq .kind \"Job\") .status.active .metadata.labels {system} {component})"
+            ));
         }
         kinds.sort();
         kinds.dedup();
@@ -122,7 +156,12 @@ impl<'a> SiteWorkloads<'a> {
             line,
             "{{end}}{{end}}",
         ];
-        self.site.kubectl(&["get", &kinds.join(","), &format!("--request-timeout={SILENCE}s"), &template.concat()])
+        self.site.kubectl(&[
+            "get",
+            &kinds.join(","),
+            &format!("--request-timeout={SILENCE}s"),
+            &template.concat(),
+        ])
     }
 
     pub(super) fn check_stopped(&self, epoch: u32) -> StepCheck {
@@ -134,7 +173,10 @@ impl<'a> SiteWorkloads<'a> {
             "the services and jobs of {} are stopped and the command prints nothing, or the cluster does not answer",
             self.site.region
         );
-        self.list_running(words).with_timeout(SILENCE + 1).into_check(Expect::Fenced(epoch), description).overrulable()
+        self.list_running(words)
+            .with_timeout(SILENCE + 1)
+            .into_check(Expect::Fenced(epoch), description)
+            .overrulable()
     }
 
     pub(super) fn check_started(&self) -> StepCheck {

@@ -29,11 +29,17 @@ pub(crate) fn to_millis(seconds: f64) -> u64 {
 }
 
 pub(crate) fn parse_members(text: &str) -> Vec<MemberStatus> {
-    text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect()
+    text.lines()
+        .filter_map(|line| serde_json::from_str(line).ok())
+        .collect()
 }
 
 /// The first value of an instant query.
 pub(crate) fn parse_instant_value(text: &str) -> Option<f64> {
     let answer: Value = serde_json::from_str(text).ok()?;
-    answer["data"]["result"][0]["value"][1].as_str()?.parse().ok().filter(|value: &f64| !value.is_nan())
+    answer["data"]["result"][0]["value"][1]
+        .as_str()?
+        .parse()
+        .ok()
+        .filter(|value: &f64| !value.is_nan())
 }

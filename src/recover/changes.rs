@@ -55,8 +55,14 @@ impl<'a> ReversibleChanges<'a> {
         if RecoveryJournal::for_plan(entries.clone(), saved, None).is_final(saved) {
             acted.clear();
         }
-        let steps = procedure.steps.iter().filter(|step| step.undo.is_some() && acted.contains(step.id.as_str()));
-        Self { steps: steps.collect(), was_aborted }
+        let steps = procedure
+            .steps
+            .iter()
+            .filter(|step| step.undo.is_some() && acted.contains(step.id.as_str()));
+        Self {
+            steps: steps.collect(),
+            was_aborted,
+        }
     }
 
     /// The shell lines that undo the changes. The last step is undone first, and a command that several steps have
@@ -74,5 +80,8 @@ impl<'a> ReversibleChanges<'a> {
 
 /// A restore to another time that is planned into the same directory takes over the copy and the suspended backups.
 fn is_inherited(entry: &JournalEntry, saved: &SavedPlan) -> bool {
-    saved.procedure.step(&entry.step).is_some_and(|step| step.phase == Phase::Copy)
+    saved
+        .procedure
+        .step(&entry.step)
+        .is_some_and(|step| step.phase == Phase::Copy)
 }

@@ -51,19 +51,31 @@ fn parse_pushed_drills(answer: &Value) -> Vec<HistoryEvent> {
         let source = Value::Object(labels).to_string();
         let name = series["metric"]["drill"].as_str().unwrap_or_default();
         for sample in array_or_empty(&series["values"]) {
-            let value =
-                sample[1].as_str().and_then(|text| text.parse::<f64>().ok()).map(|seconds| (seconds * 1000.0) as u64);
+            let value = sample[1]
+                .as_str()
+                .and_then(|text| text.parse::<f64>().ok())
+                .map(|seconds| (seconds * 1000.0) as u64);
             samples
                 .entry((source.clone(), sample[0].as_f64().unwrap_or_default() as u64))
                 .or_insert((name, [None; 2]))
                 .1[slot] = value;
         }
     }
-    let each: BTreeMap<_, _> =
-        samples.into_values().filter_map(|(name, [at, took])| Some(((at?, name), took))).collect();
+    let each: BTreeMap<_, _> = samples
+        .into_values()
+        .filter_map(|(name, [at, took])| Some(((at?, name), took)))
+        .collect();
     let to_event = |((at, name), took): ((u64, &str), _)| {
         let kind = if name == "restore" { "restore" } else { "drill" };
-        HistoryEvent { at, kind, what: name.to_owned(), took, target: None, lost: None, drill: Some(name.to_owned()) }
+        HistoryEvent {
+            at,
+            kind,
+            what: name.to_owned(),
+            took,
+            target: None,
+            lost: None,
+            drill: Some(name.to_owned()),
+        }
     };
     each.into_iter().map(to_event).collect()
 }
@@ -100,15 +112,30 @@ impl RecoveryHistory {
         let mut events: Vec<HistoryEvent> = reports.iter().filter_map(run).collect();
         let mut others = parse_pushed_drills(prometheus);
         // A drill that has a journal has pushed its result, too.
-        others.retain(|other| !events.iter().any(|own| own.drill == other.drill && own.at.abs_diff(other.at) < DAY));
+        others.retain(|other| {
+            !events
+                .iter()
+                .any(|own| own.drill == other.drill && own.at.abs_diff(other.at) < DAY)
+        });
         events.extend(others);
         events.sort_by_key(|event| event.at);
         let due = |(name, days): (&String, &u64)| {
-            let last = events.iter().rfind(|event| event.drill.as_ref() == Some(name)).map(|event| event.at);
+            let last = events
+                .iter()
+                .rfind(|event| event.drill.as_ref() == Some(name))
+                .map(|event| event.at);
             let due = last.map(|last| last.saturating_add(days * DAY));
-            Due { name: name.clone(), last, due, overdue: due.is_some_and(|due| due < now) }
+            Due {
+                name: name.clone(),
+                last,
+                due,
+                overdue: due.is_some_and(|due| due < now),
+            }
         };
-        Self { drills: calendar.iter().map(due).collect(), events }
+        Self {
+            drills: calendar.iter().map(due).collect(),
+            events,
+        }
     }
 
     pub(crate) fn to_markdown(&self) -> String {
@@ -116,17 +143,36 @@ impl RecoveryHistory {
         let mut text = "# Drills, restores and incidents\n\n| day | kind | what | took | target | lost at most |\n\
                         |---|---|---|---|---|---|\n"
             .to_owned();
-        for HistoryEvent { at, kind, what, took, target, lost, .. } in &self.events {
+        for HistoryEvent {
+            at,
+            kind,
+            what,
+            took,
+            target,
+            lost,
+            ..
+        } in &self.events
+        {
             let times = [*took, *target, *lost].map(format_optional_millis).join(" | ");
-            let _ = writeln!(text, "| {} | {kind} | {} | {times} |", day(Some(*at)), escape_cell(what));
+            let _ = writeln!(
+                text,
+                "| {} | {kind} | {} | {times} |",
+                day(Some(*at)),
+                escape_cell(what)
+            );
         }
         if !self.drills.is_empty() {
             text.push_str("\n| drill | last | due |\n|---|---|---|\n");
         }
         for drill in &self.drills {
             let overdue = if drill.overdue { " **overdue**" } else { "" };
-            let _ =
-                writeln!(text, "| {} | {} | {}{overdue} |", escape_cell(&drill.name), day(drill.last), day(drill.due));
+            let _ = writeln!(
+                text,
+                "| {} | {} | {}{overdue} |",
+                escape_cell(&drill.name),
+                day(drill.last),
+                day(drill.due)
+            );
         }
         text
     }

@@ -63,7 +63,9 @@ pub(crate) struct JournalEntry {
 
 /// Skips lines that a crash truncated. The checks recover that state from the live system.
 pub(crate) fn parse_entries(text: &str) -> BTreeSet<JournalEntry> {
-    text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect()
+    text.lines()
+        .filter_map(|line| serde_json::from_str(line).ok())
+        .collect()
 }
 
 /// The events of the current attempt at one recovery, oldest first.
@@ -105,7 +107,8 @@ impl RecoveryJournal {
         let counts =
             |step: &&RecoveryStep| step.irreversible || step.mark == Some(Mark::Writes) || step.phase > Phase::Failover;
         let has_happened = |step: &RecoveryStep| {
-            self.first_entry(&step.id, &[JournalEvent::Acts, JournalEvent::Done, JournalEvent::Found]).is_some()
+            self.first_entry(&step.id, &[JournalEvent::Acts, JournalEvent::Done, JournalEvent::Found])
+                .is_some()
         };
         saved.procedure.steps.iter().filter(counts).any(has_happened)
     }
@@ -159,6 +162,7 @@ impl RecoveryJournal {
     }
 
     pub(crate) fn is_drill(&self) -> bool {
-        self.step_entries("").any(|entry| entry.event == JournalEvent::Started && entry.text == "drill")
+        self.step_entries("")
+            .any(|entry| entry.event == JournalEvent::Started && entry.text == "drill")
     }
 }

@@ -33,7 +33,10 @@ fn recorded_members(entry: &JournalEntry) -> Vec<MemberStatus> {
 }
 
 pub(super) fn last_commit(entry: &JournalEntry) -> Option<u64> {
-    recorded_members(entry).iter().filter_map(|member| member.committed.map(answers::to_millis)).max()
+    recorded_members(entry)
+        .iter()
+        .filter_map(|member| member.committed.map(answers::to_millis))
+        .max()
 }
 
 pub(super) fn database_losses(procedure: &Procedure, journal: &RecoveryJournal) -> Vec<DatabaseLoss> {
@@ -47,15 +50,23 @@ pub(super) fn database_losses(procedure: &Procedure, journal: &RecoveryJournal) 
     let silent = silence_start(procedure, journal, &observed);
     let loss = |entry: &JournalEntry| {
         let is_noted = |step: &RecoveryStep| *step.id == *entry.step;
-        let database = procedure.databases.iter().find(|it| it.step(procedure, StepKind::PgFar).is_some_and(is_noted));
+        let database = procedure
+            .databases
+            .iter()
+            .find(|it| it.step(procedure, StepKind::PgFar).is_some_and(is_noted));
         let history = database.and_then(|database| observed.databases.get(&database.name));
         // The last look before the promotion is later than the note.
         let standby = history.and_then(|history| history.standbys.get(procedure.intent.to.as_ref()?));
         let commit = standby.map_or_else(|| last_commit(entry), |standby| standby.last_commit());
         let noted = recorded_members(entry).iter().map(|member| member.position).max();
         let arrived = noted.max(standby.map(|standby| standby.position));
-        let written = entry.values.get("written").and_then(|text| answers::parse_instant_value(text));
-        let written = written.map(|bytes| bytes as u64).max(history.and_then(|history| Some(history.written?.0)));
+        let written = entry
+            .values
+            .get("written")
+            .and_then(|text| answers::parse_instant_value(text));
+        let written = written
+            .map(|bytes| bytes as u64)
+            .max(history.and_then(|history| Some(history.written?.0)));
         // A commit well after the end shows that the clocks disagree.
         let until = |end: Option<u64>| {
             let (end, commit) = end.zip(commit)?;
@@ -65,7 +76,9 @@ pub(super) fn database_losses(procedure: &Procedure, journal: &RecoveryJournal) 
             step: entry.step.clone(),
             at_most: until(history.and_then(|history| history.stopped)),
             at_most_if_down: until(silent),
-            bytes_at_least: written.zip(arrived).map(|(written, arrived)| written.saturating_sub(arrived)),
+            bytes_at_least: written
+                .zip(arrived)
+                .map(|(written, arrived)| written.saturating_sub(arrived)),
         }
     };
     position_entries(journal).map(loss).collect()
@@ -73,9 +86,17 @@ pub(super) fn database_losses(procedure: &Procedure, journal: &RecoveryJournal) 
 
 /// Only a promotion that compared the positions is known to have lost nothing.
 fn planned_loss(step: &RecoveryStep) -> DatabaseLoss {
-    let compares = step.before.iter().any(|check| matches!(check.expect, Expect::Members(Members::CaughtUp(_))));
+    let compares = step
+        .before
+        .iter()
+        .any(|check| matches!(check.expect, Expect::Members(Members::CaughtUp(_))));
     let nothing = compares.then_some(0);
-    DatabaseLoss { step: step.id.to_string(), at_most: nothing, at_most_if_down: None, bytes_at_least: nothing }
+    DatabaseLoss {
+        step: step.id.to_string(),
+        at_most: nothing,
+        at_most_if_down: None,
+        bytes_at_least: nothing,
+    }
 }
 
 /// The start of the silence, unless the region has shown life.
@@ -84,6 +105,13 @@ fn silence_start(procedure: &Procedure, journal: &RecoveryJournal, observed: &Ob
         return observed.silent_since.filter(|_| observed.sightings.is_empty());
     }
     // Journals of 0.2.0 have only the end of the step.
-    let step = procedure.witness_step().filter(|step| !journal.has_event(&step.id, JournalEvent::Approved))?;
-    Some(journal.first_entry(&step.id, &[JournalEvent::Done])?.at.saturating_sub(step.hold * 1000))
+    let step = procedure
+        .witness_step()
+        .filter(|step| !journal.has_event(&step.id, JournalEvent::Approved))?;
+    Some(
+        journal
+            .first_entry(&step.id, &[JournalEvent::Done])?
+            .at
+            .saturating_sub(step.hold * 1000),
+    )
 }

@@ -63,7 +63,10 @@ pub(crate) struct StandbyHistory {
 impl StandbyHistory {
     /// The newest replayed commit by the run's clock, given that the servers' clocks agree.
     pub(crate) fn last_commit(&self) -> Option<u64> {
-        Some(self.committed?.saturating_add_signed(self.clock_offset.saturating_neg()))
+        Some(
+            self.committed?
+                .saturating_add_signed(self.clock_offset.saturating_neg()),
+        )
     }
 }
 
@@ -105,10 +108,19 @@ pub(crate) struct Observations {
 impl Observations {
     /// The latest record, with the sightings of all: a run that was taken over may have seen more than its successor.
     pub(crate) fn from_journal(journal: &RecoveryJournal) -> Self {
-        let records = journal.0.iter().filter_map(|entry| serde_json::from_str(entry.values.get(EVIDENCE)?).ok());
+        let records = journal
+            .0
+            .iter()
+            .filter_map(|entry| serde_json::from_str(entry.values.get(EVIDENCE)?).ok());
         records.fold(Self::default(), |earlier, later: Self| {
-            let mut merged = Self { sightings: earlier.sightings, ..later };
-            later.sightings.into_iter().for_each(|sighting| merged.add_sighting(sighting));
+            let mut merged = Self {
+                sightings: earlier.sightings,
+                ..later
+            };
+            later
+                .sightings
+                .into_iter()
+                .for_each(|sighting| merged.add_sighting(sighting));
             merged
         })
     }

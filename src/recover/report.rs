@@ -141,7 +141,9 @@ pub(crate) fn outage_began(procedure: &Procedure, journal: &RecoveryJournal) -> 
             .min()
     };
     if procedure.intent.restore.is_some() {
-        let started = journal.first_entry("", &[JournalEvent::Started]).filter(|_| !journal.is_drill())?;
+        let started = journal
+            .first_entry("", &[JournalEvent::Started])
+            .filter(|_| !journal.is_drill())?;
         return Some((started.at, OutageStart::RunStarted));
     }
     if procedure.intent.lost.is_none() || journal.is_drill() && stopped().is_some() {
@@ -150,7 +152,9 @@ pub(crate) fn outage_began(procedure: &Procedure, journal: &RecoveryJournal) -> 
     let started = journal.first_entry("", &[JournalEvent::Started])?.at;
     let seen = position_entries(journal).filter_map(|entry| answers::parse_instant_value(entry.values.get("seen")?));
     let seen = seen.map(|seconds| ((seconds * 1000.0) as u64, OutageStart::LastScrape));
-    let committed = position_entries(journal).filter_map(last_commit).map(|at| (at, OutageStart::LastCommit));
+    let committed = position_entries(journal)
+        .filter_map(last_commit)
+        .map(|at| (at, OutageStart::LastCommit));
     let alive = seen.chain(committed).max().filter(|(at, _)| *at <= started);
     Some(alive.unwrap_or((started, OutageStart::RunStarted)))
 }
@@ -189,22 +193,31 @@ fn milestone_times(
         step.id.kind() == Some(StepKind::RestoreOpen) && journal.has_event(&step.id, JournalEvent::Approved)
     };
     let last = marked().next_back().filter(|step| !is_overruled(step));
-    let end = last.and_then(|step| journal.completion_entry(&step.id)).map(|entry| entry.at);
+    let end = last
+        .and_then(|step| journal.completion_entry(&step.id))
+        .map(|entry| entry.at);
     let range = outage_began(procedure, journal).map(|(at, _)| at).zip(end);
     let within = |picks: &dyn Fn(&&RecoveryStep) -> bool| {
         let (from, to) = range?;
         let all = steps().filter(picks).flat_map(|step| active_periods(step, journal));
-        Some(all.map(|(began, ended)| ended.min(to).saturating_sub(began.max(from))).sum::<u64>())
+        Some(
+            all.map(|(began, ended)| ended.min(to).saturating_sub(began.max(from)))
+                .sum::<u64>(),
+        )
     };
     let achieved = range.map(|(from, to)| to.saturating_sub(from));
     MilestoneTimes {
         target: target.map(|seconds| seconds * 1000),
-        expected: procedure.expected_time(marks, journal.is_drill()).and_then(|sum| Some(sum.seconds? * 1000)),
+        expected: procedure
+            .expected_time(marks, journal.is_drill())
+            .and_then(|sum| Some(sum.seconds? * 1000)),
         achieved,
         at_least: journal.is_drill() && procedure.intent.lost.is_some()
             || marked().any(|step| journal.has_event(&step.id, JournalEvent::Approved))
             || outage_began(procedure, journal).is_some_and(|(_, start)| start == OutageStart::RunStarted),
-        people: achieved.zip(within(&|step| step.people.is_none())).map(|(all, machine)| all.saturating_sub(machine)),
+        people: achieved
+            .zip(within(&|step| step.people.is_none()))
+            .map(|(all, machine)| all.saturating_sub(machine)),
         witnesses: within(&|step| step.mark == Some(Mark::Witnesses)),
     }
 }
@@ -215,7 +228,12 @@ impl RecoveryReport {
             let measured = journal
                 .completion_entry(&step.id)
                 .filter(|entry| entry.text != NOT_NEEDED)
-                .map(|_| active_periods(step, journal).iter().map(|(from, to)| to - from).sum::<u64>());
+                .map(|_| {
+                    active_periods(step, journal)
+                        .iter()
+                        .map(|(from, to)| to - from)
+                        .sum::<u64>()
+                });
             let expected = step.expected.seconds.map(|seconds| seconds * 1000);
             let message = |entry: &JournalEntry| match entry.event {
                 JournalEvent::Approved | JournalEvent::Skipped => Some(format!("{}: {}", entry.who, entry.text)),
@@ -238,7 +256,11 @@ impl RecoveryReport {
                 messages,
             }
         };
-        let restore = procedure.intent.restore.as_ref().map(|target| RestoreFacts::new(target, journal));
+        let restore = procedure
+            .intent
+            .restore
+            .as_ref()
+            .map(|target| RestoreFacts::new(target, journal));
         let is_decided = journal.has_event(&StepId::from(StepKind::DecideReplace), JournalEvent::Approved);
         let kind = match &restore {
             Some(facts) if journal.is_drill() || facts.copied && !is_decided => RunKind::RestoreDrill,
@@ -269,7 +291,11 @@ impl RecoveryReport {
         let Some(facts) = self.restore.as_ref().filter(|_| self.kind == RunKind::RestoreDrill) else {
             return self.rto.achieved;
         };
-        let of_kind = |kind| self.steps.iter().filter(move |step| StepKind::from_id(&step.id) == Some(kind));
+        let of_kind = |kind| {
+            self.steps
+                .iter()
+                .filter(move |step| StepKind::from_id(&step.id) == Some(kind))
+        };
         let is_proved = facts.copied && (facts.checked || of_kind(StepKind::RestoreCheck).next().is_none());
         let copying = of_kind(StepKind::RestoreCopy).chain(of_kind(StepKind::DrillCopy));
         is_proved.then(|| copying.filter_map(|step| step.measured).sum())
@@ -277,7 +303,9 @@ impl RecoveryReport {
 
     pub(crate) fn to_markdown(&self) -> String {
         let mut text = format!("# {}\n\n", escape_cell(&self.title));
-        let Some(started) = self.started else { return text + "This plan has not been run.\n" };
+        let Some(started) = self.started else {
+            return text + "This plan has not been run.\n";
+        };
         let state = if self.finished { "finished" } else { "not finished" };
         let _ = writeln!(
             text,
@@ -290,7 +318,10 @@ impl RecoveryReport {
         }
         match &self.restore {
             Some(facts) => {
-                let lines = facts.summary().into_iter().map(|line| format!("\n- {}", escape_cell(&line)));
+                let lines = facts
+                    .summary()
+                    .into_iter()
+                    .map(|line| format!("\n- {}", escape_cell(&line)));
                 text.extend(lines.chain(["\n".to_owned()]));
             }
             None => text.push_str(&self.describe_losses()),
@@ -309,29 +340,55 @@ impl RecoveryReport {
             ];
             let _ = writeln!(text, "| {} |", cells.map(escape_cell).join(" | "));
         }
-        let slow: Vec<&str> = self.steps.iter().filter(|step| step.slow).map(|step| step.id.as_str()).collect();
+        let slow: Vec<&str> = self
+            .steps
+            .iter()
+            .filter(|step| step.slow)
+            .map(|step| step.id.as_str())
+            .collect();
         if !slow.is_empty() {
-            let _ = writeln!(text, "\nThese steps took more than twice the expected time: {}.", slow.join(", "));
+            let _ = writeln!(
+                text,
+                "\nThese steps took more than twice the expected time: {}.",
+                slow.join(", ")
+            );
         }
         text + &self.measured_overrides()
     }
 
     fn describe_milestones(&self) -> String {
         let mut text = String::new();
-        let _ = writeln!(text, "Times count from: {}.\n", self.from.unwrap_or("no outage has begun"));
+        let _ = writeln!(
+            text,
+            "Times count from: {}.\n",
+            self.from.unwrap_or("no outage has begun")
+        );
         text.push_str(
             "| | target | expected | achieved | spent on people and alerting | spent confirming the loss \
              |\n|---|---|---|---|---|---|\n",
         );
         let dash = |millis: Option<u64>| millis.map_or_else(|| "-".to_owned(), format_millis);
-        for (name, figure) in
-            [("first write", &self.first_write), ("RTO", &self.rto), ("redundancy restored", &self.redundancy)]
-        {
-            let MilestoneTimes { target, expected, achieved, at_least, people, witnesses } = *figure;
+        for (name, figure) in [
+            ("first write", &self.first_write),
+            ("RTO", &self.rto),
+            ("redundancy restored", &self.redundancy),
+        ] {
+            let MilestoneTimes {
+                target,
+                expected,
+                achieved,
+                at_least,
+                people,
+                witnesses,
+            } = *figure;
             if name != "RTO" && achieved.is_none() {
                 continue;
             }
-            let missed = if target.is_some() && achieved > target { " **missed**" } else { "" };
+            let missed = if target.is_some() && achieved > target {
+                " **missed**"
+            } else {
+                ""
+            };
             let doubt = if at_least && achieved.is_some() { " or more" } else { "" };
             let cells = [
                 dash(target),
@@ -365,10 +422,16 @@ impl RecoveryReport {
                     .to_owned(),
             };
             let step = escape_cell(&loss.step);
-            let _ = writeln!(text, "| RPO ({step}) | {target} | - | {time}{warning}; {bytes} | - | - |");
+            let _ = writeln!(
+                text,
+                "| RPO ({step}) | {target} | - | {time}{warning}; {bytes} | - | - |"
+            );
         }
         if self.losses.is_empty() {
-            let _ = writeln!(text, "| RPO | {target} | - | not measured: hagen read no standby's position | - | - |");
+            let _ = writeln!(
+                text,
+                "| RPO | {target} | - | not measured: hagen read no standby's position | - | - |"
+            );
         }
         if self.kind != RunKind::PlannedMove && self.losses.iter().any(|loss| loss.at_most.is_none()) {
             text.push_str(
@@ -394,7 +457,9 @@ impl RecoveryReport {
             let id = &step.id;
             let kind = self.kind.name();
             let worst = Duration::from_secs(step.measured?.div_ceil(1000));
-            Some(format!("    {STEP}{id}: {{worst: {worst}, basis: measured, date: {date}, source: {kind}}}\n"))
+            Some(format!(
+                "    {STEP}{id}: {{worst: {worst}, basis: measured, date: {date}, source: {kind}}}\n"
+            ))
         };
         let lines: String = self.steps.iter().filter_map(line).collect();
         if lines.is_empty() {

@@ -42,9 +42,17 @@ pub(crate) struct RestoreFacts {
 
 impl RestoreFacts {
     pub(crate) fn new(target: &RestoreTarget, journal: &RecoveryJournal) -> Self {
-        let record = journal.0.iter().rev().find_map(|entry| entry.values.get(RECORD)).map_or("", String::as_str);
-        let fact =
-            |name: &str| record.lines().find_map(|line| Some(line.strip_prefix(name)?.strip_prefix('=')?.to_owned()));
+        let record = journal
+            .0
+            .iter()
+            .rev()
+            .find_map(|entry| entry.values.get(RECORD))
+            .map_or("", String::as_str);
+        let fact = |name: &str| {
+            record
+                .lines()
+                .find_map(|line| Some(line.strip_prefix(name)?.strip_prefix('=')?.to_owned()))
+        };
         let was_running = fact("own").is_some();
         Self {
             store: format!("postgres.{}", target.cluster),
@@ -60,17 +68,34 @@ impl RestoreFacts {
             replaced: fact("replaced").is_some(),
             stopped: fact("undo").or_else(|| fact("stopped")),
             undo: fact("undo"),
-            kept_volumes: fact("volumes").unwrap_or_default().split_whitespace().map(str::to_owned).collect(),
+            kept_volumes: fact("volumes")
+                .unwrap_or_default()
+                .split_whitespace()
+                .map(str::to_owned)
+                .collect(),
             ended_sessions: fact("endedSessions"),
-            still_suspended: fact("stillSuspended").unwrap_or_default().split_whitespace().map(str::to_owned).collect(),
+            still_suspended: fact("stillSuspended")
+                .unwrap_or_default()
+                .split_whitespace()
+                .map(str::to_owned)
+                .collect(),
             is_latest: target.at.is_none(),
         }
     }
 
     pub(crate) fn describe_source(&self) -> Vec<String> {
-        let Some(archive) = &self.archive else { return vec![format!("Target: {}.", self.target)] };
-        let timeline = self.timeline.as_ref().map(|number| format!(", on timeline {number}")).unwrap_or_default();
-        let commit = self.last_commit.as_deref().unwrap_or("unknown, because no copy was made");
+        let Some(archive) = &self.archive else {
+            return vec![format!("Target: {}.", self.target)];
+        };
+        let timeline = self
+            .timeline
+            .as_ref()
+            .map(|number| format!(", on timeline {number}"))
+            .unwrap_or_default();
+        let commit = self
+            .last_commit
+            .as_deref()
+            .unwrap_or("unknown, because no copy was made");
         vec![
             format!("Target: {}, in the archive {archive}{timeline}.", self.target),
             format!("Last restored commit: {commit}."),
@@ -121,14 +146,21 @@ impl RestoreFacts {
             });
         }
         if let Some(clients) = &self.ended_sessions {
-            lines.push(format!("When hagen closed the database, it ended the sessions of {clients}."));
+            lines.push(format!(
+                "When hagen closed the database, it ended the sessions of {clients}."
+            ));
         }
         if !self.still_suspended.is_empty() {
             let jobs = self.still_suspended.join(", ");
-            lines.push(format!("These were suspended before the restore, and hagen has not resumed them: {jobs}."));
+            lines.push(format!(
+                "These were suspended before the restore, and hagen has not resumed them: {jobs}."
+            ));
         }
         if !self.kept_volumes.is_empty() {
-            lines.push(format!("These volumes are kept until you delete them: {}.", self.kept_volumes.join(", ")));
+            lines.push(format!(
+                "These volumes are kept until you delete them: {}.",
+                self.kept_volumes.join(", ")
+            ));
         }
         lines
     }

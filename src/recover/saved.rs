@@ -41,21 +41,35 @@ pub(crate) struct SavedPlan {
 /// The overlays that make a stage of the blueprint. The user's corrections are about the new region.
 pub(crate) fn overlay_paths(stage: RecoveryStage, corrections: &[String]) -> Vec<String> {
     let corrections = corrections.iter().filter(|_| stage != RecoveryStage::Alone).cloned();
-    [format!("overlays/{}.yaml", stage.name())].into_iter().chain(corrections).collect()
+    [format!("overlays/{}.yaml", stage.name())]
+        .into_iter()
+        .chain(corrections)
+        .collect()
 }
 
 impl SavedPlan {
     pub(crate) fn parse(bytes: &[u8]) -> anyhow::Result<Self> {
         let value: serde_json::Value = serde_json::from_slice(bytes)?;
-        if value["format"].as_u64().is_some_and(|format| format > u64::from(FORMAT)) {
-            bail!("hagen {} wrote it in a format that this hagen, {VERSION}, cannot read", value["hagen"]);
+        if value["format"]
+            .as_u64()
+            .is_some_and(|format| format > u64::from(FORMAT))
+        {
+            bail!(
+                "hagen {} wrote it in a format that this hagen, {VERSION}, cannot read",
+                value["hagen"]
+            );
         }
         let mut saved: Self = serde_json::from_value(value)?;
         if saved.format == 1 {
             saved.procedure.databases = watched::derive_from_checks(&saved.procedure);
         }
         // Plans before 0.4.0 let a check pass although one of its programs had failed.
-        for check in saved.procedure.steps.iter_mut().flat_map(|step| step.before.iter_mut().chain(&mut step.after)) {
+        for check in saved
+            .procedure
+            .steps
+            .iter_mut()
+            .flat_map(|step| step.before.iter_mut().chain(&mut step.after))
+        {
             check.ask = std::mem::take(&mut check.ask).with_strict_shell();
         }
         Ok(saved)
@@ -63,7 +77,13 @@ impl SavedPlan {
 
     /// Identifies the recovery. It does not depend on the new region, so planning again keeps what is done.
     pub(crate) fn run_id(&self) -> String {
-        let Procedure { system, environment, epoch, intent, .. } = &self.procedure;
+        let Procedure {
+            system,
+            environment,
+            epoch,
+            intent,
+            ..
+        } = &self.procedure;
         let identity = match &intent.restore {
             Some(target) => serde_json::json!([system, environment, epoch, target.cluster, target.moment()]),
             None => serde_json::json!([system, environment, epoch, intent.lost, intent.to]),

@@ -43,9 +43,16 @@ pub(crate) struct ChangedStep<'a> {
 
 impl<'a> ChangeStatus<'a> {
     fn new(changes: &ReversibleChanges<'a>, directory: &str) -> Option<Self> {
-        let steps = changes.steps.iter().map(|step| ChangedStep { id: &step.id, title: &step.title });
+        let steps = changes.steps.iter().map(|step| ChangedStep {
+            id: &step.id,
+            title: &step.title,
+        });
         let abort = format!("hagen recover abort {}", shell_word(directory));
-        (!changes.steps.is_empty()).then(|| Self { steps: steps.collect(), aborted: changes.was_aborted, abort })
+        (!changes.steps.is_empty()).then(|| Self {
+            steps: steps.collect(),
+            aborted: changes.was_aborted,
+            abort,
+        })
     }
 
     fn to_text(&self) -> String {
@@ -89,7 +96,11 @@ pub(crate) fn approve_command(directory: &str, step: &RecoveryStep, checks: &[St
     } else {
         format!(" --evidence {}", evidence_id(checks))
     };
-    format!("hagen recover approve {} {} --because \"REASON\"{evidence}", shell_word(directory), step.id)
+    format!(
+        "hagen recover approve {} {} --because \"REASON\"{evidence}",
+        shell_word(directory),
+        step.id
+    )
 }
 
 /// The headline while no attempt is under way.
@@ -134,8 +145,14 @@ impl<'a> RecoveryStatus<'a> {
         let steps: Vec<StepStatus<'_>> = procedure.steps_of(journal.is_drill()).map(row).collect();
         let open = || steps.iter().filter(|row| !row.is_done);
         let is_free = |row: &&StepStatus<'_>| row.step.needs.iter().all(|id| journal.completion_entry(id).is_some());
-        let current = open().find(|row| row.step.blocks).filter(is_free).or_else(|| open().next());
-        let target = procedure.rto.map(|rto| format!(" (target {})", format_millis(rto * 1000))).unwrap_or_default();
+        let current = open()
+            .find(|row| row.step.blocks)
+            .filter(is_free)
+            .or_else(|| open().next());
+        let target = procedure
+            .rto
+            .map(|rto| format!(" (target {})", format_millis(rto * 1000)))
+            .unwrap_or_default();
         let headline = match (current, outage_began(procedure, journal)) {
             _ if !journal.has_event("", JournalEvent::Started) => describe_no_attempt(changes, directory),
             (None, _) => "all steps are done".to_owned(),
@@ -149,9 +166,20 @@ impl<'a> RecoveryStatus<'a> {
                 )
             }
         };
-        let headline = if journal.is_drill() { format!("DRILL, {headline}") } else { headline };
+        let headline = if journal.is_drill() {
+            format!("DRILL, {headline}")
+        } else {
+            headline
+        };
         let changes = ChangeStatus::new(changes, directory);
-        Self { headline, now: current.map(|row| row.id), runner: None, finished: current.is_none(), steps, changes }
+        Self {
+            headline,
+            now: current.map(|row| row.id),
+            runner: None,
+            finished: current.is_none(),
+            steps,
+            changes,
+        }
     }
 
     /// For people: first what matters now, then every step.
@@ -160,8 +188,11 @@ impl<'a> RecoveryStatus<'a> {
         let mut ahead = self.steps.iter().skip_while(|row| Some(row.id) != self.now);
         if let Some(row) = ahead.next() {
             let _ = writeln!(text, " NOW  {}  {} ({})", row.id, row.title, row.state);
-            for line in
-                row.seen.lines().chain(row.approve.as_deref()).chain(self.runner.iter().flat_map(|text| text.lines()))
+            for line in row
+                .seen
+                .lines()
+                .chain(row.approve.as_deref())
+                .chain(self.runner.iter().flat_map(|text| text.lines()))
             {
                 let _ = writeln!(text, "      {line}");
             }

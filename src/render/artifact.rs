@@ -167,7 +167,11 @@ impl Artifact {
     /// The kind whose reader checks it. Chaos experiments and restores are Kubernetes objects, although nothing deploys them.
     pub(crate) fn syntax(&self) -> ArtifactKind {
         let by_hand = is_chaos(&self.path) || self.template.starts_with("cloudnative-pg/by-hand/restore");
-        if by_hand && self.template.ends_with(".yaml.tera") { ArtifactKind::Kubernetes } else { self.kind }
+        if by_hand && self.template.ends_with(".yaml.tera") {
+            ArtifactKind::Kubernetes
+        } else {
+            self.kind
+        }
     }
 
     /// Whether it is a Grafana dashboard. A kind of its own would break programs that match on all kinds.
@@ -231,7 +235,10 @@ pub(crate) const INSTALLS_TEMPLATE: &str = "machines/installs.json.tera";
 /// break programs that construct one.
 pub(crate) fn install_targets(set: &ArtifactSet) -> BTreeMap<String, Vec<Install>> {
     let lists = set.values().filter(|artifact| artifact.template == INSTALLS_TEMPLATE);
-    lists.filter_map(|list| serde_json::from_str::<BTreeMap<_, _>>(&list.text).ok()).flatten().collect()
+    lists
+        .filter_map(|list| serde_json::from_str::<BTreeMap<_, _>>(&list.text).ok())
+        .flatten()
+        .collect()
 }
 
 /// All rendered files, by path.

@@ -14,7 +14,9 @@ const WEEKDAYS: [&str; 7] = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"];
 pub(crate) fn on_calendar(time: &Cron, replaced_by: &[&Cron]) -> Vec<String> {
     // `validate` refuses what cannot be read; a timer without a time is refused when the unit is read back.
     let schedule = |time: &Cron| Schedule::parse(time.as_str()).unwrap_or_default();
-    let left = replaced_by.iter().fold(schedule(time), |left, other| left.without(&schedule(other)));
+    let left = replaced_by
+        .iter()
+        .fold(schedule(time), |left, other| left.without(&schedule(other)));
     left.boxes.iter().map(format_expression).collect()
 }
 
@@ -22,10 +24,17 @@ pub(crate) fn on_calendar(time: &Cron, replaced_by: &[&Cron]) -> Vec<String> {
 pub(crate) fn parse_expression(text: &str) -> Option<Schedule> {
     let (week, rest) = text.strip_suffix(":00 UTC")?.split_once("*-")?;
     let fields: Vec<&str> = rest.split(['-', ' ', ':']).collect();
-    let [months, days, hours, minutes] = fields[..] else { return None };
+    let [months, days, hours, minutes] = fields[..] else {
+        return None;
+    };
     let mut schedule = Schedule::parse(&format!("{minutes} {hours} {days} {months} *").replace("..", "-")).ok()?;
     if !week.is_empty() {
-        let number = |name: &str| (0..).zip(WEEKDAYS).find(|(_, known)| *known == name).map(|(number, _)| number);
+        let number = |name: &str| {
+            (0..)
+                .zip(WEEKDAYS)
+                .find(|(_, known)| *known == name)
+                .map(|(number, _)| number)
+        };
         schedule.boxes.first_mut()?[4] = week.trim_end().split(',').map(number).collect::<Option<_>>()?;
     }
     Some(schedule)
@@ -37,7 +46,10 @@ fn format_expression(times: &TimeBox) -> String {
     let week = if *weekdays == full(4) {
         String::new()
     } else {
-        let names: Vec<&str> = weekdays.iter().filter_map(|d| WEEKDAYS.get(usize::from(*d)).copied()).collect();
+        let names: Vec<&str> = weekdays
+            .iter()
+            .filter_map(|d| WEEKDAYS.get(usize::from(*d)).copied())
+            .collect();
         format!("{} ", names.join(","))
     };
     format!(
@@ -82,12 +94,18 @@ mod tests {
         assert_eq!(calendar_lines("0 2 * * *"), ["*-*-* 02:00:00 UTC"]);
         assert_eq!(calendar_lines("*/15 * * * *"), ["*-*-* *:00,15,30,45:00 UTC"]);
         assert_eq!(calendar_lines("30 1-5 1 */3 *"), ["*-01,04,07,10-01 01..05:30:00 UTC"]);
-        assert_eq!(calendar_lines("0 4 * * 1-5"), ["Mon,Tue,Wed,Thu,Fri *-*-* 04:00:00 UTC"]);
+        assert_eq!(
+            calendar_lines("0 4 * * 1-5"),
+            ["Mon,Tue,Wed,Thu,Fri *-*-* 04:00:00 UTC"]
+        );
         assert_eq!(calendar_lines("0 4 * * 7"), ["Sun *-*-* 04:00:00 UTC"]);
     }
 
     #[test]
     fn either_day_is_two_lines() {
-        assert_eq!(calendar_lines("0 4 13 * 5"), ["*-*-13 04:00:00 UTC", "Fri *-*-* 04:00:00 UTC"]);
+        assert_eq!(
+            calendar_lines("0 4 13 * 5"),
+            ["*-*-13 04:00:00 UTC", "Fri *-*-* 04:00:00 UTC"]
+        );
     }
 }

@@ -81,7 +81,9 @@ struct LeaderLookup {
 
 /// The experiments of all regions.
 pub(crate) fn render_files(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
-    jobs.each_region(blueprint, |region, jobs| render_region(ChaosRegion { blueprint, region }, jobs));
+    jobs.each_region(blueprint, |region, jobs| {
+        render_region(ChaosRegion { blueprint, region }, jobs)
+    });
 }
 
 fn render_region(ground: ChaosRegion<'_>, jobs: &mut Jobs<'_>) {
@@ -89,17 +91,49 @@ fn render_region(ground: ChaosRegion<'_>, jobs: &mut Jobs<'_>) {
     let namespace = blueprint.namespace.as_str();
     let file = |name: &str, kind, template, origin| {
         let path = format!("{}/chaos/{name}", region.name);
-        File { path, kind, region: Some(region), template, origins: vec![origin] }
+        File {
+            path,
+            kind,
+            region: Some(region),
+            template,
+            origins: vec![origin],
+        }
     };
     let seconds = |limit: Option<Duration>| limit.map(|limit| limit.secs().to_string()).unwrap_or_default();
     let mut experiments = Vec::new();
-    for Experiment { drill, name, fault, limit, url, origin } in ground.experiments() {
+    for Experiment {
+        drill,
+        name,
+        fault,
+        limit,
+        url,
+        origin,
+    } in ground.experiments()
+    {
         let description = describe_fault(&fault);
         let mut spec = fault_spec(blueprint, &fault);
         spec["duration"] = json!(format!("{}s", limit.map_or(0, |limit| limit.secs()) + SLACK_SECONDS));
-        let kind = if matches!(fault, ChaosFault::Pod) { "PodChaos" } else { "NetworkChaos" };
-        let object = ChaosObject { name: &name, what: &description, kind, namespace, spec };
-        jobs.push(file(&format!("{name}.yaml"), ArtifactKind::Text, "chaos/fault.yaml.tera", origin), &object);
+        let kind = if matches!(fault, ChaosFault::Pod) {
+            "PodChaos"
+        } else {
+            "NetworkChaos"
+        };
+        let object = ChaosObject {
+            name: &name,
+            what: &description,
+            kind,
+            namespace,
+            spec,
+        };
+        jobs.push(
+            file(
+                &format!("{name}.yaml"),
+                ArtifactKind::Text,
+                "chaos/fault.yaml.tera",
+                origin,
+            ),
+            &object,
+        );
         let limit = seconds(limit);
         let url = url.unwrap_or_default();
         experiments.push(ExperimentRow {
@@ -114,7 +148,10 @@ fn render_region(ground: ChaosRegion<'_>, jobs: &mut Jobs<'_>) {
     if experiments.is_empty() {
         return;
     }
-    let gateway = blueprint.spec.prometheus().and_then(|m| m.exporters.pushgateway.as_ref());
+    let gateway = blueprint
+        .spec
+        .prometheus()
+        .and_then(|m| m.exporters.pushgateway.as_ref());
     let services = ground.running_services().map(|service| Victim {
         name: &service.name,
         limit: seconds(ground.service_rto(service, Scenario::PodLoss)),
@@ -136,7 +173,10 @@ fn render_region(ground: ChaosRegion<'_>, jobs: &mut Jobs<'_>) {
         metric_until: names::METRIC_DRILL_UNTIL,
         experiments,
         services: services.collect(),
-        has_unconfined: blueprint.services.iter().any(|service| service.block.is_some() && !service.is_confined()),
+        has_unconfined: blueprint
+            .services
+            .iter()
+            .any(|service| service.block.is_some() && !service.is_confined()),
         ports: ground
             .running_services()
             .filter(|it| it.block.is_some() && it.spec.port != 0)
@@ -160,13 +200,22 @@ fn describe_fault(fault: &ChaosFault<'_>) -> String {
         ChaosFault::Region => "All pods of the namespace lose their network".to_owned(),
         ChaosFault::Primary(cluster) => format!("The leader of PostgreSQL {} loses its network", cluster.name),
         ChaosFault::Partition(cluster) => {
-            format!("The leader of PostgreSQL {} keeps its clients, but loses the rest of its cluster", cluster.name)
+            format!(
+                "The leader of PostgreSQL {} keeps its clients, but loses the rest of its cluster",
+                cluster.name
+            )
         }
         ChaosFault::Etcd(cluster) => format!("All etcd members of PostgreSQL {} lose their network", cluster.name),
         ChaosFault::Api(cluster) => {
-            format!("The members of PostgreSQL {} cannot reach the Kubernetes API", cluster.name)
+            format!(
+                "The members of PostgreSQL {} cannot reach the Kubernetes API",
+                cluster.name
+            )
         }
-        ChaosFault::Redis(store) => format!("The primary of the first shard of Redis {} loses its network", store.name),
+        ChaosFault::Redis(store) => format!(
+            "The primary of the first shard of Redis {} loses its network",
+            store.name
+        ),
         ChaosFault::Dependency(_, host) => format!("The callers of {host} cannot reach it"),
     }
 }
@@ -179,14 +228,25 @@ fn fault_spec(blueprint: &Blueprint, fault: &ChaosFault<'_>) -> Value {
         object
     };
     let running = || json!({"namespaces": [blueprint.namespace], "podPhaseSelectors": ["Running"]});
-    let pods = |labels: Value| with(running(), "labelSelectors", with(labels, names::PART_OF, json!(blueprint.name)));
+    let pods = |labels: Value| {
+        with(
+            running(),
+            "labelSelectors",
+            with(labels, names::PART_OF, json!(blueprint.name)),
+        )
+    };
     let part = |object: String, component: &str| json!({names::INSTANCE: object, names::COMPONENT: component});
     let services = || json!({names::COMPONENT: "service"});
     let marked = |labels: Value| pods(with(labels, TARGET_LABEL, json!("chosen")));
     let cut =
         |selector: Value| json!({"action": "partition", "direction": "both", "mode": "all", "selector": selector});
-    let block =
-        |selector, host: &str| with(with(cut(selector), "direction", json!("to")), "externalTargets", json!([host]));
+    let block = |selector, host: &str| {
+        with(
+            with(cut(selector), "direction", json!("to")),
+            "externalTargets",
+            json!([host]),
+        )
+    };
     match fault {
         ChaosFault::Pod => json!({"action": "pod-kill", "mode": "one", "selector": marked(services())}),
         ChaosFault::Zone(zone) => cut(with(running(), "nodeSelectors", json!({names::ZONE: zone}))),
@@ -197,8 +257,16 @@ fn fault_spec(blueprint: &Blueprint, fault: &ChaosFault<'_>) -> Value {
                 {"key": names::COMPONENT, "operator": "In", "values": ["consensus", "database"]},
                 {"key": TARGET_LABEL, "operator": "DoesNotExist"},
             ]);
-            let others = with(pods(json!({names::INSTANCE: cluster.object()})), "expressionSelectors", others);
-            with(cut(marked(part(cluster.object(), "database"))), "target", json!({"mode": "all", "selector": others}))
+            let others = with(
+                pods(json!({names::INSTANCE: cluster.object()})),
+                "expressionSelectors",
+                others,
+            );
+            with(
+                cut(marked(part(cluster.object(), "database"))),
+                "target",
+                json!({"mode": "all", "selector": others}),
+            )
         }
         ChaosFault::Etcd(cluster) => cut(pods(part(cluster.object(), "consensus"))),
         ChaosFault::Api(cluster) => block(pods(part(cluster.object(), "database")), "kubernetes.default.svc"),
@@ -222,15 +290,21 @@ fn leader_lookup(ground: ChaosRegion<'_>, fault: &ChaosFault<'_>) -> Option<Lead
             let selector = part(cluster.object(), "database");
             let is_standby = cluster.role(ground.region) == Some(PostgresRole::Standby);
             match cluster.runtime() {
-                PostgresRuntime::Cnpg => {
-                    Some(LeaderLookup { selector, container: "postgres", question: cnpg_leader_command(is_standby) })
-                }
+                PostgresRuntime::Cnpg => Some(LeaderLookup {
+                    selector,
+                    container: "postgres",
+                    question: cnpg_leader_command(is_standby),
+                }),
                 PostgresRuntime::Patroni | PostgresRuntime::External => {
                     let scheme = if cluster.spec.tls.is_some() { "https" } else { "http" };
                     let port = cluster.spec.ports.rest;
                     let role = if is_standby { "standby-leader" } else { "primary" };
                     let command = format!("curl -fsk -m 3 -o /dev/null {scheme}://127.0.0.1:{port}/{role}");
-                    Some(LeaderLookup { selector, container: "patroni", question: command })
+                    Some(LeaderLookup {
+                        selector,
+                        container: "patroni",
+                        question: command,
+                    })
                 }
             }
         }

@@ -106,23 +106,39 @@ impl Engine {
                 let hint = near.map_or_else(String::new, |near| format!("; did you mean `{near}`?"));
                 format!("hagen has no template of this name, and no override includes it, so it would be ignored{hint}")
             };
-            errors.push(TemplateError { template: path.clone(), message });
+            errors.push(TemplateError {
+                template: path.clone(),
+                message,
+            });
         }
         let own = overrides.iter().map(|(path, text)| (path.as_str(), text.as_str()));
         let mut engines = BTreeMap::new();
-        for syntax in overrides.keys().filter_map(|path| Syntax::from_path(path)).collect::<BTreeSet<_>>() {
+        for syntax in overrides
+            .keys()
+            .filter_map(|path| Syntax::from_path(path))
+            .collect::<BTreeSet<_>>()
+        {
             let all = EMBEDDED.iter().copied().chain(own.clone());
-            let set: BTreeMap<&str, &str> = all.filter(|(path, _)| Syntax::from_path(path) == Some(syntax)).collect();
+            let set: BTreeMap<&str, &str> = all
+                .filter(|(path, _)| Syntax::from_path(path) == Some(syntax))
+                .collect();
             errors.extend(set.iter().flat_map(|(path, text)| lint_template(syntax, path, text)));
             match compile_templates(syntax, set) {
                 Ok(tera) => {
                     engines.insert(syntax, tera);
                 }
-                Err(message) => errors.push(TemplateError { template: format!("{syntax:?}").to_lowercase(), message }),
+                Err(message) => errors.push(TemplateError {
+                    template: format!("{syntax:?}").to_lowercase(),
+                    message,
+                }),
             }
         }
         let on_demand = embedded_paths().map(|path| (path, OnceLock::new())).collect();
-        if errors.is_empty() { Ok(Self { engines, on_demand }) } else { Err(errors) }
+        if errors.is_empty() {
+            Ok(Self { engines, on_demand })
+        } else {
+            Err(errors)
+        }
     }
 
     /// The templates of the program alone.
@@ -132,14 +148,20 @@ impl Engine {
 
     /// Renders a template with what `context` serialises to.
     pub fn render(&self, template: &str, context: &impl Serialize) -> Result<String, TemplateError> {
-        let fail = |message: String| TemplateError { template: template.to_owned(), message };
+        let fail = |message: String| TemplateError {
+            template: template.to_owned(),
+            message,
+        };
         let context = Context::from_serialize(context).map_err(|e| fail(error_chain(&e)))?;
         self.render_context(template, &context)
     }
 
     /// Renders a template with a ready context.
     pub fn render_context(&self, template: &str, context: &Context) -> Result<String, TemplateError> {
-        let fail = |message: String| TemplateError { template: template.to_owned(), message };
+        let fail = |message: String| TemplateError {
+            template: template.to_owned(),
+            message,
+        };
         let missing = || fail("does not exist".to_owned());
         let syntax = Syntax::from_path(template).ok_or_else(missing)?;
         let tera = match self.engines.get(&syntax) {
@@ -151,7 +173,8 @@ impl Engine {
             }
         };
         let mut bounded = BoundedWriter(Vec::with_capacity(4096));
-        tera.render_to(template, context, &mut bounded).map_err(|e| fail(error_chain(&e)))?;
+        tera.render_to(template, context, &mut bounded)
+            .map_err(|e| fail(error_chain(&e)))?;
         String::from_utf8(bounded.0).map_err(|e| fail(e.to_string()))
     }
 }
@@ -163,7 +186,9 @@ fn compile_templates(syntax: Syntax, set: BTreeMap<&str, &str>) -> Result<Tera, 
     tera.autoescape_on([""]);
     register_filters(&mut tera);
     // The line ends of a checkout must not reach the output: the same input gives the same bytes on every system.
-    let texts = set.into_iter().map(|(path, text)| (path, with_line_feeds(text.to_owned())));
+    let texts = set
+        .into_iter()
+        .map(|(path, text)| (path, with_line_feeds(text.to_owned())));
     tera.add_raw_templates(texts).map_err(|error| error_chain(&error))?;
     Ok(tera)
 }
@@ -176,7 +201,11 @@ fn with_includes(template: &str) -> BTreeMap<&'static str, &'static str> {
         if let Some((path, text)) = embedded_templates().find(|(path, _)| *path == next)
             && set.insert(path, text).is_none()
         {
-            pending.extend(text.split(" include \"").skip(1).filter_map(|rest| rest.split('"').next()));
+            pending.extend(
+                text.split(" include \"")
+                    .skip(1)
+                    .filter_map(|rest| rest.split('"').next()),
+            );
         }
     }
     set
@@ -227,43 +256,77 @@ fn register_filters(tera: &mut Tera) {
     tera.register_filter("safe", |_: Value, _: Kwargs, _: &State| -> tera::TeraResult<Value> {
         Err(tera::Error::message("`safe` is not available: every value is escaped"))
     });
-    tera.register_filter("yaml", |value: Value, args: Kwargs, _: &State| -> tera::TeraResult<Value> {
-        let indent: usize = args.get("indent")?.unwrap_or(0);
-        Ok(Value::safe_string(&super::yaml::block(&value, indent).map_err(tera::Error::message)?))
-    });
-    tera.register_filter("flow", |value: Value, _: Kwargs, _: &State| -> tera::TeraResult<Value> {
-        Ok(Value::safe_string(&super::yaml::flow_style(&to_json(&value)?)))
-    });
-    tera.register_filter("block", |value: Value, args: Kwargs, _: &State| -> tera::TeraResult<Value> {
-        let indent: usize = args.get("indent")?.unwrap_or(0);
-        let text = value.as_str().ok_or_else(|| tera::Error::message("`block` requires a string"))?;
-        Ok(Value::safe_string(&super::yaml::literal(text, indent)))
-    });
+    tera.register_filter(
+        "yaml",
+        |value: Value, args: Kwargs, _: &State| -> tera::TeraResult<Value> {
+            let indent: usize = args.get("indent")?.unwrap_or(0);
+            Ok(Value::safe_string(
+                &super::yaml::block(&value, indent).map_err(tera::Error::message)?,
+            ))
+        },
+    );
+    tera.register_filter(
+        "flow",
+        |value: Value, _: Kwargs, _: &State| -> tera::TeraResult<Value> {
+            Ok(Value::safe_string(&super::yaml::flow_style(&to_json(&value)?)))
+        },
+    );
+    tera.register_filter(
+        "block",
+        |value: Value, args: Kwargs, _: &State| -> tera::TeraResult<Value> {
+            let indent: usize = args.get("indent")?.unwrap_or(0);
+            let text = value
+                .as_str()
+                .ok_or_else(|| tera::Error::message("`block` requires a string"))?;
+            Ok(Value::safe_string(&super::yaml::literal(text, indent)))
+        },
+    );
     tera.register_filter("duration", |value: &str, _: Kwargs, _: &State| humanize_duration(value));
-    tera.register_filter("json", |value: Value, _: Kwargs, _: &State| -> tera::TeraResult<Value> {
-        Ok(Value::safe_string(&to_json(&value)?.to_string()))
-    });
+    tera.register_filter(
+        "json",
+        |value: Value, _: Kwargs, _: &State| -> tera::TeraResult<Value> {
+            Ok(Value::safe_string(&to_json(&value)?.to_string()))
+        },
+    );
     tera.register_filter("hcl", |value: Value, _: Kwargs, _: &State| -> tera::TeraResult<Value> {
         let block: super::hcl::HclBlock = serde_json::from_value(to_json(&value)?).map_err(tera::Error::message)?;
         Ok(Value::safe_string(&block.to_hcl(0)))
     });
     // A line inside of a code block of a page: nothing is escaped there, so nothing may end the block or the line.
-    tera.register_filter("code", |value: Value, _: Kwargs, _: &State| -> tera::TeraResult<Value> {
-        let text = value.as_str().ok_or_else(|| tera::Error::message("`code` requires a string"))?;
-        if text.contains('`') || text.chars().any(char::is_control) {
-            return Err(tera::Error::message(format!("{text:?} cannot be written into a code block")));
-        }
-        Ok(Value::safe_string(text))
-    });
-    tera.register_filter("comment", |value: Value, _: Kwargs, _: &State| -> tera::TeraResult<Value> {
-        let text = value.as_str().ok_or_else(|| tera::Error::message("`comment` requires a string"))?;
-        // A comment ends with its line, whatever the text holds.
-        let clean: String = text
-            .chars()
-            .map(|c| if c.is_control() || matches!(c, '\u{85}' | '\u{2028}' | '\u{2029}') { ' ' } else { c })
-            .collect();
-        Ok(Value::safe_string(&clean))
-    });
+    tera.register_filter(
+        "code",
+        |value: Value, _: Kwargs, _: &State| -> tera::TeraResult<Value> {
+            let text = value
+                .as_str()
+                .ok_or_else(|| tera::Error::message("`code` requires a string"))?;
+            if text.contains('`') || text.chars().any(char::is_control) {
+                return Err(tera::Error::message(format!(
+                    "{text:?} cannot be written into a code block"
+                )));
+            }
+            Ok(Value::safe_string(text))
+        },
+    );
+    tera.register_filter(
+        "comment",
+        |value: Value, _: Kwargs, _: &State| -> tera::TeraResult<Value> {
+            let text = value
+                .as_str()
+                .ok_or_else(|| tera::Error::message("`comment` requires a string"))?;
+            // A comment ends with its line, whatever the text holds.
+            let clean: String = text
+                .chars()
+                .map(|c| {
+                    if c.is_control() || matches!(c, '\u{85}' | '\u{2028}' | '\u{2029}') {
+                        ' '
+                    } else {
+                        c
+                    }
+                })
+                .collect();
+            Ok(Value::safe_string(&clean))
+        },
+    );
 }
 
 fn to_json(value: &Value) -> tera::TeraResult<serde_json::Value> {
@@ -274,7 +337,10 @@ fn to_json(value: &Value) -> tera::TeraResult<serde_json::Value> {
 fn lint_template(syntax: Syntax, path: &str, text: &str) -> Vec<TemplateError> {
     let mut errors = Vec::new();
     let mut error = |line: usize, message: &str| {
-        errors.push(TemplateError { template: path.to_owned(), message: format!("line {line}: {message}") })
+        errors.push(TemplateError {
+            template: path.to_owned(),
+            message: format!("line {line}: {message}"),
+        })
     };
     let mut is_raw = false;
     for (number, line) in text.lines().enumerate() {
@@ -303,7 +369,10 @@ fn lint_template(syntax: Syntax, path: &str, text: &str) -> Vec<TemplateError> {
         let whole = composite || before.trim().is_empty() || before.ends_with(": ") || before.ends_with("- ");
         let once = line.matches("{{").count() == 1 || line.matches("}}: {{").count() == 1;
         if !comment && (!whole || !once || !(after.trim().is_empty() || after.trim() == ":")) {
-            error(number, "in YAML a `{{ … }}` must be one whole scalar; join strings inside it with `~`");
+            error(
+                number,
+                "in YAML a `{{ … }}` must be one whole scalar; join strings inside it with `~`",
+            );
         }
         if comment && !line.contains("| comment") {
             error(number, "in a comment write `{{ … | comment }}`");

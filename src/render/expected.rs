@@ -14,11 +14,18 @@ pub(super) struct ExpectedImpact {
 impl ExpectedImpact {
     /// The figures of a store, such as `postgres.main`, after its own fault.
     pub(super) fn for_store(assessment: &Assessment, scenario: &str, store: &str) -> Option<Self> {
-        let rows = assessment.scenarios.iter().filter(|entry| entry.id == scenario).flat_map(|entry| &entry.rows);
+        let rows = assessment
+            .scenarios
+            .iter()
+            .filter(|entry| entry.id == scenario)
+            .flat_map(|entry| &entry.rows);
         let own = rows.filter(|row| row.of.as_deref() == Some(store) && row.items.iter().any(|item| item == store));
         own.max_by_key(|row| row.outage.derivation.time).map(|row| Self {
             outage: row.outage.derivation.time.to_string(),
-            loss: row.loss.as_ref().map_or_else(|| "none".to_owned(), |loss| loss.derivation.time.to_string()),
+            loss: row
+                .loss
+                .as_ref()
+                .map_or_else(|| "none".to_owned(), |loss| loss.derivation.time.to_string()),
         })
     }
 }

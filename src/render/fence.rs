@@ -50,17 +50,27 @@ impl GuardedPool<'_> {
             json!({"name": "fence-state", "emptyDir": {}}),
             secret_volume("fence-login", login.secret.as_str(), &login.key, "password"),
         ];
-        volumes.extend(self.authority.iter().map(|secret| secret_volume("fence-ca", secret, "ca.crt", "ca.crt")));
+        volumes.extend(
+            self.authority
+                .iter()
+                .map(|secret| secret_volume("fence-ca", secret, "ca.crt", "ca.crt")),
+        );
         let mut sidecar = self.container(SIDECAR, "watch");
         // The gate serves the same port, so a pod that never starts is scraped too.
         sidecar["ports"] = json!([{"name": SIDECAR, "containerPort": METRICS_PORT, "protocol": "TCP"}]);
         let witnesses = blueprint.fence_witnesses(cluster, self.region);
-        let lines: Vec<String> = witnesses.iter().map(|(region, host)| format!("{region} {host}\n")).collect();
+        let lines: Vec<String> = witnesses
+            .iter()
+            .map(|(region, host)| format!("{region} {host}\n"))
+            .collect();
         let identity = ObjectIdentity::store(common::POOL.0, common::POOL.1, &object);
         Some(FenceObjects {
             name,
             labels: common::object_labels(blueprint, self.region, identity),
-            witnesses: format!("# The other regions. The fence reads this in each round.\n{}", lines.concat()),
+            witnesses: format!(
+                "# The other regions. The fence reads this in each round.\n{}",
+                lines.concat()
+            ),
             script: jobs.render_fragment("fence/fence.sh.tera", &json!({})),
             init_containers: [self.container(GATE, "gate")],
             containers: [sidecar],
@@ -69,7 +79,9 @@ impl GuardedPool<'_> {
     }
 
     fn container(&self, name: &str, action: &str) -> Value {
-        let read_only = ["fence", "fence-login"].into_iter().chain(self.authority.as_ref().map(|_| "fence-ca"));
+        let read_only = ["fence", "fence-login"]
+            .into_iter()
+            .chain(self.authority.as_ref().map(|_| "fence-ca"));
         let mut mounts: Vec<Value> = read_only
             .map(|name| json!({"name": name, "mountPath": format!("/etc/{name}"), "readOnly": true}))
             .collect();
@@ -92,7 +104,10 @@ impl GuardedPool<'_> {
 
     fn environment(&self) -> Vec<Value> {
         let cluster = self.cluster;
-        let console = format!("host=/run/pool{} port={} user=pgbouncer dbname=pgbouncer", self.socket.1, self.port);
+        let console = format!(
+            "host=/run/pool{} port={} user=pgbouncer dbname=pgbouncer",
+            self.socket.1, self.port
+        );
         let mut variables = vec![
             ("FENCE_CLUSTER", self.blueprint.fence_identity(cluster)),
             ("FENCE_REGION", self.region.name.clone()),
@@ -102,7 +117,10 @@ impl GuardedPool<'_> {
             ("FENCE_PASSWORD_FILE", "/etc/fence-login/password".to_owned()),
             ("FENCE_CONSOLE", console),
             ("FENCE_METRICS_PORT", METRICS_PORT.to_string()),
-            ("FENCE_PROGRAMS", format!("/usr/lib/postgresql/{}/bin", cluster.spec.version)),
+            (
+                "FENCE_PROGRAMS",
+                format!("/usr/lib/postgresql/{}/bin", cluster.spec.version),
+            ),
             ("TMPDIR", "/run/fence".to_owned()),
             ("PGUSER", cluster.user.clone()),
             ("PGPORT", cluster.spec.ports.postgres.to_string()),
@@ -113,7 +131,10 @@ impl GuardedPool<'_> {
             None => &[("PGREQUIREAUTH", "scram-sha-256")],
         };
         variables.extend(trust.iter().map(|&(name, value)| (name, value.to_owned())));
-        variables.into_iter().map(|(name, value)| json!({"name": name, "value": value})).collect()
+        variables
+            .into_iter()
+            .map(|(name, value)| json!({"name": name, "value": value}))
+            .collect()
     }
 }
 

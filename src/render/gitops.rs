@@ -46,14 +46,32 @@ impl<'a> SyncRules<'a> {
     pub(super) fn new(blueprint: &Blueprint, region_plan: &'a RegionPlan<'_>) -> Self {
         let order = ReleaseOrder::new(region_plan);
         let stores = region_plan.stores_in_pods();
-        let postgres = blueprint.postgres.iter().map(|cluster| (path!["postgres", &cluster.name], &cluster.spec.tier));
-        let redis = blueprint.redis.iter().map(|cluster| (path!["redis", &cluster.name], &cluster.spec.tier));
-        let tiers = postgres.chain(redis).filter(|(store, _)| stores.contains(store)).flat_map(|(_, tier)| tier);
-        let is_early = |item: &Path| order.as_ref().is_some_and(|order| order.phase(item) != ReleasePhase::Rollout);
+        let postgres = blueprint
+            .postgres
+            .iter()
+            .map(|cluster| (path!["postgres", &cluster.name], &cluster.spec.tier));
+        let redis = blueprint
+            .redis
+            .iter()
+            .map(|cluster| (path!["redis", &cluster.name], &cluster.spec.tier));
+        let tiers = postgres
+            .chain(redis)
+            .filter(|(store, _)| stores.contains(store))
+            .flat_map(|(_, tier)| tier);
+        let is_early = |item: &Path| {
+            order
+                .as_ref()
+                .is_some_and(|order| order.phase(item) != ReleasePhase::Rollout)
+        };
         let mut early_secrets = region_plan.secrets_read_by(is_early);
         // A release's job may read a whole entry, and would wait for it forever.
         early_secrets.extend(&region_plan.fetched_secrets);
-        for service in region_plan.jobs.iter().chain(&region_plan.clients).map(|client| client.service) {
+        for service in region_plan
+            .jobs
+            .iter()
+            .chain(&region_plan.clients)
+            .map(|client| client.service)
+        {
             if service.block.is_some() && is_early(&path!["services", service.name]) {
                 early_secrets.extend(service.block_references(region_plan.region).iter().map(|it| it.name));
             }
@@ -61,7 +79,9 @@ impl<'a> SyncRules<'a> {
         Self {
             region: &region_plan.region.name,
             store_secrets: region_plan.secrets_read_by(|item| stores.contains(item)),
-            store_priorities: tiers.map(|tier| names::priority_class(&blueprint.namespace, tier.as_str())).collect(),
+            store_priorities: tiers
+                .map(|tier| names::priority_class(&blueprint.namespace, tier.as_str()))
+                .collect(),
             early_secrets,
             order,
             stores,
@@ -125,7 +145,10 @@ impl<'a> SyncRules<'a> {
             // An adopted Job may be meant to run once, unless releases wait for it.
             "Job" => {
                 object.metadata()["annotations"][names::ADOPTED].is_null()
-                    || self.order.as_ref().is_some_and(|order| order.phase(item) == ReleasePhase::Jobs)
+                    || self
+                        .order
+                        .as_ref()
+                        .is_some_and(|order| order.phase(item) == ReleasePhase::Jobs)
             }
             _ => false,
         }

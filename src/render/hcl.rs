@@ -40,7 +40,12 @@ impl Expr {
 
     /// An object or a map.
     pub(crate) fn object<K: Into<String>, T: Into<Self>>(entries: impl IntoIterator<Item = (K, T)>) -> Self {
-        Self::Object(entries.into_iter().map(|(key, value)| (key.into(), value.into())).collect())
+        Self::Object(
+            entries
+                .into_iter()
+                .map(|(key, value)| (key.into(), value.into()))
+                .collect(),
+        )
     }
 
     /// A function with its arguments.
@@ -60,12 +65,23 @@ impl Expr {
                 if line.len() <= WIDTH && !line.contains('\n') {
                     return format!("[{line}]");
                 }
-                format!("[\n{}{pad}]", items.iter().map(|item| format!("{pad}  {item},\n")).collect::<String>())
+                format!(
+                    "[\n{}{pad}]",
+                    items.iter().map(|item| format!("{pad}  {item},\n")).collect::<String>()
+                )
             }
             Self::Object(entries) if entries.is_empty() => "{}".to_owned(),
             Self::Object(entries) => {
-                let key = |key: &String| if is_bare_key(key) { key.clone() } else { quote_string(key) };
-                let lines = entries.iter().map(|(name, value)| HclLine::argument(key(name), value, indent + 2));
+                let key = |key: &String| {
+                    if is_bare_key(key) {
+                        key.clone()
+                    } else {
+                        quote_string(key)
+                    }
+                };
+                let lines = entries
+                    .iter()
+                    .map(|(name, value)| HclLine::argument(key(name), value, indent + 2));
                 format!("{{\n{}{pad}}}", align_lines(&lines.collect::<Vec<_>>(), indent + 2))
             }
             Self::Call(function, arguments) => {
@@ -133,7 +149,12 @@ impl HclBlock {
     /// A block with labels, which become identifiers.
     pub(crate) fn labelled(kind: &str, labels: &[&str]) -> Self {
         let labels = labels.iter().map(|label| to_identifier(label)).collect();
-        Self { kind: kind.to_owned(), labels, comments: Vec::new(), entries: Vec::new() }
+        Self {
+            kind: kind.to_owned(),
+            labels,
+            comments: Vec::new(),
+            entries: Vec::new(),
+        }
     }
 
     /// A resource.
@@ -143,7 +164,9 @@ impl HclBlock {
 
     /// An input variable of a type such as `list(string)`.
     pub(crate) fn variable(name: &str, kind: &str, description: &str) -> Self {
-        Self::labelled("variable", &[name]).set("description", description).set("type", Expr::code(kind))
+        Self::labelled("variable", &[name])
+            .set("description", description)
+            .set("type", Expr::code(kind))
     }
 
     /// A secret input variable that no plan or state holds. Terraform accepts it only in write-only arguments.
@@ -158,7 +181,9 @@ impl HclBlock {
 
     /// An output.
     pub(crate) fn output(name: &str, value: impl Into<Expr>, description: &str) -> Self {
-        Self::labelled("output", &[name]).set("description", description).set("value", value)
+        Self::labelled("output", &[name])
+            .set("description", description)
+            .set("value", value)
     }
 
     /// Adds a line to the comment above the block.
@@ -226,8 +251,16 @@ impl HclBlock {
     /// The block as text, without the last line break.
     pub(crate) fn to_hcl(&self, indent: usize) -> String {
         let pad = " ".repeat(indent);
-        let mut text: String = self.comments.iter().map(|line| format!("{pad}{}\n", format_comment(line))).collect();
-        let labels: String = self.labels.iter().map(|label| format!(" {}", quote_string(label))).collect();
+        let mut text: String = self
+            .comments
+            .iter()
+            .map(|line| format!("{pad}{}\n", format_comment(line)))
+            .collect();
+        let labels: String = self
+            .labels
+            .iter()
+            .map(|label| format!(" {}", quote_string(label)))
+            .collect();
         let _ = write!(text, "{pad}{}{labels} {{", self.kind);
         if self.entries.is_empty() {
             return text + "}";
@@ -270,7 +303,11 @@ impl HclLine {
     }
 
     fn name_width(&self) -> Option<usize> {
-        if let Self::Short(name, _) = self { Some(name.chars().count()) } else { None }
+        if let Self::Short(name, _) = self {
+            Some(name.chars().count())
+        } else {
+            None
+        }
     }
 }
 
@@ -290,8 +327,15 @@ fn align_lines(lines: &[HclLine], indent: usize) -> String {
 
 /// A name that Terraform accepts. Hyphens stay, so that `a-b` and `a_b` remain two names.
 pub(crate) fn to_identifier(name: &str) -> String {
-    let name: String = name.chars().map(|c| if c.is_ascii_alphanumeric() || c == '-' { c } else { '_' }).collect();
-    if name.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_') { name } else { format!("_{name}") }
+    let name: String = name
+        .chars()
+        .map(|c| if c.is_ascii_alphanumeric() || c == '-' { c } else { '_' })
+        .collect();
+    if name.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_') {
+        name
+    } else {
+        format!("_{name}")
+    }
 }
 
 /// `for` would start a loop, and `null` is not a valid key.
@@ -300,7 +344,9 @@ fn is_bare_key(key: &str) -> bool {
 }
 
 fn format_comment(line: &str) -> String {
-    format!("# {}", line.replace(char::is_control, " ")).trim_end().to_owned()
+    format!("# {}", line.replace(char::is_control, " "))
+        .trim_end()
+        .to_owned()
 }
 
 /// A string literal, with its quotes.
@@ -315,7 +361,12 @@ fn format_interpolated(parts: &[Expr]) -> String {
         if let Expr::Text(more) = part {
             text.push_str(more);
         } else {
-            let _ = write!(output, "{}${{{}}}", escape_string(&std::mem::take(&mut text), true), part.to_hcl(0));
+            let _ = write!(
+                output,
+                "{}${{{}}}",
+                escape_string(&std::mem::take(&mut text), true),
+                part.to_hcl(0)
+            );
         }
     }
     format!("\"{output}{}\"", escape_string(&text, false))

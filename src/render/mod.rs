@@ -63,7 +63,12 @@ pub fn render(
     let mut set = render_assessed(&Assessed::new(blueprint), engine, selection)?;
     for region in &blueprint.stopped {
         let files = stopped::render_region(region, blueprint.spec.metadata.epoch, Renderer { engine, selection });
-        set.extend(files.map_err(|error| vec![error])?.into_iter().map(|file| (file.path.clone(), file)));
+        set.extend(
+            files
+                .map_err(|error| vec![error])?
+                .into_iter()
+                .map(|file| (file.path.clone(), file)),
+        );
     }
     Ok(set)
 }
@@ -77,7 +82,10 @@ pub(crate) fn render_assessed(
     let plan = &assessed.plan;
     let blueprint = assessed.plan.blueprint;
     let renderer = Renderer { engine, selection };
-    let (times, mut jobs) = rayon::join(|| docs::render_times(assessed, renderer), || render_families(plan, renderer));
+    let (times, mut jobs) = rayon::join(
+        || docs::render_times(assessed, renderer),
+        || render_families(plan, renderer),
+    );
     jobs.extend(times);
     jobs.extend(upkeep::render_pages(assessed, renderer));
     machines::render_files(plan, renderer, &mut jobs);
@@ -87,8 +95,11 @@ pub(crate) fn render_assessed(
     let mut set = ArtifactSet::new();
     let mut errors = Vec::new();
     let mut results: Vec<_> = jobs.into_iter().filter_map(Job::into_artifact).collect();
-    let sync_rules: Vec<_> =
-        plan.regions.iter().map(|region_plan| gitops::SyncRules::new(blueprint, region_plan)).collect();
+    let sync_rules: Vec<_> = plan
+        .regions
+        .iter()
+        .map(|region_plan| gitops::SyncRules::new(blueprint, region_plan))
+        .collect();
     results.par_iter_mut().flatten().for_each(|artifact| {
         sync_rules.iter().for_each(|rules| rules.stamp_objects(artifact));
         epoch::stamp_epoch(blueprint, artifact);
@@ -114,7 +125,9 @@ fn render_families(plan: &Plan<'_>, renderer: Renderer<'_>) -> Vec<Job> {
         (Family::Docs, runbooks::render_files),
         (Family::Docs, recovery::render_files),
         (Family::Kubernetes, kubernetes::render_files),
-        (Family::Kubernetes, |plan, jobs| chaos::render_files(plan.blueprint, jobs)),
+        (Family::Kubernetes, |plan, jobs| {
+            chaos::render_files(plan.blueprint, jobs)
+        }),
         (Family::Patroni, patroni::render_files),
         (Family::Patroni, cloudnative::render_files),
         (Family::Patroni, exports::render_files),

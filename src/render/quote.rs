@@ -8,7 +8,9 @@ use std::io::{Error, Result, Write};
 pub use crate::document::quote::{push_yaml, yaml_plain, yaml_string};
 
 fn reject_value<T>(syntax: &str, value: &str) -> Result<T> {
-    Err(Error::other(format!("{value:?} cannot be written into {syntax}: it would change the file's structure")))
+    Err(Error::other(format!(
+        "{value:?} cannot be written into {syntax}: it would change the file's structure"
+    )))
 }
 
 /// A YAML scalar.
@@ -55,7 +57,10 @@ pub fn redis(text: &str, out: &mut dyn Write) -> Result<()> {
     if text.chars().any(char::is_control) {
         return reject_value("redis.conf", text);
     }
-    if text.chars().any(|c| c.is_whitespace() || matches!(c, '"' | '\'' | '\\' | '#')) {
+    if text
+        .chars()
+        .any(|c| c.is_whitespace() || matches!(c, '"' | '\'' | '\\' | '#'))
+    {
         let escaped = text.replace('\\', "\\\\").replace('"', "\\\"");
         return write!(out, "\"{escaped}\"");
     }
@@ -65,7 +70,9 @@ pub fn redis(text: &str, out: &mut dyn Write) -> Result<()> {
 /// A word of haproxy.cfg.
 pub fn haproxy(text: &str, out: &mut dyn Write) -> Result<()> {
     if text.is_empty()
-        || text.chars().any(|c| c.is_control() || c.is_whitespace() || matches!(c, '#' | '\\' | '"' | '\'' | '$'))
+        || text
+            .chars()
+            .any(|c| c.is_control() || c.is_whitespace() || matches!(c, '#' | '\\' | '"' | '\'' | '$'))
     {
         return reject_value("haproxy.cfg", text);
     }
@@ -75,7 +82,9 @@ pub fn haproxy(text: &str, out: &mut dyn Write) -> Result<()> {
 /// A word of a systemd unit.
 pub fn systemd(text: &str, out: &mut dyn Write) -> Result<()> {
     if text.is_empty()
-        || text.chars().any(|c| c.is_control() || matches!(c, '\\' | '"' | '\'' | '$'))
+        || text
+            .chars()
+            .any(|c| c.is_control() || matches!(c, '\\' | '"' | '\'' | '$'))
         || text.trim() != text
     {
         return reject_value("a systemd unit", text);
@@ -95,8 +104,17 @@ pub fn shell(text: &str, out: &mut dyn Write) -> Result<()> {
 pub fn markdown(text: &str, out: &mut dyn Write) -> Result<()> {
     // At the head of a line these begin an item or a numbered one, or turn the line above into a heading.
     let digits = text.bytes().take_while(u8::is_ascii_digit).count();
-    let markers = if digits > 0 { ['.', ')'].as_slice() } else { ['-', '+', '='].as_slice() };
-    let ends = |at: usize| text[at + 1..].chars().next().is_none_or(|c| c.is_whitespace() || markers.contains(&c));
+    let markers = if digits > 0 {
+        ['.', ')'].as_slice()
+    } else {
+        ['-', '+', '='].as_slice()
+    };
+    let ends = |at: usize| {
+        text[at + 1..]
+            .chars()
+            .next()
+            .is_none_or(|c| c.is_whitespace() || markers.contains(&c))
+    };
     for (at, c) in text.char_indices() {
         match c {
             c if at == digits && markers.contains(&c) && ends(at) => write!(out, "\\{c}")?,

@@ -90,11 +90,26 @@ pub(super) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
     if blueprint.is_run_by_providers() {
         return;
     }
-    let environment: Vec<String> = blueprint.environment.iter().map(|name| format!("--environment={name}")).collect();
+    let environment: Vec<String> = blueprint
+        .environment
+        .iter()
+        .map(|name| format!("--environment={name}"))
+        .collect();
     let arguments = |stage: RecoveryStage| {
-        [vec!["/PATH/TO/BLUEPRINT".to_owned(), format!("overlays/{}.yaml", stage.name())], environment.clone()].concat()
+        [
+            vec![
+                "/PATH/TO/BLUEPRINT".to_owned(),
+                format!("overlays/{}.yaml", stage.name()),
+            ],
+            environment.clone(),
+        ]
+        .concat()
     };
-    let inputs = Inputs { arguments: &arguments, joining: None, guessed: &[] };
+    let inputs = Inputs {
+        arguments: &arguments,
+        joining: None,
+        guessed: &[],
+    };
     render_restores(plan, &inputs, jobs);
     let command = |flags: &[&str]| plan_command(plan, flags);
     for region in &blueprint.regions {
@@ -102,7 +117,13 @@ pub(super) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
         let mut push = |page: &str, intent: Intent, commands: Vec<String>| {
             let origins = vec![path!["regions", name]];
             let path = format!("runbooks/{page}-{name}.md");
-            let file = File { path, kind: ArtifactKind::Markdown, region: None, template: TEMPLATE, origins };
+            let file = File {
+                path,
+                kind: ArtifactKind::Markdown,
+                region: None,
+                template: TEMPLATE,
+                origins,
+            };
             jobs.push(
                 file,
                 &RecoveryPage {
@@ -121,11 +142,25 @@ pub(super) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
             flags.extend(["--zones", "ZONES"]);
         }
         let commands = first.into_iter().chain([command(&flags)]).collect();
-        push("region", Intent { lost: Some(name.clone()), to, new: Some(new), restore: None }, commands);
+        push(
+            "region",
+            Intent {
+                lost: Some(name.clone()),
+                to,
+                new: Some(new),
+                restore: None,
+            },
+            commands,
+        );
         if !region.is_primary() {
             push(
                 "move-to",
-                Intent { lost: None, to: Some(name.clone()), new: None, restore: None },
+                Intent {
+                    lost: None,
+                    to: Some(name.clone()),
+                    new: None,
+                    restore: None,
+                },
                 vec![command(&["--planned", "--to", name])],
             );
         }
@@ -133,33 +168,61 @@ pub(super) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
 }
 
 fn render_restores(plan: &Plan<'_>, inputs: &Inputs<'_>, jobs: &mut Jobs<'_>) {
-    for cluster in plan.blueprint.postgres.iter().filter(|cluster| restores_itself(cluster)) {
+    for cluster in plan
+        .blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| restores_itself(cluster))
+    {
         let name = &cluster.name;
-        let intent = Intent::for_restore(plan.blueprint, RestoreTarget { cluster: name.clone(), at: None });
+        let intent = Intent::for_restore(
+            plan.blueprint,
+            RestoreTarget {
+                cluster: name.clone(),
+                at: None,
+            },
+        );
         let page = RecoveryPage {
             title: format!("Restore PostgreSQL {name}"),
-            plan: vec![plan_command(plan, &["--restore", &format!("postgres.{name}"), "--at", "TIME"])],
+            plan: vec![plan_command(
+                plan,
+                &["--restore", &format!("postgres.{name}"), "--at", "TIME"],
+            )],
             directory: format!("dr/restore-{name}"),
             ..build_page(&assessed_procedure(plan, &intent, inputs))
         };
         let path = format!("runbooks/restore-postgres-{name}.md");
         let origins = vec![path!["postgres", name]];
         jobs.push(
-            File { path, kind: ArtifactKind::Markdown, region: None, template: RESTORE_TEMPLATE, origins },
+            File {
+                path,
+                kind: ArtifactKind::Markdown,
+                region: None,
+                template: RESTORE_TEMPLATE,
+                origins,
+            },
             &page,
         );
     }
 }
 
 fn plan_command(plan: &Plan<'_>, flags: &[&str]) -> String {
-    let environment = plan.blueprint.environment.as_ref().map(|name| format!("--environment={name}"));
+    let environment = plan
+        .blueprint
+        .environment
+        .as_ref()
+        .map(|name| format!("--environment={name}"));
     let call = CommandCall::new(&["hagen", "recover", "plan", "BLUEPRINT"]);
     call.with_args(environment.as_slice()).with_args(flags).shell_line()
 }
 
 /// The plan of a system that providers run, for the runbook of that name.
 pub(super) fn outline_plan(plan: &Plan<'_>, page: &str, intent: &Intent, flags: &[&str]) -> RecoveryPage {
-    let inputs = Inputs { arguments: &|_| Vec::new(), joining: None, guessed: &[] };
+    let inputs = Inputs {
+        arguments: &|_| Vec::new(),
+        joining: None,
+        guessed: &[],
+    };
     RecoveryPage {
         plan: vec![plan_command(plan, flags)],
         directory: format!("dr/{page}"),
@@ -170,19 +233,34 @@ pub(super) fn outline_plan(plan: &Plan<'_>, page: &str, intent: &Intent, flags: 
 /// The same for the loss of a region, as `--lost` alone plans it.
 pub(super) fn outline_loss(plan: &Plan<'_>, lost: &str) -> RecoveryPage {
     let to = Intent::choose_survivor(plan.blueprint, lost);
-    let name = plan.blueprint.spec.reserve_regions.keys().next().map_or(lost, String::as_str);
+    let name = plan
+        .blueprint
+        .spec
+        .reserve_regions
+        .keys()
+        .next()
+        .map_or(lost, String::as_str);
     let new = to.is_none().then(|| NewRegion::from_name(plan.blueprint, name));
     outline_plan(
         plan,
         &format!("region-{lost}"),
-        &Intent { lost: Some(lost.to_owned()), to, new, restore: None },
+        &Intent {
+            lost: Some(lost.to_owned()),
+            to,
+            new,
+            restore: None,
+        },
         &["--lost", lost],
     )
 }
 
 /// The page inside a plan's directory.
 pub(crate) fn render_readme(engine: &Engine, procedure: &Procedure) -> Result<String, TemplateError> {
-    let template = if procedure.intent.restore.is_some() { RESTORE_TEMPLATE } else { TEMPLATE };
+    let template = if procedure.intent.restore.is_some() {
+        RESTORE_TEMPLATE
+    } else {
+        TEMPLATE
+    };
     engine.render(template, &build_page(procedure))
 }
 
@@ -209,14 +287,23 @@ fn build_page(procedure: &Procedure) -> RecoveryPage {
         data_loss: loss.map(ForecastFigure::value),
         store_losses: forecast.iter().flat_map(|it| &it.stores).map(describe_store).collect(),
         misses_rpo: loss.is_some_and(|loss| loss.misses_target),
-        assumptions: forecast.iter().flat_map(|it| &it.assumptions).map(|line| line.replace('`', "")).collect(),
+        assumptions: forecast
+            .iter()
+            .flat_map(|it| &it.assumptions)
+            .map(|line| line.replace('`', ""))
+            .collect(),
         is_automatic: procedure.intent.lost.is_some()
-            && procedure.step(&StepId::from(StepKind::DecideLost)).is_none_or(|step| !step.approval),
+            && procedure
+                .step(&StepId::from(StepKind::DecideLost))
+                .is_none_or(|step| !step.approval),
         heals_itself: procedure.heals_itself,
         has_stages: procedure.step(&StepId::from(StepKind::GitMerge)).is_some(),
         missing: missing().take(MISSING_SHOWN).collect(),
         more_missing: missing().skip(MISSING_SHOWN).collect(),
-        no_return: procedure.steps_of(false).find(|step| step.irreversible).map(|step| step.id.to_string()),
+        no_return: procedure
+            .steps_of(false)
+            .find(|step| step.irreversible)
+            .map(|step| step.id.to_string()),
         title: procedure.title(),
         plan: Vec::new(),
         has_sources: false,
@@ -229,23 +316,43 @@ fn build_page(procedure: &Procedure) -> RecoveryPage {
             None => outage.value(),
         }),
         notice: format!("{} ({})", procedure.notice, procedure.notice.source),
-        functions: named.iter().map(|(name, call)| format!("{name}() {{ {}; }}", call.shell_line())).collect(),
+        functions: named
+            .iter()
+            .map(|(name, call)| format!("{name}() {{ {}; }}", call.shell_line()))
+            .collect(),
         steps: steps.collect(),
     }
 }
 
 fn describe_store(store: &StoreForecast) -> String {
-    format!("{}: {}", store.item, ForecastFigure { reason: None, ..store.loss.clone() }.describe())
+    format!(
+        "{}: {}",
+        store.item,
+        ForecastFigure {
+            reason: None,
+            ..store.loss.clone()
+        }
+        .describe()
+    )
 }
 
 fn step_view(step: &RecoveryStep) -> RecoveryStepView {
     let line = |call: &CommandCall| call.name.clone().unwrap_or_else(|| call.shell_line());
     // A run reads JSON where people read a table.
-    let strip_json_flag =
-        |line: String| line.trim_end_matches(" --output=json").trim_end_matches(" --format=json").to_owned();
+    let strip_json_flag = |line: String| {
+        line.trim_end_matches(" --output=json")
+            .trim_end_matches(" --format=json")
+            .to_owned()
+    };
     let check = |when: &str, check: &StepCheck| CommandBlock {
         description: format!("{when} {}:", check.description),
-        commands: check.other.iter().chain([&check.ask]).map(line).map(strip_json_flag).collect(),
+        commands: check
+            .other
+            .iter()
+            .chain([&check.ask])
+            .map(line)
+            .map(strip_json_flag)
+            .collect(),
     };
     let action = |action: &StepAction| match action {
         StepAction::NameBalancer(query) => Some(format!("{} \"$({})\"", plan_again().shell_line(), query.shell_line())),
@@ -253,13 +360,20 @@ fn step_view(step: &RecoveryStep) -> RecoveryStepView {
         StepAction::Warn(call) => Some(format!("{} || true", line(call))),
         other => other.call().map(line),
     };
-    let mut blocks: Vec<CommandBlock> = step.unless.iter().map(|unless| check("Skip this step if", unless)).collect();
+    let mut blocks: Vec<CommandBlock> = step
+        .unless
+        .iter()
+        .map(|unless| check("Skip this step if", unless))
+        .collect();
     blocks.extend(step.before.iter().map(|before| check("Continue only if", before)));
     blocks.push(CommandBlock {
         description: "Run:".to_owned(),
         commands: step.actions.iter().filter_map(action).collect(),
     });
-    blocks.push(CommandBlock { description: BY_HAND.to_owned(), commands: step.by_hand.clone() });
+    blocks.push(CommandBlock {
+        description: BY_HAND.to_owned(),
+        commands: step.by_hand.clone(),
+    });
     let wait = match step.hold {
         0 => "Wait until".to_owned(),
         seconds => format!("Check for {:#} that", Duration::from_secs(seconds)),
@@ -272,12 +386,25 @@ fn step_view(step: &RecoveryStep) -> RecoveryStepView {
     blocks.retain(|block| !block.commands.is_empty());
     let mut facts = vec![format!("Expected time: {} ({}).", step.expected, step.expected.source)];
     let mut fact = |applies: bool, text: &str| facts.extend(applies.then(|| text.to_owned()));
-    fact(!step.credentials.is_empty(), &format!("Credentials: {}.", step.credentials.join(", ")));
+    fact(
+        !step.credentials.is_empty(),
+        &format!("Credentials: {}.", step.credentials.join(", ")),
+    );
     fact(step.irreversible, "You cannot undo it.");
-    fact(!step.actions.is_empty(), if step.again == RepeatPolicy::Once { "Do it once." } else { "You can repeat it." });
+    fact(
+        !step.actions.is_empty(),
+        if step.again == RepeatPolicy::Once {
+            "Do it once."
+        } else {
+            "You can repeat it."
+        },
+    );
     fact(
         !step.needs.is_empty(),
-        &format!("It waits for {}.", Vec::from_iter(step.needs.iter().map(StepId::as_str)).join(", ")),
+        &format!(
+            "It waits for {}.",
+            Vec::from_iter(step.needs.iter().map(StepId::as_str)).join(", ")
+        ),
     );
     fact(!step.blocks, "The next step need not wait for it.");
     let cause = |cause: &FailureCause| CommandBlock {
@@ -289,7 +416,10 @@ fn step_view(step: &RecoveryStep) -> RecoveryStepView {
         title: step.title.clone(),
         phase: None,
         is_decision: step.people.is_some()
-            && step.id.kind().is_some_and(|it| it.is_question() || it == StepKind::DecideGate),
+            && step
+                .id
+                .kind()
+                .is_some_and(|it| it.is_question() || it == StepKind::DecideGate),
         is_own: step.is_own(),
         who: step.people.clone().unwrap_or_else(|| "hagen".to_owned()),
         expected: step.expected.to_string(),

@@ -74,7 +74,11 @@ impl ClosingRules {
         if cluster.uses_cnpg() {
             // The operator admits these roles before it reads the rules of the Cluster.
             let own_roles = "streaming_replica,cnpg_pooler_pgbouncer".to_owned();
-            return Self { marker: CLOSED_MARKER, rules: vec![reject], own_roles };
+            return Self {
+                marker: CLOSED_MARKER,
+                rules: vec![reject],
+                own_roles,
+            };
         }
 
         let host = if cluster.spec.tls.is_some() { "hostssl" } else { "host" };
@@ -83,7 +87,11 @@ impl ClosingRules {
             format!("{host} all {MONITORING},{CLOSED_MARKER} all scram-sha-256"),
             reject,
         ];
-        Self { marker: CLOSED_MARKER, rules, own_roles: format!("{REWIND},{MONITORING}") }
+        Self {
+            marker: CLOSED_MARKER,
+            rules,
+            own_roles: format!("{REWIND},{MONITORING}"),
+        }
     }
 }
 
@@ -139,8 +147,13 @@ pub(crate) fn render_script(
     let cluster = blueprint.postgres(&target.cluster)?;
     let generation = cluster.spec.backup.as_ref()?.generation;
     let callers = DatabaseCallers::find(blueprint, cluster);
-    let jobs =
-        format!("--selector={}={},{} in ({})", names::PART_OF, blueprint.name, names::NAME, callers.jobs.join(","));
+    let jobs = format!(
+        "--selector={}={},{} in ({})",
+        names::PART_OF,
+        blueprint.name,
+        names::NAME,
+        callers.jobs.join(",")
+    );
     let context = GuidedRestoreScript {
         id,
         cluster: &cluster.name,
@@ -161,7 +174,12 @@ pub(crate) fn render_script(
         running_schedules: callers.running_schedules,
         closing: ClosingRules::new(cluster),
         manager: if cluster.uses_cnpg() {
-            cnpg_objects(blueprint, cluster, generation, (RecoveryStage::Settled, blueprint.primary()))
+            cnpg_objects(
+                blueprint,
+                cluster,
+                generation,
+                (RecoveryStage::Settled, blueprint.primary()),
+            )
         } else {
             patroni_objects(blueprint, cluster, generation)
         },
@@ -178,13 +196,24 @@ pub(crate) fn render_successor_scripts(
     procedure: &Procedure,
 ) -> Result<Vec<(String, String)>, TemplateError> {
     let mut scripts = Vec::new();
-    for step in procedure.steps.iter().filter(|step| step.id.kind() == Some(StepKind::RestoreSource)) {
+    for step in procedure
+        .steps
+        .iter()
+        .filter(|step| step.id.kind() == Some(StepKind::RestoreSource))
+    {
         // The steps of the only database do not name it.
-        let cluster = step.id.qualifier().map_or(deployed.postgres.first(), |name| deployed.postgres(name));
+        let cluster = step
+            .id
+            .qualifier()
+            .map_or(deployed.postgres.first(), |name| deployed.postgres(name));
         let site = procedure.sites.iter().find(|site| Some(site.key()) == step.site);
-        let Some((cluster, site)) = cluster.zip(site) else { continue };
+        let Some((cluster, site)) = cluster.zip(site) else {
+            continue;
+        };
         let stage = restoring_stage(site);
-        let Some((backup, staged)) = cluster.spec.backup.as_ref().zip(stages.get(&stage)) else { continue };
+        let Some((backup, staged)) = cluster.spec.backup.as_ref().zip(stages.get(&stage)) else {
+            continue;
+        };
 
         let context = SuccessorScript {
             cluster: &cluster.name,
@@ -193,13 +222,20 @@ pub(crate) fn render_successor_scripts(
             namespace: &site.namespace,
             manager: cnpg_objects(deployed, cluster, backup.generation, (stage, staged.primary())),
         };
-        scripts.push((successor_script(cluster), engine.render("restore/successors.sh.tera", &context)?));
+        scripts.push((
+            successor_script(cluster),
+            engine.render("restore/successors.sh.tera", &context)?,
+        ));
     }
     Ok(scripts)
 }
 
 fn pool_objects(cluster: &Postgres, kind: &str) -> Vec<String> {
-    Vec::from_iter(cluster.has_pool().then(|| format!("{kind}/{}", names::postgres_pool(&cluster.name))))
+    Vec::from_iter(
+        cluster
+            .has_pool()
+            .then(|| format!("{kind}/{}", names::postgres_pool(&cluster.name))),
+    )
 }
 
 /// The archives are those of `blueprint`. The files are those of the stage and the region in which the script works.
@@ -214,7 +250,14 @@ fn cnpg_objects(
     let stage = stage.name();
     let mut places = Vec::new();
     for earlier in generation.saturating_sub(GENERATIONS)..=generation {
-        places.extend(blueprint.spec.lost_regions.keys().chain([region]).map(|name| server_name(name, earlier)));
+        places.extend(
+            blueprint
+                .spec
+                .lost_regions
+                .keys()
+                .chain([region])
+                .map(|name| server_name(name, earlier)),
+        );
     }
     ManagerObjects {
         members: format!("--selector={CLUSTER_LABEL}={object},cnpg.io/podRole=instance"),
@@ -230,24 +273,44 @@ fn cnpg_objects(
             generation,
             manifest: format!("{stage}/{}/kubernetes/{object}.yaml", here.name),
             manager: field_manager(blueprint.spec.operations.gitops.as_ref()),
-            sidecar: blueprint
-                .image_in(here, &format!("{SIDECAR}:v{}", OutsideProgram::BarmanPlugin.versions().tested)),
+            sidecar: blueprint.image_in(
+                here,
+                &format!("{SIDECAR}:v{}", OutsideProgram::BarmanPlugin.versions().tested),
+            ),
         }),
         ..ManagerObjects::default()
     }
 }
 
 fn patroni_objects(blueprint: &Blueprint, cluster: &Postgres, generation: u32) -> ManagerObjects {
-    let selector = format!("--selector={}={},{}=database", names::INSTANCE, cluster.object(), names::COMPONENT);
+    let selector = format!(
+        "--selector={}={},{}=database",
+        names::INSTANCE,
+        cluster.object(),
+        names::COMPONENT
+    );
     let has_etcd = cluster.spec.consensus.kind == ConsensusKind::Etcd;
     ManagerObjects {
         members: selector.clone(),
         claims: selector,
         pools: pool_objects(cluster, "deployment"),
-        schedules: cluster.backup_jobs().iter().map(|name| format!("cronjob/{name}")).collect(),
-        place: if generation == 0 { "pgbackrest".to_owned() } else { format!("pgbackrest-g{generation}") },
+        schedules: cluster
+            .backup_jobs()
+            .iter()
+            .map(|name| format!("cronjob/{name}"))
+            .collect(),
+        place: if generation == 0 {
+            "pgbackrest".to_owned()
+        } else {
+            format!("pgbackrest-g{generation}")
+        },
         copy: names::postgres_backup(&cluster.name, "look"),
-        directory: format!("{}/{}/patroni/{}", RecoveryStage::Settled.name(), cluster.primary_region, cluster.name),
+        directory: format!(
+            "{}/{}/patroni/{}",
+            RecoveryStage::Settled.name(),
+            cluster.primary_region,
+            cluster.name
+        ),
         etcd: has_etcd.then(|| names::postgres_etcd(&cluster.name)),
         etcd_minority: cluster.etcd_count(blueprint.primary()) / 2,
         cnpg: None,

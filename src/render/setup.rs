@@ -77,11 +77,20 @@ impl HostPackage {
         versions: impl Into<String>,
     ) -> Self {
         let names = names.iter().map(|name| (*name).to_owned()).collect();
-        Self { program, names, source, versions: versions.into(), own_unit: None }
+        Self {
+            program,
+            names,
+            source,
+            versions: versions.into(),
+            own_unit: None,
+        }
     }
 
     pub(crate) fn with_unit(self, unit: &'static str) -> Self {
-        Self { own_unit: Some(unit), ..self }
+        Self {
+            own_unit: Some(unit),
+            ..self
+        }
     }
 }
 
@@ -215,7 +224,14 @@ pub(crate) struct UnitAction {
 
 impl UnitAction {
     pub(crate) fn new(stage: InstallStage, function: &'static str, unit: &Unit) -> Self {
-        Self { stage, function, unit: unit.clone(), reloads: Vec::new(), restarts: Vec::new(), arguments: Vec::new() }
+        Self {
+            stage,
+            function,
+            unit: unit.clone(),
+            reloads: Vec::new(),
+            restarts: Vec::new(),
+            arguments: Vec::new(),
+        }
     }
 
     pub(crate) fn reload_on(mut self, files: impl IntoIterator<Item = String>) -> Self {

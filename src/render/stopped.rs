@@ -36,7 +36,13 @@ pub(super) fn render_region(
     let Some(region_plan) = plan.regions.iter().find(|here| is_picked && here.region.name == *name) else {
         return Ok(Vec::new());
     };
-    let renderer = Renderer { engine, selection: &Selection { regions: vec![name.clone()], ..selection.clone() } };
+    let renderer = Renderer {
+        engine,
+        selection: &Selection {
+            regions: vec![name.clone()],
+            ..selection.clone()
+        },
+    };
     let mut guarded = stopped.former.clone();
     guarded.spec.metadata.epoch = epoch;
     let mut namespace = Jobs::new(Family::Kubernetes, renderer);
@@ -58,7 +64,10 @@ pub(super) fn render_region(
     jobs.extend(root_module.done());
     jobs.extend(render_readme(region_plan, &jobs, renderer));
     let rules = SyncRules::new(&guarded, region_plan).without_order();
-    let mut artifacts = jobs.into_iter().filter_map(Job::into_artifact).collect::<Result<Vec<_>, _>>()?;
+    let mut artifacts = jobs
+        .into_iter()
+        .filter_map(Job::into_artifact)
+        .collect::<Result<Vec<_>, _>>()?;
     for artifact in &mut artifacts {
         if artifact.kind == ArtifactKind::Kubernetes {
             artifact.text = stop_objects(artifact);
@@ -73,7 +82,9 @@ pub(super) fn render_region(
 impl Artifact {
     /// Whether it belongs to a region that is given up, so that it describes no running program.
     pub(crate) fn is_stopped(&self) -> bool {
-        self.region.as_ref().is_some_and(|region| self.origins == [path!["regions", region, "lost"]])
+        self.region
+            .as_ref()
+            .is_some_and(|region| self.origins == [path!["regions", region, "lost"]])
     }
 }
 
@@ -87,8 +98,18 @@ fn render_readme(region_plan: &RegionPlan<'_>, files: &[Job], renderer: Renderer
         let path = format!("{}/README.md", region.name);
         let template = "docs/stopped.md.tera";
         jobs.push(
-            File { path, kind: ArtifactKind::Markdown, region: Some(region), template, origins: Vec::new() },
-            &StoppedReadme { region: &region.name, kubernetes, terraform },
+            File {
+                path,
+                kind: ArtifactKind::Markdown,
+                region: Some(region),
+                template,
+                origins: Vec::new(),
+            },
+            &StoppedReadme {
+                region: &region.name,
+                kubernetes,
+                terraform,
+            },
         );
     }
     jobs.done()
@@ -116,7 +137,10 @@ fn stopped_object(mut object: Value) -> Option<Value> {
         "Deployment" | "StatefulSet" => (&["spec", "replicas"], json!(0)),
         "Pooler" => (&["spec", "instances"], json!(0)),
         "CronJob" | "Job" | "ScheduledBackup" => (&["spec", "suspend"], json!(true)),
-        "DaemonSet" => (&["spec", "template", "spec", "nodeSelector", names::STOPPED], json!("true")),
+        "DaemonSet" => (
+            &["spec", "template", "spec", "nodeSelector", names::STOPPED],
+            json!("true"),
+        ),
         "Cluster" => (&["metadata", "annotations", FENCED], json!(EVERY_MEMBER)),
         // Its rules would page for everything that is stopped. The monitors stay, for the alert about two primaries.
         // One group stays, because a server-side apply that empties the list drops `spec`, and is refused.

@@ -34,14 +34,20 @@ pub(super) fn flow_style(value: &serde_json::Value) -> String {
         push_yaml(text, &mut out);
         // These characters are allowed in a plain scalar in block style, but end it in flow style.
         let is_open = !out.starts_with(['\'', '"']) && text.contains([',', '[', ']', '{', '}', ':', '?']);
-        if is_open { format!("'{}'", text.replace('\'', "''")) } else { out }
+        if is_open {
+            format!("'{}'", text.replace('\'', "''"))
+        } else {
+            out
+        }
     };
     match value {
         serde_json::Value::String(text) => scalar(text),
         serde_json::Value::Array(items) => format!("[{}]", items.iter().map(flow_style).collect::<Vec<_>>().join(", ")),
         serde_json::Value::Object(fields) => {
-            let pairs: Vec<String> =
-                fields.iter().map(|(key, value)| format!("{}: {}", scalar(key), flow_style(value))).collect();
+            let pairs: Vec<String> = fields
+                .iter()
+                .map(|(key, value)| format!("{}: {}", scalar(key), flow_style(value)))
+                .collect();
             format!("{{{}}}", pairs.join(", "))
         }
         other => other.to_string(),
@@ -64,7 +70,10 @@ fn is_literal(text: &str) -> bool {
     }
     let unfit = |c: char| {
         c.is_control() && c != '\t' && c != '\n'
-            || matches!(c, '\u{85}' | '\u{2028}' | '\u{2029}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}')
+            || matches!(
+                c,
+                '\u{85}' | '\u{2028}' | '\u{2029}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}'
+            )
     };
     !body.contains(unfit)
 }
@@ -139,7 +148,11 @@ g: |
   k: \"blank \\nat its end\"
 ";
         assert_eq!(document(&value), expected);
-        assert_eq!(block(&"a\nb", 2).unwrap(), " \"a\\nb\"", "only behind a key or a dash a text may be a block");
+        assert_eq!(
+            block(&"a\nb", 2).unwrap(),
+            " \"a\\nb\"",
+            "only behind a key or a dash a text may be a block"
+        );
         assert_eq!(block(&json!([]), 2).unwrap(), " []");
     }
 
@@ -147,6 +160,10 @@ g: |
     fn unrepresentable_values_are_rejected() {
         assert!(block(&u128::MAX, 0).is_err());
         assert!(block(&std::collections::BTreeMap::from([(vec![1], 1)]), 0).is_err());
-        assert_eq!(block(&f64::NAN, 0).unwrap(), " null", "as JSON, which the values come from");
+        assert_eq!(
+            block(&f64::NAN, 0).unwrap(),
+            " null",
+            "as JSON, which the values come from"
+        );
     }
 }

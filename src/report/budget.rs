@@ -21,9 +21,18 @@ pub fn text(budget: &Budget<'_>, document: &Document) -> String {
             from(&pool.key("replicas"))
         } else {
             let own = !budget.cluster.spec.router.hosts.is_empty();
-            from(&if own { at.key("router").key("hosts") } else { at.key("hosts") })
+            from(&if own {
+                at.key("router").key("hosts")
+            } else {
+                at.key("hosts")
+            })
         };
-        push_row(&mut out, &label, Some(budget.pools * budget.size), &format!("{number}; {}", from(&pool.key("size"))));
+        push_row(
+            &mut out,
+            &label,
+            Some(budget.pools * budget.size),
+            &format!("{number}; {}", from(&pool.key("size"))),
+        );
     }
     push_shares(&mut out, &budget.direct, document, &from);
     push_row(&mut out, "superusers, Patroni, exporter", Some(RESERVED), "reserved");
@@ -73,7 +82,9 @@ fn push_shares(out: &mut String, shares: &[Share], document: &Document, from: &i
         let each = service.key("needs").key(&share.reference).key("poolSize");
         // A job has one pod. Without a maximum, the minimum is all there is.
         let deciding = [service.key("schedule"), service.key("job"), replicas.key("max")];
-        let pods = deciding.into_iter().find(|at| resolved::written(document, at).is_some());
+        let pods = deciding
+            .into_iter()
+            .find(|at| resolved::written(document, at).is_some());
         let pods = pods.unwrap_or_else(|| replicas.key("min"));
         match share.each {
             Some(each_is) => {

@@ -10,7 +10,10 @@ use super::{Places, Section};
 pub(crate) fn render(sections: &[Section<'_>]) -> String {
     let mut out = String::new();
     for section in sections {
-        let environment = section.environment.map(|name| format!(" (in `{}`)", one_line(name))).unwrap_or_default();
+        let environment = section
+            .environment
+            .map(|name| format!(" (in `{}`)", one_line(name)))
+            .unwrap_or_default();
         for finding in section.findings.iter().filter(|finding| finding.counts()) {
             let at = locate_label(section, &finding.primary);
             let file = one_line(at.file);

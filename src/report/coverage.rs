@@ -25,7 +25,12 @@ impl LocatedGap {
         let locate = |gap: &CoverageGap| {
             let source = document.sources.get(gap.span.file as usize)?;
             let line = source.position(gap.span.start).line;
-            Some(Self { reason: gap.reason, file: source.name.clone(), line, subject: gap.subject.clone() })
+            Some(Self {
+                reason: gap.reason,
+                file: source.name.clone(),
+                line,
+                subject: gap.subject.clone(),
+            })
         };
         let mut located: Vec<Self> = gaps.iter().filter_map(locate).collect();
         located.sort();
@@ -48,7 +53,11 @@ impl LocatedGap {
     }
 
     fn describe(&self) -> String {
-        let line = if self.line > 1 { format!(":{}", self.line) } else { String::new() };
+        let line = if self.line > 1 {
+            format!(":{}", self.line)
+        } else {
+            String::new()
+        };
         let separator = if self.subject.is_empty() { "" } else { ": " };
         one_line(&format!("{}{line}{separator}{}", self.file, self.subject))
     }
@@ -74,7 +83,10 @@ impl GapGroup<'_> {
         let mut shown: Vec<&LocatedGap> = self.all.iter().collect();
         if places == Places::Few && shown.len() > MAX_LINES {
             let mut seen: BTreeMap<&str, usize> = BTreeMap::new();
-            let ranks = self.all.iter().map(|gap| *seen.entry(&gap.subject).and_modify(|n| *n += 1).or_default());
+            let ranks = self
+                .all
+                .iter()
+                .map(|gap| *seen.entry(&gap.subject).and_modify(|n| *n += 1).or_default());
             let mut ranked: Vec<(usize, &LocatedGap)> = ranks.zip(self.all).collect();
             ranked.sort();
             shown = ranked.into_iter().take(MAX_LINES - 1).map(|(_, gap)| gap).collect();
@@ -86,18 +98,31 @@ impl GapGroup<'_> {
 
     /// The whole group in one line.
     pub(super) fn sentence(&self, places: Places) -> String {
-        format!("not judged: {} ({}); {}", self.heading(), self.lines(places).join(", "), self.first.reason.next_step())
+        format!(
+            "not judged: {} ({}); {}",
+            self.heading(),
+            self.lines(places).join(", "),
+            self.first.reason.next_step()
+        )
     }
 }
 
 pub(super) fn group_gaps(gaps: &[LocatedGap]) -> impl Iterator<Item = GapGroup<'_>> {
     let chunks = gaps.chunk_by(|gap, next| gap.reason == next.reason);
-    chunks.filter_map(|all| Some(GapGroup { first: all.first()?, all }))
+    chunks.filter_map(|all| {
+        Some(GapGroup {
+            first: all.first()?,
+            all,
+        })
+    })
 }
 
 /// The first gap of each subject in each file, for formats that identify an entry without its line.
 pub(super) fn distinct_gaps(gaps: &[LocatedGap]) -> Vec<&LocatedGap> {
-    let keyed = gaps.iter().rev().map(|gap| ((gap.reason, &gap.file, &gap.subject), gap));
+    let keyed = gaps
+        .iter()
+        .rev()
+        .map(|gap| ((gap.reason, &gap.file, &gap.subject), gap));
     keyed.collect::<BTreeMap<_, _>>().into_values().collect()
 }
 
@@ -113,7 +138,11 @@ pub(crate) fn list_gaps(gaps: &[LocatedGap], places: Places) -> String {
     for group in group_gaps(gaps) {
         let lines = group.lines(places).join("\n  - ");
         let next = group.first.reason.next_step();
-        let _ = write!(out, "not judged: {}\n  - {lines}\n  = help: {next}\n\n", group.heading());
+        let _ = write!(
+            out,
+            "not judged: {}\n  - {lines}\n  = help: {next}\n\n",
+            group.heading()
+        );
     }
     out
 }

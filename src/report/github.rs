@@ -11,7 +11,11 @@ use crate::diagnostics::Level;
 pub(crate) fn render(sections: &[Section<'_>]) -> String {
     let mut out = String::new();
     for section in sections {
-        for finding in section.findings.iter().filter(|finding| finding.counts() && needs_action(finding)) {
+        for finding in section
+            .findings
+            .iter()
+            .filter(|finding| finding.counts() && needs_action(finding))
+        {
             let at = locate_label(section, &finding.primary);
             let command = match finding.level {
                 Level::Error => "error",
@@ -45,7 +49,11 @@ pub(crate) fn render(sections: &[Section<'_>]) -> String {
 pub(super) fn render_gaps(gaps: &[LocatedGap], places: Places) -> String {
     let mut out = String::new();
     for group in group_gaps(gaps) {
-        let _ = writeln!(out, "::notice title=Not judged::{}", escape_data(&group.sentence(places)));
+        let _ = writeln!(
+            out,
+            "::notice title=Not judged::{}",
+            escape_data(&group.sentence(places))
+        );
     }
     out
 }
@@ -64,7 +72,10 @@ pub fn annotation(file: &str, line: usize, title: &str, text: &str) -> String {
 /// them.
 fn escape_data(text: &str) -> String {
     let escaped = |line: &str| one_line(line).replace('%', "%25");
-    text.split('\n').map(|line| escaped(line.strip_suffix('\r').unwrap_or(line))).collect::<Vec<_>>().join("%0A")
+    text.split('\n')
+        .map(|line| escaped(line.strip_suffix('\r').unwrap_or(line)))
+        .collect::<Vec<_>>()
+        .join("%0A")
 }
 
 /// Escapes a property value, where `:` and `,` are also special.

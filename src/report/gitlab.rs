@@ -11,14 +11,21 @@ use crate::diagnostics::Level;
 pub(crate) fn render(sections: &[Section<'_>], gaps: &[LocatedGap]) -> String {
     let mut issues: Vec<Value> = Vec::new();
     for section in sections {
-        for finding in section.findings.iter().filter(|finding| finding.counts() && needs_action(finding)) {
+        for finding in section
+            .findings
+            .iter()
+            .filter(|finding| finding.counts() && needs_action(finding))
+        {
             let at = locate_label(section, &finding.primary);
             let severity = match finding.level {
                 Level::Error => "critical",
                 Level::Warning => "major",
                 Level::Info => "info",
             };
-            let environment = section.environment.map(|name| format!(" (in `{name}`)")).unwrap_or_default();
+            let environment = section
+                .environment
+                .map(|name| format!(" (in `{name}`)"))
+                .unwrap_or_default();
             issues.push(json!({
                 "description": format!("{}{environment}", finding.title),
                 "check_name": finding.id,

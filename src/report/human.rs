@@ -29,7 +29,10 @@ pub(crate) fn render(sections: &[Section<'_>], look: Look) -> String {
     for section in sections {
         let redactions = Redactions::new(section);
         for finding in section.findings.iter().filter(|finding| finding.counts()) {
-            push_block(&mut out, &render_finding(&renderer, section, finding, &redactions, Vec::new()));
+            push_block(
+                &mut out,
+                &render_finding(&renderer, section, finding, &redactions, Vec::new()),
+            );
         }
     }
     out
@@ -42,15 +45,22 @@ pub(crate) fn render_grouped(sections: &[Section<'_>], look: Look, places: Place
     let mut out = String::new();
     let mut is_whole = true;
     for kind in kinds::group_findings(sections) {
-        let Some((section, finding)) = kind.first() else { continue };
-        let Some(redactions) =
-            sections.iter().position(|other| std::ptr::eq(other, section)).and_then(|at| redactions.get(at))
+        let Some((section, finding)) = kind.first() else {
+            continue;
+        };
+        let Some(redactions) = sections
+            .iter()
+            .position(|other| std::ptr::eq(other, section))
+            .and_then(|at| redactions.get(at))
         else {
             continue;
         };
         let (notes, left) = group_notes(&kind, places);
         is_whole &= left == 0;
-        push_block(&mut out, &render_finding(&renderer, section, finding, redactions, notes));
+        push_block(
+            &mut out,
+            &render_finding(&renderer, section, finding, redactions, notes),
+        );
     }
     if !is_whole {
         out.push_str("`--verbose` names every place\n");
@@ -62,12 +72,19 @@ pub(crate) fn render_grouped(sections: &[Section<'_>], look: Look, places: Place
 fn group_notes(kind: &FindingGroup<'_>, places: Places) -> (Vec<(Level<'static>, String)>, usize) {
     let mut texts = Vec::new();
     let mut fixes = vec![kind.first().and_then(|(_, finding)| finding.fix.as_deref())];
-    let same = kind.wordings.first().and_then(|findings| findings.get(1..)).unwrap_or_default();
+    let same = kind
+        .wordings
+        .first()
+        .and_then(|findings| findings.get(1..))
+        .unwrap_or_default();
     let (others, mut left) = kind.other_wordings(places);
     if !same.is_empty() {
         let (names, unnamed) = list_locations(same, fixes[0], places);
         left += unnamed;
-        texts.push((Level::NOTE, format!("likewise in {}:{names}", kinds::count_locations(same, true))));
+        texts.push((
+            Level::NOTE,
+            format!("likewise in {}:{names}", kinds::count_locations(same, true)),
+        ));
     }
     for findings in others {
         let Some((_, finding)) = findings.first() else { continue };
@@ -76,7 +93,11 @@ fn group_notes(kind: &FindingGroup<'_>, places: Places) -> (Vec<(Level<'static>,
         let title = sanitize_message(&finding.title);
         texts.push((
             Level::NOTE,
-            format!("in {}: {title}\n{}", kinds::count_locations(findings, false), names.trim_start()),
+            format!(
+                "in {}: {title}\n{}",
+                kinds::count_locations(findings, false),
+                names.trim_start()
+            ),
         ));
         if let Some(fix) = finding.fix.as_deref().filter(|fix| !fixes.contains(&Some(fix))) {
             texts.push((Level::HELP, sanitize_message(fix)));
@@ -85,7 +106,10 @@ fn group_notes(kind: &FindingGroup<'_>, places: Places) -> (Vec<(Level<'static>,
     }
     let omitted = kind.other_wordings(places).1;
     if omitted > 0 {
-        texts.push((Level::NOTE, format!("{omitted} more findings of this rule have a different message")));
+        texts.push((
+            Level::NOTE,
+            format!("{omitted} more findings of this rule have a different message"),
+        ));
     }
     (texts, left)
 }
@@ -95,25 +119,43 @@ fn group_notes(kind: &FindingGroup<'_>, places: Places) -> (Vec<(Level<'static>,
 fn list_locations(findings: &[SectionFinding<'_>], fix: Option<&str>, places: Places) -> (String, usize) {
     let (named, left) = kinds::truncate_locations(findings, places);
     if places == Places::Few {
-        let more = if left > 0 { format!(" and {left} more") } else { String::new() };
+        let more = if left > 0 {
+            format!(" and {left} more")
+        } else {
+            String::new()
+        };
         return (format!(" {}{more}", kinds::join_locations(named)), left);
     }
     let line = |found: &SectionFinding<'_>| {
         let own = found.1.fix.as_deref().filter(|own| fix != Some(own));
         let own = own.map(|own| format!(" ({})", one_line(own))).unwrap_or_default();
-        format!("\n{}: {}{own}", kinds::format_location(*found), one_line(&found.1.title))
+        format!(
+            "\n{}: {}{own}",
+            kinds::format_location(*found),
+            one_line(&found.1.title)
+        )
     };
     (named.iter().map(line).collect(), left)
 }
 
 fn snippet_renderer(look: Look) -> Renderer {
-    let renderer = if look.color { Renderer::styled() } else { Renderer::plain() };
+    let renderer = if look.color {
+        Renderer::styled()
+    } else {
+        Renderer::plain()
+    };
     renderer.decor_style(DecorStyle::Ascii).term_width(look.width)
 }
 
 /// The library escapes characters below U+0020. This replaces the other control characters.
 fn push_block(out: &mut String, shown: &str) {
-    out.extend(shown.chars().map(|c| if c >= '\u{7f}' && is_unsafe_char(c) { '\u{fffd}' } else { c }));
+    out.extend(shown.chars().map(|c| {
+        if c >= '\u{7f}' && is_unsafe_char(c) {
+            '\u{fffd}'
+        } else {
+            c
+        }
+    }));
     out.push_str("\n\n");
 }
 
@@ -128,11 +170,19 @@ struct Redactions {
 impl Redactions {
     fn new(section: &Section<'_>) -> Self {
         let span = |label: &Label| section.document.span(&label.place);
-        let found = section.findings.iter().filter(|finding| CREDENTIAL_RULES.contains(&&*finding.id));
+        let found = section
+            .findings
+            .iter()
+            .filter(|finding| CREDENTIAL_RULES.contains(&&*finding.id));
         let mut refused: Vec<Span> = found.map(|finding| span(&finding.primary)).collect();
-        let labels = section.findings.iter().flat_map(|finding| finding.related.iter().chain([&finding.primary]));
+        let labels = section
+            .findings
+            .iter()
+            .flat_map(|finding| finding.related.iter().chain([&finding.primary]));
         let files: BTreeSet<u32> = labels.map(|label| span(label).file).collect();
-        let sources = files.into_iter().filter_map(|file| Some((file, section.document.sources.get(file as usize)?)));
+        let sources = files
+            .into_iter()
+            .filter_map(|file| Some((file, section.document.sources.get(file as usize)?)));
         let mut data = BTreeMap::new();
         for (file, source) in sources {
             let blocks = data.entry(file).or_insert_with(|| secrets::of_secrets(&source.text));
@@ -158,12 +208,13 @@ fn render_finding(
     };
     let title = one_line(&finding.title);
     let id = one_line(&finding.id);
-    let environment = section.environment.map(|name| format!("in the environment `{}`", one_line(name)));
-    let mut group: Group<'_> = level.primary_title(title.as_str()).id(id.as_str()).elements(build_snippets(
-        section.document,
-        finding,
-        redactions,
-    ));
+    let environment = section
+        .environment
+        .map(|name| format!("in the environment `{}`", one_line(name)));
+    let mut group: Group<'_> = level
+        .primary_title(title.as_str())
+        .id(id.as_str())
+        .elements(build_snippets(section.document, finding, redactions));
     if let Some(environment) = &environment {
         group = group.element(Level::NOTE.message(environment.as_str()));
     }
@@ -194,16 +245,23 @@ fn redact_excerpt<'a>(redactions: &Redactions, file: u32, whole: &'a str, range:
     let start = range.start;
     // A window begins with a line; a value of several lines may begin before it.
     let secrets = &redactions.refused;
-    let first = secrets.partition_point(|span| (span.file, span.start as usize) < (file, start)).saturating_sub(1);
+    let first = secrets
+        .partition_point(|span| (span.file, span.start as usize) < (file, start))
+        .saturating_sub(1);
     let inside = |span: &&Span| (span.file, span.start as usize) < (file, start + text.len());
-    let spans = secrets[first..].iter().take_while(inside).filter(|span| span.file == file);
+    let spans = secrets[first..]
+        .iter()
+        .take_while(inside)
+        .filter(|span| span.file == file);
     let spans = spans.map(|span| span.start as usize..span.end as usize);
     let data = redactions.data.get(&file).map(Vec::as_slice).unwrap_or_default();
     let mut out = Cow::Borrowed(text);
     for span in spans.chain(secrets::find(whole, range, data)) {
         let from = span.start.max(start) - start;
         let to = span.end.max(start) - start;
-        let Some(secret) = out.get(from..to.min(text.len())) else { continue };
+        let Some(secret) = out.get(from..to.min(text.len())) else {
+            continue;
+        };
         // As many bytes and lines as before, so that every place stays where it is.
         let stars: String = secret.bytes().map(|b| if b == b'\n' { '\n' } else { '*' }).collect();
         out.to_mut().replace_range(from..from + stars.len(), &stars);
@@ -214,7 +272,10 @@ fn redact_excerpt<'a>(redactions: &Redactions, file: u32, whole: &'a str, range:
 /// One excerpt for each file that takes part, the primary place's first: only the lines around the labels.
 fn build_snippets<'a>(document: &'a Document, finding: &Diagnostic, redactions: &Redactions) -> Vec<Element<'a>> {
     let primary = (document.span(&finding.primary.place), &finding.primary, true);
-    let related = finding.related.iter().map(|label| (document.span(&label.place), label, false));
+    let related = finding
+        .related
+        .iter()
+        .map(|label| (document.span(&label.place), label, false));
     let labels: Vec<Marked<'_>> = std::iter::once(primary).chain(related).collect();
     let mut files: Vec<u32> = Vec::new();
     for (span, ..) in &labels {
@@ -224,15 +285,33 @@ fn build_snippets<'a>(document: &'a Document, finding: &Diagnostic, redactions: 
     }
     let mut snippets = Vec::new();
     for file in files {
-        let Some(source) = document.sources.get(file as usize) else { continue };
+        let Some(source) = document.sources.get(file as usize) else {
+            continue;
+        };
         // Labels that are near each other share one window; far ones get their own, so that a large file stays cheap.
         let mut in_file: Vec<&Marked<'_>> = labels.iter().filter(|(span, ..)| span.file == file).collect();
         in_file.sort_by_key(|(span, _, primary)| (!primary, span.start));
         let mut windows: Vec<Window<'_>> = Vec::new();
         for label in in_file {
-            if source.window(Span { end: label.0.start, ..label.0 }, 0).0.len() > LONGEST_LINE {
+            if source
+                .window(
+                    Span {
+                        end: label.0.start,
+                        ..label.0
+                    },
+                    0,
+                )
+                .0
+                .len()
+                > LONGEST_LINE
+            {
                 let at = source.position(label.0.start);
-                snippets.push(Origin::path(one_line(&source.name)).line(at.line).char_column(at.column).into());
+                snippets.push(
+                    Origin::path(one_line(&source.name))
+                        .line(at.line)
+                        .char_column(at.column)
+                        .into(),
+                );
                 continue;
             }
             let (range, line) = source.window(label.0, 1);
@@ -258,9 +337,15 @@ fn build_snippets<'a>(document: &'a Document, finding: &Diagnostic, redactions: 
                 let start = (span.start as usize).clamp(range.start, range.end) - range.start;
                 let end = (span.end as usize).clamp(range.start + start, range.end) - range.start;
                 // A long value is marked on its first line only.
-                let end =
-                    text.get(start..end).and_then(|marked| marked.find('\n')).map_or(end, |line_end| start + line_end);
-                let kind = if *primary { AnnotationKind::Primary } else { AnnotationKind::Context };
+                let end = text
+                    .get(start..end)
+                    .and_then(|marked| marked.find('\n'))
+                    .map_or(end, |line_end| start + line_end);
+                let kind = if *primary {
+                    AnnotationKind::Primary
+                } else {
+                    AnnotationKind::Context
+                };
                 let mut annotation = kind.span(start..end);
                 if !label.text.is_empty() {
                     annotation = annotation.label(one_line(&label.text));
@@ -281,9 +366,26 @@ mod tests {
     #[test]
     fn a_credential_is_not_shown_and_every_place_stays_where_it_is() {
         let text = "a: sécret\nb: |\n  x\n  y\nc: 1\n";
-        let refused = vec![Span { file: 0, start: 3, end: 10 }, Span { file: 0, start: 14, end: 24 }];
-        let redactions = Redactions { refused, data: [].into() };
-        assert_eq!(redact_excerpt(&redactions, 0, text, 0..text.len()), "a: *******\nb: *\n***\n***\nc: 1\n");
+        let refused = vec![
+            Span {
+                file: 0,
+                start: 3,
+                end: 10,
+            },
+            Span {
+                file: 0,
+                start: 14,
+                end: 24,
+            },
+        ];
+        let redactions = Redactions {
+            refused,
+            data: [].into(),
+        };
+        assert_eq!(
+            redact_excerpt(&redactions, 0, text, 0..text.len()),
+            "a: *******\nb: *\n***\n***\nc: 1\n"
+        );
         // A window that begins inside of the second one, and another file.
         assert_eq!(redact_excerpt(&redactions, 0, text, 20..text.len()), "***\nc: 1\n");
         assert_eq!(redact_excerpt(&redactions, 1, text, 0..text.len()), text);

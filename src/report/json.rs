@@ -152,7 +152,11 @@ struct Place<'a> {
 
 /// The JSON Schema of these reports.
 pub(crate) fn schema() -> Value {
-    SchemaSettings::draft2020_12().for_serialize().into_generator().into_root_schema_for::<Report<'_>>().to_value()
+    SchemaSettings::draft2020_12()
+        .for_serialize()
+        .into_generator()
+        .into_root_schema_for::<Report<'_>>()
+        .to_value()
 }
 
 /// The findings as JSON, and what else a command has to tell.
@@ -172,8 +176,15 @@ pub(crate) fn render<'a>(
             about: finding.about.as_deref().filter(|about| !about.is_empty()),
             why: finding.why.as_deref(),
             fix: finding.fix.as_deref(),
-            related: finding.related.iter().map(|label| label_location(section, label)).collect(),
-            edit: finding.edit.as_ref().map(|edit| Edit { path: edit.path.to_string(), value: &edit.value }),
+            related: finding
+                .related
+                .iter()
+                .map(|label| label_location(section, label))
+                .collect(),
+            edit: finding.edit.as_ref().map(|edit| Edit {
+                path: edit.path.to_string(),
+                value: &edit.value,
+            }),
             decided: finding.decided.as_deref(),
             waived: finding.waived.as_ref().map(|waived| Waived {
                 reason: &waived.reason,

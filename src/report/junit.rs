@@ -20,7 +20,9 @@ pub(crate) fn render(sections: &[Section<'_>], gaps: &[LocatedGap]) -> String {
         // A suite without a case reads as one that did not run.
         let cases = section.findings.len().max(1);
         let subject = suite_name(&section.document.sources);
-        let name = section.environment.map_or_else(|| subject.clone(), |name| format!("{subject} ({name})"));
+        let name = section
+            .environment
+            .map_or_else(|| subject.clone(), |name| format!("{subject} ({name})"));
         let _ = writeln!(
             out,
             "  <testsuite name=\"{}\" tests=\"{cases}\" failures=\"{failures}\" skipped=\"{skipped}\">",
@@ -53,7 +55,10 @@ fn write_gaps(out: &mut String, gaps: &[&LocatedGap]) {
     if count == 0 {
         return;
     }
-    let _ = writeln!(out, "  <testsuite name=\"not judged\" tests=\"{count}\" failures=\"0\" skipped=\"{count}\">");
+    let _ = writeln!(
+        out,
+        "  <testsuite name=\"not judged\" tests=\"{count}\" failures=\"0\" skipped=\"{count}\">"
+    );
     for gap in gaps {
         let file = escaped(&gap.file);
         let title = escaped(&gap.title());
@@ -70,26 +75,43 @@ fn write_gaps(out: &mut String, gaps: &[&LocatedGap]) {
 
 /// A blueprint's first file, or the common directory of hand-written files.
 fn suite_name(sources: &[Source]) -> String {
-    let Some((first, rest)) = sources.split_first() else { return String::new() };
+    let Some((first, rest)) = sources.split_first() else {
+        return String::new();
+    };
     if rest.is_empty() || first.text.contains("hagen.dev/") {
         return first.name.clone();
     }
     let mut common: Vec<&str> = first.name.split('/').collect();
     common.pop();
     for other in rest {
-        let same = common.iter().zip(other.name.split('/')).take_while(|(left, other)| *left == other).count();
+        let same = common
+            .iter()
+            .zip(other.name.split('/'))
+            .take_while(|(left, other)| *left == other)
+            .count();
         common.truncate(same);
     }
     let directory = common.join("/");
-    if directory.is_empty() { "hand-written files".to_owned() } else { directory }
+    if directory.is_empty() {
+        "hand-written files".to_owned()
+    } else {
+        directory
+    }
 }
 
 /// The name of a case. It has no line number: CI would show a finding that moved as one test fixed and another one
 /// broken.
 fn case_name(section: &Section<'_>, finding: &Diagnostic) -> String {
-    let parts =
-        [locate_label(section, &finding.primary).file, finding.about.as_deref().unwrap_or_default(), &finding.title];
-    parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(": ")
+    let parts = [
+        locate_label(section, &finding.primary).file,
+        finding.about.as_deref().unwrap_or_default(),
+        &finding.title,
+    ];
+    parts
+        .into_iter()
+        .filter(|part| !part.is_empty())
+        .collect::<Vec<_>>()
+        .join(": ")
 }
 
 fn write_case(out: &mut String, section: &Section<'_>, finding: &Diagnostic, name: &str) {
@@ -102,14 +124,25 @@ fn write_case(out: &mut String, section: &Section<'_>, finding: &Diagnostic, nam
         escaped(at.file),
         at.line
     );
-    let text: Vec<&str> = [finding.why.as_deref(), finding.fix.as_deref()].into_iter().flatten().collect();
+    let text: Vec<&str> = [finding.why.as_deref(), finding.fix.as_deref()]
+        .into_iter()
+        .flatten()
+        .collect();
     let text = escaped(&text.join("\n"));
     let title = escaped(&finding.title);
     let _ = match &finding.waived {
-        Some(waived) => write!(out, "<skipped message=\"{}\"/>", escaped(&format!("waived: {}", waived.reason))),
+        Some(waived) => write!(
+            out,
+            "<skipped message=\"{}\"/>",
+            escaped(&format!("waived: {}", waived.reason))
+        ),
         None if finding.is_known() => write!(out, "<skipped message=\"it was there before\"/>"),
         None if is_failing(section, finding) => {
-            write!(out, "<failure type=\"{}\" message=\"{title}\">{text}</failure>", finding.level.name())
+            write!(
+                out,
+                "<failure type=\"{}\" message=\"{title}\">{text}</failure>",
+                finding.level.name()
+            )
         }
         None => write!(out, "<system-out>{}: {text}</system-out>", finding.level.name()),
     };

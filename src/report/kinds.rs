@@ -35,7 +35,11 @@ impl<'a> FindingGroup<'a> {
     /// The wordings to show after the first, and the number of findings omitted.
     pub(crate) fn other_wordings(&self, places: Places) -> (&[Vec<SectionFinding<'a>>], usize) {
         let others = self.wordings.get(1..).unwrap_or_default();
-        let shown = if places == Places::All { others.len() } else { others.len().min(MAX_WORDINGS) };
+        let shown = if places == Places::All {
+            others.len()
+        } else {
+            others.len().min(MAX_WORDINGS)
+        };
         (&others[..shown], others[shown..].iter().map(Vec::len).sum())
     }
 }
@@ -61,7 +65,9 @@ pub(crate) fn group_findings<'a>(sections: &'a [Section<'a>]) -> Vec<FindingGrou
         .into_values()
         .map(|mut wordings| {
             wordings.sort_by_key(|(_, findings)| std::cmp::Reverse(findings.len()));
-            FindingGroup { wordings: wordings.into_iter().map(|(_, findings)| findings).collect() }
+            FindingGroup {
+                wordings: wordings.into_iter().map(|(_, findings)| findings).collect(),
+            }
         })
         .collect();
     kinds.sort_by_cached_key(|kind| {
@@ -92,7 +98,9 @@ fn normalize_wording(finding: &Diagnostic) -> String {
     }
     out.push('\n');
     for (at, part) in fix.split('`').enumerate() {
-        let first = part.find(|c: char| !c.is_alphanumeric() && !"_-.".contains(c)).map_or(part, |end| &part[..end]);
+        let first = part
+            .find(|c: char| !c.is_alphanumeric() && !"_-.".contains(c))
+            .map_or(part, |end| &part[..end]);
         let shown = if at % 2 == 0 {
             part
         } else if names.contains(&part) {
@@ -139,25 +147,42 @@ fn subject_field(finding: &Diagnostic) -> Option<&str> {
         return None;
     }
     let about = finding.about.as_deref()?;
-    about.rsplit(['.', ':', '>']).next().filter(|last| !last.is_empty() && !last.ends_with(']'))
+    about
+        .rsplit(['.', ':', '>'])
+        .next()
+        .filter(|last| !last.is_empty() && !last.ends_with(']'))
 }
 
 /// For example `k8s/api.yaml:24`.
 pub(crate) fn format_location((section, finding): SectionFinding<'_>) -> String {
     let place = locate_label(section, &finding.primary);
-    let environment = section.environment.map(|name| format!(" in `{}`", one_line(name))).unwrap_or_default();
+    let environment = section
+        .environment
+        .map(|name| format!(" in `{}`", one_line(name)))
+        .unwrap_or_default();
     format!("{}:{}{environment}", one_line(place.file), place.line)
 }
 
 /// For example `34 places in 12 files`.
 pub(crate) fn count_locations(findings: &[SectionFinding<'_>], more: bool) -> String {
-    let mut files: Vec<&str> =
-        findings.iter().map(|(section, finding)| locate_label(section, &finding.primary).file).collect();
+    let mut files: Vec<&str> = findings
+        .iter()
+        .map(|(section, finding)| locate_label(section, &finding.primary).file)
+        .collect();
     files.sort_unstable();
     files.dedup();
     let plural = |count: usize, word: &str| format!("{word}{}", if count == 1 { "" } else { "s" });
-    let places = format!("{}{} {}", findings.len(), if more { " more" } else { "" }, plural(findings.len(), "place"));
-    if findings.len() < 2 { places } else { format!("{places} in {} {}", files.len(), plural(files.len(), "file")) }
+    let places = format!(
+        "{}{} {}",
+        findings.len(),
+        if more { " more" } else { "" },
+        plural(findings.len(), "place")
+    );
+    if findings.len() < 2 {
+        places
+    } else {
+        format!("{places} in {} {}", files.len(), plural(files.len(), "file"))
+    }
 }
 
 /// Beyond this column a line is minified JSON, so its number does not tell findings apart.
@@ -192,7 +217,11 @@ pub(crate) fn truncate_locations<'a, 'b>(
     places: Places,
 ) -> (&'b [SectionFinding<'a>], usize) {
     // To leave one out saves nothing.
-    let few = if places == Places::All || findings.len() <= MAX_LOCATIONS + 1 { findings.len() } else { MAX_LOCATIONS };
+    let few = if places == Places::All || findings.len() <= MAX_LOCATIONS + 1 {
+        findings.len()
+    } else {
+        MAX_LOCATIONS
+    };
     (&findings[..few], findings.len() - few)
 }
 
@@ -217,12 +246,23 @@ mod tests {
                 &format!("Pod/{name}:spec.livenessProbe"),
             )
         };
-        assert_eq!(probe("a", 1, "write `timeoutSeconds: 2`"), probe("b", 10, "write `timeoutSeconds: 20`"));
-        assert_ne!(probe("a", 1, "write `timeoutSeconds: 2`"), probe("a", 1, "ask every 5 s"));
+        assert_eq!(
+            probe("a", 1, "write `timeoutSeconds: 2`"),
+            probe("b", 10, "write `timeoutSeconds: 20`")
+        );
+        assert_ne!(
+            probe("a", 1, "write `timeoutSeconds: 2`"),
+            probe("a", 1, "ask every 5 s")
+        );
         let off = |field: &str| wording_for(&format!("`{field}` is off"), &format!("write `{field} = on`"), field);
         assert_ne!(off("fsync"), off("full_page_writes"));
-        let root =
-            |name: &str| wording_for(&format!("{name} runs as root"), "", &format!("Pod/shop/{name}:metadata.name"));
+        let root = |name: &str| {
+            wording_for(
+                &format!("{name} runs as root"),
+                "",
+                &format!("Pod/shop/{name}:metadata.name"),
+            )
+        };
         assert_eq!(root("api"), root("web"));
         assert_eq!(
             wording_for("`a` is alone", "give `a` a peer", "Pod/a:metadata.name"),

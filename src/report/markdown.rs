@@ -18,27 +18,39 @@ pub(crate) fn render(sections: &[Section<'_>], gaps: &[LocatedGap], places: Plac
     }
     let mut rows = Vec::new();
     for kind in &kinds {
-        let Some((section, finding)) = kind.first() else { continue };
+        let Some((section, finding)) = kind.first() else {
+            continue;
+        };
         let icon = match finding.level {
             Level::Error => "❌",
             Level::Warning => "⚠️",
             Level::Info => "ℹ️",
         };
         let all: Vec<SectionFinding<'_>> = kind.wordings.iter().flatten().skip(1).copied().collect();
-        let more = if all.is_empty() { String::new() } else { format!(" and {}", kinds::count_locations(&all, true)) };
+        let more = if all.is_empty() {
+            String::new()
+        } else {
+            format!(" and {}", kinds::count_locations(&all, true))
+        };
         rows.push(format!(
             "| {icon} {} | {}{more} | {}{} |\n",
             code_span(&finding.id),
             code_span(&file_and_line(section, finding)),
             escape_text(&finding.title),
-            section.environment.map(|name| format!(" (in {})", code_span(name))).unwrap_or_default()
+            section
+                .environment
+                .map(|name| format!(" (in {})", code_span(name)))
+                .unwrap_or_default()
         ));
     }
     out += &fit::take_fitting(&rows, limit.saturating_sub(out.len()), |at| {
         format!("| | | and {} more rules |\n", rows.len() - at)
     });
     let mut blocks = vec![String::new(); kinds.len()];
-    blocks.iter_mut().zip(&kinds).for_each(|(block, kind)| write_details(block, kind, places));
+    blocks
+        .iter_mut()
+        .zip(&kinds)
+        .for_each(|(block, kind)| write_details(block, kind, places));
     blocks.extend(render_gaps(gaps, places));
     blocks.push(render_waivers(sections));
     let rest = |_| "\nMore details do not fit into this comment; `hagen check` prints them.\n".to_owned();
@@ -98,13 +110,17 @@ fn write_details(out: &mut String, kind: &FindingGroup<'_>, places: Places) {
     );
     let (others, omitted) = kind.other_wordings(places);
     for (number, findings) in kind.wordings.iter().take(1).chain(others).enumerate() {
-        let Some((section, finding)) = findings.first() else { continue };
+        let Some((section, finding)) = findings.first() else {
+            continue;
+        };
         if number > 0 {
             let _ = writeln!(out, "\n**Also**: {}\n", escape_text(&finding.title));
         }
         let (named, left) = kinds::truncate_locations(findings, places);
-        let mut names: Vec<String> =
-            named.iter().map(|(section, finding)| code_span(&file_and_line(section, finding))).collect();
+        let mut names: Vec<String> = named
+            .iter()
+            .map(|(section, finding)| code_span(&file_and_line(section, finding)))
+            .collect();
         names.extend((left > 0).then(|| format!("and {left} more")));
         let _ = writeln!(out, "{}\n", names.join(", "));
         for label in finding.related.iter().filter(|label| !label.text.is_empty()) {
@@ -162,7 +178,10 @@ pub(super) fn escape_text(text: &str) -> String {
         match run {
             0 => parts.last_mut().unwrap_or(&mut String::new()).push(c),
             1 => parts.push(String::new()),
-            _ => parts.last_mut().unwrap_or(&mut String::new()).push_str(&"'".repeat(run)),
+            _ => parts
+                .last_mut()
+                .unwrap_or(&mut String::new())
+                .push_str(&"'".repeat(run)),
         }
         rest = &rest[run.max(c.len_utf8())..];
     }
@@ -207,7 +226,11 @@ fn flatten_lines(text: &str) -> String {
 
 /// A text in an HTML element.
 pub(super) fn escape_html(text: &str) -> String {
-    flatten_lines(text).replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('@', "@\u{200b}")
+    flatten_lines(text)
+        .replace('&', "&amp;")
+        .replace('<', "&lt;")
+        .replace('>', "&gt;")
+        .replace('@', "@\u{200b}")
 }
 
 /// A name as code.
@@ -227,12 +250,24 @@ mod tests {
             escape_text("the path `/a|b` is <not> & @known"),
             "the path `/a\\|b` is &lt;not&gt; &amp; @\u{200b}known"
         );
-        for value in ["``<img src=x> @acme/all", "`` ` <img>", "`", "``", "```", "a` <b> `c", "a\\` <b>", "\\``<b>"] {
+        for value in [
+            "``<img src=x> @acme/all",
+            "`` ` <img>",
+            "`",
+            "``",
+            "```",
+            "a` <b> `c",
+            "a\\` <b>",
+            "\\``<b>",
+        ] {
             let shown = escape_text(&format!("`{value}` is no path"));
             assert!(!shown.contains("``"), "{shown}");
             // CommonMark pairs single backticks, and knows no escapes within.
             let outside: String = shown.split('`').step_by(2).collect();
-            assert!(shown.matches('`').count().is_multiple_of(2) && !outside.contains('<'), "{shown}");
+            assert!(
+                shown.matches('`').count().is_multiple_of(2) && !outside.contains('<'),
+                "{shown}"
+            );
             assert!(!outside.replace("@\u{200b}", "").contains('@'), "{shown}");
         }
         assert_eq!(code_span("a\n`b`\u{1b}"), "`a\\n'b'\\u{1b}`");

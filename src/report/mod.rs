@@ -166,7 +166,12 @@ pub fn comment(sections: &[Section<'_>], places: Places, limit: usize) -> String
 /// The findings that the command fails because of, section by section: what `--quiet` leaves of a report for people.
 pub fn failing(sections: &[Section<'_>]) -> Vec<Vec<Diagnostic>> {
     let failing_in = |section: &Section<'_>| {
-        section.findings.iter().filter(|finding| is_failing(section, finding)).cloned().collect::<Vec<_>>()
+        section
+            .findings
+            .iter()
+            .filter(|finding| is_failing(section, finding))
+            .cloned()
+            .collect::<Vec<_>>()
     };
     sections.iter().map(failing_in).collect()
 }
@@ -194,34 +199,64 @@ pub(crate) fn summary_with_gaps(sections: &[Section<'_>], gaps: &[LocatedGap]) -
         .collect();
     let baseline = |baseline: BaselineState| {
         let findings = sections.iter().flat_map(|section| section.findings);
-        findings.filter(|finding| finding.waived.is_none() && finding.past == Some(baseline)).count()
+        findings
+            .filter(|finding| finding.waived.is_none() && finding.past == Some(baseline))
+            .count()
     };
     let recorded = baseline(BaselineState::Recorded);
     let unchanged = baseline(BaselineState::Unchanged);
     if parts.is_empty() {
-        parts.push(if recorded + unchanged > 0 { "nothing new" } else { "nothing found" }.to_owned());
+        parts.push(
+            if recorded + unchanged > 0 {
+                "nothing new"
+            } else {
+                "nothing found"
+            }
+            .to_owned(),
+        );
     }
-    let others = [(waived, "waived"), (recorded, "in the baseline"), (unchanged, "there before")];
-    parts.extend(others.iter().filter(|(n, _)| *n > 0).map(|(n, word)| format!("{n} {word}")));
-    let gaps = coverage::summarize_gaps(gaps).map(|gaps| format!("; {gaps}")).unwrap_or_default();
+    let others = [
+        (waived, "waived"),
+        (recorded, "in the baseline"),
+        (unchanged, "there before"),
+    ];
+    parts.extend(
+        others
+            .iter()
+            .filter(|(n, _)| *n > 0)
+            .map(|(n, word)| format!("{n} {word}")),
+    );
+    let gaps = coverage::summarize_gaps(gaps)
+        .map(|gaps| format!("; {gaps}"))
+        .unwrap_or_default();
     format!("{}{gaps}\n", parts.join(", "))
 }
 
 /// Counts the waived findings.
 pub fn waived(sections: &[Section<'_>]) -> usize {
-    sections.iter().flat_map(|section| section.findings).filter(|finding| finding.waived.is_some()).count()
+    sections
+        .iter()
+        .flat_map(|section| section.findings)
+        .filter(|finding| finding.waived.is_some())
+        .count()
 }
 
 /// Counts the pre-existing findings that are not waived.
 fn count_known(sections: &[Section<'_>]) -> usize {
     let findings = sections.iter().flat_map(|section| section.findings);
-    findings.filter(|finding| finding.waived.is_none() && finding.is_known()).count()
+    findings
+        .filter(|finding| finding.waived.is_none() && finding.is_known())
+        .count()
 }
 
 /// Counts errors, warnings and infos, excluding waived and pre-existing findings.
 pub fn count(sections: &[Section<'_>]) -> [usize; 3] {
     let mut counts = [0; 3];
-    for finding in sections.iter().flat_map(|section| section.findings).filter(|finding| finding.counts()) {
+    for finding in sections
+        .iter()
+        .flat_map(|section| section.findings)
+        .filter(|finding| finding.counts())
+    {
         let at = match finding.level {
             Level::Error => 0,
             Level::Warning => 1,

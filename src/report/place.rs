@@ -25,7 +25,13 @@ pub(crate) struct LabelPosition<'a> {
 pub(crate) fn locate_label<'a>(section: &Section<'a>, label: &Label) -> LabelPosition<'a> {
     let span = section.document.span(&label.place);
     let Some(source) = section.document.sources.get(span.file as usize) else {
-        return LabelPosition { file: "", line: 1, column: 1, end_line: 1, end_column: 1 };
+        return LabelPosition {
+            file: "",
+            line: 1,
+            column: 1,
+            end_line: 1,
+            end_column: 1,
+        };
     };
     let start = source.position(span.start);
     let end = source.position(span.end);
@@ -55,7 +61,11 @@ pub(crate) fn fingerprint(section: &Section<'_>, finding: &Diagnostic) -> String
 
 pub(crate) fn hash_parts(parts: &[&str]) -> String {
     let text = parts.join("\0");
-    Sha256::digest(text.as_bytes()).iter().take(16).map(|byte| format!("{byte:02x}")).collect()
+    Sha256::digest(text.as_bytes())
+        .iter()
+        .take(16)
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
 }
 
 /// Whether a character can control a terminal, end a line or change the writing direction.
@@ -68,7 +78,11 @@ pub(crate) fn is_unsafe_char(c: char) -> bool {
 pub fn one_line(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
-        if is_unsafe_char(c) { out.extend(c.escape_default()) } else { out.push(c) }
+        if is_unsafe_char(c) {
+            out.extend(c.escape_default())
+        } else {
+            out.push(c)
+        }
     }
     out
 }
@@ -106,7 +120,10 @@ mod tests {
 
     #[test]
     fn control_characters_are_escaped() {
-        assert_eq!(one_line("a\n::error\r\u{1b}[2J\u{9b}\u{202e}é ok"), "a\\n::error\\r\\u{1b}[2J\\u{9b}\\u{202e}é ok");
+        assert_eq!(
+            one_line("a\n::error\r\u{1b}[2J\u{9b}\u{202e}é ok"),
+            "a\\n::error\\r\\u{1b}[2J\\u{9b}\\u{202e}é ok"
+        );
         let value = serde_json::json!({"a\u{9b}": "b\u{1b}\u{7f}\u{202e}\u{2028}é\n"});
         let text = sanitize_json(&serde_json::to_string_pretty(&value).unwrap());
         assert!(text.chars().all(|c| c == '\n' || !super::is_unsafe_char(c)), "{text:?}");

@@ -19,11 +19,20 @@ pub(crate) struct RuleDescription {
 pub(crate) fn describe_rule(id: &str) -> RuleDescription {
     if let Some(rule) = rules::find(id) {
         let summary = rule.summary().split_whitespace().collect::<Vec<_>>().join(" ");
-        let tags = std::iter::once(rule.group.name()).chain(rule.security.then_some("security")).collect();
+        let tags = std::iter::once(rule.group.name())
+            .chain(rule.security.then_some("security"))
+            .collect();
         let name = rule.name.to_owned();
         let fix = rule.section("Fix");
         let help = rule.doc().replace("\n# ", "\n## ");
-        return RuleDescription { id: rule.id.to_owned(), name, summary, fix, help, tags };
+        return RuleDescription {
+            id: rule.id.to_owned(),
+            name,
+            summary,
+            fix,
+            help,
+            tags,
+        };
     }
     if policy::is_rego(id) {
         return describe_rego_rule(id);

@@ -83,7 +83,11 @@ pub fn page() -> String {
     let _ = writeln!(out, "\nThe rules are grouped by family: {}.", families.join(", "));
     for group in Group::ALL {
         let rules: Vec<&Rule> = rules::all().filter(|rule| rule.group == group).collect();
-        let _ = write!(out, "\n## {}\n\n| Rule | Level | Finds |\n|---|---|---|\n", group.name());
+        let _ = write!(
+            out,
+            "\n## {}\n\n| Rule | Level | Finds |\n|---|---|---|\n",
+            group.name()
+        );
         for rule in &rules {
             let anchor = format!("{}-{}", rule.id.to_lowercase(), rule.name);
             let summary = one_line(rule.summary()).replace('|', "\\|");

@@ -13,7 +13,11 @@ const SCHEMA: &str = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os
 
 /// The findings as one SARIF run.
 pub(crate) fn render(sections: &[Section<'_>], gaps: &[LocatedGap]) -> String {
-    let mut ids: Vec<&str> = sections.iter().flat_map(|section| section.findings).map(|f| &*f.id).collect();
+    let mut ids: Vec<&str> = sections
+        .iter()
+        .flat_map(|section| section.findings)
+        .map(|f| &*f.id)
+        .collect();
     ids.sort_unstable();
     ids.dedup();
     let rules: Vec<Value> = ids.iter().map(|id| rule_json(&describe_rule(id))).collect();
@@ -29,9 +33,12 @@ pub(crate) fn render(sections: &[Section<'_>], gaps: &[LocatedGap]) -> String {
         .collect();
     // By the standard all results have a list of suppressions, or none has.
     if results.iter().any(|result| result.get("suppressions").is_some()) {
-        results.iter_mut().filter(|result| result.get("suppressions").is_none()).for_each(|result| {
-            result["suppressions"] = json!([]);
-        });
+        results
+            .iter_mut()
+            .filter(|result| result.get("suppressions").is_none())
+            .for_each(|result| {
+                result["suppressions"] = json!([]);
+            });
     }
     let mut log = json!({
         "$schema": SCHEMA,
@@ -100,7 +107,11 @@ fn result_json(section: &Section<'_>, finding: &Diagnostic, ids: &[&str]) -> Val
         "partialFingerprints": {"hagen/v1": fingerprint(section, finding)},
     });
     if !finding.related.is_empty() {
-        let related = finding.related.iter().enumerate().map(|(at, label)| location_json(section, label, Some(at)));
+        let related = finding
+            .related
+            .iter()
+            .enumerate()
+            .map(|(at, label)| location_json(section, label, Some(at)));
         result["relatedLocations"] = related.collect();
     }
     if let Some(waived) = &finding.waived {

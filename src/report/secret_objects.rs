@@ -7,10 +7,18 @@ use crate::document::{Node, NodeKind, Source, Span, yaml};
 
 /// Leaves out the embedded files inside `known`, whose keys stay readable.
 pub(super) fn secret_values(source: &Source, file: u32, known: &[Range<usize>]) -> Vec<Span> {
-    if !source.text.lines().any(|line| line.contains("kind") && line.contains("Secret")) {
+    if !source
+        .text
+        .lines()
+        .any(|line| line.contains("kind") && line.contains("Secret"))
+    {
         return Vec::new();
     }
-    let is_known = |at: usize| known.get(known.partition_point(|own| own.end <= at)).is_some_and(|own| own.start <= at);
+    let is_known = |at: usize| {
+        known
+            .get(known.partition_point(|own| own.end <= at))
+            .is_some_and(|own| own.start <= at)
+    };
     let documents = yaml::parse_foreign(source, file).0;
     let mut spans = Vec::new();
     let mut open = documents.iter().map(|node| (node, false)).collect::<Vec<_>>();

@@ -7,8 +7,19 @@ use crate::diagnostics::{Diagnostic, Place};
 use crate::document::{Document, Node, NodeKind, Path, Span, Step};
 
 /// The fields that tell the items of a list apart, in Kubernetes, Prometheus, Alertmanager, Patroni and Route 53.
-const IDENTITY_KEYS: [&str; 11] =
-    ["name", "alert", "record", "job_name", "receiver", "host", "path", "topologyKey", "Name", "Type", "SetIdentifier"];
+const IDENTITY_KEYS: [&str; 11] = [
+    "name",
+    "alert",
+    "record",
+    "job_name",
+    "receiver",
+    "host",
+    "path",
+    "topologyKey",
+    "Name",
+    "Type",
+    "SetIdentifier",
+];
 
 /// An index of document trees by source position.
 #[derive(Default)]
@@ -29,14 +40,20 @@ impl<'a> Trees<'a> {
     pub fn of(nodes: impl Iterator<Item = &'a Node>) -> Self {
         let mut files: BTreeMap<u32, Vec<NestedTree<'a>>> = BTreeMap::new();
         for node in nodes {
-            files.entry(node.span.file).or_default().push(NestedTree { node, outer: None });
+            files
+                .entry(node.span.file)
+                .or_default()
+                .push(NestedTree { node, outer: None });
         }
         for trees in files.values_mut() {
             trees.sort_by_key(|tree| (tree.node.span.start, std::cmp::Reverse(tree.node.span.end)));
             let mut open: Vec<usize> = Vec::new();
             for at in 0..trees.len() {
                 let span = trees[at].node.span;
-                while open.last().is_some_and(|outer| !contains_span(trees[*outer].node.span, span)) {
+                while open
+                    .last()
+                    .is_some_and(|outer| !contains_span(trees[*outer].node.span, span))
+                {
                     open.pop();
                 }
                 trees[at].outer = open.last().copied();
@@ -48,8 +65,12 @@ impl<'a> Trees<'a> {
 
     /// Returns the path to a span through each tree that contains it.
     fn subject_at(&self, span: Span) -> String {
-        let Some(trees) = self.files.get(&span.file) else { return String::new() };
-        let mut next = trees.partition_point(|tree| tree.node.span.start <= span.start).checked_sub(1);
+        let Some(trees) = self.files.get(&span.file) else {
+            return String::new();
+        };
+        let mut next = trees
+            .partition_point(|tree| tree.node.span.start <= span.start)
+            .checked_sub(1);
         let mut names = Vec::new();
         while let Some(tree) = next.and_then(|at| trees.get(at)) {
             if contains_span(tree.node.span, span) {
@@ -94,7 +115,9 @@ fn subject_in_tree(tree: &Node, span: Span) -> String {
         node = match &node.kind {
             NodeKind::Scalar(_) => break,
             NodeKind::List(items) => {
-                let Some(item) = items.iter().find(|item| contains_span(item.span, span)) else { break };
+                let Some(item) = items.iter().find(|item| contains_span(item.span, span)) else {
+                    break;
+                };
                 steps.push(item_step(item));
                 item
             }
@@ -103,13 +126,19 @@ fn subject_in_tree(tree: &Node, span: Span) -> String {
                     let end = entry.value.span.end.max(entry.key_span.end);
                     contains_span(Span { end, ..entry.key_span }, span)
                 };
-                let Some(entry) = entries.iter().find(inside) else { break };
+                let Some(entry) = entries.iter().find(inside) else {
+                    break;
+                };
                 steps.push(key_step(&entry.key, &entry.value));
                 &entry.value
             }
         };
     }
-    [object_name(tree), join_steps(&steps)].into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(":")
+    [object_name(tree), join_steps(&steps)]
+        .into_iter()
+        .filter(|part| !part.is_empty())
+        .collect::<Vec<_>>()
+        .join(":")
 }
 
 /// A path of a blueprint, with the names of the items of lists in place of their numbers.
@@ -148,17 +177,28 @@ fn join_steps(steps: &[String]) -> String {
 
 /// `KIND/NAMESPACE/NAME` of an object of Kubernetes, without what is not written; nothing for other trees.
 fn object_name(tree: &Node) -> String {
-    let text = |node: Option<&Node>| node.and_then(Node::scalar).map(|scalar| redact_name(&scalar.text).to_owned());
-    let Some(kind) = text(tree.get("kind")) else { return String::new() };
+    let text = |node: Option<&Node>| {
+        node.and_then(Node::scalar)
+            .map(|scalar| redact_name(&scalar.text).to_owned())
+    };
+    let Some(kind) = text(tree.get("kind")) else {
+        return String::new();
+    };
     let metadata = tree.get("metadata");
     let of = |key: &str| text(metadata.and_then(|metadata| metadata.get(key)));
-    [Some(kind), of("namespace"), of("name")].into_iter().flatten().collect::<Vec<_>>().join("/")
+    [Some(kind), of("namespace"), of("name")]
+        .into_iter()
+        .flatten()
+        .collect::<Vec<_>>()
+        .join("/")
 }
 
 /// Identifies a list item by name. Unnamed items share `[]`, because an index changes with the neighbours.
 fn item_step(item: &Node) -> String {
     let names = |node: &Node| -> Vec<String> {
-        let texts = IDENTITY_KEYS.iter().filter_map(|key| node.get(key).and_then(Node::scalar));
+        let texts = IDENTITY_KEYS
+            .iter()
+            .filter_map(|key| node.get(key).and_then(Node::scalar));
         texts.map(|scalar| redact_name(&scalar.text).to_owned()).collect()
     };
     let mut found = names(item);
@@ -172,7 +212,11 @@ fn item_step(item: &Node) -> String {
 /// Masks unparsed lines of line-based files, where the whole line becomes the key.
 fn key_step(key: &str, value: &Node) -> String {
     let is_line = key.contains(char::is_whitespace) && value.scalar().is_some();
-    if is_line { "?".to_owned() } else { redact_name(key).to_owned() }
+    if is_line {
+        "?".to_owned()
+    } else {
+        redact_name(key).to_owned()
+    }
 }
 
 /// Masks names that may contain a secret: URLs, assignments and very long or non-printable text.
@@ -192,7 +236,11 @@ mod tests {
         let files = FileSet::read([(name.to_owned(), text.to_owned())]);
         let trees = Trees::of(files.files.iter().flat_map(|file| &file.documents));
         let start = text.find(word).unwrap() as u32;
-        trees.subject_at(Span { file: 0, start, end: start + word.len() as u32 })
+        trees.subject_at(Span {
+            file: 0,
+            start,
+            end: start + word.len() as u32,
+        })
     }
 
     const POD: &str = "apiVersion: v1\nkind: Pod\nmetadata:\n  name: a\n  namespace: shop\nspec:\n  containers:\n  \
@@ -202,17 +250,34 @@ mod tests {
 
     #[test]
     fn subject_is_independent_of_lines() {
-        assert_eq!(subject_of_word("a.yaml", POD, "two:2"), "Pod/shop/a:spec.containers[second].image");
-        let moved = POD.replace("spec:\n", "spec:\n  # a line more\n").replace("first", "other");
-        assert_eq!(subject_of_word("a.yaml", &moved, "two:2"), "Pod/shop/a:spec.containers[second].image");
-        assert_eq!(subject_of_word("a.yaml", POD, "6379"), "ConfigMap/c:data.redis.conf>port");
+        assert_eq!(
+            subject_of_word("a.yaml", POD, "two:2"),
+            "Pod/shop/a:spec.containers[second].image"
+        );
+        let moved = POD
+            .replace("spec:\n", "spec:\n  # a line more\n")
+            .replace("first", "other");
+        assert_eq!(
+            subject_of_word("a.yaml", &moved, "two:2"),
+            "Pod/shop/a:spec.containers[second].image"
+        );
+        assert_eq!(
+            subject_of_word("a.yaml", POD, "6379"),
+            "ConfigMap/c:data.redis.conf>port"
+        );
     }
 
     #[test]
     fn subject_omits_values() {
-        assert_eq!(subject_of_word("a.yaml", POD, "swordfish"), "ConfigMap/c:data.redis.conf>requirepass");
+        assert_eq!(
+            subject_of_word("a.yaml", POD, "swordfish"),
+            "ConfigMap/c:data.redis.conf>requirepass"
+        );
         let rules = "groups:\n- name: g\n  rules:\n  - {alert: Down, expr: up == 0}\n";
-        assert_eq!(subject_of_word("r.yaml", rules, "up == 0"), "groups[g].rules[Down].expr");
+        assert_eq!(
+            subject_of_word("r.yaml", rules, "up == 0"),
+            "groups[g].rules[Down].expr"
+        );
         assert_eq!(redact_name("postgres://shop:swordfish@db"), "?");
         assert_eq!(redact_name("password=swordfish"), "?");
         assert_eq!(redact_name("example.com/note"), "example.com/note");

@@ -34,7 +34,10 @@ const FIELDS: [(&str, &str); 11] = [
 /// The fixes whose fields have other names in a blueprint.
 const FIXES: [(&str, &str); 4] = [
     ("K8015", "give liveness `timeout: 5s` and `failures: 3` or more"),
-    ("K8017", "write `startup: {period: 10s, failures: 30}`: it costs nothing if startup is fast"),
+    (
+        "K8017",
+        "write `startup: {period: 10s, failures: 30}`: it costs nothing if startup is fast",
+    ),
     ("K8020", "write `drain: 10s`, and add that time to `grace`"),
     ("K8021", "make `grace` at least 30 s longer than `drain`"),
 ];
@@ -63,17 +66,27 @@ pub(super) fn build_manifests(plan: &Plan<'_>) -> FileSet {
 }
 
 fn adopted_service<'a>(blueprint: &'a Blueprint, finding: &Diagnostic) -> Option<&'a Service> {
-    let Place::Value(path) = &finding.primary.place else { return None };
-    let [Step::Key(section), Step::Key(name), ..] = path.steps() else { return None };
-    blueprint.service(name).filter(|service| *section == "services" && service.spec.adopted.is_some())
+    let Place::Value(path) = &finding.primary.place else {
+        return None;
+    };
+    let [Step::Key(section), Step::Key(name), ..] = path.steps() else {
+        return None;
+    };
+    blueprint
+        .service(name)
+        .filter(|service| *section == "services" && service.spec.adopted.is_some())
 }
 
 /// Whether a rule only advises a stricter design. Its other findings rest on facts that no manifest states.
 fn is_design_advice(rule: &Rule, service: &Service) -> bool {
     match rule.id {
-        "K8018" => {
-            service.spec.probes.liveness.iter().chain(&service.spec.probes.readiness).all(|probe| probe.asks.is_empty())
-        }
+        "K8018" => service
+            .spec
+            .probes
+            .liveness
+            .iter()
+            .chain(&service.spec.probes.readiness)
+            .all(|probe| probe.asks.is_empty()),
         "K8020" => !service.is_public(),
         id => matches!(id, "K8012" | "K8015" | "K8016" | "K8025"),
     }
@@ -85,7 +98,9 @@ fn locate(manifests: &FileSet, span: Span, service: &str, field: &str) -> Path {
     let mut sidecars = workload.at("spec.template.spec.containers").items().iter().skip(1);
     match sidecars.position(|sidecar| (sidecar.span.start..sidecar.span.end).contains(&span.start)) {
         Some(at) => path!["services", service, "adopted", "pod", "containers"].index(at),
-        None => field.split('.').fold(path!["services", service], |path, key| path.key(key)),
+        None => field
+            .split('.')
+            .fold(path!["services", service], |path, key| path.key(key)),
     }
 }
 
@@ -96,8 +111,12 @@ pub(super) fn judge_manifests(
     manifests: &View<'_>,
     findings: &mut Vec<Diagnostic>,
 ) -> Vec<Diagnostic> {
-    let Some((_, field)) = FIELDS.iter().find(|(id, _)| *id == rule.id) else { return Vec::new() };
-    let Check::Both(_, check) = rule.check else { return Vec::new() };
+    let Some((_, field)) = FIELDS.iter().find(|(id, _)| *id == rule.id) else {
+        return Vec::new();
+    };
+    let Check::Both(_, check) = rule.check else {
+        return Vec::new();
+    };
     let mut earlier = BTreeMap::new();
     for finding in findings.iter() {
         earlier.extend(
@@ -111,19 +130,27 @@ pub(super) fn judge_manifests(
     let mut in_manifests = Vec::new();
     check(manifests, &mut in_manifests);
     for mut found in in_manifests {
-        let Place::Span(span) = found.primary.place else { continue };
+        let Place::Span(span) = found.primary.place else {
+            continue;
+        };
         let name = manifests.sources[span.file as usize].name.trim_end_matches(".json");
         let path = locate(manifests, span, name, field);
         let is_sidecar = matches!(path.steps().last(), Some(Step::Index(_)));
         found.primary.place = Place::Value(path);
         found.related.clear();
-        found.fix =
-            FIXES.iter().find(|(id, _)| *id == rule.id && !is_sidecar).map(|(_, fix)| (*fix).to_owned()).or(found.fix);
+        found.fix = FIXES
+            .iter()
+            .find(|(id, _)| *id == rule.id && !is_sidecar)
+            .map(|(_, fix)| (*fix).to_owned())
+            .or(found.fix);
         match earlier.get(name) {
             Some((service, _)) if !is_design_advice(rule, service) => {}
             // This one has the words of the blueprint, and the value for `--fix`.
             Some((_, same)) if same.primary.place == found.primary.place => {
-                findings.push(Diagnostic { level: found.level, ..same.clone() });
+                findings.push(Diagnostic {
+                    level: found.level,
+                    ..same.clone()
+                });
             }
             _ => findings.push(found),
         }

@@ -31,7 +31,11 @@ pub struct Entry {
 impl Entry {
     /// Creates the entry for a finding in `file`.
     pub fn of(finding: &Diagnostic, file: String) -> Self {
-        Self { file, rule: finding.id.to_string(), about: finding.about.clone().unwrap_or_default() }
+        Self {
+            file,
+            rule: finding.id.to_string(),
+            about: finding.about.clone().unwrap_or_default(),
+        }
     }
 }
 
@@ -58,13 +62,20 @@ const RUN_PREFIXES: [(bool, &str); 2] = [(true, "# Looked at, files: "), (false,
 
 impl Run {
     fn parse(line: &str) -> Option<Self> {
-        let (in_files, rest) =
-            RUN_PREFIXES.iter().find_map(|(in_files, mark)| Some((*in_files, line.strip_prefix(mark)?)))?;
-        Some(Self { in_files, roots: split_words(rest)?.into_iter().collect() })
+        let (in_files, rest) = RUN_PREFIXES
+            .iter()
+            .find_map(|(in_files, mark)| Some((*in_files, line.strip_prefix(mark)?)))?;
+        Some(Self {
+            in_files,
+            roots: split_words(rest)?.into_iter().collect(),
+        })
     }
 
     fn to_line(&self) -> String {
-        let mark = RUN_PREFIXES.iter().find(|(in_files, _)| *in_files == self.in_files).map_or("", |(_, mark)| mark);
+        let mark = RUN_PREFIXES
+            .iter()
+            .find(|(in_files, _)| *in_files == self.in_files)
+            .map_or("", |(_, mark)| mark);
         let roots: Vec<String> = self.roots.iter().map(|root| quote_if_needed(root)).collect();
         format!("{mark}{}\n", roots.join(" "))
     }
@@ -102,7 +113,11 @@ impl Baseline {
     /// Parses a file that is about to be rewritten, keeping both sides of merge conflicts. Fails if it is not a
     /// baseline, so that it is not overwritten.
     pub fn salvage(text: &str) -> Result<Self, Broken> {
-        if text.trim().is_empty() { Ok(Self::default()) } else { Self::parse_lines(text, true) }
+        if text.trim().is_empty() {
+            Ok(Self::default())
+        } else {
+            Self::parse_lines(text, true)
+        }
     }
 
     fn parse_lines(text: &str, lenient: bool) -> Result<Self, Broken> {
@@ -110,14 +125,20 @@ impl Baseline {
             return Err(Broken::Empty);
         }
         // `sort` may have moved it.
-        let version = text.lines().find_map(|line| line.strip_prefix(VERSION_PREFIX)).ok_or(Broken::Foreign)?.trim();
+        let version = text
+            .lines()
+            .find_map(|line| line.strip_prefix(VERSION_PREFIX))
+            .ok_or(Broken::Foreign)?
+            .trim();
         if version.parse() != Ok(VERSION) {
             return Err(Broken::Newer(version.to_owned()));
         }
         let mut baseline = Self::default();
         for (number, line) in text.lines().enumerate() {
             let line = line.trim();
-            let is_mark = ["<<<<<<<", "|||||||", "=======", ">>>>>>>"].iter().any(|mark| line.starts_with(mark));
+            let is_mark = ["<<<<<<<", "|||||||", "=======", ">>>>>>>"]
+                .iter()
+                .any(|mark| line.starts_with(mark));
             match parse_entry(line) {
                 _ if is_mark && lenient => {}
                 _ if is_mark => return Err(Broken::Conflict(number + 1)),
@@ -137,12 +158,20 @@ impl Baseline {
     /// Serializes the baseline deterministically.
     pub fn text(&self) -> String {
         let line = |(entry, seen): (&Entry, &Occurrences)| {
-            let about = if entry.about.is_empty() { "-".to_owned() } else { quote_if_needed(&entry.about) };
+            let about = if entry.about.is_empty() {
+                "-".to_owned()
+            } else {
+                quote_if_needed(&entry.about)
+            };
             let times = match seen.count + seen.messages.len() {
                 1 => String::new(),
                 count => format!(" x{count}"),
             };
-            format!("{} {} {about}{times}\n", quote_if_needed(&entry.file), quote_if_needed(&entry.rule))
+            format!(
+                "{} {} {about}{times}\n",
+                quote_if_needed(&entry.file),
+                quote_if_needed(&entry.rule)
+            )
         };
         // By whole lines, as `sort` has them.
         let lines: BTreeSet<String> = self.seen.iter().map(line).collect();
@@ -189,7 +218,9 @@ impl Baseline {
 
     /// Takes one finding away, if it is there.
     fn take(&mut self, entry: &Entry, message: &str) -> bool {
-        let Some(seen) = self.seen.get_mut(entry) else { return false };
+        let Some(seen) = self.seen.get_mut(entry) else {
+            return false;
+        };
         match seen.messages.iter().position(|known| known == message) {
             Some(at) => drop(seen.messages.swap_remove(at)),
             None if seen.count > 0 => seen.count -= 1,
@@ -229,12 +260,22 @@ pub fn compare(baseline: &mut Baseline, held: &mut [Held<'_>], state: BaselineSt
     let files: BTreeSet<&str> = baseline.entries().map(|entry| entry.file.as_str()).collect();
     let gone: BTreeSet<&str> = files.into_iter().filter(|file| is_gone(file)).collect();
     let mut moved: BTreeMap<(String, String), Vec<Entry>> = BTreeMap::new();
-    for entry in baseline.entries().filter(|entry| gone.contains(entry.file.as_str()) && !entry.about.is_empty()) {
-        moved.entry((entry.rule.clone(), entry.about.clone())).or_default().push(entry.clone());
+    for entry in baseline
+        .entries()
+        .filter(|entry| gone.contains(entry.file.as_str()) && !entry.about.is_empty())
+    {
+        moved
+            .entry((entry.rule.clone(), entry.about.clone()))
+            .or_default()
+            .push(entry.clone());
     }
     for candidate in unknown {
         let former = moved.get(&(candidate.entry.rule.clone(), candidate.entry.about.clone()));
-        if former.into_iter().flatten().any(|entry| baseline.take(entry, &candidate.said)) {
+        if former
+            .into_iter()
+            .flatten()
+            .any(|entry| baseline.take(entry, &candidate.said))
+        {
             candidate.finding.past = Some(state);
         }
     }
@@ -254,7 +295,9 @@ fn quote_if_needed(text: &str) -> String {
     let plain = !text.is_empty()
         && !text.starts_with(['#', '<', '>', '=', '|'])
         && text != "-"
-        && text.chars().all(|c| !c.is_whitespace() && !c.is_control() && c != '"' && c != '\\');
+        && text
+            .chars()
+            .all(|c| !c.is_whitespace() && !c.is_control() && c != '"' && c != '\\');
     if plain { text.to_owned() } else { quote_json(text) }
 }
 
@@ -303,7 +346,11 @@ fn split_words(line: &str) -> Option<Vec<String>> {
 /// Parses a line into an entry and its count.
 fn parse_entry(line: &str) -> Option<(Entry, usize)> {
     let mut words = split_words(line)?.into_iter();
-    let entry = Entry { file: words.next()?, rule: words.next()?, about: words.next()? };
+    let entry = Entry {
+        file: words.next()?,
+        rule: words.next()?,
+        about: words.next()?,
+    };
     let count = match words.next() {
         None => 1,
         Some(times) => times.strip_prefix('x')?.parse().ok().filter(|count| *count > 0)?,
@@ -325,20 +372,36 @@ mod tests {
     use crate::document::Span;
 
     fn entry_of(file: &str, about: &str) -> Entry {
-        Entry { file: file.to_owned(), rule: "K8015".to_owned(), about: about.to_owned() }
+        Entry {
+            file: file.to_owned(),
+            rule: "K8015".to_owned(),
+            about: about.to_owned(),
+        }
     }
 
     #[test]
     fn special_names_round_trip() {
         let mut baseline = Baseline::default();
-        let names = ["a.yaml", "with blank/ü.yaml", "#a", "-", "a\n\"b\\", "<<<<<<< x", "\u{2028}", "x3"];
+        let names = [
+            "a.yaml",
+            "with blank/ü.yaml",
+            "#a",
+            "-",
+            "a\n\"b\\",
+            "<<<<<<< x",
+            "\u{2028}",
+            "x3",
+        ];
         for name in names {
             baseline.add(entry_of(name, name));
             baseline.add(entry_of(name, ""));
         }
         baseline.add(entry_of("a.yaml", "a.yaml"));
         let text = baseline.text();
-        assert!(text.starts_with("# hagen baseline 1\n") && text.contains("\na.yaml K8015 a.yaml x2\n"), "{text}");
+        assert!(
+            text.starts_with("# hagen baseline 1\n") && text.contains("\na.yaml K8015 a.yaml x2\n"),
+            "{text}"
+        );
         let read = Baseline::parse(&text.replace('\n', "\r\n")).unwrap();
         assert_eq!((read.text(), read.len()), (text.clone(), 2 * names.len() + 1));
         let mut sorted: Vec<&str> = text.lines().skip(2).collect();
@@ -361,7 +424,11 @@ mod tests {
             assert_eq!(Baseline::parse(text).unwrap_err(), broken, "{text}");
         }
         let both = format!("{head}<<<<<<< a\na K8015 b\n=======\na K8015 b\nc K8015 d\n>>>>>>> b\n");
-        assert_eq!(Baseline::salvage(&both).unwrap().len(), 2, "a line of both sides stands for one finding");
+        assert_eq!(
+            Baseline::salvage(&both).unwrap().len(),
+            2,
+            "a line of both sides stands for one finding"
+        );
     }
 
     #[test]
@@ -372,15 +439,41 @@ mod tests {
             before.iter().for_each(|entry| baseline.add(entry.clone()));
             let mut findings: Vec<Diagnostic> = now.iter().map(|_| Diagnostic::error("K8015", place(), "")).collect();
             let held = findings.iter_mut().zip(now);
-            let held = held.map(|(finding, entry)| Held { finding, entry: entry.clone(), said: String::new() });
-            compare(&mut baseline, &mut held.collect::<Vec<_>>(), BaselineState::Recorded, |file| file == "gone");
-            (findings.iter().filter(|finding| finding.is_known()).count(), baseline.len())
+            let held = held.map(|(finding, entry)| Held {
+                finding,
+                entry: entry.clone(),
+                said: String::new(),
+            });
+            compare(
+                &mut baseline,
+                &mut held.collect::<Vec<_>>(),
+                BaselineState::Recorded,
+                |file| file == "gone",
+            );
+            (
+                findings.iter().filter(|finding| finding.is_known()).count(),
+                baseline.len(),
+            )
         };
         let of = entry_of;
-        assert_eq!(compared(&[of("a", "x"), of("a", "x")], &[of("a", "x"), of("a", "x"), of("a", "x")]), (2, 0));
+        assert_eq!(
+            compared(
+                &[of("a", "x"), of("a", "x")],
+                &[of("a", "x"), of("a", "x"), of("a", "x")]
+            ),
+            (2, 0)
+        );
         assert_eq!(compared(&[of("a", "x")], &[of("a", "y")]), (0, 1));
         assert_eq!(compared(&[of("gone", "x")], &[of("new", "x")]), (1, 0));
-        assert_eq!(compared(&[of("a", "x")], &[of("new", "x")]), (0, 1), "the old file is there: it is a copy");
-        assert_eq!(compared(&[of("gone", "")], &[of("new", "")]), (0, 1), "two files without a name in common");
+        assert_eq!(
+            compared(&[of("a", "x")], &[of("new", "x")]),
+            (0, 1),
+            "the old file is there: it is a copy"
+        );
+        assert_eq!(
+            compared(&[of("gone", "")], &[of("new", "")]),
+            (0, 1),
+            "two files without a name in common"
+        );
     }
 }

@@ -76,15 +76,22 @@ pub fn of(group: Group) -> impl Iterator<Item = Elsewhere> {
         let why = parts.next()?;
         let note = parts.next()?;
         let all = [Why::Language, Why::Renderer, Why::Document, Why::Assessment, Why::Open];
-        Some(Elsewhere { id, why: all.into_iter().find(|known| known.name() == why)?, note })
+        Some(Elsewhere {
+            id,
+            why: all.into_iter().find(|known| known.name() == why)?,
+            note,
+        })
     })
 }
 
 /// Looks up an id without a rule, ignoring case; `R-RT-07` and `RT007` are the same.
 pub fn find(id: &str) -> Option<(Group, Elsewhere)> {
-    Group::ALL.into_iter().flat_map(|group| of(group).map(move |entry| (group, entry))).find(|(_, entry)| {
-        entry.id.eq_ignore_ascii_case(id) || entry.fact().is_some_and(|fact| fact.eq_ignore_ascii_case(id))
-    })
+    Group::ALL
+        .into_iter()
+        .flat_map(|group| of(group).map(move |entry| (group, entry)))
+        .find(|(_, entry)| {
+            entry.id.eq_ignore_ascii_case(id) || entry.fact().is_some_and(|fact| fact.eq_ignore_ascii_case(id))
+        })
 }
 
 impl Elsewhere {
@@ -110,7 +117,9 @@ mod tests {
     fn every_fact_id_is_covered_once() {
         for (group, count) in Group::ALL.into_iter().zip(NUMBERS) {
             let expected: BTreeSet<String> = (1..=count).map(|n| format!("{}{n:03}", group.prefix())).collect();
-            let rules = all().filter(|rule| rule.group == group && rule.fact().is_some()).map(|rule| rule.id);
+            let rules = all()
+                .filter(|rule| rule.group == group && rule.fact().is_some())
+                .map(|rule| rule.id);
             let listed: Vec<&str> = rules.chain(of(group).map(|entry| entry.id)).collect();
             let known: BTreeSet<String> = listed.iter().map(|id| (*id).to_owned()).collect();
             assert_eq!(listed.len(), known.len(), "{}: an id stands twice", group.name());

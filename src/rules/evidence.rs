@@ -51,14 +51,22 @@ pub(super) fn check_with(evidence: &[Premise], check: FileCheckFn, view: &View<'
     if findings.len() == first || !view.is_hand_written() {
         return;
     }
-    let excludes_patches = evidence.iter().any(|class| matches!(class, Premise::WholeObject | Premise::ObjectType));
+    let excludes_patches = evidence
+        .iter()
+        .any(|class| matches!(class, Premise::WholeObject | Premise::ObjectType));
     let doubts = Doubts::new(view);
     for found in findings[first..].iter_mut().filter(|found| found.level != Level::Info) {
-        let Place::Span(span) = found.primary.place else { continue };
+        let Place::Span(span) = found.primary.place else {
+            continue;
+        };
         if evidence.contains(&Premise::Text) {
             view.mark_literal(found);
         } else if excludes_patches && doubts.patch_files.contains(&span.file) {
-            lower(found, Level::Info, "the file is a patch, so it shows only a part of the object");
+            lower(
+                found,
+                Level::Info,
+                "the file is a patch, so it shows only a part of the object",
+            );
         } else if let Some(reason) = evidence.iter().find_map(|class| doubts.reason(*class, found, span)) {
             view.mark_doubted(found, reason);
         }
@@ -131,18 +139,28 @@ impl<'a> Doubts<'a> {
 
     /// Whether a patch writes one of these keys of the object at a place, or a related object is a patch itself.
     fn is_patched(&self, at: Span, keys: &[&str], primary: Span) -> bool {
-        self.objects().object_at(at).filter(|object| object.template().is_none()).is_some_and(|object| {
-            let patches =
-                self.patches.get_or_init(|| Patches::from_files(self.files, Arc::clone(&self.places), |_| true));
-            patches.patching_files(object, keys).next().is_some()
-                || at.file != primary.file && self.patch_files.contains(&at.file)
-        })
+        self.objects()
+            .object_at(at)
+            .filter(|object| object.template().is_none())
+            .is_some_and(|object| {
+                let patches = self
+                    .patches
+                    .get_or_init(|| Patches::from_files(self.files, Arc::clone(&self.places), |_| true));
+                patches.patching_files(object, keys).next().is_some()
+                    || at.file != primary.file && self.patch_files.contains(&at.file)
+            })
     }
 
     /// Whether a file with a syntax error has every word of the reference at a place.
     fn is_named_in_malformed_text(&self, reference: Span) -> bool {
-        let words = || self.files.span_text(reference).split(|c: char| !c.is_alphanumeric() && c != '-');
-        self.files.malformed_texts().any(|text| words().all(|word| text.contains(word)))
+        let words = || {
+            self.files
+                .span_text(reference)
+                .split(|c: char| !c.is_alphanumeric() && c != '-')
+        };
+        self.files
+            .malformed_texts()
+            .any(|text| words().all(|word| text.contains(word)))
     }
 
     fn objects(&self) -> &DuplicateIndex<'a> {
@@ -151,7 +169,10 @@ impl<'a> Doubts<'a> {
 
     fn is_ytt(&self, file: u32) -> bool {
         let is_annotated = |text: &str| text.contains("#@ ") || text.contains("#@overlay/");
-        self.files.matching_indices("ytt", |source| is_annotated(&source.text)).binary_search(&file).is_ok()
+        self.files
+            .matching_indices("ytt", |source| is_annotated(&source.text))
+            .binary_search(&file)
+            .is_ok()
     }
 }
 
@@ -166,20 +187,41 @@ pub(super) fn apply_common_limits(view: &View<'_>, findings: &mut [Diagnostic]) 
     let patroni: BTreeSet<u32> = of_kind(Kind::Patroni).collect();
     // In a script, `$NAME` is a variable that the rule has followed.
     let scripts: BTreeSet<u32> = of_kind(Kind::Shell).chain(of_kind(Kind::Crontab)).collect();
-    for found in findings.iter_mut().filter(|found| found.level != Level::Info && !view.is_literal(found)) {
-        let Place::Span(span) = found.primary.place else { continue };
-        let Some(source) = view.sources.get(span.file as usize) else { continue };
+    for found in findings
+        .iter_mut()
+        .filter(|found| found.level != Level::Info && !view.is_literal(found))
+    {
+        let Place::Span(span) = found.primary.place else {
+            continue;
+        };
+        let Some(source) = view.sources.get(span.file as usize) else {
+            continue;
+        };
         // Only one branch of a Patroni template is read, so any line may depend on a condition.
         let (is_branched, ranges) = &*conditions.entry(span.file).or_insert_with(|| {
-            (patroni.contains(&span.file) && has_conditions(&source.text), conditional_ranges(&source.text))
+            (
+                patroni.contains(&span.file) && has_conditions(&source.text),
+                conditional_ranges(&source.text),
+            )
         });
         let is_conditional = |at: Span| {
             let next = ranges.partition_point(|range| range.end <= at.start as usize);
-            at.file == span.file && ranges.get(next).is_some_and(|range| range.contains(&(at.start as usize)))
+            at.file == span.file
+                && ranges
+                    .get(next)
+                    .is_some_and(|range| range.contains(&(at.start as usize)))
         };
         let is_error = found.level == Level::Error;
-        if owned.range((span.file, 0)..=(span.file, span.start)).next_back().is_some_and(|(_, end)| span.start < *end) {
-            lower(found, Level::Info, "a controller made this object, so the fix belongs in its owner");
+        if owned
+            .range((span.file, 0)..=(span.file, span.start))
+            .next_back()
+            .is_some_and(|(_, end)| span.start < *end)
+        {
+            lower(
+                found,
+                Level::Info,
+                "a controller made this object, so the fix belongs in its owner",
+            );
         } else if finding_spans(found).any(|at| view.variants.may_be_mismatched(span, at)) {
             view.mark_doubted(found, REPEATED);
         } else if view.is_ambiguous_list(span.file) {
@@ -195,12 +237,20 @@ pub(super) fn apply_common_limits(view: &View<'_>, findings: &mut [Diagnostic]) 
 /// The places in files that a finding shows.
 fn finding_spans(found: &Diagnostic) -> impl Iterator<Item = Span> {
     let labels = std::iter::once(&found.primary).chain(&found.related);
-    labels.filter_map(|label| if let Place::Span(span) = label.place { Some(span) } else { None })
+    labels.filter_map(|label| {
+        if let Place::Span(span) = label.place {
+            Some(span)
+        } else {
+            None
+        }
+    })
 }
 
 /// The ends of the exported objects that a controller made from another workload, by file and start.
 fn controller_owned_objects(files: &FileSet) -> BTreeMap<(u32, u32), u32> {
-    let made = ["Job", "Pod", "ReplicaSet"].into_iter().flat_map(|kind| files.objects(kind));
+    let made = ["Job", "Pod", "ReplicaSet"]
+        .into_iter()
+        .flat_map(|kind| files.objects(kind));
     made.filter(|node| node_at(node, &["metadata", "uid"]).is_some())
         .filter(|node| list_at(node, &["metadata", "ownerReferences"]).next().is_some())
         .map(|node| ((node.span.file, node.span.start), node.span.end))

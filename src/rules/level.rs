@@ -20,5 +20,10 @@ pub(super) fn mark_doubted(found: &mut Diagnostic, reason: &str) {
 }
 
 fn append_reason(found: &mut Diagnostic, reason: &str) {
-    found.why = Some(found.why.take().map_or_else(|| reason.to_owned(), |why| format!("{why}; {reason}")));
+    found.why = Some(
+        found
+            .why
+            .take()
+            .map_or_else(|| reason.to_owned(), |why| format!("{why}; {reason}")),
+    );
 }

@@ -59,7 +59,9 @@ const fn rules_in_group(group: Group) -> &'static [&'static Rule] {
 
 /// All rules, by family and id.
 pub fn all() -> impl Iterator<Item = &'static Rule> {
-    Group::ALL.into_iter().flat_map(|group| rules_in_group(group).iter().copied())
+    Group::ALL
+        .into_iter()
+        .flat_map(|group| rules_in_group(group).iter().copied())
 }
 
 /// Finds a rule by name or by case-insensitive id.
@@ -82,7 +84,11 @@ impl BlueprintFindings {
     /// With TG001 as an error, a finding of a lower level must not stand in for a missed target.
     pub(crate) fn add_gated_misses(&mut self, assessed: &Assessed<'_>, flags: &policy::Flags) {
         let blueprint = assessed.plan.blueprint;
-        if !policy::is_raised_to_error(&targets::recovery_misses_its_target::RULE, &blueprint.spec.policy, flags) {
+        if !policy::is_raised_to_error(
+            &targets::recovery_misses_its_target::RULE,
+            &blueprint.spec.policy,
+            flags,
+        ) {
             return;
         }
         let mut misses = targets::every_miss(blueprint, assessed.assessment());
@@ -122,7 +128,10 @@ pub(crate) fn check_assessed(assessed: &Assessed<'_>) -> BlueprintFindings {
             found[at].push(verdict);
         }
     }
-    BlueprintFindings { findings: found.into_iter().flatten().collect(), withheld }
+    BlueprintFindings {
+        findings: found.into_iter().flatten().collect(),
+        withheld,
+    }
 }
 
 /// Checks each cluster's files separately and returns the findings in rule order.
@@ -171,19 +180,30 @@ fn run_file_checks(
         count += clusters.len();
         let views: Vec<View<'_>> = clusters.iter().map(view).collect();
         // A few rules take most of the time, so each rule is a task of its own.
-        by_rule.par_iter_mut().zip(&checks).with_max_len(1).for_each(|(of_rule, check)| {
-            of_rule.par_extend(views.par_iter().flat_map_iter(|view| {
-                let mut findings = Vec::new();
-                check(view, &mut findings);
-                evidence::apply_common_limits(view, &mut findings);
-                findings
-            }));
-        });
+        by_rule
+            .par_iter_mut()
+            .zip(&checks)
+            .with_max_len(1)
+            .for_each(|(of_rule, check)| {
+                of_rule.par_extend(views.par_iter().flat_map_iter(|view| {
+                    let mut findings = Vec::new();
+                    check(view, &mut findings);
+                    evidence::apply_common_limits(view, &mut findings);
+                    findings
+                }));
+            });
         drop(views);
-        clusters.into_par_iter().flat_map(|cluster| cluster.files).for_each(drop);
+        clusters
+            .into_par_iter()
+            .flat_map(|cluster| cluster.files)
+            .for_each(drop);
     }
     let findings = by_rule.into_iter().flatten();
-    if count > 1 { merge_repeats(findings) } else { findings.collect() }
+    if count > 1 {
+        merge_repeats(findings)
+    } else {
+        findings.collect()
+    }
 }
 
 /// Files that clusters share were checked once per cluster. The highest level counts, whatever their order.
@@ -191,7 +211,11 @@ fn merge_repeats(findings: impl Iterator<Item = Diagnostic>) -> Vec<Diagnostic> 
     let mut merged = Vec::<Diagnostic>::new();
     let mut positions = HashMap::new();
     for found in findings {
-        let key = (found.id.clone(), format!("{:?}", found.primary.place), found.title.clone());
+        let key = (
+            found.id.clone(),
+            format!("{:?}", found.primary.place),
+            found.title.clone(),
+        );
         let at = *positions.entry(key).or_insert(merged.len());
         if at == merged.len() {
             merged.push(found);

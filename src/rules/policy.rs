@@ -45,7 +45,9 @@ impl From<PolicyLevel> for Option<Level> {
 }
 
 /// Validation warnings and gaps in coverage that `check` raises to errors, but that can be waived or lowered.
-const WAIVABLE_ERRORS: [&str; 9] = ["BP285", "BP288", "BP289", "BP479", "BP590", "BP591", "BP592", "BP593", "BP594"];
+const WAIVABLE_ERRORS: [&str; 9] = [
+    "BP285", "BP288", "BP289", "BP479", "BP590", "BP591", "BP592", "BP593", "BP594",
+];
 
 /// Whether a finding means that the blueprint cannot be used: no waiver or rule level changes that.
 pub fn is_fixed(finding: &Diagnostic) -> bool {
@@ -93,12 +95,17 @@ pub const SECURITY: &str = "security";
 
 /// Whether a name is a Rego rule's id or one of its parent packages.
 fn matches_rego_id(name: &str, id: &str) -> bool {
-    is_rego(name) && id.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+    is_rego(name)
+        && id
+            .strip_prefix(name)
+            .is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 
 /// The nearest name to one that is not known, as a fix.
 fn suggest_name(name: &str) -> String {
-    let ids = super::all().map(|rule| rule.id).chain(registry::checks().map(|check| check.id));
+    let ids = super::all()
+        .map(|rule| rule.id)
+        .chain(registry::checks().map(|check| check.id));
     let groups = Group::ALL.iter().map(|group| group.name()).chain([SECURITY]);
     match nearest(name, ids.chain(groups)) {
         Some(near) => format!("did you mean `{near}`? `hagen rules` lists them all"),
@@ -109,7 +116,10 @@ fn suggest_name(name: &str) -> String {
 /// Returns a message and a hint if a level flag names an unknown rule or group.
 pub fn unknown(flags: &Flags) -> Option<(String, String)> {
     if let Some((name, _)) = flags.levels.iter().find(|(name, _)| !is_known(name)) {
-        return Some((format!("there is no rule or group `{}`", name.escape_debug()), suggest_name(name)));
+        return Some((
+            format!("there is no rule or group `{}`", name.escape_debug()),
+            suggest_name(name),
+        ));
     }
     // A rule in Rego is only known where it is given.
     let own = flags.own.as_ref()?;
@@ -138,7 +148,10 @@ pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
         name(Place::Key(path!["policy", "levels", level]), level);
     }
     for (index, waiver) in policy.waive.iter().enumerate() {
-        name(Place::Value(path!["policy", "waive"].index(index).key("rule")), &waiver.rule);
+        name(
+            Place::Value(path!["policy", "waive"].index(index).key("rule")),
+            &waiver.rule,
+        );
     }
     for (index, written) in policy.waive.iter().enumerate() {
         if !waiver::is_date(&written.until) {
@@ -157,13 +170,19 @@ pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
 
 /// Ranks the names that match a rule: an id beats a group, a group beats `security`, and the longer Rego name wins.
 pub fn precision(name: &str) -> impl Ord + use<> {
-    (name != SECURITY, Group::ALL.iter().all(|group| group.name() != name), name.len())
+    (
+        name != SECURITY,
+        Group::ALL.iter().all(|group| group.name() != name),
+        name.len(),
+    )
 }
 
 /// Attributes a level set by the flag `name` to `place`, where that flag was configured.
 pub fn credit(finding: &mut Diagnostic, name: &str, place: &str) {
-    finding.decided =
-        finding.decided.take().map(|explanation| explanation.replace(&format_level_flag(name, finding.level), place));
+    finding.decided = finding
+        .decided
+        .take()
+        .map(|explanation| explanation.replace(&format_level_flag(name, finding.level), place));
 }
 
 fn format_level_flag(name: &str, level: Level) -> String {
@@ -202,7 +221,10 @@ fn configured_level<'a>(
 
 pub(super) fn is_raised_to_error(rule: &super::Rule, policy: &Policy, flags: &Flags) -> bool {
     let finding = rule.finding(Place::Value(Path::root()), "");
-    matches!(configured_level(&finding, &policy.levels, flags), Some((PolicyLevel::Error, _)))
+    matches!(
+        configured_level(&finding, &policy.levels, flags),
+        Some((PolicyLevel::Error, _))
+    )
 }
 
 /// The findings with their configured levels; without those that are turned off.
@@ -221,13 +243,19 @@ pub fn leveled(
         if !is_fixed(&finding)
             && let Some((level, by)) = configured_level(&finding, levels, flags)
         {
-            let Some(level) = Option::<Level>::from(level) else { continue };
+            let Some(level) = Option::<Level>::from(level) else {
+                continue;
+            };
             if level != finding.level {
                 let source = match by {
                     LevelSource::Flag(name) => format_level_flag(name, level),
                     LevelSource::Blueprint(name) => place(document, &path!["policy", "levels", name]),
                 };
-                finding.decided = Some(format!("{} by {source}; {} by default", level.name(), finding.level.name()));
+                finding.decided = Some(format!(
+                    "{} by {source}; {} by default",
+                    level.name(),
+                    finding.level.name()
+                ));
                 finding.level = level;
             }
         }
@@ -238,7 +266,9 @@ pub fn leveled(
 
 /// Applies the configured levels and waivers.
 pub fn apply(policy: &Policy, document: &Document, flags: &Flags, found: Vec<Diagnostic>) -> Verdict {
-    apply_with_levels(policy, document, flags, found, |found| leveled(policy, document, flags, found))
+    apply_with_levels(policy, document, flags, found, |found| {
+        leveled(policy, document, flags, found)
+    })
 }
 
 /// Applies the waivers, and the levels that a function sets.
@@ -255,13 +285,18 @@ pub(crate) fn apply_with_levels(
     waivers.retain(|waiver| flags.own.is_some() || !is_rego(waiver.rule()));
     let outcome = waiver::apply(&mut waivers, document, &flags.today, is_fixed, &mut findings);
     findings.extend(set_levels(broken.into_iter().chain(outcome.ended).collect()));
-    Verdict { findings, unused: outcome.unused }
+    Verdict {
+        findings,
+        unused: outcome.unused,
+    }
 }
 
 /// Whether one of the findings fails the check.
 pub fn fails(policy: &Policy, flags: &Flags, findings: &[Diagnostic]) -> bool {
     let fail_on = flags.fail_on.unwrap_or(policy.fail_on);
-    findings.iter().any(|finding| finding.counts() && (is_fixed(finding) || reaches(finding.level, fail_on)))
+    findings
+        .iter()
+        .any(|finding| finding.counts() && (is_fixed(finding) || reaches(finding.level, fail_on)))
 }
 
 /// Whether a level is at or above the one that fails.

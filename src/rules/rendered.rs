@@ -39,8 +39,11 @@ pub(crate) fn check_owned(
 ) -> Vec<Diagnostic> {
     let wanted = |artifact: &Artifact| is_checked_kind(artifact.kind) && (foreign || !is_copied(artifact, &set));
     let wanted: Vec<bool> = set.values().map(wanted).collect();
-    let mut read: Vec<Artifact> =
-        set.into_values().zip(wanted).filter_map(|(artifact, is_wanted)| is_wanted.then_some(artifact)).collect();
+    let mut read: Vec<Artifact> = set
+        .into_values()
+        .zip(wanted)
+        .filter_map(|(artifact, is_wanted)| is_wanted.then_some(artifact))
+        .collect();
     let source = |artifact: &mut Artifact| Source::new(&artifact.path, std::mem::take(&mut artifact.text));
     let sources = Arc::new(read.par_iter_mut().map(source).collect());
     let read: Vec<&Artifact> = read.iter().collect();
@@ -60,7 +63,10 @@ pub(crate) fn check_owned(
             continue;
         };
         let cause = find_cause(blueprint, document, &found.id, &at);
-        if known.iter().any(|other| other.id == found.id && has_same_subject(&other.primary.place, &cause)) {
+        if known
+            .iter()
+            .any(|other| other.id == found.id && has_same_subject(&other.primary.place, &cause))
+        {
             continue;
         }
         let key = (found.id.clone(), cause.to_string(), found.title.clone());
@@ -73,7 +79,11 @@ pub(crate) fn check_owned(
         }
     }
     for (finding, more) in seen.into_values().filter(|(_, more)| *more > 0) {
-        let files = if more == 1 { "once more".to_owned() } else { format!("{more} times more") };
+        let files = if more == 1 {
+            "once more".to_owned()
+        } else {
+            format!("{more} times more")
+        };
         findings[finding].primary.text.push_str(&format!(", and {files}"));
     }
     findings
@@ -110,7 +120,10 @@ const fn is_checked_kind(kind: ArtifactKind) -> bool {
 /// enough.
 fn is_copied(artifact: &Artifact, set: &ArtifactSet) -> bool {
     artifact.kind == ArtifactKind::PrometheusRules
-        && artifact.region.as_ref().is_some_and(|region| set.contains_key(&alerts::objects_path(region)))
+        && artifact
+            .region
+            .as_ref()
+            .is_some_and(|region| set.contains_key(&alerts::objects_path(region)))
 }
 
 /// A place in a rendered file.
@@ -123,8 +136,15 @@ struct RenderedLocation<'a> {
 impl<'a> RenderedLocation<'a> {
     fn new(sources: &'a [Source], read: &[&'a Artifact], span: Span) -> Option<Self> {
         let source = sources.get(span.file as usize)?;
-        let text = source.text.get(span.start as usize..span.end as usize).unwrap_or_default();
-        Some(Self { artifact: read.get(span.file as usize)?, line: source.position(span.start).line, text })
+        let text = source
+            .text
+            .get(span.start as usize..span.end as usize)
+            .unwrap_or_default();
+        Some(Self {
+            artifact: read.get(span.file as usize)?,
+            line: source.position(span.start).line,
+            text,
+        })
     }
 }
 
@@ -143,7 +163,9 @@ fn find_cause(blueprint: &Blueprint, document: &Document, rule: &str, at: &Rende
         return path;
     }
     let fields = find(rule).map_or(&[][..], |rule| rule.fields);
-    let below = origins.iter().find_map(|origin| fields.iter().find_map(|field| expand_wildcards(field, origin)));
+    let below = origins
+        .iter()
+        .find_map(|origin| fields.iter().find_map(|field| expand_wildcards(field, origin)));
     let named = below.or_else(|| origins.first().cloned()).unwrap_or_else(Path::root);
     // A region's files without an origin of their own are the region's.
     match (&at.artifact.region, named.steps().is_empty()) {
@@ -161,7 +183,9 @@ fn find_verbatim(document: &Document, origins: &[Path], text: &str) -> Option<Pa
     }
     let mut found = Vec::new();
     collect_value_paths(&document.root, &Path::root(), text, &mut found);
-    let near = found.iter().position(|path| origins.iter().any(|origin| path.starts_with(origin)));
+    let near = found
+        .iter()
+        .position(|path| origins.iter().any(|origin| path.starts_with(origin)));
     match (near, found.len()) {
         (Some(near), _) => Some(found.swap_remove(near)),
         (None, 1) => found.pop(),
@@ -180,7 +204,9 @@ fn collect_value_paths(node: &Node, path: &Path, text: &str, found: &mut Vec<Pat
                 .for_each(|(index, item)| collect_value_paths(item, &path.index(index), text, found));
         }
         NodeKind::Map(entries) => {
-            entries.iter().for_each(|entry| collect_value_paths(&entry.value, &path.key(&entry.key), text, found));
+            entries
+                .iter()
+                .for_each(|entry| collect_value_paths(&entry.value, &path.key(&entry.key), text, found));
         }
     }
 }
@@ -219,7 +245,11 @@ fn relocate_finding(
     cause: Path,
     at: &RenderedLocation<'_>,
 ) -> Diagnostic {
-    let prefix = if found.primary.text.is_empty() { String::new() } else { format!("{}: ", found.primary.text) };
+    let prefix = if found.primary.text.is_empty() {
+        String::new()
+    } else {
+        format!("{}: ", found.primary.text)
+    };
     let mut finding = Diagnostic {
         primary: Label {
             place: Place::Value(cause.clone()),

@@ -144,7 +144,9 @@ impl Rule {
 
     /// The text below a heading of its documentation; empty when there is none.
     pub fn section(&self, heading: &str) -> &'static str {
-        let Some((_, rest)) = self.doc().split_once(&format!("\n# {heading}\n")) else { return "" };
+        let Some((_, rest)) = self.doc().split_once(&format!("\n# {heading}\n")) else {
+            return "";
+        };
         // A comment in an example also starts with `# `.
         let is_heading = |at: &usize| rest[..*at].matches("```").count() % 2 == 0;
         let end = rest.match_indices("\n# ").map(|(at, _)| at).find(is_heading);

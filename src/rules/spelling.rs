@@ -28,7 +28,11 @@ pub(super) fn intended_key<'k>(key: &str, known: &'k [String]) -> Option<&'k str
     }
     let written = letters(key);
     let limit = if written.rsplit('/').next()?.len() < 12 { 1 } else { 2 };
-    let near = known.iter().filter(|name| name.len().abs_diff(key.len()) <= 4 && name.get(..1) == written.get(..1));
-    let (distance, name) = near.map(|name| (strsim::osa_distance(&written, &letters(name)), name)).min()?;
+    let near = known
+        .iter()
+        .filter(|name| name.len().abs_diff(key.len()) <= 4 && name.get(..1) == written.get(..1));
+    let (distance, name) = near
+        .map(|name| (strsim::osa_distance(&written, &letters(name)), name))
+        .min()?;
     (distance <= limit).then_some(name)
 }

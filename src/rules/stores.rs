@@ -23,7 +23,11 @@ pub(super) fn check_stores<'v, 'a, I: IntoIterator<Item = Diagnostic>>(
     }
     for store in view.stores().iter().chain(view.listed_stores()) {
         for mut finding in check(store) {
-            if !store.is_partial && store.object.is_some_and(|it| view.workloads().patches.may_write(it, keys)) {
+            if !store.is_partial
+                && store
+                    .object
+                    .is_some_and(|it| view.workloads().patches.may_write(it, keys))
+            {
                 view.mark_doubted(&mut finding, "a patch may change this object");
             }
             findings.push(finding);
@@ -42,16 +46,28 @@ pub(super) fn unresolved_finding(rule: &Rule, reference: &UnresolvedName<'_>, ef
     let owner = from.name().escape_debug();
     let target = name.value.escape_debug();
     let finding = rule
-        .finding(name.place(), format!("{} `{owner}` names the {kind} `{target}`, which was not found", from.kind()))
+        .finding(
+            name.place(),
+            format!(
+                "{} `{owner}` names the {kind} `{target}`, which was not found",
+                from.kind()
+            ),
+        )
         .because(effect)
-        .fix(format!("write the name of an existing {kind} of the same namespace in `{}`", name.field));
+        .fix(format!(
+            "write the name of an existing {kind} of the same namespace in `{}`",
+            name.field
+        ));
     doubted(finding, "it may be defined outside these files")
 }
 
 /// The namespaces whose workloads show that the cluster has several zones.
 pub(super) fn zoned_namespaces<'v>(view: &'v View<'_>) -> BTreeSet<&'v str> {
-    let spread =
-        all_objects(view).filter(|it| it.template().and_then(|pod| pod.get("spec")).is_some_and(spreads_over_zones));
+    let spread = all_objects(view).filter(|it| {
+        it.template()
+            .and_then(|pod| pod.get("spec"))
+            .is_some_and(spreads_over_zones)
+    });
     spread.map(|object| object.namespace()).collect()
 }
 
@@ -65,13 +81,27 @@ pub(super) fn check_spread(rule: &Rule, store: &DataStore<'_>, has_zones: impl F
     let known = spreads.into_iter().filter_map(|(spread, unit)| Some((spread?, unit)));
     let (spread, unit) = known.min_by_key(|(spread, _)| spread.value)?;
     let matters = || store.over_nodes == Some(spread) || store.object.is_none_or(|it| has_zones(it.namespace()));
-    let zones = if store.object.is_some() { "`topology.kubernetes.io/zone`" } else { "the zones" };
+    let zones = if store.object.is_some() {
+        "`topology.kubernetes.io/zone`"
+    } else {
+        "the zones"
+    };
     let finding = match spread.value {
         MemberSpread::Together => rule
-            .finding(spread.place(), format!("all members of `{name}` are bound to one {unit}"))
-            .fix(format!("change `{}` so that the members run in several zones", spread.field)),
+            .finding(
+                spread.place(),
+                format!("all members of `{name}` are bound to one {unit}"),
+            )
+            .fix(format!(
+                "change `{}` so that the members run in several zones",
+                spread.field
+            )),
         MemberSpread::Unconstrained if matters() => rule
-            .finding_as(Level::Warning, spread.place(), format!("all members of `{name}` may share one {unit}"))
+            .finding_as(
+                Level::Warning,
+                spread.place(),
+                format!("all members of `{name}` may share one {unit}"),
+            )
             .fix(format!("spread them over {zones} with `{}`", spread.field)),
         MemberSpread::Unconstrained | MemberSpread::Preferred | MemberSpread::Required => return None,
     };
@@ -81,6 +111,8 @@ pub(super) fn check_spread(rule: &Rule, store: &DataStore<'_>, has_zones: impl F
 /// The size of the volume that holds the write-ahead log.
 pub(super) fn wal_volume(store: &DataStore<'_>) -> Option<Stated<Bytes>> {
     let volume = store.volume?;
-    let StoreVolume::Persistent { size, wal_size } = volume.value else { return None };
+    let StoreVolume::Persistent { size, wal_size } = volume.value else {
+        return None;
+    };
     Some(volume.with(wal_size.or(size)?.parse().ok()?))
 }

@@ -67,7 +67,10 @@ impl<'a> View<'a> {
 
     /// A view of files that may show only a part of their system.
     pub(super) fn hand_written(files: &'a FileSet) -> Self {
-        Self { is_hand_written: true, ..Self::new(files) }
+        Self {
+            is_hand_written: true,
+            ..Self::new(files)
+        }
     }
 
     pub(super) const fn is_hand_written(&self) -> bool {
@@ -82,11 +85,17 @@ impl<'a> View<'a> {
 
     /// Records that a finding holds whatever a template makes of its line.
     pub(super) fn mark_literal(&self, finding: &Diagnostic) {
-        self.literal.lock().unwrap_or_else(PoisonError::into_inner).insert(finding, ());
+        self.literal
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .insert(finding, ());
     }
 
     pub(super) fn is_literal(&self, finding: &Diagnostic) -> bool {
-        self.literal.lock().unwrap_or_else(PoisonError::into_inner).contains(finding)
+        self.literal
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .contains(finding)
     }
 
     /// All alerting rules whose expression can be read.
@@ -100,7 +109,8 @@ impl<'a> View<'a> {
 
     /// The configurations of Alertmanager.
     pub(crate) fn routings(&self) -> &[AlertRouting<'a>] {
-        self.routings.get_or_init(|| AlertRouting::read_all(self.file_set, self.alerts()))
+        self.routings
+            .get_or_init(|| AlertRouting::read_all(self.file_set, self.alerts()))
     }
 
     /// The records and health checks of Route 53.
@@ -120,7 +130,10 @@ impl<'a> View<'a> {
 
     /// The stores that the catalog describes.
     pub(crate) fn listed_stores(&self) -> impl Iterator<Item = &DataStore<'a>> {
-        self.listed_stores.get_or_init(|| read_listed_stores(self.file_set)).iter().map(|listed| &listed.store)
+        self.listed_stores
+            .get_or_init(|| read_listed_stores(self.file_set))
+            .iter()
+            .map(|listed| &listed.store)
     }
 
     /// The stores that operators and providers run.
@@ -131,14 +144,23 @@ impl<'a> View<'a> {
     /// The object that a workload means by a kind and a name, or null.
     pub(super) fn referenced_by(&self, workload: Object<'_>, kind: &str, name: &str) -> &'a Node {
         let file = workload.node.span.file;
-        let named = self.cluster().names().find(kind, workload.namespace(), name).into_iter().map(|object| object.node);
+        let named = self
+            .cluster()
+            .names()
+            .find(kind, workload.namespace(), name)
+            .into_iter()
+            .map(|object| object.node);
         let together = named.filter(|node| !self.places().are_apart(file, node.span.file));
-        together.min_by_key(|node| node.span.file.abs_diff(file)).unwrap_or(Node::null())
+        together
+            .min_by_key(|node| node.span.file.abs_diff(file))
+            .unwrap_or(Node::null())
     }
 
     /// The server of a store that a container runs.
     pub(super) fn server_in(&self, container: &Node) -> Option<&ServerPod<'a, Node>> {
-        self.servers.get_or_init(|| self.read_servers()).get(&std::ptr::from_ref(container).addr())
+        self.servers
+            .get_or_init(|| self.read_servers())
+            .get(&std::ptr::from_ref(container).addr())
     }
 
     fn read_servers(&self) -> BTreeMap<usize, ServerPod<'a, Node>> {
@@ -146,7 +168,10 @@ impl<'a> View<'a> {
         for &(object, template) in &self.workloads().long_running {
             let find = |kind: &str, name: &str| self.referenced_by(object, kind, name);
             let read = |container| ServerPod::read(WorkloadPod::new(object, template), &find, container);
-            for server in containers(template).filter_map(read).filter(|server| !server.is_sentinel) {
+            for server in containers(template)
+                .filter_map(read)
+                .filter(|server| !server.is_sentinel)
+            {
                 servers.insert(std::ptr::from_ref(server.main.container).addr(), server);
             }
         }
@@ -156,12 +181,15 @@ impl<'a> View<'a> {
     /// The files of a kind, and the settings of stores in that form. The latter lack what their runner adds, so a rule
     /// may judge only the values that are written.
     pub(crate) fn written_settings(&self, kind: Kind) -> impl Iterator<Item = &Node> {
-        self.file_set.of(kind).chain(self.stores().iter().flat_map(move |store| store.configs_of(kind)))
+        self.file_set
+            .of(kind)
+            .chain(self.stores().iter().flat_map(move |store| store.configs_of(kind)))
     }
 
     /// The complete workloads and their patches.
     pub fn workloads(&self) -> &Workloads<'a> {
-        self.workloads.get_or_init(|| Workloads::read(self.file_set, Arc::clone(self.places())))
+        self.workloads
+            .get_or_init(|| Workloads::read(self.file_set, Arc::clone(self.places())))
     }
 
     /// The builds of each file, and the nearness of files.

@@ -19,7 +19,12 @@ enum WaiverScope {
     Below(Path),
     /// A commented line with its indented block. `path` covers findings in the same part of the blueprint but in
     /// another file.
-    Lines { file: u32, from: usize, to: usize, path: Option<Path> },
+    Lines {
+        file: u32,
+        from: usize,
+        to: usize,
+        path: Option<Path>,
+    },
 }
 
 /// A waiver, wherever it is written.
@@ -79,19 +84,27 @@ fn collect_comment_waivers(
         let here = start;
         start += line.len() + 1;
         let Some(mark) = line.find(MARK) else { continue };
-        let Some(hash_offset) = line[..mark].rfind('#') else { continue };
+        let Some(hash_offset) = line[..mark].rfind('#') else {
+            continue;
+        };
         // A `#` inside a scalar does not start a comment.
         let offset = (here + hash_offset) as u32;
         let next = texts.partition_point(|span| span.start <= offset);
         if next > 0 && offset < texts[next - 1].end {
             continue;
         }
-        let span = Span { file, start: offset, end: (here + line.trim_end().len()) as u32 };
+        let span = Span {
+            file,
+            start: offset,
+            end: (here + line.trim_end().len()) as u32,
+        };
         let alone = line[..hash_offset].trim().is_empty();
         // A comment on its own line applies to the next line with content.
         let target = if alone {
             let rest = lines.iter().enumerate().skip(at + 1);
-            rest.into_iter().find(|(_, l)| !l.trim().is_empty() && !l.trim_start().starts_with('#')).map(|(at, _)| at)
+            rest.into_iter()
+                .find(|(_, l)| !l.trim().is_empty() && !l.trim_start().starts_with('#'))
+                .map(|(at, _)| at)
         } else {
             Some(at)
         };
@@ -99,9 +112,18 @@ fn collect_comment_waivers(
         match (read, target) {
             (Ok((rule, _)), Some(_)) if !is_known(&rule) => problems.push(unknown_rule_error(span, &rule)),
             (Ok((rule, waived)), Some(target)) => {
-                let scope =
-                    WaiverScope::Lines { file, from: target + 1, to: block_end(&lines, target) + 1, path: None };
-                waivers.push(Waiver { rule, scope, waived, place: Place::Span(span) });
+                let scope = WaiverScope::Lines {
+                    file,
+                    from: target + 1,
+                    to: block_end(&lines, target) + 1,
+                    path: None,
+                };
+                waivers.push(Waiver {
+                    rule,
+                    scope,
+                    waived,
+                    place: Place::Span(span),
+                });
             }
             (Ok((rule, _)), None) => problems.push(invalid_waiver_error(span, &rule, "no line follows it")),
             (Err(why), _) => {
@@ -137,12 +159,19 @@ fn is_known(id: &str) -> bool {
 }
 
 fn unknown_rule_error(span: Span, rule: &str) -> Diagnostic {
-    let ids = super::all().map(|rule| rule.id).chain(registry::checks().map(|check| check.id));
+    let ids = super::all()
+        .map(|rule| rule.id)
+        .chain(registry::checks().map(|check| check.id));
     let fix = match nearest(rule, ids) {
         Some(near) => format!("did you mean `{near}`? `hagen rules` lists them all"),
         None => "`hagen rules` lists them all".to_owned(),
     };
-    Diagnostic::error("BP171", Place::Span(span), format!("there is no rule `{}`", rule.escape_debug())).fix(fix)
+    Diagnostic::error(
+        "BP171",
+        Place::Span(span),
+        format!("there is no rule `{}`", rule.escape_debug()),
+    )
+    .fix(fix)
 }
 
 fn invalid_waiver_error(span: Span, rule: &str, why: &str) -> Diagnostic {
@@ -186,7 +215,9 @@ pub fn texts<'a>(trees: impl Iterator<Item = &'a Node>, sources: &[Source]) -> N
             }
             NodeKind::Scalar(_) => {}
             NodeKind::List(items) => items.iter().for_each(|item| collect_marked(item, sources, found)),
-            NodeKind::Map(entries) => entries.iter().for_each(|entry| collect_marked(&entry.value, sources, found)),
+            NodeKind::Map(entries) => entries
+                .iter()
+                .for_each(|entry| collect_marked(&entry.value, sources, found)),
         }
     }
     let mut found = Vec::new();
@@ -195,7 +226,10 @@ pub fn texts<'a>(trees: impl Iterator<Item = &'a Node>, sources: &[Source]) -> N
     trees
         .filter(|tree| marked.get(tree.span.file as usize) == Some(&true))
         .for_each(|tree| collect_marked(tree, sources, &mut found));
-    Node { span: Span::default(), kind: NodeKind::List(found) }
+    Node {
+        span: Span::default(),
+        kind: NodeKind::List(found),
+    }
 }
 
 /// The last line of the indented block that starts at `first`.
@@ -291,9 +325,16 @@ fn parse_waiver(text: &str) -> Result<(String, Waived), String> {
         rest = after;
     }
     let part = |value: Option<String>, name: &str| value.ok_or_else(|| format!("`{name}` is missing"));
-    let waived = Waived { reason: part(reason, "reason")?, owner: part(owner, "owner")?, until: part(until, "until")? };
+    let waived = Waived {
+        reason: part(reason, "reason")?,
+        owner: part(owner, "owner")?,
+        until: part(until, "until")?,
+    };
     if !is_date(&waived.until) {
-        return Err(format!("`{}` is not a date such as 2027-06-30", waived.until.escape_debug()));
+        return Err(format!(
+            "`{}` is not a date such as 2027-06-30",
+            waived.until.escape_debug()
+        ));
     }
     Ok((rule.to_owned(), waived))
 }
@@ -324,7 +365,9 @@ impl WaivableFindings {
             let of_rule = all.entry(finding.id.to_ascii_uppercase()).or_default();
             let span = document.span(&finding.primary.place);
             if let Some(source) = document.sources.get(span.file as usize) {
-                of_rule.lines.push((span.file, source.position(span.start).line, number));
+                of_rule
+                    .lines
+                    .push((span.file, source.position(span.start).line, number));
             }
             match &finding.primary.place {
                 Place::Value(at) | Place::Key(at) => of_rule.paths.push((at.clone(), number)),
@@ -345,7 +388,9 @@ impl WaivableFindings {
             WaiverScope::Below(path) => self.below_path(path, document).collect(),
             WaiverScope::Lines { file, from, to, path } => {
                 let first = self.lines.partition_point(|(of, line, _)| (of, line) < (file, from));
-                let inside = self.lines[first..].iter().take_while(|(of, line, _)| of == file && line <= to);
+                let inside = self.lines[first..]
+                    .iter()
+                    .take_while(|(of, line, _)| of == file && line <= to);
                 let below = path.iter().flat_map(|path| self.below_path(path, document));
                 inside.map(|(.., number)| *number).chain(below).collect()
             }
@@ -355,16 +400,26 @@ impl WaivableFindings {
     /// The indices of the findings at or below a blueprint path.
     fn below_path(&self, path: &Path, document: &Document) -> impl Iterator<Item = usize> {
         let first = self.paths.partition_point(|(at, _)| at < path);
-        let by_path = self.paths[first..].iter().take_while(|(at, _)| at.starts_with(path)).map(|(_, number)| *number);
-        let part =
-            if self.spans.is_empty() { None } else { Some(document.root.locate(path)).filter(|part| part.whole) };
+        let by_path = self.paths[first..]
+            .iter()
+            .take_while(|(at, _)| at.starts_with(path))
+            .map(|(_, number)| *number);
+        let part = if self.spans.is_empty() {
+            None
+        } else {
+            Some(document.root.locate(path)).filter(|part| part.whole)
+        };
         let by_span = part.into_iter().flat_map(|part| {
             let outer = part.node.span;
-            let first = self.spans.partition_point(|(span, _)| (span.file, span.start) < (outer.file, outer.start));
+            let first = self
+                .spans
+                .partition_point(|(span, _)| (span.file, span.start) < (outer.file, outer.start));
             let begins = self.spans[first..]
                 .iter()
                 .take_while(move |(span, _)| span.file == outer.file && span.start <= outer.end);
-            begins.filter(move |(span, _)| span.end <= outer.end).map(|(_, number)| *number)
+            begins
+                .filter(move |(span, _)| span.end <= outer.end)
+                .map(|(_, number)| *number)
         });
         by_path.chain(by_span)
     }
@@ -395,8 +450,13 @@ pub fn apply(
         let ended = until.as_str() < today;
         let mut used = false;
         let of_rule = known.get(&waiver.rule.to_ascii_uppercase());
-        for number in of_rule.map(|found| found.in_scope(&waiver.scope, document)).unwrap_or_default() {
-            let Some(finding) = findings.get_mut(number).filter(|finding| !fixed(finding)) else { continue };
+        for number in of_rule
+            .map(|found| found.in_scope(&waiver.scope, document))
+            .unwrap_or_default()
+        {
+            let Some(finding) = findings.get_mut(number).filter(|finding| !fixed(finding)) else {
+                continue;
+            };
             used = true;
             if !ended {
                 finding.waived.get_or_insert_with(|| waiver.waived.clone());
@@ -431,7 +491,10 @@ mod tests {
     fn malformed_waivers_are_explained() {
         let (rule, waived) =
             parse_waiver(r#" PG007 owner=data reason="a test, with = in it" until=2027-06-30"#).unwrap();
-        assert_eq!((rule.as_str(), waived.reason.as_str()), ("PG007", "a test, with = in it"));
+        assert_eq!(
+            (rule.as_str(), waived.reason.as_str()),
+            ("PG007", "a test, with = in it")
+        );
         for (text, why) in [
             ("", "names no rule"),
             ("PG007", "`reason` is missing"),
@@ -440,8 +503,14 @@ mod tests {
             (r#"PG007 reason="x owner=y"#, "not closed"),
             (r#"PG007 reason="x" reason="y""#, "twice"),
             (r#"PG007 because="x""#, "`because`"),
-            ("PG007 reason=is flat owner=x until=2027-06-30", "`reason` is more than one word; put it in quotes"),
-            ("PG007 owner=x until=2027-06-30 reason=it is flat", "put it in quotes: `reason="),
+            (
+                "PG007 reason=is flat owner=x until=2027-06-30",
+                "`reason` is more than one word; put it in quotes",
+            ),
+            (
+                "PG007 owner=x until=2027-06-30 reason=it is flat",
+                "put it in quotes: `reason=",
+            ),
             (r#"PG007 reason="x" owner"#, "`owner` is not `name=value`"),
         ] {
             let error = parse_waiver(text).unwrap_err();

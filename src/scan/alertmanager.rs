@@ -33,9 +33,18 @@ pub(crate) struct AlertMatcher<'a> {
 impl<'a> AlertMatcher<'a> {
     fn parse(node: &'a Node, text: &'a str) -> Self {
         let (label, rest) = text.split_at(text.find(['=', '!']).unwrap_or(text.len()));
-        let operator = ["=~", "!~", "!=", "="].into_iter().find(|own| rest.starts_with(own)).unwrap_or_default();
+        let operator = ["=~", "!~", "!=", "="]
+            .into_iter()
+            .find(|own| rest.starts_with(own))
+            .unwrap_or_default();
         let [label, value] = [label, &rest[operator.len()..]].map(|part| part.trim().trim_matches('"'));
-        Self { node, label, operator, value, pattern: OnceLock::new() }
+        Self {
+            node,
+            label,
+            operator,
+            value,
+            pattern: OnceLock::new(),
+        }
     }
 
     pub(crate) fn is_templated(&self) -> bool {
@@ -48,7 +57,9 @@ impl<'a> AlertMatcher<'a> {
     }
 
     fn regex(&self) -> Option<&Regex> {
-        self.pattern.get_or_init(|| Regex::new(&format!("^(?:{})$", self.value.replace(r"\\", r"\"))).ok()).as_ref()
+        self.pattern
+            .get_or_init(|| Regex::new(&format!("^(?:{})$", self.value.replace(r"\\", r"\"))).ok())
+            .as_ref()
     }
 
     pub(crate) fn fit(&self, value: &str) -> LabelFit {
@@ -75,10 +86,20 @@ impl<'a> AlertMatcher<'a> {
 pub(crate) fn read_matchers<'a>(owner: &'a Node, prefix: &str) -> Vec<AlertMatcher<'a>> {
     let mut matchers = Vec::new();
     for (key, operator) in [("match", "="), ("match_re", "=~")] {
-        for entry in owner.get(&format!("{prefix}{key}")).and_then(Node::map).unwrap_or_default() {
+        for entry in owner
+            .get(&format!("{prefix}{key}"))
+            .and_then(Node::map)
+            .unwrap_or_default()
+        {
             let node = &entry.value;
             let value = text_at(&entry.value, &[]).unwrap_or_default();
-            matchers.push(AlertMatcher { node, label: &entry.key, operator, value, pattern: OnceLock::new() });
+            matchers.push(AlertMatcher {
+                node,
+                label: &entry.key,
+                operator,
+                value,
+                pattern: OnceLock::new(),
+            });
         }
     }
     for node in list_at(owner, &[&format!("{prefix}matchers")]) {
@@ -86,17 +107,26 @@ pub(crate) fn read_matchers<'a>(owner: &'a Node, prefix: &str) -> Vec<AlertMatch
         let inside = text.strip_prefix('{').and_then(|rest| rest.strip_suffix('}'));
         let mut is_quoted = false;
         let mut previous = ' ';
-        let parts = inside.filter(|inside| !inside.starts_with('{')).unwrap_or(text).split(|c| {
-            is_quoted ^= std::mem::replace(&mut previous, c) != '\\' && c == '"';
-            c == ',' && !is_quoted
-        });
-        matchers.extend(parts.filter(|part| !part.trim().is_empty()).map(|part| AlertMatcher::parse(node, part)));
+        let parts = inside
+            .filter(|inside| !inside.starts_with('{'))
+            .unwrap_or(text)
+            .split(|c| {
+                is_quoted ^= std::mem::replace(&mut previous, c) != '\\' && c == '"';
+                c == ',' && !is_quoted
+            });
+        matchers.extend(
+            parts
+                .filter(|part| !part.trim().is_empty())
+                .map(|part| AlertMatcher::parse(node, part)),
+        );
     }
     matchers
 }
 
 pub(crate) fn fit_all(matchers: &[AlertMatcher<'_>], labels: &KnownLabels<'_>) -> LabelFit {
-    let fits = matchers.iter().map(|own| labels.get(own.label).map_or(LabelFit::Maybe, |value| own.fit(value)));
+    let fits = matchers
+        .iter()
+        .map(|own| labels.get(own.label).map_or(LabelFit::Maybe, |value| own.fit(value)));
     fits.min().unwrap_or(LabelFit::Always)
 }
 
@@ -112,7 +142,11 @@ pub(crate) enum Loudness {
 }
 
 fn receiver_loudness(receiver: &Node) -> Loudness {
-    let entries = receiver.map().unwrap_or_default().iter().filter(|entry| !matches!(&*entry.key, "name" | "labels"));
+    let entries = receiver
+        .map()
+        .unwrap_or_default()
+        .iter()
+        .filter(|entry| !matches!(&*entry.key, "name" | "labels"));
     let filled = entries.filter(|entry| match entry.value.scalar() {
         Some(_) => !entry.value.is_null(),
         None => list_at(&entry.value, &[]).next().is_some(),
@@ -168,7 +202,9 @@ pub(crate) fn is_operator_spec(file: &Node) -> bool {
 }
 
 fn receiver_keys(file: &Node) -> impl Iterator<Item = &str> {
-    list_at(file, &["receivers"]).flat_map(|own| own.map().unwrap_or_default()).map(|entry| &*entry.key)
+    list_at(file, &["receivers"])
+        .flat_map(|own| own.map().unwrap_or_default())
+        .map(|entry| &*entry.key)
 }
 
 impl<'a> AlertRouting<'a> {
@@ -180,13 +216,25 @@ impl<'a> AlertRouting<'a> {
         let set: BTreeSet<&str> = set.chain(["severity"]).collect();
         let read = |file: &'a Node| {
             let receivers = list_at(file, &["receivers"]).filter_map(|own| Some((text_at(own, &["name"])?, own)));
-            let mut routing =
-                Self { file, routes: Vec::new(), receivers: receivers.collect(), rule_labels: BTreeSet::new() };
+            let mut routing = Self {
+                file,
+                routes: Vec::new(),
+                receivers: receivers.collect(),
+                rule_labels: BTreeSet::new(),
+            };
             routing.add_route(file.get("route")?, None);
-            routing.rule_labels = routing.matchers().map(|own| own.label).filter(|own| set.contains(own)).collect();
+            routing.rule_labels = routing
+                .matchers()
+                .map(|own| own.label)
+                .filter(|own| set.contains(own))
+                .collect();
             Some(routing)
         };
-        files.of(Kind::Alertmanager).filter(|file| is_alertmanager_config(file)).filter_map(read).collect()
+        files
+            .of(Kind::Alertmanager)
+            .filter(|file| is_alertmanager_config(file))
+            .filter_map(read)
+            .collect()
     }
 
     fn add_route(&mut self, node: &'a Node, parent: Option<usize>) {
@@ -195,10 +243,21 @@ impl<'a> AlertRouting<'a> {
         if let Some(parent) = parent {
             let key = matchers.iter().find(|own| own.operator == "=" && !own.is_templated());
             let (label, value) = key.map_or(("", ""), |key| (key.label, key.value));
-            self.routes[parent].children.entry(label).or_default().entry(value).or_default().push(at);
+            self.routes[parent]
+                .children
+                .entry(label)
+                .or_default()
+                .entry(value)
+                .or_default()
+                .push(at);
         }
-        let receiver = node.get("receiver").filter(|name| !name.is_null()).or_else(|| self.routes[parent?].receiver);
-        let loudness = receiver.and_then(|name| self.find_receiver(name)).map_or(Loudness::Unknown, receiver_loudness);
+        let receiver = node
+            .get("receiver")
+            .filter(|name| !name.is_null())
+            .or_else(|| self.routes[parent?].receiver);
+        let loudness = receiver
+            .and_then(|name| self.find_receiver(name))
+            .map_or(Loudness::Unknown, receiver_loudness);
         let continues = matches!(text_at(node, &["continue"]), Some("true" | "True" | "yes"));
         self.routes.push(AlertRoute {
             node,
@@ -227,7 +286,11 @@ impl<'a> AlertRouting<'a> {
 
     pub(crate) fn alert_labels(&self, alert: &Alert<'a>) -> KnownLabels<'a> {
         let mut labels: KnownLabels<'a> = self.rule_labels.iter().map(|label| (*label, "")).collect();
-        labels.extend([alert.group, alert.node].into_iter().flat_map(|node| string_map(node.get("labels"))));
+        labels.extend(
+            [alert.group, alert.node]
+                .into_iter()
+                .flat_map(|node| string_map(node.get("labels"))),
+        );
         labels.insert("alertname", alert.name);
         labels.retain(|_, value| !value.contains(['{', '$']));
         labels

@@ -18,13 +18,22 @@ impl<'a> Aliases<'a> {
         let read: BTreeSet<u32> = files.files.iter().map(|file| file.index).collect();
         let templates = files.sources_containing("{{").into_iter();
         let templates = templates.filter(|(source, file)| !read.contains(file) && !source.name.ends_with(".md"));
-        let templated = templates.flat_map(|(source, _)| source.text.split("\n---")).filter_map(|document| {
-            let value = |key: &str| document.lines().find_map(|line| line.strip_prefix(key)).map(str::trim);
-            value("kind: ").zip(value("  name: "))
-        });
-        let added =
-            |key| objects_of_kind(files, "Kustomization").filter_map(|object| text_at(object.node, &[key])).collect();
-        Self { templated: templated.collect(), prefixes: added("namePrefix"), suffixes: added("nameSuffix") }
+        let templated = templates
+            .flat_map(|(source, _)| source.text.split("\n---"))
+            .filter_map(|document| {
+                let value = |key: &str| document.lines().find_map(|line| line.strip_prefix(key)).map(str::trim);
+                value("kind: ").zip(value("  name: "))
+            });
+        let added = |key| {
+            objects_of_kind(files, "Kustomization")
+                .filter_map(|object| text_at(object.node, &[key]))
+                .collect()
+        };
+        Self {
+            templated: templated.collect(),
+            prefixes: added("namePrefix"),
+            suffixes: added("nameSuffix"),
+        }
     }
 
     /// Whether a template has an object of this kind and name.
@@ -35,7 +44,11 @@ impl<'a> Aliases<'a> {
     /// A name without a prefix and a suffix of a Kustomization.
     pub(crate) fn strip_affixes<'n>(&self, name: &'n str) -> &'n str {
         let halves = |name: &'n str| (1..name.len()).filter_map(move |at| name.split_at_checked(at));
-        let name = halves(name).rfind(|(front, _)| self.prefixes.contains(front)).map_or(name, |(_, rest)| rest);
-        halves(name).find(|(_, back)| self.suffixes.contains(back)).map_or(name, |(rest, _)| rest)
+        let name = halves(name)
+            .rfind(|(front, _)| self.prefixes.contains(front))
+            .map_or(name, |(_, rest)| rest);
+        halves(name)
+            .find(|(_, back)| self.suffixes.contains(back))
+            .map_or(name, |(rest, _)| rest)
     }
 }

@@ -46,8 +46,15 @@ impl FileSet {
         }
         let variants = Arc::new(variants);
         let select = |number| {
-            let files = self.files.iter().filter_map(|file| variants.select(file, number)).collect();
-            Self { variants: Arc::clone(&variants), ..self.with_files(files) }
+            let files = self
+                .files
+                .iter()
+                .filter_map(|file| variants.select(file, number))
+                .collect();
+            Self {
+                variants: Arc::clone(&variants),
+                ..self.with_files(files)
+            }
         };
         (0..variants.count()).map(select).collect()
     }
@@ -59,7 +66,10 @@ impl FileSet {
 
     /// Some of the files, of the same sources.
     fn with_files(&self, files: Vec<Arc<File>>) -> Self {
-        Self { shared: Arc::clone(&self.shared), ..Self::from_parsed(Arc::clone(&self.sources), files) }
+        Self {
+            shared: Arc::clone(&self.shared),
+            ..Self::from_parsed(Arc::clone(&self.sources), files)
+        }
     }
 
     /// The files for each of the directories side by side; none where there are no such directories, or if the
@@ -71,10 +81,16 @@ impl FileSet {
         };
         // One service may have an environment that the others lack.
         let is_alike = |group: &&BTreeSet<Vec<&str>>| {
-            group.iter().any(|directory| first.iter().any(|own| own.last() == directory.last()))
+            group
+                .iter()
+                .any(|directory| first.iter().any(|own| own.last() == directory.last()))
         };
-        let mut names: BTreeSet<_> =
-            groups.values().filter(is_alike).flatten().map(|directory| directory.last()).collect();
+        let mut names: BTreeSet<_> = groups
+            .values()
+            .filter(is_alike)
+            .flatten()
+            .map(|directory| directory.last())
+            .collect();
         let directories: Vec<Vec<&str>> = self.files.iter().map(|file| self.directory_parts(file.index)).collect();
         let separate: BTreeSet<&[&str]> = groups.values().filter(is_alike).flatten().map(Vec::as_slice).collect();
         let is_shared = |path: &&Vec<&str>| (1..=path.len()).all(|depth| !separate.contains(&path[..depth]));
@@ -91,12 +107,20 @@ impl FileSet {
         let is_applied = |path: &[&str]| {
             (0..path.len()).any(|start| (start..path.len()).any(|end| applied.contains(&*path[start..=end].join("/"))))
         };
-        let files = self.files.iter().zip(&directories).filter(|(_, path)| !applied.is_empty() && is_applied(path));
+        let files = self
+            .files
+            .iter()
+            .zip(&directories)
+            .filter(|(_, path)| !applied.is_empty() && is_applied(path));
         let applied: BTreeSet<u32> = files.map(|(file, _)| file.index).collect();
         let clusters = names.into_iter().map(|name| {
-            let alike = groups.values().filter(|group| group.iter().any(|other| other.last() == name));
-            let (own, others): (BTreeSet<&[&str]>, _) =
-                alike.flatten().map(Vec::as_slice).partition(|directory| directory.last() == name);
+            let alike = groups
+                .values()
+                .filter(|group| group.iter().any(|other| other.last() == name));
+            let (own, others): (BTreeSet<&[&str]>, _) = alike
+                .flatten()
+                .map(Vec::as_slice)
+                .partition(|directory| directory.last() == name);
             let below = |roots: &BTreeSet<&[&str]>| -> BTreeSet<u32> {
                 let is_below = |path: &[&str]| (1..=path.len()).any(|depth| roots.contains(&path[..depth]));
                 self.files
@@ -107,14 +131,23 @@ impl FileSet {
                     .collect()
             };
             let foreign = foreign_files(&builds, &applied, &below(&own), below(&others));
-            self.with_files(self.files.iter().filter(|file| !foreign.contains(&file.index)).cloned().collect())
+            self.with_files(
+                self.files
+                    .iter()
+                    .filter(|file| !foreign.contains(&file.index))
+                    .cloned()
+                    .collect(),
+            )
         });
         clusters.collect()
     }
 
     /// The names of the directories that a file lies in.
     fn directory_parts(&self, file: u32) -> Vec<&str> {
-        let name = self.sources.get(file as usize).map_or("", |source| source.name.as_str());
+        let name = self
+            .sources
+            .get(file as usize)
+            .map_or("", |source| source.name.as_str());
         let mut parts: Vec<&str> = name.split('/').collect();
         parts.pop();
         parts
@@ -126,9 +159,16 @@ impl FileSet {
         // A patch that sets an image looks whole, but it needs its base.
         let kustomize = Kustomize::from_files(self);
         let patches = kustomize.all_patch_files();
-        for file in self.files.iter().filter(|file| file.kind == Kind::Kubernetes && !patches.contains(&file.index)) {
+        for file in self
+            .files
+            .iter()
+            .filter(|file| file.kind == Kind::Kubernetes && !patches.contains(&file.index))
+        {
             for object in file.documents.iter().filter(|object| is_complete(object)) {
-                places.entry(object_identity(object)).or_default().insert(self.directory_parts(file.index));
+                places
+                    .entry(object_identity(object))
+                    .or_default()
+                    .insert(self.directory_parts(file.index));
             }
         }
         let mut found: SiblingGroups<'_> = BTreeMap::new();
@@ -136,7 +176,12 @@ impl FileSet {
             let mut all = directories.iter();
             let Some(first) = all.next() else { continue };
             let common = all.fold(first.len(), |common, other| {
-                first.iter().zip(other).take(common).take_while(|(part, other)| part == other).count()
+                first
+                    .iter()
+                    .zip(other)
+                    .take(common)
+                    .take_while(|(part, other)| part == other)
+                    .count()
             });
             // A definition in the parent belongs to no child.
             let children = directories
@@ -161,8 +206,10 @@ impl FileSet {
             for included in kustomize.included_files(list).intersection(&lists) {
                 let base = self.directory_parts(*included);
                 let common = own.iter().zip(&base).take_while(|(own, base)| own == base).count();
-                let is_sibling =
-                    own.get(..=common).zip(groups.get(&own[..common])).is_some_and(|(own, group)| group.contains(own));
+                let is_sibling = own
+                    .get(..=common)
+                    .zip(groups.get(&own[..common]))
+                    .is_some_and(|(own, group)| group.contains(own));
                 if is_sibling && base.len() == common + 1 {
                     bases.insert(base);
                 }
@@ -182,11 +229,16 @@ fn foreign_files(
     own: &BTreeSet<u32>,
     mut others: BTreeSet<u32>,
 ) -> BTreeSet<u32> {
-    let (theirs, rest): (Vec<_>, Vec<_>) =
-        builds.iter().partition(|build| build.is_disjoint(own) && !build.is_disjoint(&others));
+    let (theirs, rest): (Vec<_>, Vec<_>) = builds
+        .iter()
+        .partition(|build| build.is_disjoint(own) && !build.is_disjoint(&others));
     let kept: BTreeSet<u32> = rest.into_iter().flatten().copied().collect();
-    let shared: BTreeSet<u32> =
-        theirs.into_iter().flatten().copied().filter(|file| !kept.contains(file) && !others.contains(file)).collect();
+    let shared: BTreeSet<u32> = theirs
+        .into_iter()
+        .flatten()
+        .copied()
+        .filter(|file| !kept.contains(file) && !others.contains(file))
+        .collect();
     if !kept.is_disjoint(own) && shared.is_disjoint(applied) {
         others.extend(shared);
     }

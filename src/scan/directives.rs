@@ -11,12 +11,22 @@ use crate::document::{Node, NodeKind, Source, Span};
 /// Reads a file of lines. Sections, where the kind has them, are maps of their own below the name in the header. The
 /// tree holds what the author meant; the problems say where the program reads something else.
 pub(super) fn parse(source: &Source, file: u32, kind: Kind) -> (Node, Vec<Diagnostic>) {
-    let whole = Span { file, start: 0, end: source.text.len() as u32 };
+    let whole = Span {
+        file,
+        start: 0,
+        end: source.text.len() as u32,
+    };
     let mut problems = Vec::from_iter(check_line_ends(source, file, kind));
     if matches!(kind, Kind::Shell | Kind::Crontab) {
         problems.extend(check_crlf(source, file, kind));
         // `shell` parses commands on demand.
-        return (Node { span: whole, kind: NodeKind::Map(Vec::new()) }, problems);
+        return (
+            Node {
+                span: whole,
+                kind: NodeKind::Map(Vec::new()),
+            },
+            problems,
+        );
     }
     // TOML has the same sections, and needs its quotes.
     let is_toml = source.name.contains(".toml");
@@ -38,11 +48,23 @@ pub(super) fn parse(source: &Source, file: u32, kind: Kind) -> (Node, Vec<Diagno
             continue;
         }
         let from = at + (line.len() - line.trim_start().len());
-        let place = |from: usize, len: usize| Span { file, start: from as u32, end: (from + len) as u32 };
+        let place = |from: usize, len: usize| Span {
+            file,
+            start: from as u32,
+            end: (from + len) as u32,
+        };
         if let Some(header) = section_header(kind, content) {
             top.extend(section.take());
-            let value = Node { span: place(from, content.len()), kind: NodeKind::Map(Vec::new()) };
-            section = Some(Entry { key: header.into(), key_span: place(from, content.len()), key_plain: true, value });
+            let value = Node {
+                span: place(from, content.len()),
+                kind: NodeKind::Map(Vec::new()),
+            };
+            section = Some(Entry {
+                key: header.into(),
+                key_span: place(from, content.len()),
+                key_plain: true,
+                value,
+            });
             continue;
         }
         let (key, written) = split_directive(kind, content);
@@ -52,15 +74,28 @@ pub(super) fn parse(source: &Source, file: u32, kind: Kind) -> (Node, Vec<Diagno
         }
         let value = misquoted.unwrap_or_else(|| strip_comment(kind, written));
         let offset = value.as_ptr() as usize - content.as_ptr() as usize;
-        let scalar = Scalar { text: value.into(), plain: true };
+        let scalar = Scalar {
+            text: value.into(),
+            plain: true,
+        };
         let entry = Entry {
             key: key.into(),
             key_span: place(from, key.len()),
             key_plain: true,
-            value: Node { span: place(from + offset, value.len()), kind: NodeKind::Scalar(scalar) },
+            value: Node {
+                span: place(from + offset, value.len()),
+                kind: NodeKind::Scalar(scalar),
+            },
         };
         match &mut section {
-            Some(Entry { value: Node { span, kind: NodeKind::Map(entries) }, .. }) => {
+            Some(Entry {
+                value:
+                    Node {
+                        span,
+                        kind: NodeKind::Map(entries),
+                    },
+                ..
+            }) => {
                 span.end = (from + content.len()) as u32;
                 entries.push(entry);
             }
@@ -69,7 +104,13 @@ pub(super) fn parse(source: &Source, file: u32, kind: Kind) -> (Node, Vec<Diagno
     }
     top.extend(section);
     limit::truncate(&mut problems);
-    (Node { span: whole, kind: NodeKind::Map(top) }, problems)
+    (
+        Node {
+            span: whole,
+            kind: NodeKind::Map(top),
+        },
+        problems,
+    )
 }
 
 /// None of these programs ends a line at a carriage return. A script may use a single one as data.
@@ -81,11 +122,22 @@ fn check_line_ends(source: &Source, file: u32, kind: Kind) -> Option<Diagnostic>
     let (at, title) = match source.first_converted_return() {
         Some(at) if source.text[at as usize..].trim().is_empty() => return None,
         Some(at) => (at, "the lines of this file end in a carriage return (CR) alone"),
-        None => (source.stray_returns().find(hides_directive)? as u32, "this line has a carriage return (CR) inside"),
+        None => (
+            source.stray_returns().find(hides_directive)? as u32,
+            "this line has a carriage return (CR) inside",
+        ),
     };
-    let problem = Diagnostic::error("BP304", Place::Span(Span { file, start: at, end: at }), title)
-        .because("the program ends a line only at a line feed, so it refuses or ignores the text behind the CR")
-        .fix("save the file with line feeds (LF)");
+    let problem = Diagnostic::error(
+        "BP304",
+        Place::Span(Span {
+            file,
+            start: at,
+            end: at,
+        }),
+        title,
+    )
+    .because("the program ends a line only at a line feed, so it refuses or ignores the text behind the CR")
+    .fix("save the file with line feeds (LF)");
     Some(problem)
 }
 
@@ -93,7 +145,10 @@ fn check_line_ends(source: &Source, file: u32, kind: Kind) -> Option<Diagnostic>
 fn check_crlf(source: &Source, file: u32, kind: Kind) -> Option<Diagnostic> {
     let end = source.text.split('\n').next()?.strip_suffix('\r')?.len() as u32;
     let (what, why) = match kind {
-        Kind::Crontab => ("crontab", "cron passes the carriage return (CR) on as part of each command's last word"),
+        Kind::Crontab => (
+            "crontab",
+            "cron passes the carriage return (CR) on as part of each command's last word",
+        ),
         _ if source.text.starts_with("#!") => (
             "script",
             "Linux takes the carriage return (CR) as part of the interpreter's name, so the script does not start",
@@ -101,9 +156,14 @@ fn check_crlf(source: &Source, file: u32, kind: Kind) -> Option<Diagnostic> {
         _ => return None,
     };
     let place = Place::Span(Span { file, start: 0, end });
-    let problem = Diagnostic::new("BP304", Level::Warning, place, format!("the lines of this {what} end in CRLF"))
-        .because(why)
-        .fix("save the file with line feeds (LF), and give it `text eol=lf` in `.gitattributes`");
+    let problem = Diagnostic::new(
+        "BP304",
+        Level::Warning,
+        place,
+        format!("the lines of this {what} end in CRLF"),
+    )
+    .because(why)
+    .fix("save the file with line feeds (LF), and give it `text eol=lf` in `.gitattributes`");
     Some(problem)
 }
 
@@ -158,5 +218,9 @@ fn split_directive(kind: Kind, content: &str) -> (&str, &str) {
 
 /// Strips an inline comment only if the program does. That of HAProxy is already gone.
 fn strip_comment(kind: Kind, value: &str) -> &str {
-    if matches!(kind, Kind::Postgres | Kind::PgHba) { quoting::unquote_postgres(value) } else { value }
+    if matches!(kind, Kind::Postgres | Kind::PgHba) {
+        quoting::unquote_postgres(value)
+    } else {
+        value
+    }
 }

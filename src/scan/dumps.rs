@@ -5,8 +5,16 @@ use crate::scan::shell::expansion::basename;
 use crate::scan::shell::{FailureHandling, PipelinePart, PipelinePartKind, Redirect, ScriptCommand, ScriptWord};
 
 /// The programs that write a copy of a database.
-const DUMP_TOOLS: [&str; 8] =
-    ["pg_dump", "pg_dumpall", "pg_basebackup", "mysqldump", "mariadb-dump", "mongodump", "redis-cli", "valkey-cli"];
+const DUMP_TOOLS: [&str; 8] = [
+    "pg_dump",
+    "pg_dumpall",
+    "pg_basebackup",
+    "mysqldump",
+    "mariadb-dump",
+    "mongodump",
+    "redis-cli",
+    "valkey-cli",
+];
 
 /// Programs that run another one.
 const WRAPPERS: [&str; 20] = [
@@ -52,7 +60,11 @@ pub(crate) fn find_program<'r>(
     if let Some(name) = known(&words[0]) {
         return Some((name, &words[1..]));
     }
-    if !WRAPPERS.contains(&first) || words.get(1).is_some_and(|word| matches!(word.text.as_str(), "-v" | "-V")) {
+    if !WRAPPERS.contains(&first)
+        || words
+            .get(1)
+            .is_some_and(|word| matches!(word.text.as_str(), "-v" | "-V"))
+    {
         return None;
     }
     let at = words.iter().position(|word| known(word).is_some())?;
@@ -78,7 +90,8 @@ pub(crate) fn output_file(redirects: &[Redirect]) -> Option<&str> {
         matches!(redirect.operator, ">" | ">>" | ">|" | "&>" | "&>>")
             && redirect.stream.is_none_or(|stream| stream == 1)
     });
-    out.map(|redirect| redirect.target.text.as_str()).find(|path| is_file(path))
+    out.map(|redirect| redirect.target.text.as_str())
+        .find(|path| is_file(path))
 }
 
 impl<'r> DumpCommand<'r> {
@@ -92,15 +105,19 @@ impl<'r> DumpCommand<'r> {
         let (tool, arguments) = find_program(run.words, &DUMP_TOOLS)?;
         let tool = if tool == "valkey-cli" { "redis-cli" } else { tool };
         let dump = Self { run, tool, arguments };
-        let shows = ["--help", "--version", "-V", "-?"].iter().any(|flag| dump.has_flag(flag, flag));
+        let shows = ["--help", "--version", "-V", "-?"]
+            .iter()
+            .any(|flag| dump.has_flag(flag, flag));
         let of_redis = tool != "redis-cli" || dump.has_flag("--rdb", "--rdb");
         let read = run.downstream.iter().map(command_words).any(|words| {
             // `docker exec -i db psql`, `sh -c "psql …"`
             find_program(words, &RESTORE_TOOLS).is_some() || words.iter().any(|word| word.script.is_some())
         });
         // Assume that it seeds a standby, unless the path mentions a backup.
-        let seeds =
-            tool == "pg_basebackup" && !dump.output_path().is_some_and(|path| path.to_lowercase().contains("backup"));
+        let seeds = tool == "pg_basebackup"
+            && !dump
+                .output_path()
+                .is_some_and(|path| path.to_lowercase().contains("backup"));
         (of_redis && !shows && !read && !seeds && dump.is_kept()).then_some(dump)
     }
 
@@ -132,7 +149,9 @@ impl<'r> DumpCommand<'r> {
                 return words.next();
             }
             let joined = word.strip_prefix(long).and_then(|rest| rest.strip_prefix('='));
-            let glued = word.strip_prefix(short).filter(|rest| !rest.is_empty() && !word.starts_with("--"));
+            let glued = word
+                .strip_prefix(short)
+                .filter(|rest| !rest.is_empty() && !word.starts_with("--"));
             if joined.or(glued).is_some() {
                 return joined.or(glued);
             }
@@ -146,7 +165,9 @@ impl<'r> DumpCommand<'r> {
             "pg_dump" | "pg_dumpall" => self.option_value("-f", "--file"),
             "pg_basebackup" => self.option_value("-D", "--pgdata"),
             "redis-cli" => self.option_value("--rdb", "--rdb"),
-            "mongodump" => self.option_value("-o", "--out").or_else(|| self.option_value("--archive", "--archive")),
+            "mongodump" => self
+                .option_value("-o", "--out")
+                .or_else(|| self.option_value("--archive", "--archive")),
             _ => self.option_value("-r", "--result-file"),
         };
         let parts = self.run.downstream.iter().map(|part| part.redirects.as_slice());
@@ -154,11 +175,19 @@ impl<'r> DumpCommand<'r> {
         let behind = || {
             // `tee file`, `openssl … -out file`
             let last = command_words(self.run.downstream.last()?);
-            let named = last.iter().position(|word| matches!(word.text.as_str(), "-out" | "-o" | "--output"));
+            let named = last
+                .iter()
+                .position(|word| matches!(word.text.as_str(), "-out" | "-o" | "--output"));
             let of_tee = last.first().filter(|word| word.text == "tee").and(last.last());
-            named.and_then(|at| last.get(at + 1)).or(of_tee).map(|word| word.text.as_str())
+            named
+                .and_then(|at| last.get(at + 1))
+                .or(of_tee)
+                .map(|word| word.text.as_str())
         };
-        option_path.filter(|path| is_file(path)).or_else(|| streams.filter_map(output_file).next()).or_else(behind)
+        option_path
+            .filter(|path| is_file(path))
+            .or_else(|| streams.filter_map(output_file).next())
+            .or_else(behind)
     }
 
     fn is_kept(&self) -> bool {
@@ -229,7 +258,9 @@ const LOCAL: [&str; 48] = [
 
 /// Whether a command is known to neither create nor upload a backup.
 pub(crate) fn is_local(run: &ScriptCommand<'_>) -> bool {
-    run.words.first().is_none_or(|word| LOCAL.contains(&basename(&word.text)))
+    run.words
+        .first()
+        .is_none_or(|word| LOCAL.contains(&basename(&word.text)))
 }
 
 /// The dumps of a script that are kept.
@@ -253,7 +284,9 @@ pub(crate) fn is_verified(runs: &[ScriptCommand<'_>], dump: &DumpCommand<'_>) ->
             find_program(run.words, &[name]).is_some() && (flags.is_empty() || flags.iter().any(|flag| has(flag)))
         });
         let tests = matches!(first.text.as_str(), "[" | "[[" | "test");
-        let measures = (["-lt", "-le", "-gt", "-ge", "<", ">"].iter().any(|operator| has(operator))
+        let measures = (["-lt", "-le", "-gt", "-ge", "<", ">"]
+            .iter()
+            .any(|operator| has(operator))
             || has("-s") && dump.run.downstream.is_empty())
             && !run.words.iter().any(|word| word.text.contains("$?"));
         let reads_end = matches!(basename(&first.text), "grep" | "zgrep")
@@ -288,14 +321,28 @@ impl<'r> Removal<'r> {
         });
         let aged = name == "find" && has(&["-mtime", "-mmin", "-ctime", "-cmin"]);
         let counted = run.downstream.iter().map(command_words).any(|words| {
-            words.first().is_some_and(|word| matches!(word.text.as_str(), "tail" | "head" | "sed" | "awk"))
+            words
+                .first()
+                .is_some_and(|word| matches!(word.text.as_str(), "tail" | "head" | "sed" | "awk"))
         });
         if !(piped || executed || name == "find" && has(&["-delete"])) || !(aged || piped && counted) {
             return None;
         }
-        let path = arguments.iter().map(|word| word.text.as_str()).find(|text| !text.starts_with('-')).unwrap_or(".");
-        let path = if name == "ls" { path.rsplit_once('/').map_or(".", |(directory, _)| directory) } else { path };
-        let removal = Self { run, by_age: aged && !counted, path };
+        let path = arguments
+            .iter()
+            .map(|word| word.text.as_str())
+            .find(|text| !text.starts_with('-'))
+            .unwrap_or(".");
+        let path = if name == "ls" {
+            path.rsplit_once('/').map_or(".", |(directory, _)| directory)
+        } else {
+            path
+        };
+        let removal = Self {
+            run,
+            by_age: aged && !counted,
+            path,
+        };
         removal.targets_backups(script, arguments, dumps).then_some(removal)
     }
 
@@ -309,8 +356,11 @@ impl<'r> Removal<'r> {
         if !names.is_empty() && names.iter().all(logs) {
             return false;
         }
-        let mentions_backup =
-            |text: &str| ["backup", "dump", ".sql", ".rdb", ".bak"].iter().any(|word| text.contains(word));
+        let mentions_backup = |text: &str| {
+            ["backup", "dump", ".sql", ".rdb", ".bak"]
+                .iter()
+                .any(|word| text.contains(word))
+        };
         let written = dumps.iter().filter_map(DumpCommand::output_path).any(|target| {
             let directory = target.rsplit_once('/').map_or(".", |(directory, _)| directory);
             directory == self.path.trim_end_matches('/')
@@ -324,5 +374,7 @@ pub(crate) fn find_removals<'r>(
     script: &Script<'_>,
     dumps: &[DumpCommand<'r>],
 ) -> Vec<Removal<'r>> {
-    runs.iter().filter_map(|run| Removal::from_run(*run, script, dumps)).collect()
+    runs.iter()
+        .filter_map(|run| Removal::from_run(*run, script, dumps))
+        .collect()
 }

@@ -19,22 +19,34 @@ fn identity(object: Object<'_>) -> [&str; 3] {
 
 impl<'a> DuplicateIndex<'a> {
     pub(crate) fn from_files(files: &'a FileSet) -> Self {
-        let mut twins = Self { by_name: BTreeMap::new(), by_start: BTreeMap::new() };
+        let mut twins = Self {
+            by_name: BTreeMap::new(),
+            by_start: BTreeMap::new(),
+        };
         for object in all_objects(files).filter(|object| !object.name().is_empty()) {
             twins.by_name.entry(identity(object)).or_default().push(object);
-            twins.by_start.insert((object.node.span.file, object.node.span.start), object);
+            twins
+                .by_start
+                .insert((object.node.span.file, object.node.span.start), object);
         }
         twins
     }
 
     /// The object around a place.
     pub(crate) fn object_at(&self, at: Span) -> Option<Object<'a>> {
-        let before = self.by_start.range((at.file, 0)..=(at.file, at.start)).next_back().map(|(_, own)| *own);
+        let before = self
+            .by_start
+            .range((at.file, 0)..=(at.file, at.start))
+            .next_back()
+            .map(|(_, own)| *own);
         before.filter(|own| at.start < own.node.span.end)
     }
 
     /// Whether the object around a place has another definition, and no Kustomization says which one is in use.
     pub(crate) fn has_competing_definition(&self, at: Span, places: &Places) -> bool {
-        !places.is_built(at.file) && self.object_at(at).is_some_and(|own| self.by_name[&identity(own)].len() > 1)
+        !places.is_built(at.file)
+            && self
+                .object_at(at)
+                .is_some_and(|own| self.by_name[&identity(own)].len() > 1)
     }
 }

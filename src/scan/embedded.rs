@@ -13,7 +13,10 @@ pub(super) struct EmbeddedFile {
 
 impl EmbeddedFile {
     fn relocate(mut self, to: &impl Fn(&mut Span)) -> Self {
-        self.file.documents.iter_mut().for_each(|document| map_spans(document, to));
+        self.file
+            .documents
+            .iter_mut()
+            .for_each(|document| map_spans(document, to));
         for problem in &mut self.misread {
             if let Place::Span(span) = &mut problem.primary.place {
                 to(span);
@@ -27,10 +30,14 @@ impl EmbeddedFile {
 pub(super) fn embedded_files(source: &Source, index: u32, object: &Node) -> Vec<EmbeddedFile> {
     let entries = |key: &str| object.get(key).and_then(Node::map).unwrap_or_default().iter();
     match object.get("kind").and_then(Node::scalar).map(|kind| &*kind.text) {
-        Some("ConfigMap") => entries("data").filter_map(|entry| parse_plain_entry(source, index, entry)).collect(),
+        Some("ConfigMap") => entries("data")
+            .filter_map(|entry| parse_plain_entry(source, index, entry))
+            .collect(),
         Some("Secret") => {
             let plain = entries("stringData").filter_map(|entry| parse_plain_entry(source, index, entry));
-            plain.chain(entries("data").filter_map(|entry| parse_base64_entry(index, entry))).collect()
+            plain
+                .chain(entries("data").filter_map(|entry| parse_base64_entry(index, entry)))
+                .collect()
         }
         _ => Vec::new(),
     }
@@ -75,17 +82,27 @@ fn parse_embedded(name: &str, text: String, index: u32) -> Option<EmbeddedFile> 
         }
         recognise::FileSyntax::Yaml => {
             let (documents, _) = yaml::parse_foreign(&inside, index);
-            (documents.first().and_then(recognise::kind_from_tree)?, documents, Vec::new())
+            (
+                documents.first().and_then(recognise::kind_from_tree)?,
+                documents,
+                Vec::new(),
+            )
         }
         recognise::FileSyntax::Unknown => return None,
     };
     // Objects inside a ConfigMap are data for a controller and are not applied directly.
-    (kind != Kind::Kubernetes).then_some(EmbeddedFile { file: File { index, kind, documents }, misread })
+    (kind != Kind::Kubernetes).then_some(EmbeddedFile {
+        file: File { index, kind, documents },
+        misread,
+    })
 }
 
 /// Returns `None` for invalid Base64 or UTF-8.
 pub(crate) fn decode_base64(text: &str) -> Option<String> {
-    let mut symbols: Vec<u8> = text.bytes().filter(|c| !c.is_ascii_whitespace() && *c != b'=').collect();
+    let mut symbols: Vec<u8> = text
+        .bytes()
+        .filter(|c| !c.is_ascii_whitespace() && *c != b'=')
+        .collect();
     // Hand-written values may be unpadded or cut short, so fill the last group with zero bits.
     let length = symbols.len() * 3 / 4;
     symbols.resize(symbols.len().next_multiple_of(4), b'A');
@@ -100,7 +117,11 @@ fn literal_block<'a>(source: &'a Source, span: Span, value: &str) -> Option<(u32
     let text = source.text.as_str();
     let from = span.start as usize;
     let rest = text.get(from..)?;
-    let begin = if rest.starts_with('|') { from + rest.find('\n')? + 1 } else { text.get(..from)?.rfind('\n')? + 1 };
+    let begin = if rest.starts_with('|') {
+        from + rest.find('\n')? + 1
+    } else {
+        text.get(..from)?.rfind('\n')? + 1
+    };
     let lines = value.lines().count();
     let length: usize = text.get(begin..)?.split_inclusive('\n').take(lines).map(str::len).sum();
     let raw = text.get(begin..begin + length)?;
@@ -113,12 +134,18 @@ pub(crate) fn parse_inline_yaml(sources: &[Source], scalar: &Node) -> Vec<Node> 
     let whole = scalar.span;
     let text = scalar.scalar().map_or("", |scalar| &scalar.text);
     let parse = |text: &str| yaml::parse_foreign(&Source::new("inline", text), whole.file);
-    let block = sources.get(whole.file as usize).and_then(|source| literal_block(source, whole, text));
+    let block = sources
+        .get(whole.file as usize)
+        .and_then(|source| literal_block(source, whole, text));
     // An indented `---` separates no documents.
     let block = block.filter(|_| !text.lines().any(|line| line.starts_with("---")));
     let (mut documents, problems) = parse(block.map_or(text, |(_, raw)| raw));
     let moved = |span: &mut Span| {
-        *span = block.map_or(whole, |(start, _)| Span { start: span.start + start, end: span.end + start, ..whole });
+        *span = block.map_or(whole, |(start, _)| Span {
+            start: span.start + start,
+            end: span.end + start,
+            ..whole
+        });
     };
     documents.iter_mut().for_each(|document| map_spans(document, &moved));
     if problems.is_empty() { documents } else { Vec::new() }
@@ -152,7 +179,11 @@ mod tests {
         let span = redis.get("appendonly").unwrap().span;
         assert_eq!(&text[span.start as usize..span.end as usize], "no");
         let patroni = files.of(Kind::Patroni).next().unwrap();
-        let span = patroni.get("postgresql").and_then(|node| node.get("listen")).unwrap().span;
+        let span = patroni
+            .get("postgresql")
+            .and_then(|node| node.get("listen"))
+            .unwrap()
+            .span;
         assert_eq!(&text[span.start as usize..span.end as usize], "all");
         assert_eq!(files.files.len(), 3);
     }

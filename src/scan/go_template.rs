@@ -16,16 +16,28 @@ type TemplateResult<'a, T = ()> = Result<T, TemplateFault<'a>>;
 
 /// Parses a template that may use these variables and these functions, whose names are separated by spaces.
 pub(crate) fn parse_template<'a>(text: &'a str, variables: &[&'a str], functions: &'a str) -> TemplateResult<'a> {
-    let mut parser = TemplateParser { rest: text, variables: variables.to_vec(), functions, blocks: Vec::new() };
+    let mut parser = TemplateParser {
+        rest: text,
+        variables: variables.to_vec(),
+        functions,
+        blocks: Vec::new(),
+    };
     while let Some((_, action)) = parser.rest.split_once("{{") {
-        parser.rest = action.strip_prefix('-').and_then(|rest| rest.strip_prefix(SPACE)).unwrap_or(action);
+        parser.rest = action
+            .strip_prefix('-')
+            .and_then(|rest| rest.strip_prefix(SPACE))
+            .unwrap_or(action);
         parser.parse_action()?;
     }
     require(parser.blocks.is_empty(), "`{{ end }}` is missing")
 }
 
 const fn require<'a>(holds: bool, problem: &'static str) -> TemplateResult<'a> {
-    if holds { Ok(()) } else { Err(TemplateFault::Syntax(problem)) }
+    if holds {
+        Ok(())
+    } else {
+        Err(TemplateFault::Syntax(problem))
+    }
 }
 
 struct TemplateBlock<'a> {
@@ -75,12 +87,18 @@ impl<'a> TemplateParser<'a> {
         let outer_variables = self.variables.len();
         match self.take_name(0) {
             keyword @ ("if" | "range" | "with") => {
-                self.blocks.push(TemplateBlock { keyword, outer_variables });
+                self.blocks.push(TemplateBlock {
+                    keyword,
+                    outer_variables,
+                });
                 self.parse_pipeline(keyword == "range", 0)?;
             }
             "else" => self.parse_else()?,
             "end" => {
-                let block = self.blocks.pop().ok_or(TemplateFault::Syntax("`end` closes no block"))?;
+                let block = self
+                    .blocks
+                    .pop()
+                    .ok_or(TemplateFault::Syntax("`end` closes no block"))?;
                 self.variables.truncate(block.outer_variables);
             }
             "break" | "continue" => {
@@ -88,15 +106,24 @@ impl<'a> TemplateParser<'a> {
                 require(is_in_loop, "`break` and `continue` need a `range`")?;
             }
             keyword @ ("block" | "define" | "template") => {
-                require(keyword != "define" || self.blocks.is_empty(), "`define` is inside a block")?;
-                require(self.skip_space() && self.rest.starts_with(['"', '`']), "a name in quotes is missing")?;
+                require(
+                    keyword != "define" || self.blocks.is_empty(),
+                    "`define` is inside a block",
+                )?;
+                require(
+                    self.skip_space() && self.rest.starts_with(['"', '`']),
+                    "a name in quotes is missing",
+                )?;
                 self.parse_operand(0)?;
                 self.skip_space();
                 if keyword == "block" || keyword == "template" && !self.rest.starts_with("}}") {
                     self.parse_pipeline(false, 0)?;
                 }
                 if keyword != "template" {
-                    self.blocks.push(TemplateBlock { keyword: "define", outer_variables });
+                    self.blocks.push(TemplateBlock {
+                        keyword: "define",
+                        outer_variables,
+                    });
                 }
             }
             _ => {
@@ -112,13 +139,19 @@ impl<'a> TemplateParser<'a> {
     fn parse_else(&mut self) -> TemplateResult<'a> {
         self.skip_space();
         let chained = self.take_name(0);
-        let block = self.blocks.last_mut().filter(|block| matches!(block.keyword, "if" | "range" | "with"));
+        let block = self
+            .blocks
+            .last_mut()
+            .filter(|block| matches!(block.keyword, "if" | "range" | "with"));
         let block = block.ok_or(TemplateFault::Syntax("`else` belongs to no `if`, `range` or `with`"))?;
         if chained.is_empty() {
             block.keyword = "else";
             return Ok(());
         }
-        require(chained == block.keyword && chained != "range", "the word after `else` does not fit its block")?;
+        require(
+            chained == block.keyword && chained != "range",
+            "the word after `else` does not fit its block",
+        )?;
         self.parse_pipeline(false, 0)
     }
 
@@ -157,10 +190,16 @@ impl<'a> TemplateParser<'a> {
         while !self.is_at_end() {
             let is_constant = self.parse_operand(depth)?;
             require(!(follows_pipe && is_constant), "a function must follow `|`")?;
-            require(!self.rest.starts_with('-'), "a name cannot have `-`; `index` reads such a label")?;
+            require(
+                !self.rest.starts_with('-'),
+                "a name cannot have `-`; `index` reads such a label",
+            )?;
             let has_space = self.skip_space();
             follows_pipe = self.eat("|");
-            require(has_space || follows_pipe || self.is_at_end(), "an unexpected character follows a value")?;
+            require(
+                has_space || follows_pipe || self.is_at_end(),
+                "an unexpected character follows a value",
+            )?;
             self.skip_space();
         }
         Ok(())
@@ -187,7 +226,11 @@ impl<'a> TemplateParser<'a> {
             }
             Some(first) if starts_name(first) => match self.take_name(0) {
                 "true" | "false" | "nil" => return Ok(true),
-                name if self.functions.split(' ').chain(BUILT_IN.split(' ')).any(|known| known == name) => {}
+                name if self
+                    .functions
+                    .split(' ')
+                    .chain(BUILT_IN.split(' '))
+                    .any(|known| known == name) => {}
                 name => return Err(TemplateFault::Function(name)),
             },
             _ if starts_field(self.rest) => {}
@@ -201,15 +244,25 @@ impl<'a> TemplateParser<'a> {
 
     /// Also takes a lone dot.
     fn parse_number(&mut self) -> TemplateResult<'a> {
-        let rest = self.rest.trim_start_matches(|c: char| c.is_ascii_alphanumeric() || "+-._".contains(c));
-        let word = self.rest[..self.rest.len() - rest.len()].replace('_', "").to_ascii_lowercase();
+        let rest = self
+            .rest
+            .trim_start_matches(|c: char| c.is_ascii_alphanumeric() || "+-._".contains(c));
+        let word = self.rest[..self.rest.len() - rest.len()]
+            .replace('_', "")
+            .to_ascii_lowercase();
         self.rest = rest;
         let digits = word.strip_prefix(['+', '-']).unwrap_or(&word);
-        let has_base =
-            |(prefix, radix)| digits.strip_prefix(prefix).is_some_and(|n| u64::from_str_radix(n, radix).is_ok());
+        let has_base = |(prefix, radix)| {
+            digits
+                .strip_prefix(prefix)
+                .is_some_and(|n| u64::from_str_radix(n, radix).is_ok())
+        };
         let is_number = word.trim_end_matches('i').parse().is_ok_and(f64::is_finite)
             || [("0x", 16), ("0o", 8), ("0b", 2)].into_iter().any(has_base);
-        require(word == "." || is_number, "a value is expected, and templates have no operators or units")
+        require(
+            word == "." || is_number,
+            "a value is expected, and templates have no operators or units",
+        )
     }
 
     fn parse_quoted(&mut self, quote: char) -> TemplateResult<'a> {
@@ -228,7 +281,10 @@ impl<'a> TemplateParser<'a> {
                         Some(c) if c == quote || "abfnrtv\\".contains(c) => (0, 16),
                         _ => return Err(TemplateFault::Syntax("a backslash in quotes must be doubled")),
                     };
-                    require(chars.by_ref().take(digits).all(|c| c.is_digit(radix)), "an escape lacks digits")?;
+                    require(
+                        chars.by_ref().take(digits).all(|c| c.is_digit(radix)),
+                        "an escape lacks digits",
+                    )?;
                 }
                 Some(_) => {}
             }

@@ -18,8 +18,14 @@ pub(super) fn parse_patroni_template(source: &Source, index: u32) -> Option<Node
 
 /// The first word of a statement that has a line to itself: `if`.
 fn statement_keyword(line: &str) -> Option<&str> {
-    let inside = line.trim().strip_prefix("{%")?.strip_suffix("%}").filter(|inside| !inside.contains("%}"))?;
-    inside.split(|c: char| !c.is_ascii_alphabetic()).find(|word| !word.is_empty())
+    let inside = line
+        .trim()
+        .strip_prefix("{%")?
+        .strip_suffix("%}")
+        .filter(|inside| !inside.contains("%}"))?;
+    inside
+        .split(|c: char| !c.is_ascii_alphabetic())
+        .find(|word| !word.is_empty())
 }
 
 /// Whether conditions decide which lines a template has.
@@ -53,13 +59,19 @@ fn first_branches(written: &str) -> Option<String> {
 /// Masks template tags to get valid YAML of the same length. An expression becomes one word; a loop body appears once.
 fn mask_tags(line: &str) -> Option<String> {
     let first = ["{{", "{%"].iter().filter_map(|mark| line.find(mark)).min();
-    let Some(start) = first.filter(|_| !line.trim_start().starts_with('#')) else { return Some(line.to_owned()) };
+    let Some(start) = first.filter(|_| !line.trim_start().starts_with('#')) else {
+        return Some(line.to_owned());
+    };
     let end = ["}}", "%}"].iter().filter_map(|mark| line.rfind(mark)).max()? + 2;
     let before = line.get(..start)?;
     let open = line.get(start..end)?;
     let behind = line.get(end..)?;
     let filler = if before.trim().is_empty() {
-        let word = open.strip_prefix("{%")?.trim_start_matches(['-', '+']).split_whitespace().next()?;
+        let word = open
+            .strip_prefix("{%")?
+            .trim_start_matches(['-', '+'])
+            .split_whitespace()
+            .next()?;
         (matches!(word, "for" | "endfor" | "set") && !open.contains("{{")).then_some(" ")?
     } else {
         "$"
@@ -79,6 +91,8 @@ fn unmask_values(node: &mut Node, masked: &str, written: &str) {
             }
         }
         NodeKind::List(items) => items.iter_mut().for_each(|item| unmask_values(item, masked, written)),
-        NodeKind::Map(entries) => entries.iter_mut().for_each(|entry| unmask_values(&mut entry.value, masked, written)),
+        NodeKind::Map(entries) => entries
+            .iter_mut()
+            .for_each(|entry| unmask_values(&mut entry.value, masked, written)),
     }
 }

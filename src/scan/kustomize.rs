@@ -23,11 +23,16 @@ impl<'a> Kustomize<'a> {
             own.entry(object.node.span.file).or_default().push(object);
         }
         let named = files.sources.iter().zip(0u32..);
-        let names = files
-            .shared
-            .paths
-            .get_or_init(|| named.map(|(source, index)| (normalize_path(&source.name), index)).collect());
-        Self { file_set: files, names, kustomizations: own }
+        let names = files.shared.paths.get_or_init(|| {
+            named
+                .map(|(source, index)| (normalize_path(&source.name), index))
+                .collect()
+        });
+        Self {
+            file_set: files,
+            names,
+            kustomizations: own,
+        }
     }
 
     /// The Kustomizations whose effect cannot be matched by name: they have transformers, or they rename objects that
@@ -55,7 +60,11 @@ impl<'a> Kustomize<'a> {
     }
 
     fn resolve_path(&self, object: Object<'_>, path: &str) -> String {
-        let name = self.file_set.sources.get(object.node.span.file as usize).map_or("", |source| &source.name);
+        let name = self
+            .file_set
+            .sources
+            .get(object.node.span.file as usize)
+            .map_or("", |source| &source.name);
         let directory = name.rsplit_once('/').map_or("", |(directory, _)| directory);
         normalize_path(&if directory.is_empty() && !name.starts_with('/') {
             path.to_owned()
@@ -71,20 +80,32 @@ impl<'a> Kustomize<'a> {
         let mut waiting = vec![object];
         while let Some(object) = waiting.pop() {
             let keys = ["resources", "bases", "components"];
-            for path in keys.into_iter().flat_map(|key| list_at(object.node, &[key])).filter_map(|node| node.scalar()) {
+            for path in keys
+                .into_iter()
+                .flat_map(|key| list_at(object.node, &[key]))
+                .filter_map(|node| node.scalar())
+            {
                 let name = self.resolve_path(object, &path.text);
                 let inside = format!("{name}/");
                 let own = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
-                let own = own.into_iter().find_map(|file| self.names.get(&format!("{inside}{file}")));
+                let own = own
+                    .into_iter()
+                    .find_map(|file| self.names.get(&format!("{inside}{file}")));
                 let found: Vec<u32> = match self.names.get(&name).or(own) {
                     Some(file) => vec![*file],
                     None => {
-                        let below =
-                            self.names.range(inside.clone()..).take_while(|(file, _)| file.starts_with(&inside));
+                        let below = self
+                            .names
+                            .range(inside.clone()..)
+                            .take_while(|(file, _)| file.starts_with(&inside));
                         below.map(|(_, index)| *index).collect()
                     }
                 };
-                for index in found.into_iter().filter(|index| reached.insert(*index)).collect::<Vec<_>>() {
+                for index in found
+                    .into_iter()
+                    .filter(|index| reached.insert(*index))
+                    .collect::<Vec<_>>()
+                {
                     waiting.extend(self.kustomizations.get(&index).into_iter().flatten());
                 }
             }
@@ -103,13 +124,22 @@ impl<'a> Kustomize<'a> {
                 (*index, reached.chain(of_patches).chain([*index]).collect())
             })
             .collect();
-        let led: BTreeSet<u32> =
-            all.iter().flat_map(|(own, files)| files.iter().copied().filter(move |file| file != own)).collect();
-        all.into_iter().filter(|(own, _)| !led.contains(own)).map(|(_, files)| files).collect()
+        let led: BTreeSet<u32> = all
+            .iter()
+            .flat_map(|(own, files)| files.iter().copied().filter(move |file| file != own))
+            .collect();
+        all.into_iter()
+            .filter(|(own, _)| !led.contains(own))
+            .map(|(_, files)| files)
+            .collect()
     }
 
     pub(crate) fn all_patch_files(&self) -> BTreeSet<u32> {
-        self.kustomizations.values().flatten().flat_map(|object| self.patch_files(*object)).collect()
+        self.kustomizations
+            .values()
+            .flatten()
+            .flat_map(|object| self.patch_files(*object))
+            .collect()
     }
 
     /// The files of workloads that get labels and the selectors for them from a Kustomization.
@@ -118,7 +148,12 @@ impl<'a> Kustomize<'a> {
             let with = |labels| text_at(labels, &["includeSelectors"]) == Some("true");
             object.node.get("commonLabels").is_some() || list_at(object.node, &["labels"]).any(with)
         };
-        self.kustomizations.values().flatten().filter(selects).flat_map(|object| self.included_files(*object)).collect()
+        self.kustomizations
+            .values()
+            .flatten()
+            .filter(selects)
+            .flat_map(|object| self.included_files(*object))
+            .collect()
     }
 
     /// The files of the builds whose objects do not show what belongs together: the build has labels from a
@@ -127,10 +162,16 @@ impl<'a> Kustomize<'a> {
         let mut namespaces: BTreeMap<u32, BTreeSet<&str>> = BTreeMap::new();
         let is_matched = |object: &Object<'_>| {
             object.template().is_some()
-                || matches!(object.kind(), "Ingress" | "NetworkPolicy" | "PodDisruptionBudget" | "Service")
+                || matches!(
+                    object.kind(),
+                    "Ingress" | "NetworkPolicy" | "PodDisruptionBudget" | "Service"
+                )
         };
         for object in all_objects(self.file_set).filter(is_matched) {
-            namespaces.entry(object.node.span.file).or_default().insert(object.namespace());
+            namespaces
+                .entry(object.node.span.file)
+                .or_default()
+                .insert(object.namespace());
         }
         let has_several = namespaces.values().flatten().collect::<BTreeSet<_>>().len() > 1;
         let is_mixed = |object: Object<'a>| {
@@ -147,9 +188,13 @@ impl<'a> Kustomize<'a> {
         let rewrites = |object: &Object<'a>| {
             let has = |key| object.node.get(key).is_some();
             let relabels = |entry: &str| {
-                let file = self.resolve_file(*object, entry).and_then(|file| self.file_set.sources.get(file as usize));
+                let file = self
+                    .resolve_file(*object, entry)
+                    .and_then(|file| self.file_set.sources.get(file as usize));
                 let text = file.map_or(entry, |source| &source.text);
-                ["LabelTransformer", "NamespaceTransformer"].iter().any(|kind| text.contains(kind))
+                ["LabelTransformer", "NamespaceTransformer"]
+                    .iter()
+                    .any(|kind| text.contains(kind))
             };
             list_at(object.node, &["transformers"]).any(|entry| text_at(entry, &[]).is_some_and(relabels))
                 || has("commonLabels") && object.kind() == "Component"
@@ -164,7 +209,12 @@ impl<'a> Kustomize<'a> {
             components.extend((object.kind() == "Component").then_some(object.node.span.file));
         }
         // A Component changes the objects of the builds that include it.
-        files.extend(self.root_builds().into_iter().filter(|build| !build.is_disjoint(&components)).flatten());
+        files.extend(
+            self.root_builds()
+                .into_iter()
+                .filter(|build| !build.is_disjoint(&components))
+                .flatten(),
+        );
         files
     }
 
@@ -172,23 +222,41 @@ impl<'a> Kustomize<'a> {
     pub(crate) fn with_remotes(&self) -> BTreeSet<u32> {
         let is_remote = |path: &str| path.contains("://") || path.starts_with("github.com/");
         let has_one = |object: &&Object<'a>| {
-            let mut paths = ["resources", "bases"].into_iter().flat_map(|key| list_at(object.node, &[key]));
+            let mut paths = ["resources", "bases"]
+                .into_iter()
+                .flat_map(|key| list_at(object.node, &[key]));
             paths.any(|path| text_at(path, &[]).is_some_and(is_remote))
         };
-        self.kustomizations.values().flatten().filter(has_one).flat_map(|object| self.included_files(*object)).collect()
+        self.kustomizations
+            .values()
+            .flatten()
+            .filter(has_one)
+            .flat_map(|object| self.included_files(*object))
+            .collect()
     }
 
     /// The files of each Kustomization that sets a namespace or labels.
     pub(crate) fn scoped_files(&self) -> Vec<BTreeSet<u32>> {
         let sets = |object: &&Object<'a>| {
-            ["commonLabels", "labels", "namespace"].iter().any(|key| object.node.get(key).is_some())
+            ["commonLabels", "labels", "namespace"]
+                .iter()
+                .any(|key| object.node.get(key).is_some())
         };
-        self.kustomizations.values().flatten().filter(sets).map(|object| self.included_files(*object)).collect()
+        self.kustomizations
+            .values()
+            .flatten()
+            .filter(sets)
+            .map(|object| self.included_files(*object))
+            .collect()
     }
 
     /// The files of each Kustomization that puts its objects into one namespace.
     pub(crate) fn namespaced_files(&self) -> Vec<BTreeSet<u32>> {
-        let lists = self.kustomizations.values().flatten().filter(|object| object.node.get("namespace").is_some());
+        let lists = self
+            .kustomizations
+            .values()
+            .flatten()
+            .filter(|object| object.node.get("namespace").is_some());
         lists.map(|object| self.included_files(*object)).collect()
     }
 
@@ -197,21 +265,34 @@ impl<'a> Kustomize<'a> {
             // Kustomize 1 took the names alone.
             .filter_map(|patch| text_at(patch, &["path"]).or_else(|| Some(&*patch.scalar()?.text)));
         let merged = list_at(object.node, &["patchesStrategicMerge"]).filter_map(|patch| Some(&*patch.scalar()?.text));
-        named.chain(merged).filter_map(|path| self.resolve_file(object, path)).collect()
+        named
+            .chain(merged)
+            .filter_map(|path| self.resolve_file(object, path))
+            .collect()
     }
 }
 
 /// The directories that Flux and Argo CD apply, from the root of their repository. One with a wildcard ends before it.
 pub(super) fn applied_paths(files: &FileSet) -> Vec<&str> {
-    let specs = ["Kustomization", "Application", "ApplicationSet"].into_iter().flat_map(|kind| files.objects(kind));
-    let specs =
-        specs.flat_map(|node| [node_at(node, &["spec"]), node_at(node, &["spec", "template", "spec"])]).flatten();
+    let specs = ["Kustomization", "Application", "ApplicationSet"]
+        .into_iter()
+        .flat_map(|kind| files.objects(kind));
+    let specs = specs
+        .flat_map(|node| [node_at(node, &["spec"]), node_at(node, &["spec", "template", "spec"])])
+        .flatten();
     let holders = specs.flat_map(|spec| {
         let generated = list_at(spec, &["generators"]).flat_map(|own| list_at(own, &["git", "directories"]));
-        [Some(spec), spec.get("source")].into_iter().flatten().chain(list_at(spec, &["sources"])).chain(generated)
+        [Some(spec), spec.get("source")]
+            .into_iter()
+            .flatten()
+            .chain(list_at(spec, &["sources"]))
+            .chain(generated)
     });
     let paths = holders.filter_map(|holder| text_at(holder, &["path"])?.split(['*', '{']).next());
-    paths.map(|path| path.trim_matches(['.', '/'])).filter(|path| !path.is_empty()).collect()
+    paths
+        .map(|path| path.trim_matches(['.', '/']))
+        .filter(|path| !path.is_empty())
+        .collect()
 }
 
 /// Whether an object is read by kustomize. Flux has a Kustomization, too, which names directories of a repository.
@@ -239,5 +320,7 @@ pub(super) fn normalize_path(path: &str) -> String {
 /// The labels that a Kustomization adds with an option such as `includeSelectors`. `commonLabels` implies all options.
 pub(crate) fn label_maps<'a>(list: Object<'a>, option: &'static str) -> impl Iterator<Item = &'a Node> {
     let entries = list_at(list.node, &["labels"]).filter(move |entry| text_at(entry, &[option]) == Some("true"));
-    entries.filter_map(|entry| entry.get("pairs")).chain(list.node.get("commonLabels"))
+    entries
+        .filter_map(|entry| entry.get("pairs"))
+        .chain(list.node.get("commonLabels"))
 }

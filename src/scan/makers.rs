@@ -43,10 +43,15 @@ pub(crate) struct Makers<'a>(BTreeMap<String, Object<'a>>);
 impl<'a> Makers<'a> {
     pub(crate) fn from_files(files: &'a FileSet, stores: &[DataStore<'_>]) -> Self {
         // The model of a store lists its pods and Services exactly.
-        let modelled: BTreeSet<_> =
-            stores.iter().filter_map(|store| Some(std::ptr::from_ref(store.object?.node))).collect();
+        let modelled: BTreeSet<_> = stores
+            .iter()
+            .filter_map(|store| Some(std::ptr::from_ref(store.object?.node)))
+            .collect();
         let is_whole = |object: &Object<'_>| {
-            let mut containers = object.template().into_iter().flat_map(|pod| list_at(pod, &["spec", "containers"]));
+            let mut containers = object
+                .template()
+                .into_iter()
+                .flat_map(|pod| list_at(pod, &["spec", "containers"]));
             containers.any(|own| own.get("image").is_some())
         };
         let shown: BTreeSet<&str> = all_objects(files).filter(is_whole).map(Object::name).collect();
@@ -108,7 +113,9 @@ fn created_names(object: Object<'_>) -> Vec<&str> {
 
 /// The names of the manifests in a ConfigMap that ask for pods. A job may apply them while it runs.
 fn embedded_names(holder: Object<'_>) -> impl Iterator<Item = String> {
-    let texts = string_map(holder.node.get("data")).into_values().filter(|text| text.contains("apiVersion:"));
+    let texts = string_map(holder.node.get("data"))
+        .into_values()
+        .filter(|text| text.contains("apiVersion:"));
     texts
         .flat_map(|text| yaml::parse_foreign(&Source::new("manifest", text), 0).0)
         .filter(|manifest| manifest.get("spec").is_some_and(|spec| has_creating_key(spec, 3)))

@@ -30,7 +30,10 @@ pub(crate) mod patches;
 pub(crate) mod placeholders;
 pub(crate) mod places;
 pub(crate) mod prometheus;
-#[cfg_attr(not(feature = "promql"), allow(dead_code, reason = "without the parser no expression is read"))]
+#[cfg_attr(
+    not(feature = "promql"),
+    allow(dead_code, reason = "without the parser no expression is read")
+)]
 pub(crate) mod promql;
 mod quoting;
 mod recognise;
@@ -119,7 +122,10 @@ impl FileSet {
     pub(crate) fn read_part(mut sources: Arc<Vec<Source>>, picks: impl Fn(usize) -> bool) -> Self {
         let mut picked: Vec<usize> = (0..sources.len()).filter(|at| picks(*at)).collect();
         let outputs = terraform::TerraformOutputs::take(&mut sources, &mut picked);
-        let read: Vec<ParsedSource> = picked.into_par_iter().map(|at| parse_source(&sources[at], at as u32)).collect();
+        let read: Vec<ParsedSource> = picked
+            .into_par_iter()
+            .map(|at| parse_source(&sources[at], at as u32))
+            .collect();
         let mut files = Vec::new();
         let mut problems = Vec::new();
         let mut unknown = Vec::new();
@@ -138,27 +144,63 @@ impl FileSet {
         }
         problems.extend_from_slice(&outputs.problems);
         let shared = Arc::new(search::SourceCache::with_terraform(outputs));
-        let place = |problem: &Diagnostic| if let Place::Span(at) = problem.primary.place { Some(at) } else { None };
+        let place = |problem: &Diagnostic| {
+            if let Place::Span(at) = problem.primary.place {
+                Some(at)
+            } else {
+                None
+            }
+        };
         let places: BTreeSet<_> = problems.iter().filter_map(place).collect();
         shared.problems.get_or_init(|| places.into_iter().collect());
-        Self { problems, unknown, untyped, misread, syntax_kinds, shared, ..Self::from_parsed(sources, files) }
+        Self {
+            problems,
+            unknown,
+            untyped,
+            misread,
+            syntax_kinds,
+            shared,
+            ..Self::from_parsed(sources, files)
+        }
     }
 
     /// Returns the set without some sources and with others appended. The remaining ones keep their indices.
     pub(crate) fn with_replaced<'a>(&self, removed: &BTreeSet<u32>, added: impl Iterator<Item = &'a Source>) -> Self {
         let kept = self.sources.iter().zip(0..).map(|(source, index)| {
-            if removed.contains(&index) { Source::new(&source.name, "") } else { source.clone() }
+            if removed.contains(&index) {
+                Source::new(&source.name, "")
+            } else {
+                source.clone()
+            }
         });
-        let new = Self::read_part(Arc::new(kept.chain(added.cloned()).collect()), |at| at >= self.sources.len());
-        let files = self.files.iter().filter(|file| !removed.contains(&file.index)).cloned().chain(new.files);
-        Self { shared: new.shared, ..Self::from_parsed(new.sources, files.collect()) }
+        let new = Self::read_part(Arc::new(kept.chain(added.cloned()).collect()), |at| {
+            at >= self.sources.len()
+        });
+        let files = self
+            .files
+            .iter()
+            .filter(|file| !removed.contains(&file.index))
+            .cloned()
+            .chain(new.files);
+        Self {
+            shared: new.shared,
+            ..Self::from_parsed(new.sources, files.collect())
+        }
     }
 
     /// Adds objects of Kubernetes that were already parsed from the sources.
     pub(crate) fn with_objects(mut self, objects: impl Iterator<Item = Node>) -> Self {
-        let to_file = |tree: Node| File { index: tree.span.file, kind: Kind::Kubernetes, documents: vec![tree] };
+        let to_file = |tree: Node| File {
+            index: tree.span.file,
+            kind: Kind::Kubernetes,
+            documents: vec![tree],
+        };
         self.files.extend(objects.map(to_file).map(Arc::new));
-        Self { problems: self.problems, shared: self.shared, ..Self::from_parsed(self.sources, self.files) }
+        Self {
+            problems: self.problems,
+            shared: self.shared,
+            ..Self::from_parsed(self.sources, self.files)
+        }
     }
 
     /// Returns the set unchanged: no finding depends on the paths that the user named.
@@ -176,10 +218,23 @@ impl FileSet {
 
     /// The texts of those pipelines, and of the scripts among the sources.
     pub(crate) fn deploying_texts(&self) -> Vec<&str> {
-        const ENDS: [&str; 6] = [".sh", "Jenkinsfile", "Makefile", "buildspec.yml", "cloudbuild.yaml", "pipelines.yml"];
-        let scripts = self.search("scripts that deploy", |source| ENDS.iter().any(|end| source.name.ends_with(end)));
+        const ENDS: [&str; 6] = [
+            ".sh",
+            "Jenkinsfile",
+            "Makefile",
+            "buildspec.yml",
+            "cloudbuild.yaml",
+            "pipelines.yml",
+        ];
+        let scripts = self.search("scripts that deploy", |source| {
+            ENDS.iter().any(|end| source.name.ends_with(end))
+        });
         let pipelines = self.shared.pipelines.get().into_iter().flatten();
-        scripts.into_iter().map(|(source, _)| &*source.text).chain(pipelines.map(String::as_str)).collect()
+        scripts
+            .into_iter()
+            .map(|(source, _)| &*source.text)
+            .chain(pipelines.map(String::as_str))
+            .collect()
     }
 
     /// The states and plans of Terraform. They belong to every cluster.
@@ -189,7 +244,10 @@ impl FileSet {
 
     /// Builds a set from parsed files that contain every object of their cluster.
     pub(crate) fn complete_cluster(files: Vec<Arc<File>>) -> Self {
-        Self { complete: true, ..Self::from_parsed(Arc::default(), files) }
+        Self {
+            complete: true,
+            ..Self::from_parsed(Arc::default(), files)
+        }
     }
 
     /// Whether the set contains every object of its cluster. Never assumed for hand-written files.
@@ -199,24 +257,38 @@ impl FileSet {
 
     fn from_parsed(sources: Arc<Vec<Source>>, files: Vec<Arc<File>>) -> Self {
         let mut objects: BTreeMap<String, Vec<(usize, usize)>> = BTreeMap::new();
-        for (at, file) in files.iter().enumerate().filter(|(_, file)| file.kind == Kind::Kubernetes) {
+        for (at, file) in files
+            .iter()
+            .enumerate()
+            .filter(|(_, file)| file.kind == Kind::Kubernetes)
+        {
             for (document, node) in file.documents.iter().enumerate() {
                 let kind = node.get("kind").and_then(Node::scalar).map_or("", |kind| &kind.text);
                 objects.entry(kind.to_owned()).or_default().push((at, document));
             }
         }
-        Self { sources, files, objects, ..Self::default() }
+        Self {
+            sources,
+            files,
+            objects,
+            ..Self::default()
+        }
     }
 
     /// The source text of a span.
     pub(crate) fn span_text(&self, span: Span) -> &str {
         let source = self.sources.get(span.file as usize);
-        source.and_then(|source| source.text.get(span.start as usize..span.end as usize)).unwrap_or_default()
+        source
+            .and_then(|source| source.text.get(span.start as usize..span.end as usize))
+            .unwrap_or_default()
     }
 
     /// Whether a file is a Kustomization with a duplicate key.
     pub(crate) fn is_ambiguous_list(&self, file: u32) -> bool {
-        self.shared.ambiguous_lists.get().is_some_and(|lists| lists.contains(&file))
+        self.shared
+            .ambiguous_lists
+            .get()
+            .is_some_and(|lists| lists.contains(&file))
     }
 
     pub(crate) fn has_syntax_error_in(&self, file: u32) -> bool {
@@ -235,13 +307,18 @@ impl FileSet {
 
     /// The documents of all files of a kind.
     pub fn of(&self, kind: Kind) -> impl Iterator<Item = &Node> {
-        self.files.iter().filter(move |file| file.kind == kind).flat_map(|file| &file.documents)
+        self.files
+            .iter()
+            .filter(move |file| file.kind == kind)
+            .flat_map(|file| &file.documents)
     }
 
     /// The objects of Kubernetes of a kind: `Deployment`.
     pub fn objects(&self, kind: &str) -> impl Iterator<Item = &Node> {
         let places = self.objects.get(kind).map(Vec::as_slice).unwrap_or_default();
-        places.iter().filter_map(|(file, document)| self.files.get(*file)?.documents.get(*document))
+        places
+            .iter()
+            .filter_map(|(file, document)| self.files.get(*file)?.documents.get(*document))
     }
 }
 
@@ -259,11 +336,17 @@ fn parse_source(source: &Source, index: u32) -> ParsedSource {
     let mut files: Vec<File> = Vec::new();
     match recognise::detect_syntax(source) {
         recognise::FileSyntax::Yaml => {
-            let ParsedYaml { documents, mut problems, kinds } = jinja::parse_patroni_template(source, index)
-                .map_or_else(
-                    || yaml::parse_foreign_with_kinds(source, index),
-                    |tree| ParsedYaml { documents: vec![tree], ..ParsedYaml::default() },
-                );
+            let ParsedYaml {
+                documents,
+                mut problems,
+                kinds,
+            } = jinja::parse_patroni_template(source, index).map_or_else(
+                || yaml::parse_foreign_with_kinds(source, index),
+                |tree| ParsedYaml {
+                    documents: vec![tree],
+                    ..ParsedYaml::default()
+                },
+            );
             let mut inside = Vec::new();
             let mut misread = Vec::new();
             let mut skipped = Vec::new();
@@ -283,7 +366,11 @@ fn parse_source(source: &Source, index: u32) -> ParsedSource {
                 }
                 match files.last_mut().filter(|file| file.kind == kind) {
                     Some(file) => file.documents.push(document),
-                    None => files.push(File { index, kind, documents: vec![document] }),
+                    None => files.push(File {
+                        index,
+                        kind,
+                        documents: vec![document],
+                    }),
                 }
             }
             let untyped = recognise::untyped_documents(&skipped, &files);
@@ -297,14 +384,33 @@ fn parse_source(source: &Source, index: u32) -> ParsedSource {
                 problems = vec![cause];
             }
             let problems = diagnose_missing_separator(source, problems);
-            ParsedSource { index, files, problems, untyped, misread, kinds }
+            ParsedSource {
+                index,
+                files,
+                problems,
+                untyped,
+                misread,
+                kinds,
+            }
         }
         recognise::FileSyntax::Lines(kind) => {
             let (tree, misread) = directives::parse(source, index, kind);
-            files.push(File { index, kind, documents: vec![tree] });
-            ParsedSource { index, files, misread, ..ParsedSource::default() }
+            files.push(File {
+                index,
+                kind,
+                documents: vec![tree],
+            });
+            ParsedSource {
+                index,
+                files,
+                misread,
+                ..ParsedSource::default()
+            }
         }
-        recognise::FileSyntax::Unknown => ParsedSource { index, ..ParsedSource::default() },
+        recognise::FileSyntax::Unknown => ParsedSource {
+            index,
+            ..ParsedSource::default()
+        },
     }
 }
 
@@ -312,23 +418,34 @@ fn parse_source(source: &Source, index: u32) -> ParsedSource {
 /// delete an object.
 fn diagnose_missing_separator(source: &Source, problems: Vec<Diagnostic>) -> Vec<Diagnostic> {
     let key = |problem: &Diagnostic| {
-        let Place::Span(span) = problem.primary.place else { return None };
+        let Place::Span(span) = problem.primary.place else {
+            return None;
+        };
         let at_top = problem.id == "BP002" && source.text.get(..span.start as usize)?.ends_with('\n');
-        source.text.get(span.start as usize..span.end as usize).filter(|_| at_top)
+        source
+            .text
+            .get(span.start as usize..span.end as usize)
+            .filter(|_| at_top)
     };
     let twice: Vec<&str> = problems.iter().filter_map(key).collect();
     let has_kind = twice.contains(&"kind");
     if !twice.contains(&"metadata") || !has_kind && !twice.contains(&"spec") {
         return problems;
     }
-    let first = twice.into_iter().find(|key| matches!(*key, "apiVersion" | "kind") || !has_kind);
+    let first = twice
+        .into_iter()
+        .find(|key| matches!(*key, "apiVersion" | "kind") || !has_kind);
     let rewritten = problems.into_iter().filter_map(|problem| match key(&problem) {
         None => Some(problem),
         own if own == first && repeats_head(source, &problem) => Some(
-            Diagnostic::error("BP002", problem.primary.place, "the first lines of the object are repeated")
-                .label("they begin again here")
-                .because("a strict reader rejects duplicate keys")
-                .fix("remove the first copy of these lines"),
+            Diagnostic::error(
+                "BP002",
+                problem.primary.place,
+                "the first lines of the object are repeated",
+            )
+            .label("they begin again here")
+            .because("a strict reader rejects duplicate keys")
+            .fix("remove the first copy of these lines"),
         ),
         own if own == first => Some(
             Diagnostic::error("BP002", problem.primary.place, "two documents are glued together")
@@ -348,11 +465,16 @@ fn diagnose_missing_separator(source: &Source, problems: Vec<Diagnostic>) -> Vec
 
 /// Whether the text from a duplicate key on begins with everything that its document has above it.
 fn repeats_head(source: &Source, problem: &Diagnostic) -> bool {
-    let Place::Span(span) = problem.primary.place else { return false };
-    source.text.split_at_checked(span.start as usize).is_some_and(|(above, rest)| {
-        let head = above.rsplit("---").next().unwrap_or(above).trim();
-        !head.contains("\nspec:") && rest.starts_with(head) && rest[head.len()..].contains("\nspec:")
-    })
+    let Place::Span(span) = problem.primary.place else {
+        return false;
+    };
+    source
+        .text
+        .split_at_checked(span.start as usize)
+        .is_some_and(|(above, rest)| {
+            let head = above.rsplit("---").next().unwrap_or(above).trim();
+            !head.contains("\nspec:") && rest.starts_with(head) && rest[head.len()..].contains("\nspec:")
+        })
 }
 
 // The released name.

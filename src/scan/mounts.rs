@@ -20,14 +20,23 @@ pub(crate) fn find_holder<'a>(files: &'a FileSet, file: &Node) -> Option<Object<
         let inner = file.span;
         outer.file == inner.file && outer.start <= inner.start && inner.start < outer.end
     };
-    objects_of_kind(files, "ConfigMap").chain(objects_of_kind(files, "Secret")).find(holds)
+    objects_of_kind(files, "ConfigMap")
+        .chain(objects_of_kind(files, "Secret"))
+        .find(holds)
 }
 
 /// Empty for a file that is not embedded.
 pub(crate) fn mounting_containers<'a>(files: &'a FileSet, file: &Node) -> Vec<MountingContainer<'a>> {
-    let Some(holder) = find_holder(files, file) else { return Vec::new() };
-    let entries = ["data", "stringData"].into_iter().filter_map(|key| holder.node.get(key)?.map()).flatten();
-    let key = entries.filter(|entry| entry.key_span.start <= file.span.start).max_by_key(|entry| entry.key_span.start);
+    let Some(holder) = find_holder(files, file) else {
+        return Vec::new();
+    };
+    let entries = ["data", "stringData"]
+        .into_iter()
+        .filter_map(|key| holder.node.get(key)?.map())
+        .flatten();
+    let key = entries
+        .filter(|entry| entry.key_span.start <= file.span.start)
+        .max_by_key(|entry| entry.key_span.start);
     let key = key.map_or("", |entry| &entry.key);
     let mut readers = Vec::new();
     for object in all_objects(files).filter(|object| object.namespace() == holder.namespace()) {
@@ -39,7 +48,11 @@ pub(crate) fn mounting_containers<'a>(files: &'a FileSet, file: &Node) -> Vec<Mo
         };
         let mounts = |container: &&'a Node| list_at(container, &["volumeMounts"]).any(shows_file);
         let containers = list_at(template, &["spec", "containers"]).filter(mounts);
-        readers.extend(containers.map(|container| MountingContainer { object, template, container }));
+        readers.extend(containers.map(|container| MountingContainer {
+            object,
+            template,
+            container,
+        }));
     }
     readers
 }

@@ -46,7 +46,13 @@ impl<'a> ObjectNames<'a> {
     pub(crate) fn find(&self, kind: &str, namespace: &str, name: &str) -> Vec<Object<'a>> {
         let mut found = Vec::new();
         for namespace in [Some(namespace), None] {
-            found.extend(self.objects.get(&(kind, namespace, name)).into_iter().flatten().copied());
+            found.extend(
+                self.objects
+                    .get(&(kind, namespace, name))
+                    .into_iter()
+                    .flatten()
+                    .copied(),
+            );
         }
         found
     }
@@ -60,24 +66,42 @@ impl<'a> ObjectNames<'a> {
     pub(crate) fn nearest(&self, kind: &str, namespace: &str, name: &str) -> Option<String> {
         let Spellings { forward, backward } = self.spellings.get(&(kind, namespace))?;
         let reversed: String = name.chars().rev().collect();
-        let by_start =
-            forward.range::<&str, _>(..name).rev().take(WINDOW).chain(forward.range::<&str, _>(name..).take(WINDOW));
-        let by_end =
-            backward.range(..reversed.clone()).rev().take(WINDOW).chain(backward.range(reversed..).take(WINDOW));
+        let by_start = forward
+            .range::<&str, _>(..name)
+            .rev()
+            .take(WINDOW)
+            .chain(forward.range::<&str, _>(name..).take(WINDOW));
+        let by_end = backward
+            .range(..reversed.clone())
+            .rev()
+            .take(WINDOW)
+            .chain(backward.range(reversed..).take(WINDOW));
         nearest(name, by_start.chain(by_end.map(|(_, name)| name)).copied()).map(str::to_owned)
     }
 
     /// The name of which this one is a typo.
     pub(crate) fn mistyped(&self, kind: &str, namespace: &str, name: &str) -> Option<String> {
-        self.nearest(kind, namespace, name).filter(|near| is_mistyped(name, near))
+        self.nearest(kind, namespace, name)
+            .filter(|near| is_mistyped(name, near))
     }
 }
 
 /// Whether a name is a typo of another. A different word or number names a different object: `user-api`, `api-v2`.
 pub(crate) fn is_mistyped(name: &str, other: &str) -> bool {
-    let front = name.bytes().zip(other.bytes()).take_while(|(left, other)| left == other).count();
+    let front = name
+        .bytes()
+        .zip(other.bytes())
+        .take_while(|(left, other)| left == other)
+        .count();
     let name = &name.as_bytes()[front..];
     let other = &other.as_bytes()[front..];
-    let back = name.iter().rev().zip(other.iter().rev()).take_while(|(left, other)| left == other).count();
-    [name, other].iter().all(|rest| rest.len() - back <= 2 && !rest[..rest.len() - back].iter().any(u8::is_ascii_digit))
+    let back = name
+        .iter()
+        .rev()
+        .zip(other.iter().rev())
+        .take_while(|(left, other)| left == other)
+        .count();
+    [name, other]
+        .iter()
+        .all(|rest| rest.len() - back <= 2 && !rest[..rest.len() - back].iter().any(u8::is_ascii_digit))
 }

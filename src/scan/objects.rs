@@ -37,7 +37,9 @@ impl<'a> Object<'a> {
 
     /// The API group; empty for the core API.
     pub(crate) fn api_group(self) -> &'a str {
-        self.text_or_empty(&["apiVersion"]).split_once('/').map_or("", |(group, _)| group)
+        self.text_or_empty(&["apiVersion"])
+            .split_once('/')
+            .map_or("", |(group, _)| group)
     }
 
     /// Whether it is a Rollout of Argo. OpenKruise has another kind of that name.
@@ -49,7 +51,10 @@ impl<'a> Object<'a> {
     pub fn template(self) -> Option<&'a Node> {
         let (group, kind) = WORKLOADS.iter().find(|(_, kind)| *kind == self.kind())?;
         let is_judged = !group.contains('.') || self.is_rollout();
-        template_path(kind).split_terminator('.').try_fold(self.node, Node::get).filter(|_| is_judged)
+        template_path(kind)
+            .split_terminator('.')
+            .try_fold(self.node, Node::get)
+            .filter(|_| is_judged)
     }
 
     /// The place to report a missing field: the name, or else the kind.
@@ -95,7 +100,9 @@ pub(crate) fn list_at<'a>(node: &'a Node, path: &[&str]) -> impl Iterator<Item =
 /// A map of texts, such as labels.
 pub(crate) fn string_map(node: Option<&Node>) -> BTreeMap<&str, &str> {
     let entries = node.and_then(Node::map).unwrap_or_default().iter();
-    entries.filter_map(|entry| Some((&*entry.key, &*entry.value.scalar()?.text))).collect()
+    entries
+        .filter_map(|entry| Some((&*entry.key, &*entry.value.scalar()?.text)))
+        .collect()
 }
 
 /// The words of a container's `command` and `args`, each with its node. Shell command lines are split too.
@@ -103,7 +110,9 @@ pub(crate) fn command_words(container: &Node) -> impl Iterator<Item = (&Node, &s
     let arguments = list_at(container, &["command"]).chain(list_at(container, &["args"]));
     arguments.flat_map(|node| {
         let words = node.scalar().map_or("", |scalar| &*scalar.text).split_whitespace();
-        words.filter(|word| *word != "\\").map(move |word| (node, word.trim_matches(['"', '\''])))
+        words
+            .filter(|word| *word != "\\")
+            .map(move |word| (node, word.trim_matches(['"', '\''])))
     })
 }
 
@@ -128,5 +137,10 @@ pub(crate) fn number_at_or(node: &Node, path: &[&str], default: i64) -> Option<i
 
 /// A whole number from 0 on that fits into 32 bits, so that products of two fit into 64.
 pub(crate) fn whole_number(node: &Node) -> Option<i64> {
-    node.scalar()?.text.parse::<i32>().ok().map(i64::from).filter(|number| *number >= 0)
+    node.scalar()?
+        .text
+        .parse::<i32>()
+        .ok()
+        .map(i64::from)
+        .filter(|number| *number >= 0)
 }

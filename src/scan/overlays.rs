@@ -33,14 +33,17 @@ pub(crate) fn overlay_sizes<'w>(
         let file = scaler.object.node.span.file;
         if places.builds(file).any(|build| counts.contains_key(&build)) {
             for (build, range) in scaler_ranges(&all.patches, places, *scaler) {
-                let range =
-                    range.filter(|_| may_share_namespace(scaler.object, workload.object)).map(|range| (file, range));
+                let range = range
+                    .filter(|_| may_share_namespace(scaler.object, workload.object))
+                    .map(|range| (file, range));
                 scaled.entry(build).and_modify(|known| *known = None).or_insert(range);
             }
         }
     }
-    let sizes = counts.into_iter().filter(|(build, _)| all.patches.determines_counts(*build)).filter_map(
-        |(build, replicas)| {
+    let sizes = counts
+        .into_iter()
+        .filter(|(build, _)| all.patches.determines_counts(*build))
+        .filter_map(|(build, replicas)| {
             let replicas = replicas?;
             let range = match scaled.remove(&build) {
                 None => None,
@@ -48,7 +51,6 @@ pub(crate) fn overlay_sizes<'w>(
                 Some(range) => Some(range.filter(|(file, _)| replicas.files.contains(file))?.1),
             };
             Some(OverlaySize { build, replicas, range })
-        },
-    );
+        });
     sizes.collect()
 }

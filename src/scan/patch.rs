@@ -11,7 +11,13 @@ use crate::document::{Node, NodeKind, Source, Span, yaml};
 pub(super) const VERSION: &str = "/apiVersion";
 
 /// The keys below `spec` whose values are read.
-const COUNTS: [&str; 5] = ["maxReplicaCount", "maxReplicas", "minReplicaCount", "minReplicas", "replicas"];
+const COUNTS: [&str; 5] = [
+    "maxReplicaCount",
+    "maxReplicas",
+    "minReplicaCount",
+    "minReplicas",
+    "replicas",
+];
 
 /// The keys that a patch writes.
 #[derive(Debug, Clone, Default)]
@@ -42,11 +48,17 @@ impl<'a> PatchDocuments<'a> {
             let documents = documents.unwrap_or_default();
             // Reports show no lines of a file without objects, such as a JSON patch.
             let has_objects = documents.iter().all(|document| text_at(document, &["kind"]).is_some());
-            return Self { documents, inline: file.filter(|_| !has_objects).map(|(_, path)| (path, "")) };
+            return Self {
+                documents,
+                inline: file.filter(|_| !has_objects).map(|(_, path)| (path, "")),
+            };
         };
         let text = source(span.file).and_then(|source| source.text.get(span.start as usize..span.end as usize));
         let documents = yaml::parse_foreign(&Source::new("patch", &*scalar.text), 0).0;
-        Self { documents, inline: Some((span, text.unwrap_or_default())) }
+        Self {
+            documents,
+            inline: Some((span, text.unwrap_or_default())),
+        }
     }
 
     /// The keys that some of its documents write. In an inline patch, a count gets the span of its key.
@@ -54,8 +66,15 @@ impl<'a> PatchDocuments<'a> {
         let mut written = PatchWrites::from_documents(documents);
         if let Some((whole, text)) = self.inline {
             for (key, (_, span)) in &mut written.counts {
-                let start = text.rfind(key).filter(|_| self.documents.len() == 1).map(|at| whole.start + at as u32);
-                *span = start.map_or(whole, |start| Span { start, end: start + key.len() as u32, ..whole });
+                let start = text
+                    .rfind(key)
+                    .filter(|_| self.documents.len() == 1)
+                    .map(|at| whole.start + at as u32);
+                *span = start.map_or(whole, |start| Span {
+                    start,
+                    end: start + key.len() as u32,
+                    ..whole
+                });
             }
         }
         written
@@ -65,13 +84,18 @@ impl<'a> PatchDocuments<'a> {
 impl PatchWrites {
     /// An unreadable patch has no documents and may write anything.
     fn from_documents(documents: &[Node]) -> Self {
-        let mut written = Self { all: documents.is_empty(), ..Self::default() };
+        let mut written = Self {
+            all: documents.is_empty(),
+            ..Self::default()
+        };
         for document in documents {
             match &document.kind {
                 NodeKind::List(_) => list_items(document).for_each(|operation| written.add_operation(operation)),
                 NodeKind::Map(_) => {
                     written.add_keys(document);
-                    COUNTS.into_iter().for_each(|key| written.set_count(key, node_at(document, &["spec", key])));
+                    COUNTS
+                        .into_iter()
+                        .for_each(|key| written.set_count(key, node_at(document, &["spec", key])));
                 }
                 _ => written.all = true,
             }
@@ -114,7 +138,10 @@ impl PatchWrites {
             self.all = true;
             return;
         };
-        let parts: Vec<String> = path.split('/').map(|part| part.replace("~1", "/").replace("~0", "~")).collect();
+        let parts: Vec<String> = path
+            .split('/')
+            .map(|part| part.replace("~1", "/").replace("~0", "~"))
+            .collect();
         let (last, list) = match parts.as_slice() {
             [.., list, last] => (last.as_str(), list.as_str()),
             _ => ("", ""),
@@ -134,6 +161,9 @@ impl PatchWrites {
         }
         self.keys.extend(parts);
         self.keys.extend((path == VERSION).then(|| VERSION.to_owned()));
-        operation.get("value").into_iter().for_each(|value| self.add_keys(value));
+        operation
+            .get("value")
+            .into_iter()
+            .for_each(|value| self.add_keys(value));
     }
 }

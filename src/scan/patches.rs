@@ -55,7 +55,10 @@ impl<'a> Patches<'a> {
         for object in all_objects(file_set).filter(|object| is_workload_kind(*object) && !whole(*object)) {
             let mut written = PatchWrites::default();
             written.add_keys(object.node);
-            alike.entry((object.kind(), object.name())).or_default().push((object, written));
+            alike
+                .entry((object.kind(), object.name()))
+                .or_default()
+                .push((object, written));
         }
         let named = BTreeMap::new();
         let several = Vec::new();
@@ -68,8 +71,9 @@ impl<'a> Patches<'a> {
             opaque: BTreeSet::new(),
             places,
         };
-        let mut kustomizations =
-            objects_of_kind(file_set, "Kustomization").chain(objects_of_kind(file_set, "Component")).peekable();
+        let mut kustomizations = objects_of_kind(file_set, "Kustomization")
+            .chain(objects_of_kind(file_set, "Component"))
+            .peekable();
         if kustomizations.peek().is_some() {
             let files = Kustomize::from_files(file_set);
             kustomizations.for_each(|object| patches.add_kustomization(file_set, object, &files));
@@ -82,11 +86,23 @@ impl<'a> Patches<'a> {
     /// file that was not read for this cluster.
     fn opaque_builds(&self, file_set: &FileSet, files: &Kustomize<'_>) -> BTreeSet<usize> {
         let here: BTreeSet<u32> = file_set.files.iter().map(|file| file.index).collect();
-        let counting =
-            self.named.values().flatten().chain(&self.multi_target).filter(|own| !own.written.counts.is_empty());
-        let reached: BTreeMap<u32, _> = counting.filter_map(|own| Some((own.list, own.files.as_ref()?))).collect();
-        let partial = reached.into_iter().filter(|(_, files)| !files.is_subset(&here)).map(|(list, _)| list);
-        partial.chain(files.indirect_kustomizations()).flat_map(|list| self.places.builds(list)).collect()
+        let counting = self
+            .named
+            .values()
+            .flatten()
+            .chain(&self.multi_target)
+            .filter(|own| !own.written.counts.is_empty());
+        let reached: BTreeMap<u32, _> = counting
+            .filter_map(|own| Some((own.list, own.files.as_ref()?)))
+            .collect();
+        let partial = reached
+            .into_iter()
+            .filter(|(_, files)| !files.is_subset(&here))
+            .map(|(list, _)| list);
+        partial
+            .chain(files.indirect_kustomizations())
+            .flat_map(|list| self.places.builds(list))
+            .collect()
     }
 
     fn add_kustomization(&mut self, file_set: &FileSet, object: Object<'a>, files: &Kustomize<'a>) {
@@ -97,10 +113,23 @@ impl<'a> Patches<'a> {
             (object.kind() == "Kustomization" && !files.is_empty()).then(|| Arc::clone(files))
         };
         for replicas in list_at(object.node, &["replicas"]) {
-            let Some(name) = text_at(replicas, &["name"]) else { continue };
-            let mut written = PatchWrites { keys: BTreeSet::from(["replicas".to_owned()]), ..PatchWrites::default() };
+            let Some(name) = text_at(replicas, &["name"]) else {
+                continue;
+            };
+            let mut written = PatchWrites {
+                keys: BTreeSet::from(["replicas".to_owned()]),
+                ..PatchWrites::default()
+            };
             written.set_count("replicas", replicas.get("count"));
-            self.add_target(Some(name.to_owned()), PatchTarget { list, kind: None, files: reached(), written });
+            self.add_target(
+                Some(name.to_owned()),
+                PatchTarget {
+                    list,
+                    kind: None,
+                    files: reached(),
+                    written,
+                },
+            );
         }
         for target in list_at(object.node, &["replacements"]).flat_map(|own| list_at(own, &["targets"])) {
             let paths = list_at(target, &["fieldPaths"]).filter_map(|path| text_at(path, &[]));
@@ -108,7 +137,15 @@ impl<'a> Patches<'a> {
             let [kind, name] = ["kind", "name"].map(|key| text_at(target, &["select", key]).map(str::to_owned));
             self.add_target(
                 name,
-                PatchTarget { list, kind, files: reached(), written: PatchWrites { keys, ..PatchWrites::default() } },
+                PatchTarget {
+                    list,
+                    kind,
+                    files: reached(),
+                    written: PatchWrites {
+                        keys,
+                        ..PatchWrites::default()
+                    },
+                },
             );
         }
         // Flux writes them below `spec`.
@@ -125,18 +162,33 @@ impl<'a> Patches<'a> {
                 self.add_untargeted(list, &patch_text, reached);
                 continue;
             };
-            let name = text_at(target, &["name"]).filter(|name| is_literal_name(name)).map(str::to_owned);
+            let name = text_at(target, &["name"])
+                .filter(|name| is_literal_name(name))
+                .map(str::to_owned);
             let kind = text_at(target, &["kind"]).map(str::to_owned);
             let mut written = patch_text.collect_writes(&patch_text.documents);
             let is_vague = name.is_none() && target.get("name").is_some()
                 || kind.as_deref().is_some_and(|kind| !is_literal_name(kind))
-                || ["annotationSelector", "labelSelector", "namespace"].iter().any(|key| target.get(key).is_some());
+                || ["annotationSelector", "labelSelector", "namespace"]
+                    .iter()
+                    .any(|key| target.get(key).is_some());
             if is_vague {
                 written.counts.clear();
             }
-            written.api =
-                ["group", "version"].iter().filter_map(|key| text_at(target, &[key])).map(str::to_owned).collect();
-            self.add_target(name, PatchTarget { list, kind, files: reached(), written });
+            written.api = ["group", "version"]
+                .iter()
+                .filter_map(|key| text_at(target, &[key]))
+                .map(str::to_owned)
+                .collect();
+            self.add_target(
+                name,
+                PatchTarget {
+                    list,
+                    kind,
+                    files: reached(),
+                    written,
+                },
+            );
         }
         for patch in list_at(object.node, &["patchesStrategicMerge"]) {
             let called = text_at(patch, &[]).and_then(|path| files.resolve_file(object, path));
@@ -161,23 +213,38 @@ impl<'a> Patches<'a> {
         reached: impl Fn() -> Option<Arc<BTreeSet<u32>>>,
     ) {
         for document in &text.documents {
-            let Some(name) = text_at(document, &["metadata", "name"]) else { continue };
+            let Some(name) = text_at(document, &["metadata", "name"]) else {
+                continue;
+            };
             let kind = text_at(document, &["kind"]);
             let written = text.collect_writes(std::slice::from_ref(document));
             self.add_target(
                 Some(name.to_owned()),
-                PatchTarget { list, kind: kind.map(str::to_owned), files: reached(), written },
+                PatchTarget {
+                    list,
+                    kind: kind.map(str::to_owned),
+                    files: reached(),
+                    written,
+                },
             );
         }
     }
 
     /// Whether a JSON patch replaces the API version of an object.
     pub(crate) fn replaces_version(&self, object: Object<'_>) -> bool {
-        self.named.get(object.name()).into_iter().flatten().chain(&self.multi_target).any(|target| {
-            target.written.keys.contains(VERSION)
-                && target.kind.as_ref().is_none_or(|kind| kind == object.kind())
-                && target.files.as_ref().is_none_or(|files| files.contains(&object.node.span.file))
-        })
+        self.named
+            .get(object.name())
+            .into_iter()
+            .flatten()
+            .chain(&self.multi_target)
+            .any(|target| {
+                target.written.keys.contains(VERSION)
+                    && target.kind.as_ref().is_none_or(|kind| kind == object.kind())
+                    && target
+                        .files
+                        .as_ref()
+                        .is_none_or(|files| files.contains(&object.node.span.file))
+            })
     }
 
     fn add_target(&mut self, name: Option<String>, target: PatchTarget) {
@@ -189,13 +256,19 @@ impl<'a> Patches<'a> {
 
     /// Whether a patch of an object may write one of these keys.
     pub(crate) fn may_write(&self, object: Object<'_>, keys: &[&str]) -> bool {
-        let alike = self.partial_objects.get(&(object.kind(), object.name())).map(Vec::as_slice).unwrap_or_default();
+        let alike = self
+            .partial_objects
+            .get(&(object.kind(), object.name()))
+            .map(Vec::as_slice)
+            .unwrap_or_default();
         let file = object.node.span.file;
         let free = |patch: &Object<'_>| {
             let own = patch.node.span.file;
             !self.patch_files.contains(&own) && !self.places.are_apart(own, file) && may_share_namespace(*patch, object)
         };
-        alike.iter().any(|(patch, written)| free(patch) && written.writes_any(keys))
+        alike
+            .iter()
+            .any(|(patch, written)| free(patch) && written.writes_any(keys))
             || self.patching_files(object, keys).next().is_some()
     }
 
@@ -208,7 +281,10 @@ impl<'a> Patches<'a> {
     pub(crate) fn counts_by_build(&self, object: Object<'_>, key: &str) -> BTreeMap<usize, Option<PatchedCount<'_>>> {
         let api = text_at(object.node, &["apiVersion"]).unwrap_or_default();
         let mut counts = BTreeMap::new();
-        for PatchTarget { list, files, written, .. } in self.matching_targets(object, &[key]) {
+        for PatchTarget {
+            list, files, written, ..
+        } in self.matching_targets(object, &[key])
+        {
             let is_sure = !written.all && written.api.iter().all(|part| api.split('/').any(|own| own == part));
             let count = written.counts.get(key).filter(|_| is_sure).zip(files.as_deref());
             let count = count.map(|(&(value, span), files)| PatchedCount { value, span, files });
@@ -226,7 +302,8 @@ impl<'a> Patches<'a> {
 
     /// Whether Flux patches one of these keys of an object. It does so after every build.
     pub(crate) fn is_patched_by_flux(&self, object: Object<'_>, keys: &[&str]) -> bool {
-        self.patching_files(object, keys).any(|list| !self.places.is_built(list))
+        self.patching_files(object, keys)
+            .any(|list| !self.places.is_built(list))
     }
 
     /// Whether a Kustomization names a file as a patch.
@@ -236,16 +313,30 @@ impl<'a> Patches<'a> {
 
     fn matching_targets<'s>(&'s self, object: Object<'_>, keys: &[&str]) -> impl Iterator<Item = &'s PatchTarget> {
         let fits = move |target: &&PatchTarget| {
-            target.kind.as_ref().is_none_or(|kind| !is_literal_name(kind) || kind == object.kind())
-                && target.files.as_ref().is_none_or(|files| files.contains(&object.node.span.file))
+            target
+                .kind
+                .as_ref()
+                .is_none_or(|kind| !is_literal_name(kind) || kind == object.kind())
+                && target
+                    .files
+                    .as_ref()
+                    .is_none_or(|files| files.contains(&object.node.span.file))
                 && target.written.writes_any(keys)
         };
-        self.named.get(object.name()).into_iter().flatten().chain(&self.multi_target).filter(fits)
+        self.named
+            .get(object.name())
+            .into_iter()
+            .flatten()
+            .chain(&self.multi_target)
+            .filter(fits)
     }
 }
 
 fn is_workload_kind(object: Object<'_>) -> bool {
-    matches!(object.kind(), "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet" | "Pod" | "Rollout")
+    matches!(
+        object.kind(),
+        "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet" | "Pod" | "Rollout"
+    )
 }
 
 /// Target names are regular expressions.

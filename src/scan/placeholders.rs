@@ -12,11 +12,17 @@ pub(crate) fn has_placeholder(line: &str) -> bool {
     let is_marked = |word: &str| {
         ["%", "@", "###"].iter().any(|mark| {
             let value = word.trim_start_matches(['"', '\'']);
-            value.strip_prefix(mark).and_then(|rest| rest.split_once(mark)).is_some_and(|(name, _)| is_name(name))
+            value
+                .strip_prefix(mark)
+                .and_then(|rest| rest.split_once(mark))
+                .is_some_and(|(name, _)| is_name(name))
         })
     };
     // A stray bracket or comma after a list is a typing mistake.
-    let continues = |rest: &str| rest.trim_start_matches(['-', '_', '.', ':', '/']).starts_with(char::is_alphanumeric);
+    let continues = |rest: &str| {
+        rest.trim_start_matches(['-', '_', '.', ':', '/'])
+            .starts_with(char::is_alphanumeric)
+    };
     let begins_with_gap = |word: &str| {
         [('{', '}'), ('[', ']')].iter().any(|(open, close)| {
             let gap = word.strip_prefix(*open).and_then(|rest| rest.split_once(*close));
@@ -25,13 +31,17 @@ pub(crate) fn has_placeholder(line: &str) -> bool {
     };
     line.contains("<%")
         || line.contains("#{")
-        || line.split_whitespace().any(|word| is_marked(word) || begins_with_gap(word))
+        || line
+            .split_whitespace()
+            .any(|word| is_marked(word) || begins_with_gap(word))
 }
 
 /// Whether a whole value is a placeholder, including a shell variable or `...`.
 pub(crate) fn is_placeholder(value: &str) -> bool {
     let value = value.trim().trim_matches(['"', '\'']);
-    let is_variable = value.strip_prefix('$').is_some_and(|name| is_name(name.trim_matches(['{', '}', '(', ')'])));
+    let is_variable = value
+        .strip_prefix('$')
+        .is_some_and(|name| is_name(name.trim_matches(['{', '}', '(', ')'])));
     value == "..."
         || is_variable
         || value.contains("<%")
@@ -56,14 +66,19 @@ pub(crate) fn has_template_marker(text: &str) -> bool {
 pub(crate) fn is_variable_name(value: &str) -> bool {
     let is_capitals = value.bytes().all(|b| b.is_ascii_uppercase() || b == b'_');
     is_capitals && is_name(value) && value.contains('_')
-        || value.strip_prefix("((").and_then(|rest| rest.strip_suffix("))")).is_some_and(is_name)
+        || value
+            .strip_prefix("((")
+            .and_then(|rest| rest.strip_suffix("))"))
+            .is_some_and(is_name)
 }
 
 /// Whether an offset lies inside a tag or a comment of Jinja, ERB or Go, which the program never sees.
 pub(crate) fn is_in_tag(text: &str, offset: usize) -> bool {
     // Bounds the search, which may run for every line of a file.
     const REACH: usize = 4096;
-    let Some((before, behind)) = text.as_bytes().split_at_checked(offset) else { return false };
+    let Some((before, behind)) = text.as_bytes().split_at_checked(offset) else {
+        return false;
+    };
     let before = &before[offset.saturating_sub(REACH)..];
     let behind = &behind[..behind.len().min(REACH)];
     let last = |part: &[u8], mark: &str| part.windows(2).rposition(|two| two == mark.as_bytes());
@@ -100,5 +115,7 @@ pub(crate) fn conditional_ranges(text: &str) -> Vec<Range<usize>> {
 fn is_name(text: &str) -> bool {
     text.len() > 1
         && text.starts_with(|c: char| c.is_ascii_alphabetic())
-        && text.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'-' | b'.'))
+        && text
+            .bytes()
+            .all(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'-' | b'.'))
 }

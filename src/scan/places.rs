@@ -47,7 +47,10 @@ impl Places {
     /// Whether a file is built, and only ever together with one of these.
     pub fn is_built_only_with(&self, file: u32, others: &[u32]) -> bool {
         let has_one = |build: &usize| {
-            others.iter().filter_map(|other| self.built.get(other)).any(|builds| builds.contains(build))
+            others
+                .iter()
+                .filter_map(|other| self.built.get(other))
+                .any(|builds| builds.contains(build))
         };
         self.built.get(&file).is_some_and(|builds| builds.iter().all(has_one))
     }
@@ -55,12 +58,18 @@ impl Places {
     /// The number of leading directories that two files share.
     pub fn common_depth(&self, left: u32, other: u32) -> usize {
         let parts = |file: u32| self.directories.get(file as usize).into_iter().flatten();
-        parts(left).zip(parts(other)).take_while(|(left, other)| left == other).count()
+        parts(left)
+            .zip(parts(other))
+            .take_while(|(left, other)| left == other)
+            .count()
     }
 
     /// Whether Kustomizations list both files, but no build has the two together.
     pub fn are_apart(&self, left: u32, other: u32) -> bool {
-        self.built.get(&left).zip(self.built.get(&other)).is_some_and(|(left, other)| left.is_disjoint(other))
+        self.built
+            .get(&left)
+            .zip(self.built.get(&other))
+            .is_some_and(|(left, other)| left.is_disjoint(other))
     }
 }
 

@@ -31,7 +31,10 @@ impl<'a> Alert<'a> {
     pub fn paging_severity(&self) -> Option<&'a Node> {
         let path = ["labels", "severity"];
         let severity = text_at(self.node, &path)?;
-        PAGING_SEVERITIES.contains(&severity).then(|| node_at(self.node, &path)).flatten()
+        PAGING_SEVERITIES
+            .contains(&severity)
+            .then(|| node_at(self.node, &path))
+            .flatten()
     }
 
     /// Whether the alert always fires, to show that monitoring works.
@@ -60,23 +63,34 @@ pub(crate) fn is_promql_group(group: &Node) -> bool {
 /// Whether a document is meant as a rule file, however it is misspelt or indented. Other programs have `groups` too.
 pub(crate) fn has_rules(document: &Node) -> bool {
     fn holds_rule(node: &Node, levels: u8) -> bool {
-        let mut inside = node.map().unwrap_or_default().iter().map(|entry| &entry.value).chain(list_at(node, &[]));
-        text_at(node, &["alert"]).or(text_at(node, &["record"])).or(text_at(node, &["expr"])).is_some()
+        let mut inside = node
+            .map()
+            .unwrap_or_default()
+            .iter()
+            .map(|entry| &entry.value)
+            .chain(list_at(node, &[]));
+        text_at(node, &["alert"])
+            .or(text_at(node, &["record"]))
+            .or(text_at(node, &["expr"]))
+            .is_some()
             || levels > 0 && inside.any(|child| holds_rule(child, levels - 1))
     }
     let entries = document.map().unwrap_or_default();
-    let groups =
-        document.entry("groups").or_else(|| entries.first().filter(|own| nearest(&own.key, ["groups"]).is_some()));
+    let groups = document
+        .entry("groups")
+        .or_else(|| entries.first().filter(|own| nearest(&own.key, ["groups"]).is_some()));
     groups.is_some_and(|groups| holds_rule(&groups.value, 3))
 }
 
 /// Whether the files name a program as a chart, an image or a kind. A mention in prose or in a comment does not count.
 pub(crate) fn installs(files: &FileSet, program: &str) -> bool {
     let declares = |line: &str| {
-        line.trim_start_matches([' ', '-']).split_once(": ").is_some_and(|(key, value)| {
-            ["chart", "image", "kind", "name", "release"].contains(&key)
-                && value.split('#').next().is_some_and(|value| value.contains(program))
-        })
+        line.trim_start_matches([' ', '-'])
+            .split_once(": ")
+            .is_some_and(|(key, value)| {
+                ["chart", "image", "kind", "name", "release"].contains(&key)
+                    && value.split('#').next().is_some_and(|value| value.contains(program))
+            })
     };
     let sources = files.matching_indices(&format!("installs {program}"), |source| {
         source.text.contains(program) && source.text.lines().any(declares)
@@ -109,11 +123,21 @@ impl<'a> Written<'a> {
         let mut found = Self::default();
         let rules = rule_groups(files).flat_map(|group| list_at(group, &["rules"]).map(move |rule| (group, rule)));
         for (group, node) in rules {
-            let Some((at, text)) = node_at(node, &["expr"]).zip(text_at(node, &["expr"])) else { continue };
+            let Some((at, text)) = node_at(node, &["expr"]).zip(text_at(node, &["expr"])) else {
+                continue;
+            };
             match (promql::read(text), text_at(node, &["alert"])) {
-                (Ok(expression), Some(name)) => found.alerts.push(Alert { node, group, name, at, expression }),
+                (Ok(expression), Some(name)) => found.alerts.push(Alert {
+                    node,
+                    group,
+                    name,
+                    at,
+                    expression,
+                }),
                 (Ok(expression), None) => {
-                    found.records.push((text_at(node, &["record"]).unwrap_or_default(), at, expression))
+                    found
+                        .records
+                        .push((text_at(node, &["record"]).unwrap_or_default(), at, expression))
                 }
                 (Err(_), _) => {}
             }
@@ -143,13 +167,21 @@ pub(crate) fn lacks_alert_on(files: &FileSet, words: &[&str]) -> bool {
 /// by text.
 pub(crate) fn chart_expressions(files: &FileSet) -> impl Iterator<Item = &str> {
     let sources = files.search("alerts in values", |source| {
-        let is_rule_file = || source.text.lines().any(|line| matches!(line, "groups:" | "kind: PrometheusRule"));
+        let is_rule_file = || {
+            source
+                .text
+                .lines()
+                .any(|line| matches!(line, "groups:" | "kind: PrometheusRule"))
+        };
         source.text.contains(" alert:") && !is_rule_file()
     });
     sources.into_iter().flat_map(|(source, _)| {
         let text = source.text.as_str();
         text.match_indices(" expr:").filter_map(move |(start, _)| {
-            let before = text[..start].rsplit('\n').next().filter(|before| !before.contains('#'))?;
+            let before = text[..start]
+                .rsplit('\n')
+                .next()
+                .filter(|before| !before.contains('#'))?;
             let mut lines = text[start..].split_inclusive('\n');
             let first = lines.next()?;
             let deeper = lines.take_while(|line| line.len() - line.trim_start().len() > before.len() + 1);

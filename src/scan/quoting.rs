@@ -30,8 +30,12 @@ pub(super) fn unquote_words(kind: Kind, line: &str) -> String {
     let mut rest = line;
     while let Some(first) = rest.chars().next().filter(|c| *c != '#' || kind != Kind::Haproxy) {
         let starts_word = plain.chars().next_back().is_none_or(char::is_whitespace);
-        let (part, after) =
-            rest.split_at(starts_word.then(|| quoted_length(rest)).flatten().unwrap_or(first.len_utf8()));
+        let (part, after) = rest.split_at(
+            starts_word
+                .then(|| quoted_length(rest))
+                .flatten()
+                .unwrap_or(first.len_utf8()),
+        );
         let is_simple = |word: &&str| !word.contains(|c: char| c.is_whitespace() || "#\"'\\".contains(c));
         let ends_word = after.chars().next().is_none_or(char::is_whitespace);
         let is_quoted = ends_word && part.len() > 2 && QUOTES.contains(&first);
@@ -52,7 +56,9 @@ pub(super) fn unquote_postgres(value: &str) -> &str {
     // Two quotes in a row stand for one.
     let mut end = 0;
     while value[end..].starts_with('\'') {
-        let Some(length) = quoted_length(&value[end..]) else { return value };
+        let Some(length) = quoted_length(&value[end..]) else {
+            return value;
+        };
         end += length;
     }
     &value[1..end - 1]
@@ -82,17 +88,34 @@ pub(super) fn misquoted_problem(kind: Kind, (key, inside): (&str, &str), span: S
             .because("PostgreSQL takes only single quotes, and does not start with this line")
             .fix("use single quotes");
     }
-    let is_word = ["pool_mode", "auth_type", "sslmode"].iter().any(|end| key.ends_with(end));
+    let is_word = ["pool_mode", "auth_type", "sslmode"]
+        .iter()
+        .any(|end| key.ends_with(end));
     let (program, level, why) = match kind {
-        Kind::Pgbackrest => ("pgBackRest", Level::Error, "it refuses a quoted number, word or path, and misses a name"),
-        _ if is_word || inside.parse::<f64>().is_ok() => {
-            ("PgBouncer", Level::Error, "it does not start with a quoted number or keyword")
-        }
-        _ => ("PgBouncer", Level::Warning, "it looks for a file, a name or a command that has these quotes"),
+        Kind::Pgbackrest => (
+            "pgBackRest",
+            Level::Error,
+            "it refuses a quoted number, word or path, and misses a name",
+        ),
+        _ if is_word || inside.parse::<f64>().is_ok() => (
+            "PgBouncer",
+            Level::Error,
+            "it does not start with a quoted number or keyword",
+        ),
+        _ => (
+            "PgBouncer",
+            Level::Warning,
+            "it looks for a file, a name or a command that has these quotes",
+        ),
     };
-    Diagnostic::new("BP305", level, place, format!("{program} reads the quotes as part of the value of `{key}`"))
-        .because(why)
-        .fix("remove the quotes")
+    Diagnostic::new(
+        "BP305",
+        level,
+        place,
+        format!("{program} reads the quotes as part of the value of `{key}`"),
+    )
+    .because(why)
+    .fix("remove the quotes")
 }
 
 #[cfg(test)]
@@ -103,7 +126,11 @@ mod tests {
     fn only_quotes_without_an_effect_are_removed() {
         for (kind, line, plain) in [
             (Kind::Redis, r#""appendonly" 'yes'"#, " appendonly   yes "),
-            (Kind::Redis, r#"save "" "9 'a' 1" "a#b" it's # why"#, r#"save "" "9 'a' 1" "a#b" it's # why"#),
+            (
+                Kind::Redis,
+                r#"save "" "9 'a' 1" "a#b" it's # why"#,
+                r#"save "" "9 'a' 1" "a#b" it's # why"#,
+            ),
             (Kind::Redis, r#"dir "ü" "open"#, r#"dir  ü  "open"#),
             (Kind::Haproxy, r#"server "a" "b # c" # it's"#, r#"server  a  "b # c" "#),
         ] {

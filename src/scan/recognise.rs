@@ -51,9 +51,18 @@ pub(crate) fn is_template_name(name: &str) -> bool {
 pub(crate) fn expected_program(source: &Source) -> Option<&'static str> {
     let name = lowercase_basename(&source.name);
     let name = strip_template_suffix(&name).unwrap_or(&name);
-    let (stem, _) = name.rsplit_once('.').filter(|(_, end)| matches!(*end, "yml" | "yaml"))?;
-    let is_list = source.text.lines().find(|line| line.starts_with(|c: char| !c.is_whitespace() && c != '#'));
-    let known = [("patroni", "Patroni"), ("alertmanager", "Alertmanager"), ("etcd", "etcd")];
+    let (stem, _) = name
+        .rsplit_once('.')
+        .filter(|(_, end)| matches!(*end, "yml" | "yaml"))?;
+    let is_list = source
+        .text
+        .lines()
+        .find(|line| line.starts_with(|c: char| !c.is_whitespace() && c != '#'));
+    let known = [
+        ("patroni", "Patroni"),
+        ("alertmanager", "Alertmanager"),
+        ("etcd", "etcd"),
+    ];
     let (_, program) = known.into_iter().find(|(start, _)| stem == *start)?;
     is_list.is_some_and(|line| !line.starts_with('-')).then_some(program)
 }
@@ -106,7 +115,9 @@ pub(super) fn detect_syntax(source: &Source) -> FileSyntax {
         () => None,
     };
     // Saved output and patches may hold objects, but a few lines in them make no configuration file.
-    let quotes = [".diff", ".out", ".patch", ".spec"].iter().any(|end| name.ends_with(end));
+    let quotes = [".diff", ".out", ".patch", ".spec"]
+        .iter()
+        .any(|end| name.ends_with(end));
     let fits = |kind: &Kind| {
         !has_other_syntax(*kind, &source.text)
             && (!matches!(kind, Kind::Redis | Kind::Sentinel) || may_be_of_redis(&source.text))
@@ -115,7 +126,11 @@ pub(super) fn detect_syntax(source: &Source) -> FileSyntax {
     let are_settings =
         || has_extension_of_settings(strip_template_suffix(&name).unwrap_or(&name)) || lacks_code_syntax(&source.text);
     // A pipe has no name to confirm a short file.
-    let least = if name == "-" && content_lines(&source.text).nth(5).is_none() { 1 } else { 2 };
+    let least = if name == "-" && content_lines(&source.text).nth(5).is_none() {
+        1
+    } else {
+        2
+    };
     match named
         .filter(fits)
         .or_else(|| kind_from_lines(&source.text, least).filter(|kind| !quotes && fits(kind)))
@@ -140,12 +155,15 @@ fn lacks_code_syntax(text: &str) -> bool {
 /// `server.txt`.
 fn has_extension_of_settings(name: &str) -> bool {
     const ENDS: [&str; 8] = ["cfg", "cnf", "conf", "config", "in", "ini", "properties", "txt"];
-    name.split_once('.').is_none_or(|(_, ends)| ends.split(['.', '-', '_', '~']).any(|end| ENDS.contains(&end)))
+    name.split_once('.')
+        .is_none_or(|(_, ends)| ends.split(['.', '-', '_', '~']).any(|end| ENDS.contains(&end)))
 }
 
 /// The lines that are neither empty nor comments, without their indentation.
 fn content_lines(text: &str) -> impl Iterator<Item = &str> {
-    text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'))
+    text.lines()
+        .map(str::trim)
+        .filter(|line| !line.is_empty() && !line.starts_with('#'))
 }
 
 /// Whether a text has a directive of Redis or Sentinel, or nothing but comments, and none of the blocks that other
@@ -157,7 +175,9 @@ fn may_be_of_redis(text: &str) -> bool {
     const STARTS: &str = "active aof- append client- cluster- hash-max- io-threads latency- lazyfree- list-max- lua- \
         maxmemory min-replicas- min-slaves- notify- rdb repl slave slowlog- stop-writes- tls-";
     let is_directive = |line: &str| {
-        let Some((word, value)) = line.split_once(char::is_whitespace) else { return false };
+        let Some((word, value)) = line.split_once(char::is_whitespace) else {
+            return false;
+        };
         let word = word.to_ascii_lowercase();
         WORDS.split(' ').any(|known| known == word)
             || STARTS.split(' ').any(|start| word.starts_with(start)) && !word.ends_with(':')
@@ -165,7 +185,10 @@ fn may_be_of_redis(text: &str) -> bool {
             || word == "timeout" && !value.trim_start().starts_with(char::is_alphabetic)
     };
     let is_block = |line: &str| {
-        line == "}" || ["</", "backend ", "frontend ", "listen "].iter().any(|start| line.starts_with(start))
+        line == "}"
+            || ["</", "backend ", "frontend ", "listen "]
+                .iter()
+                .any(|start| line.starts_with(start))
     };
     content_lines(text).next().is_none() || content_lines(text).any(is_directive) && !content_lines(text).any(is_block)
 }
@@ -195,24 +218,33 @@ fn is_program(name: &str, text: &str) -> bool {
     // Escapes are those of a recorded terminal.
     text.starts_with("#!")
         || text.contains('\u{1b}')
-        || name.split(['.', '-', '_']).any(|word| matches!(word, "containerfile" | "dockerfile"))
-        || name.rsplit_once('.').is_some_and(|(_, end)| ENDS.split(' ').any(|known| known == end))
+        || name
+            .split(['.', '-', '_'])
+            .any(|word| matches!(word, "containerfile" | "dockerfile"))
+        || name
+            .rsplit_once('.')
+            .is_some_and(|(_, end)| ENDS.split(' ').any(|known| known == end))
 }
 
 /// Whether a text that cannot be read as YAML seems to be for a program that is known here: others may well read what
 /// this reader does not, such as JSON with comments.
 fn may_be_known(source: &Source) -> bool {
     // Users are notified of skipped templates. In JSON, braces are mostly in dashboard strings.
-    let has_marks = ["#cloud-config", "{{", "{%"].iter().any(|mark| source.text.contains(mark));
+    let has_marks = ["#cloud-config", "{{", "{%"]
+        .iter()
+        .any(|mark| source.text.contains(mark));
     has_marks && !source.name.ends_with(".json") || has_known_keys(&source.text)
 }
 
 /// Whether a text has the keys of a kind that hagen checks.
 pub(super) fn has_known_keys(text: &str) -> bool {
     let has = |key: &str| {
-        text.lines().map(|line| line.trim_start_matches([' ', '\t', '-', '"', '{', ','])).any(|line| {
-            line.strip_prefix(key).is_some_and(|rest| rest.trim_start_matches('"').trim_start().starts_with(':'))
-        })
+        text.lines()
+            .map(|line| line.trim_start_matches([' ', '\t', '-', '"', '{', ',']))
+            .any(|line| {
+                line.strip_prefix(key)
+                    .is_some_and(|rest| rest.trim_start_matches('"').trim_start().starts_with(':'))
+            })
     };
     [
         ("apiVersion", "kind"),
@@ -223,7 +255,9 @@ pub(super) fn has_known_keys(text: &str) -> bool {
     ]
     .iter()
     .any(|(first, other)| has(first) && has(other))
-        || ["ResourceRecordSet", "HealthCheckConfig", "initial-cluster"].iter().any(|key| has(key))
+        || ["ResourceRecordSet", "HealthCheckConfig", "initial-cluster"]
+            .iter()
+            .any(|key| has(key))
 }
 
 /// Whether a line has an authentication method where pg_hba.conf expects one.
@@ -271,7 +305,14 @@ fn kind_from_lines(text: &str, least: usize) -> Option<Kind> {
                 "stop-writes-on-bgsave-error ",
             ],
         ),
-        (Kind::Sentinel, &["sentinel monitor ", "sentinel down-after-milliseconds ", "sentinel failover-timeout "]),
+        (
+            Kind::Sentinel,
+            &[
+                "sentinel monitor ",
+                "sentinel down-after-milliseconds ",
+                "sentinel failover-timeout ",
+            ],
+        ),
         (
             Kind::Postgres,
             &[
@@ -301,10 +342,42 @@ fn kind_from_lines(text: &str, least: usize) -> Option<Kind> {
                 "synchronous_standby_names",
             ],
         ),
-        (Kind::PgHba, &["host ", "hostssl ", "local ", "host\t", "hostssl\t", "local\t", "hostnossl "]),
+        (
+            Kind::PgHba,
+            &[
+                "host ",
+                "hostssl ",
+                "local ",
+                "host\t",
+                "hostssl\t",
+                "local\t",
+                "hostnossl ",
+            ],
+        ),
         (Kind::Pgbackrest, &["[global]", "[global:"]),
-        (Kind::Pgbouncer, &["[pgbouncer]", "[databases]", "pool_mode", "max_client_conn", "auth_type", "listen_port"]),
-        (Kind::Haproxy, &["backend ", "frontend ", "listen ", "defaults", "global", "option httpchk", "http-check "]),
+        (
+            Kind::Pgbouncer,
+            &[
+                "[pgbouncer]",
+                "[databases]",
+                "pool_mode",
+                "max_client_conn",
+                "auth_type",
+                "listen_port",
+            ],
+        ),
+        (
+            Kind::Haproxy,
+            &[
+                "backend ",
+                "frontend ",
+                "listen ",
+                "defaults",
+                "global",
+                "option httpchk",
+                "http-check ",
+            ],
+        ),
     ];
     let lines = || text.lines().map(str::trim_start);
     let has_sections = lines().any(|line| line.starts_with('[') && line.trim_end().ends_with(']'));
@@ -335,16 +408,21 @@ fn kind_from_lines(text: &str, least: usize) -> Option<Kind> {
 /// Whether a line is an option of one repository or server of pgBackRest: `repo3-path=…`.
 fn is_numbered(line: &str) -> bool {
     let behind = line.strip_prefix("repo").or_else(|| line.strip_prefix("pg"));
-    behind.and_then(|rest| rest.split_once('-')).is_some_and(|(number, option)| {
-        !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit()) && option.contains('=')
-    })
+    behind
+        .and_then(|rest| rest.split_once('-'))
+        .is_some_and(|(number, option)| {
+            !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit()) && option.contains('=')
+        })
 }
 
 /// Whether a text is YAML whatever its name is: most lines that are not indented are keys, and there are two of them.
 fn is_mostly_yaml(text: &str) -> bool {
     let mut keys = 0usize;
     let mut others = 0usize;
-    for line in text.lines().filter(|line| !line.starts_with([' ', '\t', '#', '-', '{', '}', ']'])) {
+    for line in text
+        .lines()
+        .filter(|line| !line.starts_with([' ', '\t', '#', '-', '{', '}', ']']))
+    {
         let key = line.split_once(':').filter(|(key, rest)| {
             let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '"');
             !key.is_empty() && key.chars().all(plain) && (rest.trim().is_empty() || rest.starts_with(' '))
@@ -372,19 +450,29 @@ fn looks_like_tree(text: &str) -> bool {
 
 /// Kustomize accepts its own file without `apiVersion` and `kind`.
 pub(super) fn with_implied_kind(source: &Source, document: Node) -> Node {
-    let is_kustomization =
-        matches!(source.name.rsplit('/').next(), Some("kustomization.yaml" | "kustomization.yml" | "Kustomization"));
+    let is_kustomization = matches!(
+        source.name.rsplit('/').next(),
+        Some("kustomization.yaml" | "kustomization.yml" | "Kustomization")
+    );
     if !is_kustomization || document.get("kind").is_some() {
         return document;
     }
-    with_defaults(document, &[("apiVersion", "kustomize.config.k8s.io/v1beta1"), ("kind", "Kustomization")])
+    with_defaults(
+        document,
+        &[
+            ("apiVersion", "kustomize.config.k8s.io/v1beta1"),
+            ("kind", "Kustomization"),
+        ],
+    )
 }
 
 /// Of the documents of a source that no reader took, those that stand beside manifests or have the shape of one.
 pub(super) fn untyped_documents(skipped: &[Node], read: &[File]) -> Vec<Span> {
     let has_manifests = read.iter().any(|file| file.kind == Kind::Kubernetes);
     let maps = skipped.iter().filter(|document| document.entries().next().is_some());
-    maps.filter(|document| has_manifests || has_object_shape(document)).map(|document| document.span).collect()
+    maps.filter(|document| has_manifests || has_object_shape(document))
+        .map(|document| document.span)
+        .collect()
 }
 
 pub(super) fn kind_from_tree(tree: &Node) -> Option<Kind> {
@@ -392,15 +480,30 @@ pub(super) fn kind_from_tree(tree: &Node) -> Option<Kind> {
     // A chart's values use the same keys as the program that it installs.
     let of_chart = || {
         let switched = tree.get("postgresql").is_some_and(|part| part.get("enabled").is_some());
-        switched || ["image", "replicaCount", "fullnameOverride", "nameOverride"].iter().any(|key| has(key))
+        switched
+            || ["image", "replicaCount", "fullnameOverride", "nameOverride"]
+                .iter()
+                .any(|key| has(key))
     };
     let of_patroni = || {
-        ["bootstrap", "consul", "etcd", "etcd3", "kubernetes", "postgresql", "raft", "restapi", "zookeeper"]
-            .iter()
-            .any(|key| has(key))
+        [
+            "bootstrap",
+            "consul",
+            "etcd",
+            "etcd3",
+            "kubernetes",
+            "postgresql",
+            "raft",
+            "restapi",
+            "zookeeper",
+        ]
+        .iter()
+        .any(|key| has(key))
     };
     let is_rules = |groups: &Node| match &groups.kind {
-        NodeKind::List(items) => items.iter().all(|group| group.get("rules").is_some() || group.get("name").is_some()),
+        NodeKind::List(items) => items
+            .iter()
+            .all(|group| group.get("rules").is_some() || group.get("name").is_some()),
         _ => false,
     };
     match () {
@@ -410,7 +513,12 @@ pub(super) fn kind_from_tree(tree: &Node) -> Option<Kind> {
         () if tree.get("groups").is_some_and(is_rules) || has_rules(tree) => Some(Kind::PrometheusRules),
         () if has("route") && has("receivers") => Some(Kind::Alertmanager),
         () if of_chart() => None,
-        () if tree.get("bootstrap").is_some_and(|bootstrap| bootstrap.get("dcs").is_some()) => Some(Kind::Patroni),
+        () if tree
+            .get("bootstrap")
+            .is_some_and(|bootstrap| bootstrap.get("dcs").is_some()) =>
+        {
+            Some(Kind::Patroni)
+        }
         () if has("scope") && of_patroni() || has("postgresql") && (has("bootstrap") || has("restapi")) => {
             Some(Kind::Patroni)
         }
@@ -425,20 +533,35 @@ mod tests {
     use crate::scan::FileSet;
 
     fn detected_kinds(name: &str, text: &str) -> Vec<Kind> {
-        FileSet::read([(name.to_owned(), text.to_owned())]).files.iter().map(|file| file.kind).collect()
+        FileSet::read([(name.to_owned(), text.to_owned())])
+            .files
+            .iter()
+            .map(|file| file.kind)
+            .collect()
     }
 
     #[test]
     fn content_determines_kind() {
         let patroni = "scope: main\nrestapi:\n  listen: 0.0.0.0:8008\npostgresql:\n  parameters:\n    \
                        max_connections: 100\n    wal_level: replica\n";
-        for name in
-            ["patroni.yml", "patroni.yml.j2", "patroni.tpl", "postgresql.conf.example", "postgresql", "a/patroni"]
-        {
+        for name in [
+            "patroni.yml",
+            "patroni.yml.j2",
+            "patroni.tpl",
+            "postgresql.conf.example",
+            "postgresql",
+            "a/patroni",
+        ] {
             assert_eq!(detected_kinds(name, patroni), [Kind::Patroni], "{name}");
         }
-        assert_eq!(detected_kinds("conf.tmpl", "[global]\nrepo3-path=/backup\n"), [Kind::Pgbackrest]);
-        assert_eq!(detected_kinds("conf", "repo3-path=/backup\nrepo3-type=s3\n"), [Kind::Pgbackrest]);
+        assert_eq!(
+            detected_kinds("conf.tmpl", "[global]\nrepo3-path=/backup\n"),
+            [Kind::Pgbackrest]
+        );
+        assert_eq!(
+            detected_kinds("conf", "repo3-path=/backup\nrepo3-type=s3\n"),
+            [Kind::Pgbackrest]
+        );
         assert_eq!(
             detected_kinds("server.conf.j2", "wal_level = replica\nmax_connections = {{ most }}\n"),
             [Kind::Postgres]
@@ -447,15 +570,24 @@ mod tests {
             detected_kinds("rules", "local all all peer\nhost all all 10.0.0.0/8 scram-sha-256\n"),
             [Kind::PgHba]
         );
-        assert_eq!(detected_kinds("backup", "#!/usr/bin/lua\nlocal name = 1\nlocal path = 2\n"), []);
+        assert_eq!(
+            detected_kinds("backup", "#!/usr/bin/lua\nlocal name = 1\nlocal path = 2\n"),
+            []
+        );
         assert_eq!(detected_kinds("functions", "local name=$1\nlocal path=$2\n"), []);
-        assert_eq!(detected_kinds("notes.txt", "Note: this is a text.\nIt goes on.\nAnd on.\n"), []);
+        assert_eq!(
+            detected_kinds("notes.txt", "Note: this is a text.\nIt goes on.\nAnd on.\n"),
+            []
+        );
     }
 
     #[test]
     fn a_file_that_is_only_named_after_a_server_is_not_its_configuration() {
         for (name, text) in [
-            ("history_redis.conf", "servers = cache:6379; # where\ncompress = true;\n"),
+            (
+                "history_redis.conf",
+                "servers = cache:6379; # where\ncompress = true;\n",
+            ),
             ("redis.conf", "[program:redis]\ncommand=redis-server # all\n"),
             ("redis.conf", "upstream redis {\n  server cache:6379; # one\n}\n"),
             ("haproxy.conf", "[[inputs.haproxy]]\n  servers = [\"a\"]\n"),
@@ -469,15 +601,27 @@ mod tests {
         ] {
             assert_eq!(detected_kinds(name, text), [], "{text}");
         }
-        assert_eq!(detected_kinds("redis.conf", "requirepass a=b\nhz = 10\n"), [Kind::Redis]);
-        assert_eq!(detected_kinds("redis.conf.j2", "{% if a %}\nhz {{ hz }}\n{% endif %}\n"), [Kind::Redis]);
+        assert_eq!(
+            detected_kinds("redis.conf", "requirepass a=b\nhz = 10\n"),
+            [Kind::Redis]
+        );
+        assert_eq!(
+            detected_kinds("redis.conf.j2", "{% if a %}\nhz {{ hz }}\n{% endif %}\n"),
+            [Kind::Redis]
+        );
     }
 
     #[test]
     fn a_program_with_an_unknown_extension_is_not_read_as_settings() {
         let settings = "max_connections = 10\nwal_level = replica\n";
         let program = "read(file)\n".repeat(2) + settings;
-        assert_eq!([detected_kinds("parse.v", &program), detected_kinds("haproxy.v", "read(file)\n")], [[]; 2]);
+        assert_eq!(
+            [
+                detected_kinds("parse.v", &program),
+                detected_kinds("haproxy.v", "read(file)\n")
+            ],
+            [[]; 2]
+        );
         for (name, text) in [
             ("main.settings", settings),
             ("postgresql.auto", "fsync = off\n"),
@@ -497,7 +641,10 @@ mod tests {
 
     #[test]
     fn chart_values_are_not_configuration() {
-        assert_eq!(detected_kinds("values.yaml", "image: spilo\nscope: main\npostgresql: {}\n"), []);
+        assert_eq!(
+            detected_kinds("values.yaml", "image: spilo\nscope: main\npostgresql: {}\n"),
+            []
+        );
         assert_eq!(detected_kinds("values.yaml", "groups: {admins: [a]}\n"), []);
     }
 
@@ -508,11 +655,19 @@ mod tests {
             files.objects("Deployment").count()
         };
         let deployment = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: a}}";
-        assert_eq!(names(&format!("apiVersion: v1\nkind: List\nitems: [{deployment}]\n")), 1);
         assert_eq!(
-            names(&format!("apiVersion: template.openshift.io/v1\nkind: Template\nobjects: [{deployment}]\n")),
+            names(&format!("apiVersion: v1\nkind: List\nitems: [{deployment}]\n")),
             1
         );
-        assert_eq!(names("apiVersion: apps/v1\nkind: DeploymentList\nitems: [{metadata: {name: a}}]\n"), 1);
+        assert_eq!(
+            names(&format!(
+                "apiVersion: template.openshift.io/v1\nkind: Template\nobjects: [{deployment}]\n"
+            )),
+            1
+        );
+        assert_eq!(
+            names("apiVersion: apps/v1\nkind: DeploymentList\nitems: [{metadata: {name: a}}]\n"),
+            1
+        );
     }
 }

@@ -21,7 +21,9 @@ pub(crate) fn scaler_ranges(
     let object = scaler.object;
     let bounds = scaler.bound_keys();
     let is_open = patches.has_file(object.node.span.file) || patches.is_patched_by_flux(object, &bounds);
-    let redirected = patches.patching_files(object, &["scaleTargetRef"]).flat_map(|list| places.builds(list));
+    let redirected = patches
+        .patching_files(object, &["scaleTargetRef"])
+        .flat_map(|list| places.builds(list));
     let redirected: BTreeSet<usize> = redirected.collect();
     let [least, most] = bounds.map(|key| patches.counts_by_build(object, key));
     let range = |build: usize| {
@@ -35,7 +37,10 @@ pub(crate) fn scaler_ranges(
             .filter(|_| is_known)
             .map(ScalerRange::from)
     };
-    places.builds(object.node.span.file).map(|build| (build, range(build))).collect()
+    places
+        .builds(object.node.span.file)
+        .map(|build| (build, range(build)))
+        .collect()
 }
 
 /// A workload's range in the build that gives it the most pods. One pod counts only if every build is known.
@@ -49,7 +54,10 @@ pub(super) fn largest_range(
         return None;
     }
     let counts = patches.counts_by_build(workload, "replicas");
-    let scaled: BTreeMap<_, _> = scalers.iter().flat_map(|own| scaler_ranges(patches, places, *own)).collect();
+    let scaled: BTreeMap<_, _> = scalers
+        .iter()
+        .flat_map(|own| scaler_ranges(patches, places, *own))
+        .collect();
     let path = ["spec", "replicas"];
     let written = || node_at(workload.node, &path).map_or_else(|| workload.place(), |node| Place::Span(node.span));
     let range = |build: usize| {
@@ -57,7 +65,11 @@ pub(super) fn largest_range(
             Some(count) => count.map(|count| (count.value, Place::Span(count.span)))?,
             None => (number_at_or(workload.node, &path, 1)?, written()),
         };
-        let range = scaled.get(&build).filter(|_| fixed.0 > 0).cloned().unwrap_or_else(|| Some([fixed.clone(), fixed]));
+        let range = scaled
+            .get(&build)
+            .filter(|_| fixed.0 > 0)
+            .cloned()
+            .unwrap_or_else(|| Some([fixed.clone(), fixed]));
         range.filter(|_| patches.determines_counts(build))
     };
     let ranges: Vec<_> = places.builds(workload.node.span.file).map(range).collect();

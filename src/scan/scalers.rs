@@ -25,8 +25,14 @@ struct ReplicaBoundKeys {
     max: (&'static str, Option<i64>),
 }
 
-static HPA: ReplicaBoundKeys = ReplicaBoundKeys { min: ("minReplicas", 1), max: ("maxReplicas", None) };
-static KEDA: ReplicaBoundKeys = ReplicaBoundKeys { min: ("minReplicaCount", 0), max: ("maxReplicaCount", Some(100)) };
+static HPA: ReplicaBoundKeys = ReplicaBoundKeys {
+    min: ("minReplicas", 1),
+    max: ("maxReplicas", None),
+};
+static KEDA: ReplicaBoundKeys = ReplicaBoundKeys {
+    min: ("minReplicaCount", 0),
+    max: ("maxReplicaCount", Some(100)),
+};
 
 /// A resource whose use, as a share of the request, decides on the number of pods.
 pub(crate) struct UtilizationMetric<'a> {
@@ -54,14 +60,23 @@ impl<'a> Scaler<'a> {
             };
             let name = text_at(object.node, &["spec", "scaleTargetRef", "name"])?;
             let kind = text_at(object.node, &["spec", "scaleTargetRef", "kind"]).or(default)?;
-            Some(Self { object, kind, name, keys })
+            Some(Self {
+                object,
+                kind,
+                name,
+                keys,
+            })
         })
     }
 
     /// The settings of the HorizontalPodAutoscaler that it is or creates.
     pub(crate) fn autoscaler_spec(self) -> Option<&'a Node> {
         let spec = self.object.node.get("spec")?;
-        if self.is_horizontal() { Some(spec) } else { node_at(spec, &["advanced", "horizontalPodAutoscalerConfig"]) }
+        if self.is_horizontal() {
+            Some(spec)
+        } else {
+            node_at(spec, &["advanced", "horizontalPodAutoscalerConfig"])
+        }
     }
 
     /// The name of that HorizontalPodAutoscaler.
@@ -86,7 +101,10 @@ impl<'a> Scaler<'a> {
 
     pub(crate) fn min_replicas(self) -> Option<(i64, Place)> {
         let (key, default) = self.keys.min;
-        Some((number_at_or(self.object.node, &["spec", key], default)?, self.place_at(&["spec", key])))
+        Some((
+            number_at_or(self.object.node, &["spec", key], default)?,
+            self.place_at(&["spec", key]),
+        ))
     }
 
     pub(crate) fn max_replicas(self) -> Option<(i64, Place)> {
@@ -99,7 +117,9 @@ impl<'a> Scaler<'a> {
     /// The utilization targets. Absolute targets need no request and are omitted.
     pub(crate) fn metrics(self) -> Vec<UtilizationMetric<'a>> {
         if !self.is_horizontal() {
-            return list_at(self.object.node, &["spec", "triggers"]).filter_map(parse_trigger).collect();
+            return list_at(self.object.node, &["spec", "triggers"])
+                .filter_map(parse_trigger)
+                .collect();
         }
         let spec = node_at(self.object.node, &["spec"]);
         let first = spec.and_then(|spec| spec.get("targetCPUUtilizationPercentage"));
@@ -124,7 +144,9 @@ impl<'a> Scaler<'a> {
                 is_default: true,
             }];
         }
-        list_at(self.object.node, &["spec", "metrics"]).filter_map(parse_metric).collect()
+        list_at(self.object.node, &["spec", "metrics"])
+            .filter_map(parse_metric)
+            .collect()
     }
 }
 

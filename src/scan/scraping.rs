@@ -47,7 +47,10 @@ impl Scraping {
             let mut scraping = Self::default();
             for (source, _) in files.search("scraping", |source| mentions_key(&source.text)) {
                 // One scrape job may stand beside hundreds of alerts.
-                source.text.split("\n---\n").for_each(|document| scraping.add_text(document, true));
+                source
+                    .text
+                    .split("\n---\n")
+                    .for_each(|document| scraping.add_text(document, true));
             }
             scraping
         })
@@ -55,19 +58,29 @@ impl Scraping {
 
     /// The age of the samples of a series such as `aws_rds_free_storage_space_minimum`.
     pub(crate) fn sample_age(&self, series: &str) -> Option<u64> {
-        let metric = series.strip_suffix("_sample_count").or_else(|| Some(series.rsplit_once('_')?.0))?;
+        let metric = series
+            .strip_suffix("_sample_count")
+            .or_else(|| Some(series.rsplit_once('_')?.0))?;
         self.sample_ages.get(&metric_key(metric)).copied()
     }
 
     fn add_text(&mut self, text: &str, may_embed: bool) {
         static TAG: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"(\{\{.*?\}\})|\{[%#].*?[%#]\}").ok());
-        let has_key = |key: &&str| text.split(key).skip(1).any(|rest| rest.trim_start_matches('s').starts_with(':'));
-        let Some(tag) = TAG.as_ref().filter(|_| mentions_key(text) && KEYS.iter().any(has_key)) else { return };
+        let has_key = |key: &&str| {
+            text.split(key)
+                .skip(1)
+                .any(|rest| rest.trim_start_matches('s').starts_with(':'))
+        };
+        let Some(tag) = TAG.as_ref().filter(|_| mentions_key(text) && KEYS.iter().any(has_key)) else {
+            return;
+        };
         // No tag spans lines, and the regular expression is slow on a large file of rules.
         let mut plain = String::with_capacity(text.len());
         for line in text.split_inclusive('\n') {
             if ["{{", "{%", "{#"].iter().any(|start| line.contains(start)) {
-                plain += &tag.replace_all(line, |found: &regex_lite::Captures<'_>| found.get(1).map_or("", |_| GAP));
+                plain += &tag.replace_all(line, |found: &regex_lite::Captures<'_>| {
+                    found.get(1).map_or("", |_| GAP)
+                });
             } else {
                 plain += line;
             }
@@ -79,7 +92,10 @@ impl Scraping {
                 };
                 let loads_rules = is_set(&["rule_files"]);
                 let has_alertmanager = is_set(&["alerting", "alertmanagers"]);
-                self.servers.push(PrometheusServer { loads_rules, has_alertmanager });
+                self.servers.push(PrometheusServer {
+                    loads_rules,
+                    has_alertmanager,
+                });
                 self.has_unnamed_jobs |= root.get("scrape_config_files").is_some();
             }
             self.add_node(&root, "1m", may_embed);
@@ -93,12 +109,16 @@ impl Scraping {
         }
         let interval = text_at(node, &["global", "scrape_interval"]).unwrap_or(interval);
         if let Some(name) = text_at(node, &["job_name"]) {
-            self.intervals.push(text_at(node, &["scrape_interval"]).unwrap_or(interval).to_owned());
+            self.intervals
+                .push(text_at(node, &["scrape_interval"]).unwrap_or(interval).to_owned());
             return self.add_job(name, node);
         }
         // These are the forms of ScrapeConfig and Probe.
         let listed = list_at(node, &["staticConfigs"]).filter_map(|own| text_at(own, &["labels", "job"]));
-        let has_list = node.get("staticConfigs").or(node_at(node, &["targets", "staticConfig"])).is_some();
+        let has_list = node
+            .get("staticConfigs")
+            .or(node_at(node, &["targets", "staticConfig"]))
+            .is_some();
         for name in listed.chain(text_at(node, &["jobName"]).filter(|_| has_list)) {
             self.jobs.entry(name.to_owned()).or_insert(true);
         }
@@ -106,12 +126,21 @@ impl Scraping {
         if let Some(text) = text_at(node, &[]).filter(|_| may_embed) {
             self.add_text(text, false);
         }
-        let children = node.map().unwrap_or_default().iter().map(|entry| &entry.value).chain(list_items(node));
+        let children = node
+            .map()
+            .unwrap_or_default()
+            .iter()
+            .map(|entry| &entry.value)
+            .chain(list_items(node));
         children.for_each(|child| self.add_node(child, interval, may_embed));
     }
 
     fn add_job(&mut self, name: &str, job: &Node) {
-        let is_static = job.map().unwrap_or_default().iter().all(|entry| !entry.key.ends_with("_sd_configs"));
+        let is_static = job
+            .map()
+            .unwrap_or_default()
+            .iter()
+            .all(|entry| !entry.key.ends_with("_sd_configs"));
         let labelled = list_at(job, &["static_configs"]).filter_map(|own| text_at(own, &["labels", "job"]));
         for name in labelled.chain([name]) {
             self.has_unnamed_jobs |= name.contains(GAP) || name.contains('$');
@@ -132,12 +161,18 @@ impl Scraping {
         let setting = |key| metric.get(key).or(config.get(key));
         let is_dated = setting("set_timestamp").is_none_or(|own| text_at(own, &[]) == Some("true"));
         let delay = setting("delay_seconds").map_or(DEFAULT_DELAY, |own| int_at(own, &[]).map_or(0, i64::unsigned_abs));
-        let age = self.sample_ages.entry(metric_key(&format!("{namespace}{name}"))).or_insert(u64::MAX);
+        let age = self
+            .sample_ages
+            .entry(metric_key(&format!("{namespace}{name}")))
+            .or_insert(u64::MAX);
         *age = if is_dated { delay.min(*age) } else { 0 };
     }
 }
 
 /// The letters and digits of a name, which CloudWatch and the exporter share.
 fn metric_key(name: &str) -> String {
-    name.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase()).collect()
+    name.chars()
+        .filter(char::is_ascii_alphanumeric)
+        .map(|c| c.to_ascii_lowercase())
+        .collect()
 }

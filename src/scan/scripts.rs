@@ -32,7 +32,15 @@ const BACKUP_WORDS: [&str; 12] = [
 ];
 
 /// The kinds that start pods from a template.
-const POD_KINDS: [&str; 7] = ["CronJob", "Job", "Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Pod"];
+const POD_KINDS: [&str; 7] = [
+    "CronJob",
+    "Job",
+    "Deployment",
+    "StatefulSet",
+    "DaemonSet",
+    "ReplicaSet",
+    "Pod",
+];
 
 /// The shell that runs a script, as far as the files show.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -93,18 +101,32 @@ fn read_scripts(files: &FileSet, is_wanted: fn(&str) -> bool) -> Vec<Script<'_>>
     for home in &homes {
         found.extend(inline_script(files, *home, is_wanted));
     }
-    for file in files.files.iter().filter(|file| matches!(file.kind, Kind::Shell | Kind::Crontab)) {
-        let Some(span) = file.documents.first().map(|document| document.span) else { continue };
-        let source = files.sources.get(span.file as usize).map_or("", |source| source.text.as_str());
+    for file in files
+        .files
+        .iter()
+        .filter(|file| matches!(file.kind, Kind::Shell | Kind::Crontab))
+    {
+        let Some(span) = file.documents.first().map(|document| document.span) else {
+            continue;
+        };
+        let source = files
+            .sources
+            .get(span.file as usize)
+            .map_or("", |source| source.text.as_str());
         let Some(text) = source.get(span.start as usize..span.end as usize) else {
             continue;
         };
         if file.kind == Kind::Crontab {
-            let jobs = shell::parse_crontab(text).into_iter().filter(|job| is_wanted(job.command));
+            let jobs = shell::parse_crontab(text)
+                .into_iter()
+                .filter(|job| is_wanted(job.command));
             found.extend(jobs.filter_map(|job| {
                 let offsets = Offsets::Plain(span.start + job.start as u32);
                 let script = Script::parse(Cow::Borrowed(job.command), offsets, span.file)?;
-                Some(Script { is_line: true, ..script })
+                Some(Script {
+                    is_line: true,
+                    ..script
+                })
             }));
             continue;
         }
@@ -112,12 +134,20 @@ fn read_scripts(files: &FileSet, is_wanted: fn(&str) -> bool) -> Vec<Script<'_>>
             continue;
         }
         let parse = || shell::parse_script(text).map(Arc::new);
-        let Some(list) = files.shared.scripts.get((span.file, span.start), parse) else { continue };
+        let Some(list) = files.shared.scripts.get((span.file, span.start), parse) else {
+            continue;
+        };
         let mut script = Script::from_parsed(Cow::Borrowed(text), list, Offsets::Plain(span.start), span.file);
         let first = text.lines().next().unwrap_or_default();
         if let Some(line) = first.strip_prefix("#!") {
-            script.shell = if line.contains("bash") { Shell::Bash } else { Shell::Unknown };
-            script.options.apply_flags(line.split_whitespace().skip(1).filter(|word| word.starts_with('-')));
+            script.shell = if line.contains("bash") {
+                Shell::Bash
+            } else {
+                Shell::Unknown
+            };
+            script
+                .options
+                .apply_flags(line.split_whitespace().skip(1).filter(|word| word.starts_with('-')));
         }
         if let Some((home, options, shell)) = find_runner(files, &homes, span) {
             script.options = options;
@@ -141,13 +171,19 @@ fn all_containers(files: &FileSet) -> Vec<Home<'_>> {
         .flat_map(|(object, template)| {
             let of = |key| list_at(template, &["spec", key]);
             let all = of("initContainers").chain(of("containers"));
-            all.map(move |container| Home { object, template, container })
+            all.map(move |container| Home {
+                object,
+                template,
+                container,
+            })
         })
         .collect()
 }
 
 fn command_and_args<'a>(container: &'a Node) -> impl Iterator<Item = &'a Node> + use<'a> {
-    ["command", "args"].into_iter().flat_map(|key| list_at(container, &[key]))
+    ["command", "args"]
+        .into_iter()
+        .flat_map(|key| list_at(container, &[key]))
 }
 
 /// The script behind the `-c` of a shell.
@@ -164,8 +200,15 @@ fn inline_script<'a>(files: &'a FileSet, home: Home<'a>, is_wanted: fn(&str) -> 
         .find(|word| !word.text("").starts_with('-') && word.text("") != "pipefail")?;
     let script_text = Some(script.text("")).filter(|text| is_wanted(text))?;
     let source = files.sources.get(script.span.file as usize)?;
-    let mut read = Script::parse(Cow::Borrowed(script_text), Offsets::from_scalar(source, script), script.span.file)?;
-    let flags = words[program + 1..].iter().map(|word| word.text("")).take_while(|word| *word != script_text);
+    let mut read = Script::parse(
+        Cow::Borrowed(script_text),
+        Offsets::from_scalar(source, script),
+        script.span.file,
+    )?;
+    let flags = words[program + 1..]
+        .iter()
+        .map(|word| word.text(""))
+        .take_while(|word| *word != script_text);
     read.options.apply_flags(flags);
     read.shell = resolve_shell(words[program].text(""), home.container);
     read.attach_container(home);
@@ -177,7 +220,9 @@ fn resolve_shell(program: &str, container: &Node) -> Shell {
     let image = text_at(container, &["image"]).unwrap_or_default();
     let image = image.strip_prefix("docker.io/").unwrap_or(image);
     let image = image.strip_prefix("library/").unwrap_or(image);
-    let ImageName { repository: name, tag, .. } = ImageName::parse(image);
+    let ImageName {
+        repository: name, tag, ..
+    } = ImageName::parse(image);
     match basename(program) {
         "bash" => Shell::Bash,
         _ if image.contains("alpine") || name == "busybox" => Shell::Busybox,
@@ -212,10 +257,12 @@ fn find_runner<'a>(
     homes: &[Home<'a>],
     script: Span,
 ) -> Option<(Home<'a>, ShellOptions, Option<Shell>)> {
-    let entries = objects_of_kind(files, "ConfigMap").filter(|map| map.node.span.file == script.file).flat_map(|map| {
-        let data = map.node.get("data").and_then(Node::map).unwrap_or_default();
-        data.iter().map(move |entry| (map, entry))
-    });
+    let entries = objects_of_kind(files, "ConfigMap")
+        .filter(|map| map.node.span.file == script.file)
+        .flat_map(|map| {
+            let data = map.node.get("data").and_then(Node::map).unwrap_or_default();
+            data.iter().map(move |entry| (map, entry))
+        });
     let above = entries.filter(|(_, entry)| entry.key_span.start <= script.start);
     let (map, entry) = above.max_by_key(|(_, entry)| entry.key_span.start)?;
     let mounts = |home: &&Home<'a>| {
@@ -233,7 +280,11 @@ fn find_runner<'a>(
     {
         options.apply_flags(words[program + 1..named].iter().copied());
     }
-    Some((*home, options, program.map(|program| resolve_shell(words[program], home.container))))
+    Some((
+        *home,
+        options,
+        program.map(|program| resolve_shell(words[program], home.container)),
+    ))
 }
 
 impl<'a> Script<'a> {
@@ -277,7 +328,9 @@ impl<'a> Script<'a> {
             if let Some(name) = text_at(variable, &["name"])
                 && let Some(value) = text_at(variable, &["value"])
             {
-                self.variables.entry(name.to_owned()).or_insert_with(|| value.to_owned());
+                self.variables
+                    .entry(name.to_owned())
+                    .or_insert_with(|| value.to_owned());
             }
         }
         self.home = Some(home);
@@ -296,21 +349,32 @@ impl<'a> Script<'a> {
 
     /// The name of the containing file.
     pub fn file_name<'e>(&self, files: &'e FileSet) -> &'e str {
-        files.sources.get(self.file as usize).map_or("", |source| basename(&source.name))
+        files
+            .sources
+            .get(self.file as usize)
+            .map_or("", |source| basename(&source.name))
     }
 
     /// A part of it as a place in its file.
     pub fn place(&self, start: usize, end: usize) -> Place {
         // Point only at the first line.
         let text = self.text.get(start..end).unwrap_or_default();
-        let first = text.split('\n').next().unwrap_or_default().trim_end_matches(['\\', ' ', '\t', '\r']);
+        let first = text
+            .split('\n')
+            .next()
+            .unwrap_or_default()
+            .trim_end_matches(['\\', ' ', '\t', '\r']);
         Place::Span(self.offsets.span(self.file, start, start + first.len()))
     }
 
     /// Expands the known variables and keeps the others.
     pub fn expand(&self, text: &str) -> String {
         expand_variables(text, |name, default| {
-            self.variables.get(name).map(String::as_str).or(default).map(str::to_owned)
+            self.variables
+                .get(name)
+                .map(String::as_str)
+                .or(default)
+                .map(str::to_owned)
         })
     }
 

@@ -20,7 +20,13 @@ pub(super) struct Memo<K, V>(Mutex<BTreeMap<K, Arc<OnceLock<V>>>>);
 impl<K: Ord, V: Clone> Memo<K, V> {
     /// The value of a key. Only threads that ask for the same key wait for it.
     pub(crate) fn get(&self, key: K, compute: impl FnOnce() -> V) -> V {
-        let cell = Arc::clone(self.0.lock().unwrap_or_else(PoisonError::into_inner).entry(key).or_default());
+        let cell = Arc::clone(
+            self.0
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .entry(key)
+                .or_default(),
+        );
         cell.get_or_init(compute).clone()
     }
 }
@@ -49,27 +55,42 @@ pub(super) struct SourceCache {
 
 impl SourceCache {
     pub(super) fn with_terraform(terraform: TerraformOutputs) -> Self {
-        Self { terraform, ..Self::default() }
+        Self {
+            terraform,
+            ..Self::default()
+        }
     }
 }
 
 impl FileSet {
     /// Whether a file has a syntax problem, such as a duplicate key.
     pub(crate) fn has_problem_in(&self, file: u32) -> bool {
-        self.shared.problems.get().is_some_and(|all| all.binary_search_by_key(&file, |at| at.file).is_ok())
+        self.shared
+            .problems
+            .get()
+            .is_some_and(|all| all.binary_search_by_key(&file, |at| at.file).is_ok())
     }
 
     /// The indices of the sources that pass a test, in ascending order. The result is kept under `key`, so one key
     /// needs one test. Prose passes none, because it configures nothing.
     pub(crate) fn matching_indices(&self, key: &str, test: impl Fn(&Source) -> bool) -> Matches {
-        let passing = self.sources.iter().zip(0u32..).filter(|(source, _)| !is_prose(source) && test(source));
-        self.shared.searches.get(key.to_owned(), || passing.map(|(_, index)| index).collect())
+        let passing = self
+            .sources
+            .iter()
+            .zip(0u32..)
+            .filter(|(source, _)| !is_prose(source) && test(source));
+        self.shared
+            .searches
+            .get(key.to_owned(), || passing.map(|(_, index)| index).collect())
     }
 
     /// The sources that `matching_indices` finds, each with its index.
     pub(crate) fn search(&self, key: &str, test: impl Fn(&Source) -> bool) -> Vec<(&Source, u32)> {
         let found = self.matching_indices(key, test);
-        found.iter().filter_map(|index| Some((self.sources.get(*index as usize)?, *index))).collect()
+        found
+            .iter()
+            .filter_map(|index| Some((self.sources.get(*index as usize)?, *index)))
+            .collect()
     }
 
     /// The sources that contain a word, each with its index.
@@ -84,5 +105,7 @@ impl FileSet {
 }
 
 fn is_prose(source: &Source) -> bool {
-    [".adoc", ".md", ".mdx", ".rst", "README", "README.txt"].iter().any(|end| source.name.ends_with(end))
+    [".adoc", ".md", ".mdx", ".rst", "README", "README.txt"]
+        .iter()
+        .any(|end| source.name.ends_with(end))
 }

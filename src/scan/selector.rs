@@ -25,8 +25,17 @@ const RUNTIME_LABELS: [&str; 15] = [
 ];
 
 /// Roles that Patroni, Sentinel and operators write on the pods of a data store, whatever the label is called.
-const ROLES: [&str; 9] =
-    ["leader", "master", "primary", "replica", "secondary", "slave", "standby", "standby_leader", "sync_standby"];
+const ROLES: [&str; 9] = [
+    "leader",
+    "master",
+    "primary",
+    "replica",
+    "secondary",
+    "slave",
+    "standby",
+    "standby_leader",
+    "sync_standby",
+];
 
 impl Requirement<'_> {
     /// Whether labels fit it.
@@ -41,7 +50,9 @@ impl Requirement<'_> {
 
     /// Whether it is about a label of somebody's domain: an operator or a mesh may write it.
     pub fn is_foreign(&self) -> bool {
-        self.key.split_once('/').is_some_and(|(domain, _)| domain != "app.kubernetes.io")
+        self.key
+            .split_once('/')
+            .is_some_and(|(domain, _)| domain != "app.kubernetes.io")
             || ["openbao-", "vault-"].iter().any(|start| self.key.starts_with(start))
     }
 
@@ -50,7 +61,10 @@ impl Requirement<'_> {
     pub fn is_controller_label(&self) -> bool {
         self.key.starts_with("acme.cert-manager.io/")
             || self.key.starts_with("cnpg.io/")
-            || matches!(self.key, "gateway.networking.k8s.io/gateway-name" | "istio.io/gateway-name")
+            || matches!(
+                self.key,
+                "gateway.networking.k8s.io/gateway-name" | "istio.io/gateway-name"
+            )
     }
 
     /// Whether the label must be present.
@@ -90,28 +104,40 @@ impl<'a> Selector<'a> {
     /// Whether the selector matches these labels without run-time additions.
     pub fn matches(self, labels: &BTreeMap<&str, &str>) -> bool {
         let holds = |(key, value): (&str, &str)| labels.get(key).is_some_and(|has| *has == value);
-        self.match_labels().all(holds) && self.requirements().iter().all(|requirement| requirement.matches(labels))
+        self.match_labels().all(holds)
+            && self
+                .requirements()
+                .iter()
+                .all(|requirement| requirement.matches(labels))
     }
 
     /// Whether the selector may match, assuming that run-time labels do.
     pub fn may_match(self, labels: &BTreeMap<&str, &str>) -> bool {
         // Fast path: most selectors conflict on a plain label.
-        if self.match_labels().any(|(key, value)| labels.get(key).is_some_and(|has| *has != value)) {
+        if self
+            .match_labels()
+            .any(|(key, value)| labels.get(key).is_some_and(|has| *has != value))
+        {
             return false;
         }
         let given = |requirement: &Requirement<'_>| {
             !labels.contains_key(requirement.key) && (requirement.is_runtime_label() || requirement.is_foreign())
         };
-        self.requirements().iter().all(|requirement| requirement.matches(labels) || given(requirement))
+        self.requirements()
+            .iter()
+            .all(|requirement| requirement.matches(labels) || given(requirement))
     }
 
     /// The `In` conditions that template labels must meet, for use as index keys.
     fn index_keys(self) -> impl Iterator<Item = (&'a str, Vec<&'a str>)> {
         let surely = |requirement: &Requirement<'_>| !requirement.is_runtime_label() && !requirement.is_foreign();
-        self.requirements().into_iter().filter(surely).filter_map(|requirement| match requirement.test {
-            Test::In(values) => Some((requirement.key, values)),
-            _ => None,
-        })
+        self.requirements()
+            .into_iter()
+            .filter(surely)
+            .filter_map(|requirement| match requirement.test {
+                Test::In(values) => Some((requirement.key, values)),
+                _ => None,
+            })
     }
 
     /// Whether it has no condition, and so picks everything.
@@ -122,7 +148,9 @@ impl<'a> Selector<'a> {
     /// Whether one of its conditions is about this label and does not hold for this value.
     pub fn rejects_label(self, key: &str, value: &str) -> bool {
         let labels = BTreeMap::from([(key, value)]);
-        self.requirements().iter().any(|requirement| requirement.key == key && !requirement.matches(&labels))
+        self.requirements()
+            .iter()
+            .any(|requirement| requirement.key == key && !requirement.matches(&labels))
     }
 }
 
@@ -140,14 +168,21 @@ impl<'a> ByLabel<'a> {
 
     /// Up to `limit` things with this label or the next values in order, and as many with the values before.
     pub(crate) fn near(&self, key: &str, value: &str, limit: usize) -> Vec<usize> {
-        let after = self.0.range((key, value)..).take_while(|((own, _), _)| *own == key).flat_map(|(_, all)| all);
+        let after = self
+            .0
+            .range((key, value)..)
+            .take_while(|((own, _), _)| *own == key)
+            .flat_map(|(_, all)| all);
         let before = self.0.range((key, "")..(key, value)).rev().flat_map(|(_, all)| all);
         after.take(limit).chain(before.take(limit)).copied().collect()
     }
 
     /// Whether one of them has a label of this name.
     pub(crate) fn has_key(&self, key: &str) -> bool {
-        self.0.range((key, "")..).next().is_some_and(|((known, _), _)| *known == key)
+        self.0
+            .range((key, "")..)
+            .next()
+            .is_some_and(|((known, _), _)| *known == key)
     }
 
     /// The sorted indices that meet the most selective condition; `None` without conditions.
@@ -158,8 +193,10 @@ impl<'a> ByLabel<'a> {
         let with = |(key, values): (&'r str, &'r [&'r str])| -> Vec<&Vec<usize>> {
             values.iter().filter_map(|value| self.0.get(&(key, *value))).collect()
         };
-        let fewest =
-            conditions.into_iter().map(with).min_by_key(|lists| lists.iter().map(|list| list.len()).sum::<usize>());
+        let fewest = conditions
+            .into_iter()
+            .map(with)
+            .min_by_key(|lists| lists.iter().map(|list| list.len()).sum::<usize>());
         fewest.map(|lists| sorted_unique(lists.into_iter().flatten().copied()))
     }
 
@@ -181,11 +218,15 @@ pub(crate) struct BySelector<'a> {
 impl<'a> BySelector<'a> {
     /// A `None` selector matches everything.
     pub(crate) fn new(selectors: &[Option<Selector<'a>>]) -> Self {
-        let keys: Vec<Vec<_>> =
-            selectors.iter().map(|selector| selector.iter().flat_map(|s| s.index_keys()).collect()).collect();
+        let keys: Vec<Vec<_>> = selectors
+            .iter()
+            .map(|selector| selector.iter().flat_map(|s| s.index_keys()).collect())
+            .collect();
         let mut counts: BTreeMap<(&str, &str), usize> = BTreeMap::new();
         for (key, values) in keys.iter().flatten() {
-            values.iter().for_each(|value| *counts.entry((key, value)).or_default() += 1);
+            values
+                .iter()
+                .for_each(|value| *counts.entry((key, value)).or_default() += 1);
         }
         let mut found = Self::default();
         for (number, conditions) in keys.into_iter().enumerate() {
@@ -195,7 +236,9 @@ impl<'a> BySelector<'a> {
             };
             match conditions.into_iter().min_by_key(shared) {
                 Some((key, values)) => {
-                    values.into_iter().for_each(|value| found.by_label.entry((key, value)).or_default().push(number));
+                    values
+                        .into_iter()
+                        .for_each(|value| found.by_label.entry((key, value)).or_default().push(number));
                 }
                 None => found.unindexed.push(number),
             }
@@ -205,7 +248,10 @@ impl<'a> BySelector<'a> {
 
     /// The numbers of those that may fit labels, in order.
     pub(crate) fn candidates(&self, labels: &BTreeMap<&str, &str>) -> Vec<usize> {
-        let indexed = labels.iter().filter_map(|(key, value)| self.by_label.get(&(*key, *value))).flatten();
+        let indexed = labels
+            .iter()
+            .filter_map(|(key, value)| self.by_label.get(&(*key, *value)))
+            .flatten();
         sorted_unique(indexed.chain(&self.unindexed).copied())
     }
 }

@@ -15,7 +15,13 @@ use crate::document::Node;
 pub(crate) use super::selector::Selector;
 
 /// System namespaces, whose pods are not in users' files.
-const MANAGED: [&str; 5] = ["calico-system", "kube-node-lease", "kube-public", "kube-system", "tigera-operator"];
+const MANAGED: [&str; 5] = [
+    "calico-system",
+    "kube-node-lease",
+    "kube-public",
+    "kube-system",
+    "tigera-operator",
+];
 /// Prefixes of further system namespaces.
 const MANAGED_PREFIXES: [&str; 5] = ["aks-", "amazon-", "gke-", "gmp-", "openshift-"];
 
@@ -42,7 +48,8 @@ impl<'a> Pods<'a> {
 
     /// Their containers, with init containers and sidecars.
     pub(crate) fn all_containers(&self) -> impl Iterator<Item = &'a Node> + use<'a> {
-        self.containers().chain(list_at(self.template, &["spec", "initContainers"]))
+        self.containers()
+            .chain(list_at(self.template, &["spec", "initContainers"]))
     }
 
     /// Whether they may meet a condition once they have all their labels.
@@ -54,21 +61,36 @@ impl<'a> Pods<'a> {
 
     /// The ports that their containers name, sidecars included: name, number.
     pub fn ports(&self) -> Vec<(&'a str, i64)> {
-        let ports = self.all_containers().flat_map(|container| list_at(container, &["ports"]));
+        let ports = self
+            .all_containers()
+            .flat_map(|container| list_at(container, &["ports"]));
         ports
-            .filter_map(|port| Some((text_at(port, &["name"]).unwrap_or_default(), int_at(port, &["containerPort"])?)))
+            .filter_map(|port| {
+                Some((
+                    text_at(port, &["name"]).unwrap_or_default(),
+                    int_at(port, &["containerPort"])?,
+                ))
+            })
             .collect()
     }
 
     /// The number of a port that is given as a number or by its name.
     pub fn port_number(&self, text: &str) -> Option<i64> {
-        text.parse().ok().or_else(|| self.ports().into_iter().find(|(name, _)| *name == text).map(|(_, port)| port))
+        text.parse().ok().or_else(|| {
+            self.ports()
+                .into_iter()
+                .find(|(name, _)| *name == text)
+                .map(|(_, port)| port)
+        })
     }
 
     /// The termination grace period in seconds, and its node if set.
     pub fn grace_period(&self) -> (i64, Option<&'a Node>) {
         let node = node_at(self.template, &["spec", "terminationGracePeriodSeconds"]);
-        (int_at(self.template, &["spec", "terminationGracePeriodSeconds"]).unwrap_or(30), node)
+        (
+            int_at(self.template, &["spec", "terminationGracePeriodSeconds"]).unwrap_or(30),
+            node,
+        )
     }
 }
 
@@ -134,18 +156,35 @@ impl<'a> Cluster<'a> {
                 .extend(part.labels.into_iter().map(|(key, value)| (key, Some(value))));
         }
         for mut pods in whole {
-            let gaps = pods.labels.iter().filter(|(_, value)| is_templated(value)).map(|(key, _)| (*key, None));
-            let others = added.get(&pods.template.span.file).into_iter().chain(patched.get(pods.object.name()));
-            pods.later_labels = gaps.chain(others.flatten().copied()).chain(rollout_labels(pods.object)).collect();
+            let gaps = pods
+                .labels
+                .iter()
+                .filter(|(_, value)| is_templated(value))
+                .map(|(key, _)| (*key, None));
+            let others = added
+                .get(&pods.template.span.file)
+                .into_iter()
+                .chain(patched.get(pods.object.name()));
+            pods.later_labels = gaps
+                .chain(others.flatten().copied())
+                .chain(rollout_labels(pods.object))
+                .collect();
             let namespace = namespaces.entry(pods.object.namespace()).or_default();
-            namespace.later_keys.extend(pods.later_labels.iter().map(|(key, _)| *key));
+            namespace
+                .later_keys
+                .extend(pods.later_labels.iter().map(|(key, _)| *key));
             namespace.labelled.add(namespace.pods.len(), &pods.labels);
             namespace.pods.push(pods);
         }
         let labels = objects_of_kind(files, "Namespace")
             .map(|own| (own.name(), string_map(node_at(own.node, &["metadata", "labels"]))))
             .collect();
-        Self { namespaces, labels, complete: files.is_complete(), names: ObjectNames::from_files(files) }
+        Self {
+            namespaces,
+            labels,
+            complete: files.is_complete(),
+            names: ObjectNames::from_files(files),
+        }
     }
 
     pub(crate) const fn names(&self) -> &ObjectNames<'a> {
@@ -155,7 +194,9 @@ impl<'a> Cluster<'a> {
     /// The pods of its own system that a Service leads to.
     pub(crate) fn pods_behind(&self, service: Object<'_>, places: &Places) -> Vec<&Pods<'a>> {
         let picked = service_selector(service).map(|node| self.select_pods(service.namespace(), Selector::Map(node)));
-        let Some(Picked::Pods(mut all)) = picked else { return Vec::new() };
+        let Some(Picked::Pods(mut all)) = picked else {
+            return Vec::new();
+        };
         all.retain(|pods| !places.are_apart(pods.template.span.file, service.node.span.file));
         all
     }
@@ -187,15 +228,24 @@ impl<'a> Cluster<'a> {
             is_templated(requirement.key)
                 || matches!(&requirement.test, Test::In(values) if values.iter().any(|value| is_templated(value)))
         };
-        let carried = |key: &str| self.namespaces.get(namespace).is_some_and(|known| known.labelled.has_key(key));
+        let carried = |key: &str| {
+            self.namespaces
+                .get(namespace)
+                .is_some_and(|known| known.labelled.has_key(key))
+        };
         if requirements.iter().any(later) {
             return Picked::Unknown;
         }
         // Run-time labels do not exclude a template, but they identify none either.
-        let (given, required): (Vec<_>, Vec<_>) =
-            requirements.iter().partition(|requirement| !carried(requirement.key) && requirement.is_runtime_label());
+        let (given, required): (Vec<_>, Vec<_>) = requirements
+            .iter()
+            .partition(|requirement| !carried(requirement.key) && requirement.is_runtime_label());
         let foreign = |requirement: &&Requirement<'_>| {
-            let foreign = if self.complete { requirement.is_controller_label() } else { requirement.is_foreign() };
+            let foreign = if self.complete {
+                requirement.is_controller_label()
+            } else {
+                requirement.is_foreign()
+            };
             requirement.is_positive() && !carried(requirement.key) && foreign
         };
         if required.is_empty() && !given.is_empty() || required.iter().any(foreign) {
@@ -206,9 +256,15 @@ impl<'a> Cluster<'a> {
             _ => None,
         });
         let holds = |pods: &&Pods<'_>| required.iter().all(|requirement| requirement.matches(&pods.labels));
-        let picked: Vec<&Pods<'_>> =
-            self.look_up_pods(namespace, |labelled| labelled.narrowest_matches(sure.clone())).filter(holds).collect();
-        let is_settled = |key: &str| self.namespaces.get(namespace).is_none_or(|own| !own.later_keys.contains(key));
+        let picked: Vec<&Pods<'_>> = self
+            .look_up_pods(namespace, |labelled| labelled.narrowest_matches(sure.clone()))
+            .filter(holds)
+            .collect();
+        let is_settled = |key: &str| {
+            self.namespaces
+                .get(namespace)
+                .is_none_or(|own| !own.later_keys.contains(key))
+        };
         let may_match_later = || {
             let settled = sure.clone().filter(|(key, _)| is_settled(key));
             self.look_up_pods(namespace, |labelled| labelled.narrowest_matches(settled.clone()))
@@ -226,7 +282,9 @@ impl<'a> Cluster<'a> {
     /// The pods of a namespace that a selector fits, with what is written on them when they run.
     pub fn candidate_pods(&self, namespace: &str, selector: Selector<'_>) -> Vec<&Pods<'a>> {
         let fits = |pods: &&Pods<'_>| selector.may_match(&pods.labels);
-        self.look_up_pods(namespace, |labelled| labelled.candidates(selector)).filter(fits).collect()
+        self.look_up_pods(namespace, |labelled| labelled.candidates(selector))
+            .filter(fits)
+            .collect()
     }
 
     /// The pods at the indices from `look_up`, or all pods if it returns `None`.
@@ -254,7 +312,9 @@ fn added_labels<'a>(files: &'a FileSet, kustomize: &Kustomize<'a>) -> BTreeMap<u
         let pairs = |option| label_maps(list, option).flat_map(|map| string_map(Some(map)));
         // A label that goes into selectors replaces the value on both sides.
         let replaced = pairs("includeSelectors").map(|(key, _)| (key, None));
-        let labels: Vec<_> = replaced.chain(pairs("includeTemplates").map(|(key, value)| (key, Some(value)))).collect();
+        let labels: Vec<_> = replaced
+            .chain(pairs("includeTemplates").map(|(key, value)| (key, Some(value))))
+            .collect();
         if !labels.is_empty() {
             for file in kustomize.included_files(list) {
                 added.entry(file).or_default().extend(labels.iter().copied());
@@ -266,9 +326,13 @@ fn added_labels<'a>(files: &'a FileSet, kustomize: &Kustomize<'a>) -> BTreeMap<u
 
 /// The labels by which Argo Rollouts marks the pods of the old and the new version.
 fn rollout_labels(object: Object<'_>) -> impl Iterator<Item = LaterLabel<'_>> {
-    let strategies = node_at(object.node, &["spec", "strategy"]).and_then(Node::map).unwrap_or_default();
+    let strategies = node_at(object.node, &["spec", "strategy"])
+        .and_then(Node::map)
+        .unwrap_or_default();
     let fields = strategies.iter().filter_map(|strategy| strategy.value.map()).flatten();
-    fields.flat_map(|field| string_map(field.value.get("labels"))).map(|(key, value)| (key, Some(value)))
+    fields
+        .flat_map(|field| string_map(field.value.get("labels")))
+        .map(|(key, value)| (key, Some(value)))
 }
 
 /// The Services of Kubernetes. Knative has a kind of that name, too.
@@ -305,17 +369,25 @@ pub(crate) fn target_port(port: &Node) -> Option<&str> {
 pub(crate) fn ingress_backends<'a>(ingress: Object<'a>) -> Vec<&'a Node> {
     let rules = list_at(ingress.node, &["spec", "rules"]).flat_map(|rule| list_at(rule, &["http", "paths"]));
     let all = rules.filter_map(|path| node_at(path, &["backend", "service"]));
-    node_at(ingress.node, &["spec", "defaultBackend", "service"]).into_iter().chain(all).collect()
+    node_at(ingress.node, &["spec", "defaultBackend", "service"])
+        .into_iter()
+        .chain(all)
+        .collect()
 }
 
 /// The annotations of an object.
 pub(crate) fn annotations(object: Object<'_>) -> &[crate::document::node::Entry] {
-    node_at(object.node, &["metadata", "annotations"]).and_then(Node::map).unwrap_or_default()
+    node_at(object.node, &["metadata", "annotations"])
+        .and_then(Node::map)
+        .unwrap_or_default()
 }
 
 /// The value of an annotation.
 pub(crate) fn annotation<'a>(object: Object<'a>, key: &str) -> Option<&'a Node> {
-    annotations(object).iter().find(|entry| &*entry.key == key).map(|entry| &entry.value)
+    annotations(object)
+        .iter()
+        .find(|entry| &*entry.key == key)
+        .map(|entry| &entry.value)
 }
 
 /// The class of an Ingress, where it is written.

@@ -17,21 +17,44 @@ pub(super) fn adjust_levels(files: &FileSet, problems: &mut [Diagnostic]) {
         return;
     }
     let files_with = |id: &str| -> BTreeSet<u32> {
-        let places = problems.iter().filter(|problem| problem.id == id).map(|problem| &problem.primary.place);
-        places.filter_map(|place| if let Place::Span(span) = place { Some(span.file) } else { None }).collect()
+        let places = problems
+            .iter()
+            .filter(|problem| problem.id == id)
+            .map(|problem| &problem.primary.place);
+        places
+            .filter_map(|place| {
+                if let Place::Span(span) = place {
+                    Some(span.file)
+                } else {
+                    None
+                }
+            })
+            .collect()
     };
     let lists: BTreeSet<u32> = files.objects("Kustomization").map(|list| list.span.file).collect();
     files.shared.malformed.get_or_init(|| files_with("BP001"));
-    files.shared.ambiguous_lists.get_or_init(|| &files_with("BP002") & &lists);
+    files
+        .shared
+        .ambiguous_lists
+        .get_or_init(|| &files_with("BP002") & &lists);
     let resources = kustomize_resources(files);
     // Prometheus and Alertmanager reject every duplicate key, as Kustomize does in a resource.
-    let strict = files.of(Kind::PrometheusRules).chain(files.of(Kind::Alertmanager)).map(|tree| tree.span.file);
+    let strict = files
+        .of(Kind::PrometheusRules)
+        .chain(files.of(Kind::Alertmanager))
+        .map(|tree| tree.span.file);
     let strict: BTreeSet<u32> = strict.collect();
     let mut doubts = BTreeMap::new();
     for problem in problems.iter_mut().filter(|problem| problem.level == Level::Error) {
-        let Place::Span(span) = problem.primary.place else { continue };
-        let Some(source) = files.sources.get(span.file as usize) else { continue };
-        let doubt = *doubts.entry(span.file).or_insert_with(|| reader_doubt(files, span.file, &source.text));
+        let Place::Span(span) = problem.primary.place else {
+            continue;
+        };
+        let Some(source) = files.sources.get(span.file as usize) else {
+            continue;
+        };
+        let doubt = *doubts
+            .entry(span.file)
+            .or_insert_with(|| reader_doubt(files, span.file, &source.text));
         let reason = match files.syntax_kinds.get(problem) {
             Some(SyntaxKind::Malformed(fault)) if libyaml_accepts(&source.text) => {
                 problem.title = format!("this document and the rest of the file are not checked: {fault}");
@@ -66,8 +89,18 @@ fn reader_doubt(files: &FileSet, file: u32, text: &str) -> Option<&'static str> 
 fn kustomize_resources(files: &FileSet) -> BTreeSet<u32> {
     let kustomize = Kustomize::from_files(files);
     let mut lenient = kustomize.all_patch_files();
-    lenient.extend(files.objects("Kustomization").map(|list| list.span.file).chain(files.unknown.iter().copied()));
-    kustomize.root_builds().into_iter().flatten().filter(|file| !lenient.contains(file)).collect()
+    lenient.extend(
+        files
+            .objects("Kustomization")
+            .map(|list| list.span.file)
+            .chain(files.unknown.iter().copied()),
+    );
+    kustomize
+        .root_builds()
+        .into_iter()
+        .flatten()
+        .filter(|file| !lenient.contains(file))
+        .collect()
 }
 
 /// Whether libyaml reads every document. The YAML reader of kubectl is a port of it.

@@ -29,9 +29,16 @@ pub(crate) struct Variants(BTreeMap<(u32, u32), RepeatedObject>);
 
 impl Variants {
     pub(super) fn from_files(files: &FileSet) -> Self {
-        let built: BTreeSet<u32> = Kustomize::from_files(files).root_builds().into_iter().flatten().collect();
+        let built: BTreeSet<u32> = Kustomize::from_files(files)
+            .root_builds()
+            .into_iter()
+            .flatten()
+            .collect();
         let mut by_identity: BTreeMap<ManifestIdentity<'_>, Vec<&Node>> = BTreeMap::new();
-        for object in files.of(Kind::Kubernetes).filter(|object| !built.contains(&object.span.file)) {
+        for object in files
+            .of(Kind::Kubernetes)
+            .filter(|object| !built.contains(&object.span.file))
+        {
             if completeness(object) != Some(false) {
                 by_identity.entry(object_identity(object)).or_default().push(object);
             }
@@ -48,7 +55,12 @@ impl Variants {
             for (number, Node { span, .. }) in all.iter().enumerate() {
                 repeated.insert(
                     (span.file, span.start),
-                    RepeatedObject { end: span.end, number, count: all.len(), differs },
+                    RepeatedObject {
+                        end: span.end,
+                        number,
+                        count: all.len(),
+                        differs,
+                    },
                 );
             }
         }
@@ -62,12 +74,21 @@ impl Variants {
 
     /// The documents of a file that belong to one variant. An embedded file goes with the object that holds it.
     pub(super) fn select(&self, file: &Arc<File>, number: usize) -> Option<Arc<File>> {
-        let belongs = |node: &Node| self.object_at(node.span).is_none_or(|own| own.number == number.min(own.count - 1));
+        let belongs = |node: &Node| {
+            self.object_at(node.span)
+                .is_none_or(|own| own.number == number.min(own.count - 1))
+        };
         if file.documents.iter().all(belongs) {
             return Some(Arc::clone(file));
         }
         let documents: Vec<Node> = file.documents.iter().filter(|node| belongs(node)).cloned().collect();
-        (!documents.is_empty()).then(|| Arc::new(File { index: file.index, kind: file.kind, documents }))
+        (!documents.is_empty()).then(|| {
+            Arc::new(File {
+                index: file.index,
+                kind: file.kind,
+                documents,
+            })
+        })
     }
 
     /// Whether the objects at two places may belong to different environments. Their order pairs them only if they are

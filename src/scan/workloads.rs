@@ -82,31 +82,57 @@ impl<'a> Workloads<'a> {
         let scalers = patched_scalers(files);
         let kinds = ["Deployment", "StatefulSet", "DaemonSet", "Rollout", "ReplicaSet", "Pod"];
         let objects = kinds.into_iter().flat_map(|kind| objects_of_kind(files, kind));
-        let lasting: Vec<_> =
-            objects.filter(|own| whole.is_complete(*own)).filter_map(|own| Some((own, own.template()?))).collect();
+        let lasting: Vec<_> = objects
+            .filter(|own| whole.is_complete(*own))
+            .filter_map(|own| Some((own, own.template()?)))
+            .collect();
         let mut all = Vec::new();
         for (object, template) in resolve_owners(files, &places, &lasting) {
             let kind = object.kind();
-            let known = scaled.get(&(kind, object.name())).map(Vec::as_slice).unwrap_or_default();
+            let known = scaled
+                .get(&(kind, object.name()))
+                .map(Vec::as_slice)
+                .unwrap_or_default();
             let apart = |scaler: &Scaler<'_>| places.are_apart(scaler.object.node.span.file, object.node.span.file);
-            let rivals = known.iter().filter(|scaler| may_share_namespace(scaler.object, object) && !apart(scaler));
+            let rivals = known
+                .iter()
+                .filter(|scaler| may_share_namespace(scaler.object, object) && !apart(scaler));
             let rivals: Vec<Scaler<'_>> = rivals.copied().collect();
             // The lowest minimum counts, whichever file comes first.
-            let scaler =
-                rivals.iter().min_by_key(|scaler| scaler.min_replicas().map_or(i64::MAX, |least| least.0)).copied();
+            let scaler = rivals
+                .iter()
+                .min_by_key(|scaler| scaler.min_replicas().map_or(i64::MAX, |least| least.0))
+                .copied();
             let patched = scaler.is_some_and(|s| scalers.contains(&(s.object.kind(), s.object.name())));
             let resized = patched || patches.may_write(object, &["replicas"]);
             let labels = string_map(node_at(template, &["metadata", "labels"]));
-            let patched_range = resized.then(|| largest_range(&patches, &places, object, &rivals)).flatten();
-            all.push(ManifestWorkload { object, template, labels, scaler, resized, patched_range });
+            let patched_range = resized
+                .then(|| largest_range(&patches, &places, object, &rivals))
+                .flatten();
+            all.push(ManifestWorkload {
+                object,
+                template,
+                labels,
+                scaler,
+                resized,
+                patched_range,
+            });
         }
-        Self { all, long_running: lasting, patches, scaled }
+        Self {
+            all,
+            long_running: lasting,
+            patches,
+            scaled,
+        }
     }
 
     /// The autoscalers that name a workload, in whatever namespace or build.
     pub(crate) fn scalers_of<'s>(&'s self, workload: &ManifestWorkload<'s>) -> &'s [Scaler<'s>] {
         let scaled: &BTreeMap<(&str, &str), Vec<Scaler<'_>>> = &self.scaled;
-        scaled.get(&(workload.object.kind(), workload.object.name())).map(Vec::as_slice).unwrap_or_default()
+        scaled
+            .get(&(workload.object.kind(), workload.object.name()))
+            .map(Vec::as_slice)
+            .unwrap_or_default()
     }
 
     /// Whether a JSON patch among the files replaces the API version of an object.
@@ -127,12 +153,20 @@ fn resolve_owners<'a>(
         rollouts.entry(reference(rollout, "name")).or_default().push(rollout);
     }
     let mut owners = Vec::new();
-    for &(object, template) in written.iter().filter(|(own, _)| !matches!(own.kind(), "ReplicaSet" | "Pod")) {
-        let rollout = rollouts.get(&Some(object.name())).into_iter().flatten().copied().find(|own| {
-            object.kind() == "Deployment"
-                && may_share_namespace(*own, object)
-                && !places.are_apart(own.node.span.file, template.span.file)
-        });
+    for &(object, template) in written
+        .iter()
+        .filter(|(own, _)| !matches!(own.kind(), "ReplicaSet" | "Pod"))
+    {
+        let rollout = rollouts
+            .get(&Some(object.name()))
+            .into_iter()
+            .flatten()
+            .copied()
+            .find(|own| {
+                object.kind() == "Deployment"
+                    && may_share_namespace(*own, object)
+                    && !places.are_apart(own.node.span.file, template.span.file)
+            });
         let has_pods = number_at_or(object.node, &["spec", "replicas"], 0) != Some(0);
         if rollout.is_none_or(|own| has_pods && matches!(reference(own, "scaleDown"), None | Some("never"))) {
             owners.push((object, template));
@@ -153,13 +187,18 @@ impl<'a> PatchDetector<'a> {
     fn from_files(files: &'a FileSet) -> Self {
         let selecting = all_objects(files).filter(|object| node_at(object.node, &["spec", "selector"]).is_some());
         let selecting = selecting.map(|object| (object.kind(), object.name())).collect();
-        Self { selecting, patching: Kustomize::from_files(files).all_patch_files() }
+        Self {
+            selecting,
+            patching: Kustomize::from_files(files).all_patch_files(),
+        }
     }
 
     /// An object is complete if a container has an image. One without a selector is still a patch if a namesake has one
     /// or a Kustomization lists its file as a patch. A Rollout with a `workloadRef` needs neither.
     fn is_complete(&self, object: Object<'a>) -> bool {
-        let imaged = object.template().is_some_and(|template| containers(template).any(|c| c.get("image").is_some()));
+        let imaged = object
+            .template()
+            .is_some_and(|template| containers(template).any(|c| c.get("image").is_some()));
         let patched = object.kind() != "Pod"
             && node_at(object.node, &["spec", "selector"]).is_none()
             && (self.selecting.contains(&(object.kind(), object.name()))
@@ -175,7 +214,11 @@ pub(crate) fn containers(template: &Node) -> impl Iterator<Item = &Node> {
 
 pub(crate) fn object_label(object: Object<'_>) -> String {
     // A name such as `{name}` is a placeholder, which YAML reads as a map.
-    if object.name().is_empty() { "(no name)".to_owned() } else { object.name().escape_debug().to_string() }
+    if object.name().is_empty() {
+        "(no name)".to_owned()
+    } else {
+        object.name().escape_debug().to_string()
+    }
 }
 
 /// The name of a container as messages show it: that of its object, and its own where it is another.
@@ -200,7 +243,11 @@ impl IntOrPercent {
         let text = &*node.scalar()?.text;
         match text.strip_suffix('%') {
             None => whole_number(node).map(Self::Count),
-            Some(digits) => digits.parse::<i32>().ok().filter(|n| *n >= 0).map(|n| Self::Percent(n.into())),
+            Some(digits) => digits
+                .parse::<i32>()
+                .ok()
+                .filter(|n| *n >= 0)
+                .map(|n| Self::Percent(n.into())),
         }
     }
 
@@ -229,12 +276,20 @@ impl<'a> ManifestWorkload<'a> {
 
     /// The label that tells the pods of two revisions apart.
     pub(crate) fn revision_label(&self) -> &'static str {
-        if self.object.is_rollout() { "rollouts-pod-template-hash" } else { "pod-template-hash" }
+        if self.object.is_rollout() {
+            "rollouts-pod-template-hash"
+        } else {
+            "pod-template-hash"
+        }
     }
 
     /// `maxSurge` or `maxUnavailable`, if it is written.
     pub(crate) fn update_field(&self, key: &str) -> Option<&'a Node> {
-        let strategy = if self.object.is_rollout() { "canary" } else { "rollingUpdate" };
+        let strategy = if self.object.is_rollout() {
+            "canary"
+        } else {
+            "rollingUpdate"
+        };
         node_at(self.object.node, &["spec", "strategy", strategy, key]).filter(|node| !node.is_null())
     }
 
@@ -246,11 +301,20 @@ impl<'a> ManifestWorkload<'a> {
             .or(node_at(spec, &["strategy", "canary", "trafficRouting"]))
             .is_some()
         {
-            return Some(UpdateStep { surge: pods, unavailable: 0 });
+            return Some(UpdateStep {
+                surge: pods,
+                unavailable: 0,
+            });
         }
-        let share = |key| self.update_field(key).map_or(Some(IntOrPercent::Percent(25)), IntOrPercent::parse);
+        let share = |key| {
+            self.update_field(key)
+                .map_or(Some(IntOrPercent::Percent(25)), IntOrPercent::parse)
+        };
         match text_at(spec, &["strategy", "type"]) {
-            Some("Recreate") => Some(UpdateStep { surge: 0, unavailable: pods }),
+            Some("Recreate") => Some(UpdateStep {
+                surge: 0,
+                unavailable: pods,
+            }),
             None | Some("RollingUpdate") => Some(UpdateStep {
                 surge: share("maxSurge")?.ceil_of(pods),
                 unavailable: share("maxUnavailable")?.floor_of(pods),
@@ -266,7 +330,9 @@ impl<'a> ManifestWorkload<'a> {
 
     /// Whether each of its pods has a volume of its own, which may bind it to a zone.
     pub(crate) fn has_own_volumes(&self) -> bool {
-        list_at(self.object.node, &["spec", "volumeClaimTemplates"]).next().is_some()
+        list_at(self.object.node, &["spec", "volumeClaimTemplates"])
+            .next()
+            .is_some()
     }
 
     /// `spec.replicas`, or 1 by default; `None` if a patch may change it.
@@ -278,20 +344,32 @@ impl<'a> ManifestWorkload<'a> {
         let count = number_at_or(self.object.node, &path, 1).filter(|_| self.has_replica_count())?;
         let written = node_at(self.object.node, &path).filter(|node| !node.is_null());
         let place = written.map_or_else(|| self.object.place(), |node| Place::Span(node.span));
-        let label = if written.is_some() { "the replica count" } else { "one replica by default" };
+        let label = if written.is_some() {
+            "the replica count"
+        } else {
+            "one replica by default"
+        };
         Some(ManifestReplicas { count, place, label })
     }
 
     /// The pods that always run. Zero replicas are switched off, whatever would scale them.
     pub(crate) fn min_replicas(&self) -> Option<ManifestReplicas> {
         if let Some([(count, place), _]) = self.patched_range.clone().filter(|_| self.has_replica_count()) {
-            return Some(ManifestReplicas { count, place, label: "the minimum in the largest overlay" });
+            return Some(ManifestReplicas {
+                count,
+                place,
+                label: "the minimum in the largest overlay",
+            });
         }
         let declared = self.declared_replicas()?;
         match self.scaler {
             Some(scaler) if declared.count > 0 => {
                 let (count, place) = scaler.min_replicas()?;
-                Some(ManifestReplicas { count, place, label: "the autoscaler's minimum" })
+                Some(ManifestReplicas {
+                    count,
+                    place,
+                    label: "the autoscaler's minimum",
+                })
             }
             _ => Some(declared),
         }
@@ -300,13 +378,21 @@ impl<'a> ManifestWorkload<'a> {
     /// The pods that may run.
     pub(crate) fn max_replicas(&self) -> Option<ManifestReplicas> {
         if let Some([_, (count, place)]) = self.patched_range.clone().filter(|_| self.has_replica_count()) {
-            return Some(ManifestReplicas { count, place, label: "the maximum in the largest overlay" });
+            return Some(ManifestReplicas {
+                count,
+                place,
+                label: "the maximum in the largest overlay",
+            });
         }
         let declared = self.declared_replicas()?;
         match self.scaler {
             Some(scaler) if declared.count > 0 => {
                 let (count, place) = scaler.max_replicas()?;
-                Some(ManifestReplicas { count, place, label: "the autoscaler's maximum" })
+                Some(ManifestReplicas {
+                    count,
+                    place,
+                    label: "the autoscaler's maximum",
+                })
             }
             _ => Some(declared),
         }
@@ -319,13 +405,23 @@ impl<'a> ManifestWorkload<'a> {
 
     /// The required terms of its pod anti-affinity.
     pub(crate) fn required_anti_affinity(&self) -> impl Iterator<Item = &'a Node> {
-        let path = ["spec", "affinity", "podAntiAffinity", "requiredDuringSchedulingIgnoredDuringExecution"];
+        let path = [
+            "spec",
+            "affinity",
+            "podAntiAffinity",
+            "requiredDuringSchedulingIgnoredDuringExecution",
+        ];
         list_at(self.template, &path)
     }
 
     /// The preferred terms of its pod anti-affinity.
     pub(crate) fn preferred_anti_affinity(&self) -> impl Iterator<Item = &'a Node> {
-        let path = ["spec", "affinity", "podAntiAffinity", "preferredDuringSchedulingIgnoredDuringExecution"];
+        let path = [
+            "spec",
+            "affinity",
+            "podAntiAffinity",
+            "preferredDuringSchedulingIgnoredDuringExecution",
+        ];
         list_at(self.template, &path).filter_map(|term| term.get("podAffinityTerm"))
     }
 
@@ -341,11 +437,18 @@ impl<'a> ManifestWorkload<'a> {
     /// Whether a term or constraint selects this workload's pods. If the template has no labels, which is invalid,
     /// naming the workload is enough.
     pub(crate) fn is_selected_by_term(&self, term: &Node) -> bool {
-        let Some(selector) = term.get("labelSelector") else { return false };
+        let Some(selector) = term.get("labelSelector") else {
+            return false;
+        };
         let elsewhere = list_at(term, &["namespaces"]).next().is_some()
             && !list_at(term, &["namespaces"])
                 .any(|name| name.scalar().is_some_and(|name| &*name.text == self.object.namespace()));
-        !elsewhere && if self.labels.is_empty() { self.is_named_by(selector) } else { self.is_selected_by(selector) }
+        !elsewhere
+            && if self.labels.is_empty() {
+                self.is_named_by(selector)
+            } else {
+                self.is_selected_by(selector)
+            }
     }
 
     /// Whether a value of a selector is the name of the workload.
@@ -356,7 +459,9 @@ impl<'a> ManifestWorkload<'a> {
                 && list_at(expression, &["values"]).any(|v| v.scalar().is_some_and(|v| &*v.text == name))
         };
         !name.is_empty()
-            && (string_map(selector.get("matchLabels")).values().any(|value| *value == name)
+            && (string_map(selector.get("matchLabels"))
+                .values()
+                .any(|value| *value == name)
                 || list_at(selector, &["matchExpressions"]).any(among))
     }
 
@@ -371,7 +476,9 @@ impl ManifestWorkload<'_> {
     /// Whether no container has a probe or resources: finer advice on staying up comes too early there.
     pub(crate) fn is_bare(&self) -> bool {
         const CARE: [&str; 4] = ["livenessProbe", "readinessProbe", "resources", "startupProbe"];
-        let mut written = containers(self.template).flat_map(|container| CARE.map(|key| container.get(key))).flatten();
+        let mut written = containers(self.template)
+            .flat_map(|container| CARE.map(|key| container.get(key)))
+            .flatten();
         written.all(|node| node.map().unwrap_or_default().is_empty())
     }
 }

@@ -49,33 +49,57 @@ impl SourceObject {
         }
         for (parent, key) in [
             ("/metadata", "managedFields"),
-            ("/metadata/annotations", "kubectl.kubernetes.io/last-applied-configuration"),
+            (
+                "/metadata/annotations",
+                "kubectl.kubernetes.io/last-applied-configuration",
+            ),
             // Argo adds it to the Services of a Rollout, whose template lacks it.
             ("/spec/selector", "rollouts-pod-template-hash"),
         ] {
-            value.pointer_mut(parent).and_then(Value::as_object_mut).and_then(|fields| fields.shift_remove(key));
+            value
+                .pointer_mut(parent)
+                .and_then(Value::as_object_mut)
+                .and_then(|fields| fields.shift_remove(key));
         }
-        Self { value, span, tree: (!is_generated).then(tree) }
+        Self {
+            value,
+            span,
+            tree: (!is_generated).then(tree),
+        }
     }
 }
 
 fn error_at(source: &Source, span: Span, why: &str, hint: &str) -> SourceError {
-    SourceError::new(&source.name, format!("line {}: {why}", source.position(span.start).line), hint)
+    SourceError::new(
+        &source.name,
+        format!("line {}: {why}", source.position(span.start).line),
+        hint,
+    )
 }
 
 fn check_object(source: &Source, value: &Value, span: Span) -> Result<(), SourceError> {
     let (why, hint) = match (value["apiVersion"].as_str(), value["kind"].as_str()) {
-        (Some(OWN_VERSION), _) => {
-            ("this is a file of hagen", "pass an overlay with `--overlay`, and a blueprint without `--from`")
-        }
+        (Some(OWN_VERSION), _) => (
+            "this is a file of hagen",
+            "pass an overlay with `--overlay`, and a blueprint without `--from`",
+        ),
         (None, None) if value["manifest"].is_string() => ("this is a release of Helm", "pass its field `manifest`"),
         (None, None) => ("this is not an object of Kubernetes", SUPPORTED_SOURCES),
         // kubectl writes the kind of a list after its items.
-        (Some(_), None) => ("the object or list that begins here has no `kind`, so it may be cut off", CUT_OFF),
+        (Some(_), None) => (
+            "the object or list that begins here has no `kind`, so it may be cut off",
+            CUT_OFF,
+        ),
         (None, Some(_)) => ("the object that begins here has no `apiVersion`", CUT_OFF),
         (Some("v1"), Some("Status")) => ("this is an error of the API server", "fix its cause, and dump again"),
-        _ if value["metadata"]["continue"].as_str().is_some_and(|token| !token.is_empty()) => {
-            ("this is only the first page of a list", "dump with `kubectl get`, which fetches all pages")
+        _ if value["metadata"]["continue"]
+            .as_str()
+            .is_some_and(|token| !token.is_empty()) =>
+        {
+            (
+                "this is only the first page of a list",
+                "dump with `kubectl get`, which fetches all pages",
+            )
         }
         _ => return Ok(()),
     };
@@ -92,7 +116,11 @@ pub(super) fn read_objects<T: Send>(
     let mut objects = Vec::new();
     if parts.iter().all(|part| part.kind == PartKind::Json) {
         for part in parts {
-            objects.extend(read_json(source, JsonSlice::within(&source.text, part.range, file), keep)?);
+            objects.extend(read_json(
+                source,
+                JsonSlice::within(&source.text, part.range, file),
+                keep,
+            )?);
         }
         return Ok((objects, Vec::new()));
     }
@@ -130,17 +158,28 @@ fn read_json<T: Send>(
     let read_item = |item: JsonSlice<'_>| {
         let mut value: Value = item.parse().unwrap_or_default();
         for (key, text) in &defaults {
-            value.as_object_mut().map(|fields| fields.entry(*key).or_insert_with(|| (*text).into()));
+            value
+                .as_object_mut()
+                .map(|fields| fields.entry(*key).or_insert_with(|| (*text).into()));
         }
         check_object(source, &value, item.span)?;
         if item_defaults(&value).is_some() && value["items"].is_array() {
             return read_json(source, item, keep);
         }
-        Ok(vec![keep(value, item.span, Box::new(|| with_defaults(item.to_tree(), &defaults)))])
+        Ok(vec![keep(
+            value,
+            item.span,
+            Box::new(|| with_defaults(item.to_tree(), &defaults)),
+        )])
     };
     // In order, so that the first error is reported.
     let read: Vec<_> = items.into_par_iter().map(read_item).collect();
-    Ok(read.into_iter().collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
+    Ok(read
+        .into_iter()
+        .collect::<Result<Vec<_>, _>>()?
+        .into_iter()
+        .flatten()
+        .collect())
 }
 
 /// The documents of a text, and the doubts about them.
@@ -148,14 +187,20 @@ pub(super) fn read_documents(source: &Source, file: u32) -> Result<(Vec<Node>, V
     let parsed = yaml::parse_foreign_with_kinds(source, file);
     let mut gaps = Vec::new();
     for problem in &parsed.problems {
-        let span = if let Place::Span(span) = problem.primary.place { span } else { Span::default() };
+        let span = if let Place::Span(span) = problem.primary.place {
+            span
+        } else {
+            Span::default()
+        };
         let error = |hint: &str| error_at(source, span, &problem.title, hint);
         let fix = problem.fix.as_deref().unwrap_or("correct this line");
         match parsed.kinds.get(problem) {
             // Many charts repeat a label.
             Some(SyntaxKind::DuplicateKey { same_value: true }) => {}
             Some(SyntaxKind::DuplicateKey { .. }) if source.position(span.start).column > 1 => {
-                gaps.push(error("hagen took the last value, as kubectl does, so remove the wrong one"));
+                gaps.push(error(
+                    "hagen took the last value, as kubectl does, so remove the wrong one",
+                ));
             }
             Some(SyntaxKind::DuplicateKey { .. }) => return Err(error("write a line `---` between two objects")),
             _ => {
@@ -169,12 +214,20 @@ pub(super) fn read_documents(source: &Source, file: u32) -> Result<(Vec<Node>, V
 
 /// Whether a text has a document in the shape of an object.
 pub(super) fn has_manifest(source: &Source) -> bool {
-    source.text.contains("metadata") && yaml::parse_foreign_with_kinds(source, 0).documents.iter().any(has_object_shape)
+    source.text.contains("metadata")
+        && yaml::parse_foreign_with_kinds(source, 0)
+            .documents
+            .iter()
+            .any(has_object_shape)
 }
 
 fn find_json_error(source: &Source) -> Option<SourceError> {
     let is_json = source.text.trim_start().starts_with(['{', '[']) && !source.text.contains("\n---");
     let mut values = serde_json::Deserializer::from_str(&source.text).into_iter::<IgnoredAny>();
     let error = values.find_map(Result::err).filter(|_| is_json)?;
-    Some(SourceError::new(&source.name, format!("invalid JSON: {error}"), CUT_OFF))
+    Some(SourceError::new(
+        &source.name,
+        format!("invalid JSON: {error}"),
+        CUT_OFF,
+    ))
 }

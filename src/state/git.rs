@@ -16,19 +16,30 @@ const LOCKS: &str = ":(top,glob)**/hagen.lock.json";
 /// Reads `REVISION` or `REVISION:DIRECTORY`. Without a directory it is the one whose lock is this blueprint's. A tree
 /// that the revision does not have yet is an empty one.
 pub(crate) fn read_tree(source: &str, revision: &str, owner: TreeOwner<'_>) -> Result<Tree, SourceError> {
-    let (revision, directory) = revision.split_once(':').map_or((revision, None), |(rev, dir)| (rev, Some(dir)));
+    let (revision, directory) = revision
+        .split_once(':')
+        .map_or((revision, None), |(rev, dir)| (rev, Some(dir)));
     if !is_revision(revision) {
-        return Err(SourceError::new(source, "it names no revision", "write `git:main`, or `git:main:DIRECTORY`"));
+        return Err(SourceError::new(
+            source,
+            "it names no revision",
+            "write `git:main`, or `git:main:DIRECTORY`",
+        ));
     }
     // From the top of the repository, wherever in it the command runs.
-    let names =
-        split_names(&git_output(source, &["ls-tree", "-r", "-z", "--full-tree", "--name-only", revision], &[])?);
+    let names = split_names(&git_output(
+        source,
+        &["ls-tree", "-r", "-z", "--full-tree", "--name-only", revision],
+        &[],
+    )?);
     let checkout = Checkout::read(source)?;
     let was_there = |prefix: &String| names.contains(&format!("{prefix}{LOCK}"));
     let prefix = match directory {
         Some(directory) => {
             let candidates = checkout.candidate_prefixes(directory);
-            let known = candidates.iter().find(|prefix| was_there(prefix) || checkout.read_lock(prefix).is_some());
+            let known = candidates
+                .iter()
+                .find(|prefix| was_there(prefix) || checkout.read_lock(prefix).is_some());
             known.cloned().ok_or_else(|| {
                 SourceError::new(
                     source,
@@ -43,8 +54,17 @@ pub(crate) fn read_tree(source: &str, revision: &str, owner: TreeOwner<'_>) -> R
         },
     };
     if !was_there(&prefix) {
-        let removed =
-            ["diff", "-z", "--name-only", "--no-renames", "--no-relative", "--diff-filter=D", revision, "--", LOCKS];
+        let removed = [
+            "diff",
+            "-z",
+            "--name-only",
+            "--no-renames",
+            "--no-relative",
+            "--diff-filter=D",
+            revision,
+            "--",
+            LOCKS,
+        ];
         let written = match self::split_names(&git_output(source, &removed, &[])?).pop() {
             _ if !checkout.owned_trees(source, owner).contains(&prefix) => Written::Nowhere,
             Some(lock) => Written::InsteadOf(lock),
@@ -52,10 +72,17 @@ pub(crate) fn read_tree(source: &str, revision: &str, owner: TreeOwner<'_>) -> R
         };
         return Ok(Tree::empty(source, owner, written));
     }
-    let wanted: Vec<&str> = names.iter().map(String::as_str).filter(|name| name.starts_with(&prefix)).collect();
+    let wanted: Vec<&str> = names
+        .iter()
+        .map(String::as_str)
+        .filter(|name| name.starts_with(&prefix))
+        .collect();
     let texts = read_blobs(source, &[], revision, &wanted)?;
     Tree::from_reader(source, |path| {
-        texts.get(&format!("{prefix}{path}")).cloned().ok_or_else(|| anyhow!("not in {revision}"))
+        texts
+            .get(&format!("{prefix}{path}"))
+            .cloned()
+            .ok_or_else(|| anyhow!("not in {revision}"))
     })
 }
 
@@ -70,13 +97,20 @@ struct Checkout {
 impl Checkout {
     fn read(source: &str) -> Result<Self, SourceError> {
         let current_prefix = trim_output(&git_output(source, &["rev-parse", "--show-prefix"], &[])?);
-        Ok(Self { top: PathBuf::from("../".repeat(current_prefix.matches('/').count())), current_prefix })
+        Ok(Self {
+            top: PathBuf::from("../".repeat(current_prefix.matches('/').count())),
+            current_prefix,
+        })
     }
 
     /// Resolves a directory against both the repository root and the current directory, the likelier first.
     fn candidate_prefixes(&self, directory: &str) -> [String; 2] {
         let is_relative = directory.starts_with("./") || directory.starts_with("..");
-        let starts = if is_relative { [self.current_prefix.as_str(), ""] } else { ["", self.current_prefix.as_str()] };
+        let starts = if is_relative {
+            [self.current_prefix.as_str(), ""]
+        } else {
+            ["", self.current_prefix.as_str()]
+        };
         starts.map(|start| {
             let mut parts = Vec::new();
             for part in start.split('/').chain(directory.split(['/', '\\'])) {
@@ -96,17 +130,29 @@ impl Checkout {
 
     /// The trees of a blueprint that a commit would take: those that git does not ignore.
     fn owned_trees(&self, source: &str, owner: TreeOwner<'_>) -> BTreeSet<String> {
-        let args = ["ls-files", "-z", "--cached", "--others", "--exclude-standard", "--full-name", LOCKS];
+        let args = [
+            "ls-files",
+            "-z",
+            "--cached",
+            "--others",
+            "--exclude-standard",
+            "--full-name",
+            LOCKS,
+        ];
         // A bare repository has none.
         let locks = split_names(&git_output(source, &args, &[]).unwrap_or_default());
         let prefixes = locks.iter().filter_map(|name| prefix_of(name));
-        prefixes.filter(|prefix| self.read_lock(prefix).is_some_and(|lock| owner.matches_lock(&lock))).collect()
+        prefixes
+            .filter(|prefix| self.read_lock(prefix).is_some_and(|lock| owner.matches_lock(&lock)))
+            .collect()
     }
 }
 
 /// The directory of a file that is a lock.
 fn prefix_of(name: &str) -> Option<String> {
-    name.strip_suffix(LOCK).filter(|prefix| prefix.is_empty() || prefix.ends_with('/')).map(str::to_owned)
+    name.strip_suffix(LOCK)
+        .filter(|prefix| prefix.is_empty() || prefix.ends_with('/'))
+        .map(str::to_owned)
 }
 
 /// Whether a text may be a revision, and is nothing that git would take for an option.
@@ -123,9 +169,15 @@ fn find_tree_prefix(
     checkout: &Checkout,
     owner: TreeOwner<'_>,
 ) -> Result<Option<String>, SourceError> {
-    let locks: Vec<&str> = names.iter().map(String::as_str).filter(|name| prefix_of(name).is_some()).collect();
+    let locks: Vec<&str> = names
+        .iter()
+        .map(String::as_str)
+        .filter(|name| prefix_of(name).is_some())
+        .collect();
     let texts = read_blobs(source, &[], revision, &locks)?;
-    let own = texts.iter().filter(|(_, bytes)| Lock::parse(bytes).is_ok_and(|lock| owner.matches_lock(&lock)));
+    let own = texts
+        .iter()
+        .filter(|(_, bytes)| Lock::parse(bytes).is_ok_and(|lock| owner.matches_lock(&lock)));
     let mut owned: BTreeSet<String> = own.filter_map(|(name, _)| prefix_of(name)).collect();
     owned.extend(checkout.owned_trees(source, owner));
     let mut prefer = |is_likelier: &dyn Fn(&String) -> bool| {
@@ -138,8 +190,16 @@ fn find_tree_prefix(
     prefer(&|prefix| texts.contains_key(&format!("{prefix}{LOCK}")));
     if owned.len() > 1 {
         let all: Vec<String> = owned.iter().map(|prefix| format!("{prefix}{LOCK}")).collect();
-        let why = format!("it contains several trees of `{}`: {}", owner.blueprint(), all.join(", "));
-        return Err(SourceError::new(source, why, format!("write `git:{revision}:DIRECTORY`")));
+        let why = format!(
+            "it contains several trees of `{}`: {}",
+            owner.blueprint(),
+            all.join(", ")
+        );
+        return Err(SourceError::new(
+            source,
+            why,
+            format!("write `git:{revision}:DIRECTORY`"),
+        ));
     }
     Ok(owned.pop_first())
 }
@@ -163,14 +223,22 @@ pub(super) fn read_blobs(
 ) -> Result<BTreeMap<String, Vec<u8>>, SourceError> {
     let named: Vec<&&str> = names.iter().filter(|name| !name.contains('\n')).collect();
     let request: String = named.iter().map(|name| format!("{revision}:{name}\n")).collect();
-    let out = git_output(source, &[options, &["cat-file", "--batch"]].concat(), request.as_bytes())?;
+    let out = git_output(
+        source,
+        &[options, &["cat-file", "--batch"]].concat(),
+        request.as_bytes(),
+    )?;
     let mut found = BTreeMap::new();
     let mut rest = out.as_slice();
     for name in named {
-        let Some(end) = rest.iter().position(|byte| *byte == b'\n') else { break };
+        let Some(end) = rest.iter().position(|byte| *byte == b'\n') else {
+            break;
+        };
         let header = String::from_utf8_lossy(&rest[..end]).into_owned();
         rest = &rest[end + 1..];
-        let Some(size) = header.rsplit(' ').next().and_then(|size| size.parse::<usize>().ok()) else { continue };
+        let Some(size) = header.rsplit(' ').next().and_then(|size| size.parse::<usize>().ok()) else {
+            continue;
+        };
         let Some(bytes) = rest.get(..size) else { break };
         found.insert((*name).to_owned(), bytes.to_vec());
         rest = rest.get(size + 1..).unwrap_or_default();
@@ -195,7 +263,11 @@ pub(super) enum GitError {
 
 pub(super) fn run_git(arguments: &[&str], input: &[u8]) -> Result<Vec<u8>, GitError> {
     let mut command = Command::new("git");
-    command.args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    command
+        .args(arguments)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped());
     let mut child = command.spawn()?;
     let stdin = child.stdin.take();
     let output = std::thread::scope(|scope| {
@@ -206,7 +278,9 @@ pub(super) fn run_git(arguments: &[&str], input: &[u8]) -> Result<Vec<u8>, GitEr
     let output = output?;
     if !output.status.success() {
         let stderr = String::from_utf8_lossy(&output.stderr);
-        return Err(GitError::Failed(stderr.lines().next().unwrap_or("git failed").to_owned()));
+        return Err(GitError::Failed(
+            stderr.lines().next().unwrap_or("git failed").to_owned(),
+        ));
     }
     Ok(output.stdout)
 }

@@ -34,27 +34,42 @@ pub struct Member {
 
 /// Parses the output of `CLUSTER NODES`; `None` for any other text.
 pub(crate) fn parse_nodes(text: &str) -> Option<Vec<Member>> {
-    let members: Option<Vec<Member>> =
-        text.lines().filter(|line| !line.trim().is_empty()).map(parse_node_line).collect();
+    let members: Option<Vec<Member>> = text
+        .lines()
+        .filter(|line| !line.trim().is_empty())
+        .map(parse_node_line)
+        .collect();
     members.filter(|members| !members.is_empty())
 }
 
 /// `ID HOST:PORT@BUS[,HOSTNAME] FLAGS PRIMARY PING PONG EPOCH LINK [SLOTS…]`
 fn parse_node_line(line: &str) -> Option<Member> {
     let words: Vec<&str> = line.split_whitespace().collect();
-    let [id, address, flags, primary, _, _, _, _, slots @ ..] = &words[..] else { return None };
+    let [id, address, flags, primary, _, _, _, _, slots @ ..] = &words[..] else {
+        return None;
+    };
     if id.len() != 40 {
         return None;
     }
-    let (address, names) = address.split_once(',').map_or((*address, ""), |(address, names)| (address, names));
+    let (address, names) = address
+        .split_once(',')
+        .map_or((*address, ""), |(address, names)| (address, names));
     let (address, _) = address.split_once('@')?;
     let (host, port) = address.rsplit_once(':')?;
     // After the comma come the host name and auxiliary fields such as `shard-id=…`.
-    let hostname = names.split(',').next().filter(|name| !name.is_empty() && !name.contains('='));
+    let hostname = names
+        .split(',')
+        .next()
+        .filter(|name| !name.is_empty() && !name.contains('='));
     let ranges = slots.iter().filter(|slots| !slots.starts_with('['));
     Some(Member {
         id: (*id).to_owned(),
-        hosts: [host].into_iter().chain(hostname).filter(|host| !host.is_empty()).map(str::to_owned).collect(),
+        hosts: [host]
+            .into_iter()
+            .chain(hostname)
+            .filter(|host| !host.is_empty())
+            .map(str::to_owned)
+            .collect(),
         port: port.parse().ok()?,
         primary: (*primary != "-").then(|| (*primary).to_owned()),
         slots: ranges.map(|slots| parse_slot_range(slots)).collect::<Option<_>>()?,
@@ -72,8 +87,12 @@ pub(crate) fn parse_shards(value: &Value) -> Option<Vec<Member>> {
     let mut members = Vec::new();
     for shard in value.as_array().filter(|shards| !shards.is_empty())? {
         let shard = to_map(shard)?;
-        let slots: Option<Vec<u16>> =
-            shard.get("slots")?.as_array()?.iter().map(|slot| slot.as_u64()?.try_into().ok()).collect();
+        let slots: Option<Vec<u16>> = shard
+            .get("slots")?
+            .as_array()?
+            .iter()
+            .map(|slot| slot.as_u64()?.try_into().ok())
+            .collect();
         let nodes: Option<Vec<BTreeMap<&str, &Value>>> = shard.get("nodes")?.as_array()?.iter().map(to_map).collect();
         let slots = slots?;
         let nodes = nodes?;
@@ -85,7 +104,10 @@ pub(crate) fn parse_shards(value: &Value) -> Option<Vec<Member>> {
         for node in &nodes {
             let port = node.get("tls-port").or_else(|| node.get("port"))?.as_u64()?;
             let own = is_primary(&node);
-            let mut hosts: Vec<String> = ["ip", "hostname", "endpoint"].iter().map(|key| text(node, key)).collect();
+            let mut hosts: Vec<String> = ["ip", "hostname", "endpoint"]
+                .iter()
+                .map(|key| text(node, key))
+                .collect();
             hosts.retain(|host| !host.is_empty());
             hosts.dedup();
             members.push(Member {
@@ -93,7 +115,11 @@ pub(crate) fn parse_shards(value: &Value) -> Option<Vec<Member>> {
                 hosts,
                 port: port.try_into().ok()?,
                 primary: if own { None } else { primary.clone() },
-                slots: if own { slots.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect() } else { Vec::new() },
+                slots: if own {
+                    slots.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect()
+                } else {
+                    Vec::new()
+                },
                 failed: text(node, "health") == "failed",
             });
         }
@@ -106,7 +132,10 @@ pub(crate) fn parse_shards(value: &Value) -> Option<Vec<Member>> {
 pub(crate) fn parse_replication(text: &str, address: &str) -> Option<Member> {
     let (host, port) = address.rsplit_once(':')?;
     let host = host.trim_matches(['[', ']']);
-    let value = |key: &str| text.lines().find_map(|line| line.trim().strip_prefix(key)?.strip_prefix(':'));
+    let value = |key: &str| {
+        text.lines()
+            .find_map(|line| line.trim().strip_prefix(key)?.strip_prefix(':'))
+    };
     let primary = match value("role")? {
         "master" => None,
         _ => Some(node_id(value("master_host")?, value("master_port")?)),
@@ -151,8 +180,16 @@ pub(crate) fn parse_replicas(text: &str) -> Option<Vec<Member>> {
         });
         let port = primary_port.parse().ok()?;
         let hosts = vec![primary_host.to_owned()];
-        primaries
-            .insert(primary.clone(), Member { id: primary, hosts, port, slots: vec![ALL_SLOTS], ..Member::default() });
+        primaries.insert(
+            primary.clone(),
+            Member {
+                id: primary,
+                hosts,
+                port,
+                slots: vec![ALL_SLOTS],
+                ..Member::default()
+            },
+        );
         Some(())
     };
     for pair in lines.chunks(2) {
@@ -174,7 +211,10 @@ pub(crate) fn parse_replicas(text: &str) -> Option<Vec<Member>> {
 fn to_map(value: &Value) -> Option<BTreeMap<&str, &Value>> {
     match value {
         Value::Object(map) => Some(map.iter().map(|(key, value)| (key.as_str(), value)).collect()),
-        Value::Array(items) => items.chunks(2).map(|pair| Some((pair.first()?.as_str()?, pair.get(1)?))).collect(),
+        Value::Array(items) => items
+            .chunks(2)
+            .map(|pair| Some((pair.first()?.as_str()?, pair.get(1)?)))
+            .collect(),
         _ => None,
     }
 }
@@ -196,9 +236,15 @@ mod tests {
         let text = format!("{}{}", replica("6379", "slave"), replica("6380", "s_down,slave"));
         let members = parse_replicas(&text).unwrap();
         let primary = members.iter().find(|member| member.primary.is_none()).unwrap();
-        assert_eq!((primary.id.as_str(), &primary.slots[..]), ("10.0.0.1:6379", &[(0, 16_383)][..]));
-        let copies: Vec<(u16, bool)> =
-            members.iter().filter(|m| m.primary.as_ref() == Some(&primary.id)).map(|m| (m.port, m.failed)).collect();
+        assert_eq!(
+            (primary.id.as_str(), &primary.slots[..]),
+            ("10.0.0.1:6379", &[(0, 16_383)][..])
+        );
+        let copies: Vec<(u16, bool)> = members
+            .iter()
+            .filter(|m| m.primary.as_ref() == Some(&primary.id))
+            .map(|m| (m.port, m.failed))
+            .collect();
         assert_eq!(copies, [(6379, false), (6380, true)]);
         for other in ["", "maxmemory\n0\n", "name\nx\nip\n10.0.0.2\n"] {
             assert_eq!(parse_replicas(other), None, "{other:?}");
@@ -236,9 +282,16 @@ mod tests {
             ])
         };
         let mut first = node(&a, "10.0.0.1", "master", "online");
-        first.as_array_mut().unwrap().extend([json!("hostname"), json!("one.example.com")]);
-        let value =
-            json!([["slots", [0, 5460, 5462, 5462], "nodes", [first, node(&b, "10.0.0.2", "replica", "failed")]]]);
+        first
+            .as_array_mut()
+            .unwrap()
+            .extend([json!("hostname"), json!("one.example.com")]);
+        let value = json!([[
+            "slots",
+            [0, 5460, 5462, 5462],
+            "nodes",
+            [first, node(&b, "10.0.0.2", "replica", "failed")]
+        ]]);
         let mut same = parse_shards(&value).unwrap();
         same[0].hosts.truncate(2);
         assert_eq!(same, parsed);

@@ -137,16 +137,28 @@ pub struct State {
 impl State {
     /// The sources that are rendered trees.
     pub(crate) fn trees(&self) -> impl Iterator<Item = &Tree> {
-        self.deployed.iter().filter_map(|source| if let Deployed::Tree(tree) = source { Some(tree) } else { None })
+        self.deployed.iter().filter_map(|source| {
+            if let Deployed::Tree(tree) = source {
+                Some(tree)
+            } else {
+                None
+            }
+        })
     }
 
     /// Gives manifests without a namespace the one that they are applied to.
     pub(crate) fn set_default_namespace(&mut self, namespace: &str) {
         let is_cluster_wide = |kind: &str| {
             kind.starts_with("Cluster") && kind != "Cluster"
-                || ["Class", "Namespace", "Node", "AdmissionPolicy", "AdmissionPolicyBinding"]
-                    .iter()
-                    .any(|end| kind.ends_with(end))
+                || [
+                    "Class",
+                    "Namespace",
+                    "Node",
+                    "AdmissionPolicy",
+                    "AdmissionPolicyBinding",
+                ]
+                .iter()
+                .any(|end| kind.ends_with(end))
         };
         for deployed in &mut self.deployed {
             let Deployed::Kubernetes(dump) = deployed else { continue };
@@ -184,8 +196,16 @@ impl SourceError {
         const MAX_BYTES: usize = 2000;
         let why = why.to_string();
         let cut = why.chars().count() > MAX_BYTES;
-        let why = if cut { why.chars().take(MAX_BYTES).chain([' ', '…']).collect() } else { why };
-        Self { source: source.to_owned(), why, hint: hint.into() }
+        let why = if cut {
+            why.chars().take(MAX_BYTES).chain([' ', '…']).collect()
+        } else {
+            why
+        };
+        Self {
+            source: source.to_owned(),
+            why,
+            hint: hint.into(),
+        }
     }
 }
 
@@ -199,7 +219,11 @@ pub fn read(sources: &[String], blueprint: &str) -> (State, Vec<SourceError>) {
 pub fn read_of(sources: &[String], owner: TreeOwner<'_>) -> (State, Vec<SourceError>) {
     let (state, terraform, mut errors) = read_all(sources, owner);
     errors.extend(terraform.iter().map(|unread| {
-        SourceError::new(&unread.source, "it is a state or a plan of Terraform", "pass it to `hagen diff --against`")
+        SourceError::new(
+            &unread.source,
+            "it is a state or a plan of Terraform",
+            "pass it to `hagen diff --against`",
+        )
     }));
     (state, errors)
 }
@@ -227,13 +251,21 @@ fn read_file(path: &Path) -> anyhow::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     let read = std::fs::File::open(path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes));
     read?;
-    if bytes.len() as u64 > MAX_FILE_BYTES { Err(anyhow!("it is larger than 1 GiB")) } else { Ok(bytes) }
+    if bytes.len() as u64 > MAX_FILE_BYTES {
+        Err(anyhow!("it is larger than 1 GiB"))
+    } else {
+        Ok(bytes)
+    }
 }
 
 /// The content of a file that was not named itself: a link in a directory may lead anywhere, and a pipe never ends.
 fn read_regular_file(path: &Path) -> anyhow::Result<Vec<u8>> {
     let kind = std::fs::symlink_metadata(path)?.file_type();
-    if kind.is_file() { read_file(path) } else { Err(anyhow!("it is not a regular file")) }
+    if kind.is_file() {
+        read_file(path)
+    } else {
+        Err(anyhow!("it is not a regular file"))
+    }
 }
 
 /// Reads the tree that was rendered before: a directory, or `git:REVISION[:DIRECTORY]`.
@@ -247,7 +279,11 @@ pub fn tree_of(source: &str, owner: TreeOwner<'_>) -> Result<Tree, SourceError> 
         let tree = git::read_tree(source, revision, owner)?;
         if tree.written == Written::Nowhere {
             let why = format!("it contains no {} of `{}`", crate::write::LOCK, owner.blueprint());
-            return Err(SourceError::new(source, why, "name a revision that contains the rendered tree"));
+            return Err(SourceError::new(
+                source,
+                why,
+                "name a revision that contains the rendered tree",
+            ));
         }
         return Ok(tree);
     }
@@ -264,7 +300,11 @@ fn split_prefix(source: &str) -> (Option<String>, &str) {
 /// A source; a directory of files is one for each of them.
 fn read_source(source: &str, owner: TreeOwner<'_>) -> Vec<Result<SourceContent, SourceError>> {
     if let Some(revision) = source.strip_prefix("git:") {
-        return vec![git::read_tree(source, revision, owner).map(Deployed::Tree).map(SourceContent::Deployed)];
+        return vec![
+            git::read_tree(source, revision, owner)
+                .map(Deployed::Tree)
+                .map(SourceContent::Deployed),
+        ];
     }
     let (region, path) = split_prefix(source);
     let path = PathBuf::from(path);
@@ -278,7 +318,11 @@ fn read_source(source: &str, owner: TreeOwner<'_>) -> Vec<Result<SourceContent, 
                     hint,
                 ))];
             }
-            return vec![Tree::read(source, &path).map(Deployed::Tree).map(SourceContent::Deployed)];
+            return vec![
+                Tree::read(source, &path)
+                    .map(Deployed::Tree)
+                    .map(SourceContent::Deployed),
+            ];
         }
         if kustomize::changes_files(&path) {
             return vec![

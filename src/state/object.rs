@@ -21,11 +21,21 @@ pub struct ObjectId {
 impl ObjectId {
     /// Returns `None` if the object has no kind or no name.
     pub fn of(object: &Value) -> Option<Self> {
-        let text = |pointer: &str| object.pointer(pointer).and_then(Value::as_str).unwrap_or_default().to_owned();
+        let text = |pointer: &str| {
+            object
+                .pointer(pointer)
+                .and_then(Value::as_str)
+                .unwrap_or_default()
+                .to_owned()
+        };
         let version = text("/apiVersion");
         let group = version.split_once('/').map_or("", |(group, _)| group).to_owned();
-        let id =
-            Self { group, kind: text("/kind"), namespace: text("/metadata/namespace"), name: text("/metadata/name") };
+        let id = Self {
+            group,
+            kind: text("/kind"),
+            namespace: text("/metadata/namespace"),
+            name: text("/metadata/name"),
+        };
         (!id.kind.is_empty() && !id.name.is_empty()).then_some(id)
     }
 

@@ -52,7 +52,14 @@ fn read_changes(revision: &str, directory: &Path, renames: &str) -> Result<Since
     let Ok(commit) = run(&["rev-parse", "--verify", "--quiet", &format!("{revision}^{{commit}}")]) else {
         return Err(if shallow() {
             source_error(format!("`{revision}` is not in this shallow clone"), SHALLOW_CLONE_HINT)
-        } else if run(&["rev-parse", "--verify", "--quiet", &format!("origin/{revision}^{{commit}}")]).is_ok() {
+        } else if run(&[
+            "rev-parse",
+            "--verify",
+            "--quiet",
+            &format!("origin/{revision}^{{commit}}"),
+        ])
+        .is_ok()
+        {
             let hint = format!("the branch exists only as a remote branch: use `--since origin/{revision}`");
             source_error(format!("there is no revision `{revision}`"), &hint)
         } else {
@@ -76,21 +83,34 @@ fn read_changes(revision: &str, directory: &Path, renames: &str) -> Result<Since
         });
     };
     let base = trim_output(&base);
-    let changed = run(&["diff", "--name-status", renames, "--ignore-submodules", "-z", &base, "--"])?;
+    let changed = run(&[
+        "diff",
+        "--name-status",
+        renames,
+        "--ignore-submodules",
+        "-z",
+        &base,
+        "--",
+    ])?;
     let untracked = run(&["ls-files", "--others", "--exclude-standard", "-z"])?;
     let changed = parse_name_status(&split_names(&changed));
     let former: Vec<&str> = changed.iter().filter_map(|(_, former)| former.as_deref()).collect();
     let texts = read_blobs(&source, &within, &base, &former)?;
     let text = |former: Option<String>| former.and_then(|former| texts.get(&former).cloned());
-    let mut files: BTreeMap<PathBuf, Option<Vec<u8>>> =
-        changed.iter().map(|(name, former)| (PathBuf::from(name), text(former.clone()))).collect();
+    let mut files: BTreeMap<PathBuf, Option<Vec<u8>>> = changed
+        .iter()
+        .map(|(name, former)| (PathBuf::from(name), text(former.clone())))
+        .collect();
     for name in split_names(&untracked) {
         // A file that is no longer tracked keeps its previous contents.
         files.entry(PathBuf::from(name)).or_insert(None);
     }
     let top = PathBuf::from(top);
     // Canonical, because other paths are compared with it.
-    Ok(Since { top: top.canonicalize().unwrap_or(top), files })
+    Ok(Since {
+        top: top.canonicalize().unwrap_or(top),
+        files,
+    })
 }
 
 /// The files of `git diff --name-status`, each with the name that it had; none for a new one.

@@ -62,7 +62,12 @@ impl<'a> TreeOwner<'a> {
 impl Tree {
     /// A tree that is not there.
     pub(super) fn empty(source: &str, owner: TreeOwner<'_>, written: Written) -> Self {
-        Self { source: source.to_owned(), blueprint: owner.blueprint().to_owned(), files: BTreeMap::new(), written }
+        Self {
+            source: source.to_owned(),
+            blueprint: owner.blueprint().to_owned(),
+            files: BTreeMap::new(),
+            written,
+        }
     }
 
     /// Reads a directory.
@@ -95,7 +100,15 @@ impl Tree {
                 .map_err(|_| SourceError::new(source, format!("{}: it is not UTF-8", file.path), HINT))?;
             files.insert(file.path.clone(), (file, with_line_feeds(text)));
         }
-        let written = Written::By { hagen: lock.hagen, environment: lock.environment };
-        Ok(Self { source: source.to_owned(), blueprint: lock.blueprint, files, written })
+        let written = Written::By {
+            hagen: lock.hagen,
+            environment: lock.environment,
+        };
+        Ok(Self {
+            source: source.to_owned(),
+            blueprint: lock.blueprint,
+            files,
+            written,
+        })
     }
 }

@@ -17,7 +17,10 @@ impl<'a> ScenarioRisks<'a> {
     pub(super) fn new(blueprint: &'a Blueprint, scenario: &str, today: &str) -> Self {
         let mut by_item = BTreeMap::new();
         let written = &blueprint.extensions().policy.accept;
-        for risk in written.iter().filter(|risk| risk.scenario == scenario && !risk.has_expired(today)) {
+        for risk in written
+            .iter()
+            .filter(|risk| risk.scenario == scenario && !risk.has_expired(today))
+        {
             let store = ItemRef::store_name(&risk.at).and_then(|name| blueprint.declared_store(name));
             for service in store.into_iter().flat_map(|store| &store.services) {
                 by_item.insert(ItemRef::Service(service.as_str()).to_string(), risk);
@@ -29,7 +32,10 @@ impl<'a> ScenarioRisks<'a> {
 
     /// The risk of the item itself, or of the one thing that fails in this case.
     fn find_direct(&self, case: &FaultCase, item: &str) -> Option<&'a AcceptedRisk> {
-        let failed = case.subject.as_deref().filter(|subject| ItemRef::parse(subject).is_some());
+        let failed = case
+            .subject
+            .as_deref()
+            .filter(|subject| ItemRef::parse(subject).is_some());
         self.0.get(item).or_else(|| self.0.get(failed?)).copied()
     }
 
@@ -43,7 +49,10 @@ impl<'a> ScenarioRisks<'a> {
     pub(super) fn apply(&self, row: &mut Row, case: &FaultCase, impact: &Impact<'_>) {
         if let Some(risk) = self.find_direct(case, &row.items[0]) {
             for figure in row.figures_mut().filter(|figure| figure.standing() > Standing::Holds) {
-                figure.accepted = Some(Acceptance { risks: vec![risk.clone()], conditions: Vec::new() });
+                figure.accepted = Some(Acceptance {
+                    risks: vec![risk.clone()],
+                    conditions: Vec::new(),
+                });
             }
             return;
         }
@@ -52,11 +61,15 @@ impl<'a> ScenarioRisks<'a> {
             return;
         }
         let others = impact.causes.iter().filter(|cause| !self.0.contains_key(cause.item));
-        let rest = others.map(|cause| cause.outage().clone()).fold(Derivation::default(), Derivation::in_parallel);
+        let rest = others
+            .map(|cause| cause.outage().clone())
+            .fold(Derivation::default(), Derivation::in_parallel);
         let rest = Figure::new(rest, row.outage.target.clone());
         if rest.standing() <= Standing::HoldsIf {
-            row.outage.accepted =
-                Some(Acceptance { risks: risks.into_iter().cloned().collect(), conditions: rest.conditions });
+            row.outage.accepted = Some(Acceptance {
+                risks: risks.into_iter().cloned().collect(),
+                conditions: rest.conditions,
+            });
         }
     }
 }

@@ -15,7 +15,10 @@ pub(crate) struct Assessed<'a> {
 
 impl<'a> Assessed<'a> {
     pub(crate) fn new(blueprint: &'a Blueprint) -> Self {
-        Self { plan: Plan::new(blueprint), assessment: OnceLock::new() }
+        Self {
+            plan: Plan::new(blueprint),
+            assessment: OnceLock::new(),
+        }
     }
 
     /// All scenarios without their second failures, which have no targets.

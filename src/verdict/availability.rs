@@ -16,7 +16,10 @@ type Outage<'a> = (&'static str, &'a Row);
 
 fn find_frequency<'a>(blueprint: &'a Blueprint, (id, row): Outage<'_>) -> Option<(&'a String, &'a Frequency)> {
     let all = &blueprint.spec.assessment.as_ref()?.frequency;
-    row.of.as_ref().and_then(|subject| all.get_key_value(&format!("{id}/{subject}"))).or_else(|| all.get_key_value(id))
+    row.of
+        .as_ref()
+        .and_then(|subject| all.get_key_value(&format!("{id}/{subject}")))
+        .or_else(|| all.get_key_value(id))
 }
 
 fn expected_downtime(blueprint: &Blueprint, outages: &[Outage<'_>], budget: Millis) -> Option<Expected> {
@@ -34,13 +37,23 @@ fn expected_downtime(blueprint: &Blueprint, outages: &[Outage<'_>], budget: Mill
         let weight = window / own.every.millis().max(1) as f64 * levels::percent_value(share) / 100.0;
         let [best, typical, worst] =
             [once.best, once.typical, once.worst].map(|time| (time.0 as f64 * weight).round() as u64);
-        let origin =
-            levels::describe_origin(&path!["assessment", "frequency", key], own.basis, &own.date, own.source.as_ref());
-        let source = format!("{once} for {share} of the requests, every {:#} according to {origin}", own.every);
+        let origin = levels::describe_origin(
+            &path!["assessment", "frequency", key],
+            own.basis,
+            &own.date,
+            own.source.as_ref(),
+        );
+        let source = format!(
+            "{once} for {share} of the requests, every {:#} according to {origin}",
+            own.every
+        );
         events.push(Event {
             scenario,
             of: row.of.clone(),
-            time: Time { bound: once.bound, ..Time::new(best, typical, worst) },
+            time: Time {
+                bound: once.bound,
+                ..Time::new(best, typical, worst)
+            },
             source,
         });
         guessed |= own.basis == Basis::Guess || !row.outage.guesses.is_empty();
@@ -52,7 +65,13 @@ fn expected_downtime(blueprint: &Blueprint, outages: &[Outage<'_>], budget: Mill
         percent: (downtime.bound == Bound::Known)
             .then(|| levels::round_percent(100.0 * (1.0 - downtime.typical.0 as f64 / window).max(0.0))),
         source: "the sum of outage × share × window / every (X-AV-4)",
-        verdict: Verdict::from_time(Time { worst: downtime.typical, ..downtime }, Some(budget)),
+        verdict: Verdict::from_time(
+            Time {
+                worst: downtime.typical,
+                ..downtime
+            },
+            Some(budget),
+        ),
         guessed,
         events,
         uncounted,
@@ -78,7 +97,9 @@ pub(crate) fn assess_availability(blueprint: &Blueprint, assessment: &Assessment
     let mut outages: BTreeMap<&str, Vec<Outage<'_>>> = BTreeMap::new();
     for scenario in &assessment.scenarios {
         for row in scenario.rows.iter().filter(|row| !row.outage.derivation.time.is_none()) {
-            row.items.iter().for_each(|item| outages.entry(item).or_default().push((scenario.id, row)));
+            row.items
+                .iter()
+                .for_each(|item| outages.entry(item).or_default().push((scenario.id, row)));
         }
     }
     let system = &unplanned_system(blueprint);
@@ -87,7 +108,11 @@ pub(crate) fn assess_availability(blueprint: &Blueprint, assessment: &Assessment
     let stores = system
         .postgres()
         .map(|part| (part.spec.objectives.availability, part.targets, part.item))
-        .chain(system.redis().map(|part| (part.spec.objectives.availability, part.targets, part.item)));
+        .chain(
+            system
+                .redis()
+                .map(|part| (part.spec.objectives.availability, part.targets, part.item)),
+        );
     let items = stores
         .filter(|(own, _, item)| own.is_some() || system.callers(item).is_empty())
         .map(|(_, targets, item)| (targets, item))

@@ -26,7 +26,9 @@ pub(crate) struct LagCondition {
 impl LagCondition {
     /// The condition of a figure whose only open step is a lag that pages within the target.
     pub(super) fn find(derivation: &Derivation, target: Millis) -> Option<Self> {
-        let mut open = derivation.counted_steps().filter(|step| step.time.bound != Bound::Known);
+        let mut open = derivation
+            .counted_steps()
+            .filter(|step| step.time.bound != Bound::Known);
         let lag = open.next()?;
         if open.next().is_some() {
             return None;
@@ -36,7 +38,12 @@ impl LagCondition {
         let watch = lag.watch.filter(|watch| watch.pages_at <= lag_under)?;
         let field = lag.missing.first()?.clone();
         let source = "the target minus the other steps (F-PT-17)";
-        lag.needs.iter().all(|need| !need.is_unmet()).then_some(Self { lag_under, alert: watch.alert, field, source })
+        lag.needs.iter().all(|need| !need.is_unmet()).then_some(Self {
+            lag_under,
+            alert: watch.alert,
+            field,
+            source,
+        })
     }
 }
 

@@ -37,7 +37,14 @@ impl PlanSource for LazyPlan<'_> {
 
 /// Lends the system of a blueprint. Its plan is derived only if a scenario needs it.
 pub(crate) fn with_system<T>(blueprint: &Blueprint, work: impl FnOnce(&System<'_>) -> T) -> T {
-    with_plan(blueprint, &LazyPlan { blueprint, plan: OnceLock::new() }, work)
+    with_plan(
+        blueprint,
+        &LazyPlan {
+            blueprint,
+            plan: OnceLock::new(),
+        },
+        work,
+    )
 }
 
 fn with_plan<T>(blueprint: &Blueprint, source: &dyn PlanSource, work: impl FnOnce(&System<'_>) -> T) -> T {
@@ -76,7 +83,11 @@ pub(crate) fn covering_target(
             targets::effective_target(blueprint, &item, objective, Some(scenario))?
         }
     };
-    Some(Target { seconds: Millis(written.value.millis()), source: written.at.to_string(), at: written.at })
+    Some(Target {
+        seconds: Millis(written.value.millis()),
+        source: written.at.to_string(),
+        at: written.at,
+    })
 }
 
 /// The RPO of an item that keeps data. A service's data lies in its stores, so a store without an RPO of its own or of
@@ -87,21 +98,32 @@ fn loss_target(system: &System<'_>, item: &str, scenario: ScenarioKey) -> Option
     if own.as_ref().is_some_and(|target| !targets::is_system_wide(&target.at)) {
         return own;
     }
-    let callers =
-        system.callers(item).iter().filter_map(|(service, _)| rpo(&ItemRef::Service(&service.name).to_string()));
-    callers.filter(|target| !targets::is_system_wide(&target.at)).chain(own).min_by_key(|target| target.seconds)
+    let callers = system
+        .callers(item)
+        .iter()
+        .filter_map(|(service, _)| rpo(&ItemRef::Service(&service.name).to_string()));
+    callers
+        .filter(|target| !targets::is_system_wide(&target.at))
+        .chain(own)
+        .min_by_key(|target| target.seconds)
 }
 
 fn build_row(case: &FaultCase, item: String, impact: &Impact<'_>, [rto, rpo]: [Option<Target>; 2]) -> Row {
     // The notes of a shorter outage, such as that only some requests fail, would mislead.
     let longest = impact.causes.iter().rev().max_by_key(|cause| cause.outage().time);
-    let own = impact.own.map(|own| &own.outage).filter(|own| !case.is_second && is_notable(own, rto.as_ref()));
+    let own = impact
+        .own
+        .map(|own| &own.outage)
+        .filter(|own| !case.is_second && is_notable(own, rto.as_ref()));
     Row {
         own_outage: own.cloned(),
         of: case.subject.clone(),
         fault: case.fault.clone(),
         outage: Figure::new(impact.derivation(), rto),
-        loss: impact.own.and_then(|own| own.loss.clone()).map(|loss| Figure::new(loss.for_item(&item), rpo)),
+        loss: impact
+            .own
+            .and_then(|own| own.loss.clone())
+            .map(|loss| Figure::new(loss.for_item(&item), rpo)),
         degraded: impact.causes.iter().all(|cause| cause.effect.is_degraded),
         notes: longest
             .filter(|cause| cause.is_direct || cause.effect.caller_outage.is_none())
@@ -112,7 +134,9 @@ fn build_row(case: &FaultCase, item: String, impact: &Impact<'_>, [rto, rpo]: [O
 }
 
 fn is_adopted(blueprint: &Blueprint, item: &str) -> bool {
-    ItemRef::service_name(item).and_then(|name| blueprint.service(name)).is_some_and(|it| it.spec.adopted.is_some())
+    ItemRef::service_name(item)
+        .and_then(|name| blueprint.service(name))
+        .is_some_and(|it| it.spec.adopted.is_some())
 }
 
 pub(super) fn case_rows(system: &System<'_>, scenario: impl Into<ScenarioKey>, case: &FaultCase) -> Vec<Row> {
@@ -139,16 +163,23 @@ fn rows_with_risks(
         };
         // Each store has fields of its own to show, so only services share a row.
         let store = ItemRef::service_name(item).is_none().then_some(item);
-        let needs: BTreeSet<usize> =
-            impact.causes.iter().filter_map(|cause| caveats.number_of(cause.outage())).collect();
+        let needs: BTreeSet<usize> = impact
+            .causes
+            .iter()
+            .filter_map(|cause| caveats.number_of(cause.outage()))
+            .collect();
         // The manual steps of an adopted workload name its own pods and places.
-        let own = impact.own.filter(|_| !case.is_second && is_adopted(system.blueprint, item));
+        let own = impact
+            .own
+            .filter(|_| !case.is_second && is_adopted(system.blueprint, item));
         let steps = own.into_iter().flat_map(|own| own.outage.counted_steps());
         let manual = Vec::from_iter(steps.filter(|step| step.by == Actor::People).map(|step| &step.what));
         let outage = (impact.outage, impact.own.map(|own| own.outage.time), needs, manual);
         let loss = loss.map(|loss| (loss.time, caveats.number_of(loss)));
         let accepted = risks.find(case, item, impact);
-        let at = *alike.entry((store, outage, loss, targets.clone(), accepted)).or_insert(rows.len());
+        let at = *alike
+            .entry((store, outage, loss, targets.clone(), accepted))
+            .or_insert(rows.len());
         match rows.get_mut(at) {
             Some(known) => known.items.push(item.clone()),
             None => {
@@ -180,7 +211,10 @@ pub(crate) fn assess(
         return with_system(blueprint, |system| {
             collect_scenarios(
                 system,
-                failures.iter().map(|failure| assess_scenario(system, failure, depth, today)).collect(),
+                failures
+                    .iter()
+                    .map(|failure| assess_scenario(system, failure, depth, today))
+                    .collect(),
             )
         });
     }
@@ -188,7 +222,10 @@ pub(crate) fn assess(
     let mut assessment = with_plan(blueprint, &Plan::new(blueprint), |system| {
         collect_scenarios(
             system,
-            failures.par_iter().map(|failure| assess_scenario(system, failure, depth, today)).collect(),
+            failures
+                .par_iter()
+                .map(|failure| assess_scenario(system, failure, depth, today))
+                .collect(),
         )
     });
     assessment.availability = assess_availability(blueprint, &assessment);
@@ -201,7 +238,9 @@ pub(super) fn first_failures(plan: &Plan<'_>) -> Assessment {
     with_plan(plan.blueprint, plan, |system| {
         collect_scenarios(
             system,
-            ALL.iter().map(|failure| assess_scenario(system, failure, FaultDepth::First, None)).collect(),
+            ALL.iter()
+                .map(|failure| assess_scenario(system, failure, FaultDepth::First, None))
+                .collect(),
         )
     })
 }
@@ -213,18 +252,32 @@ fn assess_scenario(
     today: Option<&str>,
 ) -> model::Scenario {
     let cases = (failure.cases)(system);
-    let risks = today.map(|today| ScenarioRisks::new(system.blueprint, failure.id, today)).unwrap_or_default();
+    let risks = today
+        .map(|today| ScenarioRisks::new(system.blueprint, failure.id, today))
+        .unwrap_or_default();
     let [first, second] = [false, true].map(|is_second| {
-        let cases =
-            cases.iter().filter(|case| case.is_second == is_second && (depth == FaultDepth::Second || !is_second));
-        cases.flat_map(|case| rows_with_risks(system, failure.targets, case, &risks)).collect()
+        let cases = cases
+            .iter()
+            .filter(|case| case.is_second == is_second && (depth == FaultDepth::Second || !is_second));
+        cases
+            .flat_map(|case| rows_with_risks(system, failure.targets, case, &risks))
+            .collect()
     });
-    model::Scenario { id: failure.id, title: failure.title, targets: failure.targets.name(), rows: first, second }
+    model::Scenario {
+        id: failure.id,
+        title: failure.title,
+        targets: failure.targets.name(),
+        rows: first,
+        second,
+    }
 }
 
 fn collect_scenarios(system: &System<'_>, scenarios: Vec<model::Scenario>) -> Assessment {
     let blueprint = system.blueprint;
-    let stores = system.postgres().map(|part| part.item).chain(system.redis().map(|part| part.item));
+    let stores = system
+        .postgres()
+        .map(|part| part.item)
+        .chain(system.redis().map(|part| part.item));
     let stores = stores.chain(system.brokers().map(|part| part.item));
     let stores = stores.chain(system.storage().map(|part| part.item));
     let stores = stores.chain(system.standalone_stores().map(|part| part.item));
@@ -239,7 +292,12 @@ fn collect_scenarios(system: &System<'_>, scenarios: Vec<model::Scenario>) -> As
         state: None,
         system: blueprint.name.clone(),
         environment: blueprint.environment.clone(),
-        items: stores.chain(services.map(|service| ItemRef::Service(&service.name).to_string())).collect(),
-        scenarios: scenarios.into_iter().filter(|scenario| !scenario.rows.is_empty()).collect(),
+        items: stores
+            .chain(services.map(|service| ItemRef::Service(&service.name).to_string()))
+            .collect(),
+        scenarios: scenarios
+            .into_iter()
+            .filter(|scenario| !scenario.rows.is_empty())
+            .collect(),
     }
 }

@@ -257,9 +257,16 @@ pub(crate) struct Acceptance {
 
 impl Figure {
     pub(crate) fn new(derivation: Derivation, target: Option<Target>) -> Self {
-        let inputs = derivation.steps.iter().filter(|step| step.role == Role::Decides).flat_map(|step| &step.inputs);
-        let guesses =
-            unique_strings(inputs.filter(|input| input.basis == Some(Basis::Guess)).map(|input| &input.field));
+        let inputs = derivation
+            .steps
+            .iter()
+            .filter(|step| step.role == Role::Decides)
+            .flat_map(|step| &step.inputs);
+        let guesses = unique_strings(
+            inputs
+                .filter(|input| input.basis == Some(Basis::Guess))
+                .map(|input| &input.field),
+        );
         let typical = derivation.counted_steps().filter(|step| step.is_vendor_typical);
         let vendor_typical = unique_strings(typical.map(|step| &step.id));
         let limit = target.as_ref().map(|target| target.seconds);
@@ -290,7 +297,9 @@ impl Figure {
 
     /// The step without a bound, or else the longest known step that counts.
     pub(crate) fn main_cause(&self) -> Option<&Term> {
-        self.derivation.counted_steps().max_by_key(|step| (step.time.bound == Bound::Unbounded, step.time.worst))
+        self.derivation
+            .counted_steps()
+            .max_by_key(|step| (step.time.bound == Bound::Unbounded, step.time.worst))
     }
 
     /// The lost needs and then the unknown ones, each once.
@@ -315,6 +324,8 @@ pub(crate) fn figure_noun(name: &str) -> &str {
 impl Row {
     /// The outage and the loss, by name.
     pub(crate) fn figures(&self) -> impl Iterator<Item = (&'static str, &Figure)> {
-        [("outage", &self.outage)].into_iter().chain(self.loss.iter().map(|loss| ("loss", loss)))
+        [("outage", &self.outage)]
+            .into_iter()
+            .chain(self.loss.iter().map(|loss| ("loss", loss)))
     }
 }

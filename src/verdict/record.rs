@@ -102,9 +102,10 @@ impl TargetRecord {
         };
         for scenario in &assessment.scenarios {
             for row in &scenario.rows {
-                for (objective, figure) in
-                    [(RecordedObjective::Rto, Some(&row.outage)), (RecordedObjective::Rpo, row.loss.as_ref())]
-                {
+                for (objective, figure) in [
+                    (RecordedObjective::Rto, Some(&row.outage)),
+                    (RecordedObjective::Rpo, row.loss.as_ref()),
+                ] {
                     let Some(figure) = figure else { continue };
                     let is_conditional = !figure.conditions.is_empty();
                     let verdict = if is_conditional { Verdict::Holds } else { figure.verdict };
@@ -112,7 +113,11 @@ impl TargetRecord {
                         scenario: scenario.id.to_owned(),
                         objective,
                         target: figure.target.as_ref().map(|target| target.seconds.0 as f64 / 1000.0),
-                        source: figure.target.as_ref().map(|target| target.source.clone()).unwrap_or_default(),
+                        source: figure
+                            .target
+                            .as_ref()
+                            .map(|target| target.source.clone())
+                            .unwrap_or_default(),
                         misses: misses(row.of.as_deref(), verdict),
                         conditional: BTreeSet::from_iter(is_conditional.then(|| row.of.clone().unwrap_or_default())),
                     };
@@ -126,13 +131,22 @@ impl TargetRecord {
 
     /// The same with `unjudged`, which only the later side of a comparison needs.
     pub(crate) fn with_unjudged(blueprint: &Blueprint, assessment: &Assessment) -> Self {
-        let unjudged = find_unjudged(blueprint, assessment).into_iter().map(|target| target.source).collect();
-        Self { unjudged, ..Self::new(blueprint, assessment) }
+        let unjudged = find_unjudged(blueprint, assessment)
+            .into_iter()
+            .map(|target| target.source)
+            .collect();
+        Self {
+            unjudged,
+            ..Self::new(blueprint, assessment)
+        }
     }
 
     fn add_service_levels(&mut self, blueprint: &Blueprint, assessment: &Assessment) {
         for (item, _, objectives, tier) in items_with_targets(blueprint) {
-            let target = blueprint.targets(objectives, tier, None).availability.map(percent_value);
+            let target = blueprint
+                .targets(objectives, tier, None)
+                .availability
+                .map(percent_value);
             self.add(&item, &RecordedTarget::new(RecordedObjective::Availability, target));
         }
         for service in &blueprint.services {
@@ -140,15 +154,26 @@ impl TargetRecord {
             let item = ItemRef::Service(&service.name).to_string();
             let seconds = latency.within.millis() as f64 / 1000.0;
             self.add(&item, &RecordedTarget::new(RecordedObjective::Latency, Some(seconds)));
-            self.add(&item, &RecordedTarget::new(RecordedObjective::LatencyShare, Some(percent_value(latency.share))));
+            self.add(
+                &item,
+                &RecordedTarget::new(RecordedObjective::LatencyShare, Some(percent_value(latency.share))),
+            );
         }
         // Only the frequency of failures gives availability a verdict.
-        if blueprint.spec.assessment.as_ref().is_none_or(|written| written.frequency.is_empty()) {
+        if blueprint
+            .spec
+            .assessment
+            .as_ref()
+            .is_none_or(|written| written.frequency.is_empty())
+        {
             return;
         }
         for group in assess_availability(blueprint, assessment) {
             let mut target = RecordedTarget::new(RecordedObjective::Availability, Some(group.target));
-            target.misses = misses(None, group.expected.map_or(Verdict::NoTarget, |expected| expected.verdict));
+            target.misses = misses(
+                None,
+                group.expected.map_or(Verdict::NoTarget, |expected| expected.verdict),
+            );
             group.items.iter().for_each(|item| self.add(item, &target));
         }
     }
@@ -157,9 +182,10 @@ impl TargetRecord {
     pub(crate) fn from_times(times: &RecoveryTimes) -> Self {
         let mut record = Self::default();
         for entry in &times.times {
-            for (objective, worst) in
-                [(RecordedObjective::Rto, Some(entry.outage)), (RecordedObjective::Rpo, entry.loss)]
-            {
+            for (objective, worst) in [
+                (RecordedObjective::Rto, Some(entry.outage)),
+                (RecordedObjective::Rpo, entry.loss),
+            ] {
                 let Some(worst) = worst else { continue };
                 let target = RecordedTarget {
                     scenario: entry.scenario.clone(),
@@ -186,14 +212,21 @@ impl TargetRecord {
 
     /// The figures that have a target.
     pub(crate) fn targets(&self) -> impl Iterator<Item = &RecordedTarget> {
-        self.items.values().flatten().filter(|recorded| recorded.target.is_some())
+        self.items
+            .values()
+            .flatten()
+            .filter(|recorded| recorded.target.is_some())
     }
 
     pub(crate) fn parse(text: &str) -> Option<Self> {
-        let file = serde_json::from_str::<TargetFile>(text).ok().filter(|file| file.schema == SCHEMA)?;
+        let file = serde_json::from_str::<TargetFile>(text)
+            .ok()
+            .filter(|file| file.schema == SCHEMA)?;
         let mut record = Self::default();
         for TargetGroup { items, targets } in file.groups {
-            record.items.extend(items.into_iter().map(|item| (item, targets.clone())));
+            record
+                .items
+                .extend(items.into_iter().map(|item| (item, targets.clone())));
         }
         Some(record)
     }
@@ -203,10 +236,20 @@ impl TargetRecord {
         for (item, mut targets) in self.items {
             targets.retain(|recorded| recorded.target.is_some());
             let key = serde_json::to_string(&targets).unwrap_or_default();
-            groups.entry(key).or_insert(TargetGroup { items: Vec::new(), targets }).items.push(item);
+            groups
+                .entry(key)
+                .or_insert(TargetGroup {
+                    items: Vec::new(),
+                    targets,
+                })
+                .items
+                .push(item);
         }
         let mut groups = Vec::from_iter(groups.into_values().filter(|group| !group.targets.is_empty()));
         groups.sort_by(|a, b| a.items.cmp(&b.items));
-        TargetFile { schema: SCHEMA.to_owned(), groups }
+        TargetFile {
+            schema: SCHEMA.to_owned(),
+            groups,
+        }
     }
 }

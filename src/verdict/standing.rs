@@ -37,7 +37,9 @@ impl Figure {
 
     /// The conditions that no accepted risk covers.
     pub(crate) fn open_conditions(&self) -> &[TimeCondition] {
-        self.accepted.as_ref().map_or(&self.conditions, |accepted| &accepted.conditions)
+        self.accepted
+            .as_ref()
+            .map_or(&self.conditions, |accepted| &accepted.conditions)
     }
 }
 
@@ -47,7 +49,10 @@ impl Row {
     }
 
     pub(crate) fn standing(&self) -> Standing {
-        self.figures().map(|(_, figure)| figure.standing()).max().unwrap_or_default()
+        self.figures()
+            .map(|(_, figure)| figure.standing())
+            .max()
+            .unwrap_or_default()
     }
 }
 
@@ -63,14 +68,25 @@ impl Assessment {
     }
 
     pub(crate) fn standing(&self) -> Standing {
-        let budgets = self.availability.iter().filter_map(|group| Some(group.expected.as_ref()?.verdict.into()));
-        self.scenarios.iter().map(Scenario::standing).chain(budgets).max().unwrap_or_default()
+        let budgets = self
+            .availability
+            .iter()
+            .filter_map(|group| Some(group.expected.as_ref()?.verdict.into()));
+        self.scenarios
+            .iter()
+            .map(Scenario::standing)
+            .chain(budgets)
+            .max()
+            .unwrap_or_default()
     }
 
     /// Lets every target hold that lacks only durations.
     pub(crate) fn accept_conditions(&mut self) {
         let rows = self.scenarios.iter_mut().flat_map(|scenario| &mut scenario.rows);
-        for figure in rows.flat_map(Row::figures_mut).filter(|figure| figure.standing() == Standing::HoldsIf) {
+        for figure in rows
+            .flat_map(Row::figures_mut)
+            .filter(|figure| figure.standing() == Standing::HoldsIf)
+        {
             figure.verdict = Verdict::Holds;
         }
     }

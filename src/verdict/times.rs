@@ -50,7 +50,11 @@ impl Worst {
     fn new(figure: &Figure) -> Self {
         let time = figure.derivation.time;
         Self {
-            seconds: if time.bound == Bound::Unbounded { 0 } else { time.worst.0.div_ceil(1000) },
+            seconds: if time.bound == Bound::Unbounded {
+                0
+            } else {
+                time.worst.0.div_ceil(1000)
+            },
             bound: time.bound,
             target: figure.target.as_ref().map(|target| target.seconds.0.div_ceil(1000)),
             verdict: figure.verdict,
@@ -60,15 +64,22 @@ impl Worst {
     /// The longer time with the worse verdict.
     fn or_worse(self, other: Self) -> Self {
         let (bound, seconds) = (self.bound, self.seconds).max((other.bound, other.seconds));
-        Self { bound, seconds, ..std::cmp::max_by_key(self, other, |worst| (worst.verdict, Reverse(worst.target))) }
+        Self {
+            bound,
+            seconds,
+            ..std::cmp::max_by_key(self, other, |worst| (worst.verdict, Reverse(worst.target)))
+        }
     }
 }
 
 impl RecoveryTimes {
     pub(crate) fn new(blueprint: &Blueprint, assessment: &Assessment) -> Self {
         let tier = |service: &crate::blueprint::Service| {
-            let group =
-                service.spec.tier.as_ref().map_or_else(|| "services".to_owned(), |tier| format!("tiers.{tier}"));
+            let group = service
+                .spec
+                .tier
+                .as_ref()
+                .map_or_else(|| "services".to_owned(), |tier| format!("tiers.{tier}"));
             (ItemRef::Service(&service.name).to_string(), group)
         };
         let groups: BTreeMap<String, String> = blueprint.services.iter().chain(&blueprint.jobs).map(tier).collect();
@@ -78,7 +89,12 @@ impl RecoveryTimes {
             for row in &scenario.rows {
                 let outage = Worst::new(&row.outage);
                 let loss = row.loss.as_ref().map(Worst::new);
-                for hits in row.items.iter().map(|item| groups.get(item).unwrap_or(item)).collect::<BTreeSet<_>>() {
+                for hits in row
+                    .items
+                    .iter()
+                    .map(|item| groups.get(item).unwrap_or(item))
+                    .collect::<BTreeSet<_>>()
+                {
                     let known = worst.entry((&row.of, hits)).or_insert((outage, loss));
                     known.0 = outage.or_worse(known.0);
                     known.1 = loss.into_iter().chain(known.1).reduce(Worst::or_worse);
@@ -94,6 +110,9 @@ impl RecoveryTimes {
                 });
             }
         }
-        Self { schema: SCHEMA.to_owned(), times }
+        Self {
+            schema: SCHEMA.to_owned(),
+            times,
+        }
     }
 }

@@ -88,7 +88,9 @@ impl Tunable {
     /// `step` is the step that has the input.
     pub(crate) fn new(input: &Input, step: &Term, target: Millis) -> Option<Self> {
         let at: Path = input.field.parse().ok()?;
-        let Step::Key(key) = at.steps().last()?.clone() else { return None };
+        let Step::Key(key) = at.steps().last()?.clone() else {
+            return None;
+        };
         let text = input.value.as_str();
         let rising = |unit, effort, least: u64, now: u64, most: u64| {
             let first = least.min(now);
@@ -103,18 +105,36 @@ impl Tunable {
             })
         };
         let falling = |unit, effort, first: u64, now: u64| {
-            Some(Self { at: at.clone(), effort, now: first - now, last: first - now.min(1), unit, first, falls: true })
+            Some(Self {
+                at: at.clone(),
+                effort,
+                now: first - now,
+                last: first - now.min(1),
+                unit,
+                first,
+                falls: true,
+            })
         };
         let time = |effort, least| {
-            rising(TunableUnit::Seconds, effort, least, text.parse::<Duration>().ok()?.secs(), target.0 / 1000 + 1)
+            rising(
+                TunableUnit::Seconds,
+                effort,
+                least,
+                text.parse::<Duration>().ok()?.secs(),
+                target.0 / 1000 + 1,
+            )
         };
         let count = text.parse::<u64>().ok();
         let switch = |unit| rising(unit, Effort::Setting, 0, 1, 1);
         match key.as_str() {
             _ if input.field.starts_with("assessment.") => time(Effort::Constant, 0),
-            "interval" if input.field.starts_with("dns.") => {
-                rising(TunableUnit::HealthInterval, Effort::Setting, 0, u64::from(text != "10s"), 1)
-            }
+            "interval" if input.field.starts_with("dns.") => rising(
+                TunableUnit::HealthInterval,
+                Effort::Setting,
+                0,
+                u64::from(text != "10s"),
+                1,
+            ),
             "interval" if input.field.starts_with("monitoring.") => time(Effort::Setting, 10),
             "maxAge" if is_in_stores(&at) => time(Effort::Setting, 60),
             "retry" | "delay" if is_in_stores(&at) => time(Effort::Setting, 2),
@@ -135,15 +155,23 @@ impl Tunable {
             "synchronousNodes" | "minReplicasToWrite" => {
                 falling(TunableUnit::Count, Effort::Setting, count? + 1, count?)
             }
-            "maximumLag" => {
-                rising(TunableUnit::Mebibytes, Effort::Setting, 1, text.parse::<Bytes>().ok()?.mebibytes(), 1 << 14)
-            }
+            "maximumLag" => rising(
+                TunableUnit::Mebibytes,
+                Effort::Setting,
+                1,
+                text.parse::<Bytes>().ok()?.mebibytes(),
+                1 << 14,
+            ),
             "restoreThroughput" | "replayThroughput" => {
                 let now = text.parse::<Throughput>().ok()?.per_second().div_ceil(MEBIBYTE);
                 falling(TunableUnit::MebibytesPerSecond, Effort::Speed, 4 * now, now)
             }
             "incremental" | "snapshot" => {
-                let gap = if text == UNSET { u64::MAX } else { longest_gap(&Cron::new(text)).minutes() };
+                let gap = if text == UNSET {
+                    u64::MAX
+                } else {
+                    longest_gap(&Cron::new(text)).minutes()
+                };
                 let now = schedule_position(gap);
                 // A backup of PostgreSQL more often than hourly may not end before the next one starts.
                 rising(
@@ -170,7 +198,11 @@ impl Tunable {
     }
 
     const fn amount_at(&self, position: u64) -> u64 {
-        if self.falls { self.first - position } else { self.first + position }
+        if self.falls {
+            self.first - position
+        } else {
+            self.first + position
+        }
     }
 
     /// The value at a position.

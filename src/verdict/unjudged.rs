@@ -28,10 +28,20 @@ struct TargetBlock<'a> {
 pub(super) fn items_with_targets(blueprint: &Blueprint) -> Vec<(String, Path, &Tier, Option<&Name>)> {
     let mut all = Vec::new();
     let mut add = |section: &str, name: &str, own, tier| {
-        all.push((format!("{section}.{name}"), path![section, name, "objectives"], own, tier));
+        all.push((
+            format!("{section}.{name}"),
+            path![section, name, "objectives"],
+            own,
+            tier,
+        ));
     };
     for cluster in &blueprint.postgres {
-        add("postgres", &cluster.name, &cluster.spec.objectives, cluster.spec.tier.as_ref());
+        add(
+            "postgres",
+            &cluster.name,
+            &cluster.spec.objectives,
+            cluster.spec.tier.as_ref(),
+        );
     }
     for store in &blueprint.redis {
         add("redis", &store.name, &store.spec.objectives, store.spec.tier.as_ref());
@@ -42,11 +52,24 @@ pub(super) fn items_with_targets(blueprint: &Blueprint) -> Vec<(String, Path, &T
     for (name, bucket) in &blueprint.spec.storage {
         add("storage", name.as_str(), &bucket.objectives, bucket.tier.as_ref());
     }
-    for (name, store) in blueprint.declared_stores().filter(|(_, store)| store.services.is_empty()) {
-        add("stores", name, store.objectives.as_ref().unwrap_or(&NO_TARGETS), store.tier.as_ref());
+    for (name, store) in blueprint
+        .declared_stores()
+        .filter(|(_, store)| store.services.is_empty())
+    {
+        add(
+            "stores",
+            name,
+            store.objectives.as_ref().unwrap_or(&NO_TARGETS),
+            store.tier.as_ref(),
+        );
     }
     for service in blueprint.services.iter().chain(&blueprint.jobs) {
-        add("services", &service.name, &service.spec.objectives, service.spec.tier.as_ref());
+        add(
+            "services",
+            &service.name,
+            &service.spec.objectives,
+            service.spec.tier.as_ref(),
+        );
     }
     all
 }
@@ -67,7 +90,9 @@ fn rows_by_item(assessment: &Assessment) -> RowsByItem<'_> {
     let mut all = RowsByItem::new();
     for scenario in &assessment.scenarios {
         for row in &scenario.rows {
-            row.items.iter().for_each(|item| all.entry(item).or_default().push((scenario.targets, row)));
+            row.items
+                .iter()
+                .for_each(|item| all.entry(item).or_default().push((scenario.targets, row)));
         }
     }
     all
@@ -84,7 +109,12 @@ impl TargetBlock<'_> {
             for (key, objective, value) in [("rto", ObjectiveKind::Rto, rto), ("rpo", ObjectiveKind::Rpo, rpo)] {
                 let Some(value) = value else { continue };
                 let at = scenario.map_or_else(|| self.at.key(key), |name| self.at.key("scenarios").key(name).key(key));
-                all.push(WrittenTarget { at, value, objective, scenario });
+                all.push(WrittenTarget {
+                    at,
+                    value,
+                    objective,
+                    scenario,
+                });
             }
         }
         all
@@ -96,15 +126,24 @@ impl TargetBlock<'_> {
             return UNUSED_TIER.to_owned();
         }
         let is_rpo = target.objective == ObjectiveKind::Rpo;
-        let services = self.members.iter().filter_map(|item| blueprint.service(ItemRef::service_name(item)?));
-        let needed = services.filter(|_| is_rpo).flat_map(|service| &service.needs).map(|need| need.reference.as_str());
+        let services = self
+            .members
+            .iter()
+            .filter_map(|item| blueprint.service(ItemRef::service_name(item)?));
+        let needed = services
+            .filter(|_| is_rpo)
+            .flat_map(|service| &service.needs)
+            .map(|need| need.reference.as_str());
         let items: BTreeSet<&str> = self.members.iter().copied().chain(needed).collect();
         let figures: Vec<&Figure> = (items.iter().filter_map(|item| rows.get(item)).flatten())
             .filter(|(scenario, _)| target.scenario.is_none_or(|named| named == *scenario))
             .filter_map(|(_, row)| if is_rpo { row.loss.as_ref() } else { Some(&row.outage) })
             .collect();
         if let Some(other) = figures.iter().find_map(|figure| figure.target.as_ref()) {
-            return format!("another target applies to everything that this one covers, such as `{}`", other.source);
+            return format!(
+                "another target applies to everything that this one covers, such as `{}`",
+                other.source
+            );
         }
         match (target.scenario, target.objective) {
             (Some(name), ObjectiveKind::Rto) => {
@@ -176,32 +215,66 @@ pub(super) fn find_unjudged(blueprint: &Blueprint, assessment: &Assessment) -> V
         ..Tier::default()
     };
     let everything = items.iter().map(|(item, ..)| item.as_str()).collect();
-    let mut blocks = vec![TargetBlock { at: path!["objectives"], written: &general, members: everything }];
+    let mut blocks = vec![TargetBlock {
+        at: path!["objectives"],
+        written: &general,
+        members: everything,
+    }];
     for (name, written) in &objectives.tiers {
-        let members = items.iter().filter(|(.., tier)| *tier == Some(name)).map(|(item, ..)| item.as_str()).collect();
-        blocks.push(TargetBlock { at: path!["objectives", "tiers", name], written, members });
+        let members = items
+            .iter()
+            .filter(|(.., tier)| *tier == Some(name))
+            .map(|(item, ..)| item.as_str())
+            .collect();
+        blocks.push(TargetBlock {
+            at: path!["objectives", "tiers", name],
+            written,
+            members,
+        });
     }
     for (item, at, written, _) in &items {
-        blocks.push(TargetBlock { at: at.clone(), written, members: vec![item.as_str()] });
+        blocks.push(TargetBlock {
+            at: at.clone(),
+            written,
+            members: vec![item.as_str()],
+        });
     }
 
-    let figures = assessment.scenarios.iter().flat_map(|scenario| &scenario.rows).flat_map(Row::figures);
-    let judged: BTreeSet<&Path> = figures.filter_map(|(_, figure)| Some(&figure.target.as_ref()?.at)).collect();
+    let figures = assessment
+        .scenarios
+        .iter()
+        .flat_map(|scenario| &scenario.rows)
+        .flat_map(Row::figures);
+    let judged: BTreeSet<&Path> = figures
+        .filter_map(|(_, figure)| Some(&figure.target.as_ref()?.at))
+        .collect();
     let groups: BTreeMap<&str, &Availability> = (assessment.availability.iter())
         .flat_map(|group| group.items.iter().map(move |item| (item.as_str(), group)))
         .collect();
     let rows = LazyCell::new(|| rows_by_item(assessment));
     let mut unjudged = Vec::new();
     for block in &blocks {
-        for target in block.recovery_targets(blueprint).iter().filter(|target| !judged.contains(&target.at)) {
+        for target in block
+            .recovery_targets(blueprint)
+            .iter()
+            .filter(|target| !judged.contains(&target.at))
+        {
             let reason = block.explain_unused(blueprint, target, &rows);
-            unjudged.push(UnjudgedTarget { source: target.at.to_string(), value: target.value.to_string(), reason });
+            unjudged.push(UnjudgedTarget {
+                source: target.at.to_string(),
+                value: target.value.to_string(),
+                reason,
+            });
         }
         if let Some(objective) = block.written.availability
             && let Some(reason) = block.explain_availability(blueprint, &groups)
         {
             let source = block.at.key("availability").to_string();
-            unjudged.push(UnjudgedTarget { source, value: objective.to_string(), reason });
+            unjudged.push(UnjudgedTarget {
+                source,
+                value: objective.to_string(),
+                reason,
+            });
         }
     }
     unjudged

@@ -14,14 +14,20 @@ const NOTABLE_OUTAGE: Millis = Millis(300_000);
 
 /// Whether an outage may miss its target. Without a target, whether it is open or longer than five minutes.
 pub(super) fn is_notable(outage: &Derivation, target: Option<&Target>) -> bool {
-    Verdict::from_time(outage.time, Some(target.map_or(NOTABLE_OUTAGE, |target| target.seconds))) != Verdict::Holds
+    Verdict::from_time(
+        outage.time,
+        Some(target.map_or(NOTABLE_OUTAGE, |target| target.seconds)),
+    ) != Verdict::Holds
 }
 
 impl Figure {
     /// Orders figures by verdict, by bound, by the share of the target that they use, and by length.
     pub(crate) fn urgency(&self) -> (Verdict, Bound, u64, Millis) {
         let time = self.derivation.time;
-        let share = self.target.as_ref().map_or(0, |it| time.worst.0.saturating_mul(1000) / it.seconds.0.max(1));
+        let share = self
+            .target
+            .as_ref()
+            .map_or(0, |it| time.worst.0.saturating_mul(1000) / it.seconds.0.max(1));
         (self.verdict, time.bound, share, time.worst)
     }
 
@@ -38,9 +44,13 @@ impl Row {
 
     /// Whether no usable copy of the data is left.
     pub(crate) fn loses_data_for_good(&self) -> bool {
-        self.loss.iter().flat_map(|loss| loss.derivation.counted_steps()).any(|step| {
-            step.has_lost_need() || (step.time.bound == Bound::Unbounded && !LATEST_WRITES.contains(&step.id.as_str()))
-        })
+        self.loss
+            .iter()
+            .flat_map(|loss| loss.derivation.counted_steps())
+            .any(|step| {
+                step.has_lost_need()
+                    || (step.time.bound == Bound::Unbounded && !LATEST_WRITES.contains(&step.id.as_str()))
+            })
     }
 
     /// Whether the blueprint leaves open that a copy of the data is left.
@@ -59,6 +69,9 @@ impl Scenario {
     }
 
     pub(crate) fn verdict(&self) -> Verdict {
-        self.figures().map(|figure| figure.verdict).max().unwrap_or(Verdict::NoTarget)
+        self.figures()
+            .map(|figure| figure.verdict)
+            .max()
+            .unwrap_or(Verdict::NoTarget)
     }
 }

@@ -43,14 +43,25 @@ fn derive_answer(system: &System<'_>, plan: &Plan<'_>, losses: &[Loss], load: Op
     let aftermath = Aftermath::new(plan, losses);
     let mut rows = Vec::new();
     let mut judged = Vec::new();
-    for ChosenCase { region, scenario, case, is_total } in chosen_cases(system, &aftermath, losses) {
+    for ChosenCase {
+        region,
+        scenario,
+        case,
+        is_total,
+    } in chosen_cases(system, &aftermath, losses)
+    {
         rows.extend(case_rows(system, scenario, &case));
-        let impacts = propagate_impacts(system, &case).into_iter().filter(|(item, _)| is_own(item));
+        let impacts = propagate_impacts(system, &case)
+            .into_iter()
+            .filter(|(item, _)| is_own(item));
         judged.extend(impacts.map(|(item, impact)| (region, judge_impact(system, item, &impact, is_total))));
     }
     if !losses.is_empty() {
         for unread in find_unread_references(system.blueprint, system.call_graph()) {
-            judged.push((system.blueprint.primary(), Serving::new(unread.item, Survival::Unknown, unread.reason)));
+            judged.push((
+                system.blueprint.primary(),
+                Serving::new(unread.item, Survival::Unknown, unread.reason),
+            ));
         }
     }
     if losses.is_empty() && load == Some(Load::DOUBLE) {
@@ -58,7 +69,10 @@ fn derive_answer(system: &System<'_>, plan: &Plan<'_>, losses: &[Loss], load: Op
         rows.extend(cases.flat_map(|case| case_rows(system, Scenario::Overload, &case)));
     }
     rows.retain(|row| row.items.iter().all(is_own));
-    WhatIf { state: aftermath.to_state(system.call_graph(), load, &judged), rows }
+    WhatIf {
+        state: aftermath.to_state(system.call_graph(), load, &judged),
+        rows,
+    }
 }
 
 /// An item stops if the controllers cannot end its outage. Inside a region, an effect may be only a worst case.
@@ -81,7 +95,10 @@ fn judge_impact(system: &System<'_>, item: String, impact: &Impact<'_>, is_total
             Bound::Known => continue,
             Bound::Unknown | Bound::Unbounded => Survival::Unknown,
         };
-        let need = outage.requirements().filter(|need| need.is_unmet()).max_by_key(|need| need.status);
+        let need = outage
+            .requirements()
+            .filter(|need| need.is_unmet())
+            .max_by_key(|need| need.status);
         let is_manual = outage.counted_steps().any(|step| step.by == Actor::People);
         let because = match (need, outage.counted_steps().max_by_key(|step| step.time)) {
             _ if system.switches.contains_key(cause.item) => format!("people must turn on {}", cause.item),

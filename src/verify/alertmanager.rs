@@ -24,7 +24,10 @@ pub(crate) fn verify_routes(node: &Node<'_>, faults: &mut Vec<Fault>) {
     for receiver in node.list("receivers") {
         let name = receiver.text_at(&["name"]).unwrap_or_default();
         if !reached.contains(name) {
-            faults.push(Fault::at(receiver.line, format!("no route leads to the receiver `{name}`")));
+            faults.push(Fault::at(
+                receiver.line,
+                format!("no route leads to the receiver `{name}`"),
+            ));
         }
     }
 }
@@ -42,5 +45,8 @@ fn check_route<'a>(
         }
         reached.insert(name);
     }
-    route.list("routes").iter().for_each(|child| check_route(child, known, reached, faults));
+    route
+        .list("routes")
+        .iter()
+        .for_each(|child| check_route(child, known, reached, faults));
 }

@@ -30,16 +30,31 @@ pub(crate) fn find_disagreements(blueprint: &Blueprint, manifests: &[Arc<File>])
     let files = FileSet::complete_cluster(manifests.to_vec());
     let view = View::new(&files);
     // The pods and Services of an unmanaged workload exist beside the tree.
-    let has_all_peers = blueprint.services.iter().chain(&blueprint.jobs).all(|it| it.unmanaged_object().is_none());
+    let has_all_peers = blueprint
+        .services
+        .iter()
+        .chain(&blueprint.jobs)
+        .all(|it| it.unmanaged_object().is_none());
     let domain = blueprint.spec.platform.kubernetes.domain.as_str();
-    let rule_faults = || rules::check_references(blueprint, &view).into_iter().filter_map(to_fault).collect::<Vec<_>>();
+    let rule_faults = || {
+        rules::check_references(blueprint, &view)
+            .into_iter()
+            .filter_map(to_fault)
+            .collect::<Vec<_>>()
+    };
     let (mut found, others) = rayon::join(rule_faults, || {
         let world = world::RegionObjects::new(&files, view.cluster());
         let searches: [&(dyn Fn() -> Vec<world::FileFault> + Sync); 5] = [
             &|| world.find_duplicates(),
             &|| operator::find_missing_owners(&world),
             &|| selectors::find_missing_targets(&world),
-            &|| if has_all_peers { network::find_dead_ends(&world, domain) } else { Vec::new() },
+            &|| {
+                if has_all_peers {
+                    network::find_dead_ends(&world, domain)
+                } else {
+                    Vec::new()
+                }
+            },
             &|| references::find_missing_references(&world, &externally_created_names(blueprint)),
         ];
         searches.par_iter().flat_map_iter(|search| search()).collect::<Vec<_>>()
@@ -47,7 +62,9 @@ pub(crate) fn find_disagreements(blueprint: &Blueprint, manifests: &[Arc<File>])
     found.extend(others);
     // An adopted workload refers to what exists beside the tree, and hagen renders it as it runs.
     let is_adopted = |file: &Arc<File>| {
-        file.documents.iter().any(|document| text_at(document, &["metadata", "annotations", names::ADOPTED]).is_some())
+        file.documents
+            .iter()
+            .any(|document| text_at(document, &["metadata", "annotations", names::ADOPTED]).is_some())
     };
     let adopted: BTreeSet<u32> = manifests
         .iter()
@@ -60,21 +77,39 @@ pub(crate) fn find_disagreements(blueprint: &Blueprint, manifests: &[Arc<File>])
 }
 
 fn to_fault(found: Diagnostic) -> Option<world::FileFault> {
-    let Place::Span(span) = found.primary.place else { return None };
-    Some((span.file, Fault::at(span.start, format!("{} ({})", found.title, found.id))))
+    let Place::Span(span) = found.primary.place else {
+        return None;
+    };
+    Some((
+        span.file,
+        Fault::at(span.start, format!("{} ({})", found.title, found.id)),
+    ))
 }
 
 /// The Secrets with certificates of data stores, and the objects that services mount or name. People or their
 /// own tools make them, whatever makes the passwords.
 fn externally_created_names(blueprint: &Blueprint) -> BTreeSet<&str> {
-    let postgres = blueprint.postgres.iter().filter_map(|cluster| cluster.spec.tls.as_ref());
+    let postgres = blueprint
+        .postgres
+        .iter()
+        .filter_map(|cluster| cluster.spec.tls.as_ref());
     let redis = blueprint.redis.iter().filter_map(|cluster| cluster.spec.tls.as_ref());
-    let mounted = blueprint.spec.services.values().flat_map(|service| service.volumes.values());
+    let mounted = blueprint
+        .spec
+        .services
+        .values()
+        .flat_map(|service| service.volumes.values());
     let mounted = mounted.flat_map(|volume| [&volume.secret, &volume.config_map]);
     let written = postgres.chain(redis).map(|tls| &tls.secret).chain(mounted).flatten();
     let mut names: BTreeSet<&str> = written.map(|name| name.as_str()).collect();
     for service in blueprint.services.iter().chain(&blueprint.jobs) {
-        names.extend(blueprint.regions.iter().flat_map(|region| service.block_references(region)).map(|it| it.name));
+        names.extend(
+            blueprint
+                .regions
+                .iter()
+                .flat_map(|region| service.block_references(region))
+                .map(|it| it.name),
+        );
     }
     names
 }

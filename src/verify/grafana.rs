@@ -29,7 +29,10 @@ pub(crate) fn verify_embedded(text: &str) -> Vec<Fault> {
 pub(crate) fn verify_dashboard(node: &Node<'_>, faults: &mut Vec<Fault>) {
     let uid = node.text_at(&["uid"]).unwrap_or_default();
     if !(1..=40).contains(&uid.len()) || !uid.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_')) {
-        faults.push(Fault::at(node.line, "`uid` must have 1 to 40 letters, digits, hyphens or underscores"));
+        faults.push(Fault::at(
+            node.line,
+            "`uid` must have 1 to 40 letters, digits, hyphens or underscores",
+        ));
     }
     if node.text_at(&["title"]).is_none_or(str::is_empty) {
         faults.push(Fault::at(node.line, "the dashboard has no title"));
@@ -37,12 +40,19 @@ pub(crate) fn verify_dashboard(node: &Node<'_>, faults: &mut Vec<Fault>) {
     let declared = node.at(&["templating", "list"]).map_or(&[][..], Node::items).iter();
     let variables: BTreeMap<&str, &str> = declared
         .filter_map(|variable| {
-            Some((variable.text_at(&["name"])?, variable.text_at(&["current", "value"]).unwrap_or(ANY)))
+            Some((
+                variable.text_at(&["name"])?,
+                variable.text_at(&["current", "value"]).unwrap_or(ANY),
+            ))
         })
         .collect();
     let mut ids = BTreeSet::new();
     // A collapsed row holds its panels.
-    for panel in node.list("panels").iter().flat_map(|panel| [panel].into_iter().chain(panel.list("panels"))) {
+    for panel in node
+        .list("panels")
+        .iter()
+        .flat_map(|panel| [panel].into_iter().chain(panel.list("panels")))
+    {
         if let Some(id) = panel.get("id").and_then(Node::int).filter(|id| !ids.insert(*id)) {
             faults.push(Fault::at(panel.line, format!("two panels have the id {id}")));
         }
@@ -52,7 +62,10 @@ pub(crate) fn verify_dashboard(node: &Node<'_>, faults: &mut Vec<Fault>) {
         if let Some(source) = panel.at(&["datasource", "uid"]) {
             expand_variables(source, &variables, faults);
         }
-        if panel.text_at(&["datasource", "type"]).is_none_or(|kind| kind == "prometheus") {
+        if panel
+            .text_at(&["datasource", "type"])
+            .is_none_or(|kind| kind == "prometheus")
+        {
             for expr in panel.list("targets").iter().filter_map(|target| target.get("expr")) {
                 prometheus::verify_query(&expand_variables(expr, &variables, faults), expr.line, faults);
             }
@@ -63,7 +76,9 @@ pub(crate) fn verify_dashboard(node: &Node<'_>, faults: &mut Vec<Fault>) {
 /// Replaces the variables in a text. Those that begin with `__` are Grafana's own.
 fn expand_variables(node: &Node<'_>, variables: &BTreeMap<&str, &str>, faults: &mut Vec<Fault>) -> String {
     let text = node.text().unwrap_or_default();
-    let Some(pattern) = VARIABLE.as_ref().filter(|_| text.contains('$')) else { return text.to_owned() };
+    let Some(pattern) = VARIABLE.as_ref().filter(|_| text.contains('$')) else {
+        return text.to_owned();
+    };
     let value = |found: &Captures<'_>| {
         let name = found.get(1).or(found.get(2)).map_or("", |name| name.as_str());
         if !variables.contains_key(name) && !name.starts_with("__") {

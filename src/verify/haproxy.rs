@@ -20,7 +20,9 @@ pub(crate) fn verify_config(text: &str) -> Vec<Fault> {
             faults.push(Fault::at(number, "a quote is not closed"));
             continue;
         };
-        let Some(word) = words.first().map(String::as_str) else { continue };
+        let Some(word) = words.first().map(String::as_str) else {
+            continue;
+        };
         let second = words.get(1).cloned().unwrap_or_default();
         if let Some(kind) = section_kind(word).filter(|_| !line.starts_with([' ', '\t'])) {
             section = kind;
@@ -30,7 +32,10 @@ pub(crate) fn verify_config(text: &str) -> Vec<Fault> {
                 faults.push(Fault::at(number, format!("`{kind}` needs a name")));
             }
             if proxy && let Some(first) = names.insert((kind, second.clone()), number) {
-                faults.push(Fault::at(number, format!("`{kind} {second}` appears twice, first on line {first}")));
+                faults.push(Fault::at(
+                    number,
+                    format!("`{kind} {second}` appears twice, first on line {first}"),
+                ));
             }
             if matches!(kind, "listen" | "backend") {
                 backends.push(second);
@@ -50,7 +55,10 @@ pub(crate) fn verify_config(text: &str) -> Vec<Fault> {
         let tuned = section == "global" && keyword.starts_with("tune.");
         if !known::contains_word(list, keyword) && !tuned {
             let hint = known::spelling_hint(&[list], keyword);
-            faults.push(Fault::at(number, format!("`{section}` has no keyword `{keyword}`{hint}")));
+            faults.push(Fault::at(
+                number,
+                format!("`{section}` has no keyword `{keyword}`{hint}"),
+            ));
         }
         match keyword {
             "timeout"
@@ -66,7 +74,10 @@ pub(crate) fn verify_config(text: &str) -> Vec<Fault> {
                     faults.push(Fault::at(number, "`server` needs a name and an address"));
                 }
                 if let Some(first) = servers.insert(second, number) {
-                    faults.push(Fault::at(number, format!("this server appears twice, first on line {first}")));
+                    faults.push(Fault::at(
+                        number,
+                        format!("this server appears twice, first on line {first}"),
+                    ));
                 }
             }
             "default_backend" | "use_backend" => wanted.push((number, second)),

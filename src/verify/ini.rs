@@ -52,7 +52,10 @@ fn parse_entries(text: &str) -> (Vec<IniEntry<'_>>, Vec<Fault>, Vec<Fault>) {
             continue;
         }
         let Some((key, value)) = content.split_once('=') else {
-            faults.push(Fault::at(number, format!("this line is neither a section nor an option: {content}")));
+            faults.push(Fault::at(
+                number,
+                format!("this line is neither a section nor an option: {content}"),
+            ));
             continue;
         };
         let key = key.trim();
@@ -63,9 +66,17 @@ fn parse_entries(text: &str) -> (Vec<IniEntry<'_>>, Vec<Fault>, Vec<Fault>) {
         if let Some(first) = seen.insert((section, key), number)
             && !is_repeatable(key)
         {
-            faults.push(Fault::at(number, format!("`{key}` appears twice in [{section}], first on line {first}")));
+            faults.push(Fault::at(
+                number,
+                format!("`{key}` appears twice in [{section}], first on line {first}"),
+            ));
         }
-        entries.push(IniEntry { line: number, section, key, value });
+        entries.push(IniEntry {
+            line: number,
+            section,
+            key,
+            value,
+        });
     }
     (entries, faults, duplicates)
 }
@@ -88,7 +99,12 @@ fn is_repeatable(key: &str) -> bool {
 /// Checks pgbouncer.ini.
 pub(crate) fn verify_pgbouncer(text: &str) -> Vec<Fault> {
     let (entries, mut faults) = read_entries(text);
-    let value = |key: &str| entries.iter().find(|e| e.section == "pgbouncer" && e.key == key).map(|e| e.value);
+    let value = |key: &str| {
+        entries
+            .iter()
+            .find(|e| e.section == "pgbouncer" && e.key == key)
+            .map(|e| e.value)
+    };
     for entry in &entries {
         let mut report = |message: String| faults.push(Fault::at(entry.line, message));
         match entry.section {
@@ -101,7 +117,10 @@ pub(crate) fn verify_pgbouncer(text: &str) -> Vec<Fault> {
             }
             "pgbouncer"
                 if entry.value.is_empty()
-                    && !matches!(entry.key, "server_reset_query" | "server_check_query" | "unix_socket_dir") =>
+                    && !matches!(
+                        entry.key,
+                        "server_reset_query" | "server_check_query" | "unix_socket_dir"
+                    ) =>
             {
                 report(format!("`{}` has no value", entry.key));
             }
@@ -121,7 +140,10 @@ pub(crate) fn verify_pgbouncer(text: &str) -> Vec<Fault> {
         }
     }
     if !entries.iter().any(|entry| entry.section == "databases") {
-        faults.push(Fault::at(1, "[databases] is empty, so clients cannot connect to any database"));
+        faults.push(Fault::at(
+            1,
+            "[databases] is empty, so clients cannot connect to any database",
+        ));
     }
     if value("auth_type").is_some_and(|kind| kind == "any" || kind == "trust") {
         faults.push(Fault::at(1, "auth_type lets anyone log in without a password"));
@@ -166,7 +188,9 @@ pub(crate) fn verify_pgbackrest(text: &str) -> Vec<Fault> {
         }
         stanzas += usize::from(entry.section.split(':').next() != Some("global") && generic == "pg#-path");
     }
-    let repository = entries.iter().any(|e| e.section == "global" && mask_index(e.key).starts_with("repo#-"));
+    let repository = entries
+        .iter()
+        .any(|e| e.section == "global" && mask_index(e.key).starts_with("repo#-"));
     if !repository {
         faults.push(Fault::at(1, "no repository is configured, so backups cannot be stored"));
     }
@@ -194,7 +218,11 @@ mod tests {
     use super::*;
 
     fn first_fault(faults: Vec<Fault>) -> String {
-        faults.into_iter().next().map(|f| format!("{}: {}", f.line, f.message)).unwrap_or_default()
+        faults
+            .into_iter()
+            .next()
+            .map(|f| format!("{}: {}", f.line, f.message))
+            .unwrap_or_default()
     }
 
     #[test]

@@ -12,7 +12,11 @@ pub(crate) fn parse(text: &str) -> Result<Node<'_>, Fault> {
     let mut reader = StrictJsonParser { text, at: 0, line: 1 };
     let node = reader.parse_value(0)?;
     reader.skip_whitespace();
-    if reader.at < text.len() { reader.fault("unexpected text follows the value") } else { Ok(node) }
+    if reader.at < text.len() {
+        reader.fault("unexpected text follows the value")
+    } else {
+        Ok(node)
+    }
 }
 
 struct StrictJsonParser<'a> {
@@ -99,7 +103,10 @@ impl<'a> StrictJsonParser<'a> {
             if !self.rest().starts_with('"') {
                 return self.fault("a key is missing");
             }
-            let key = Key { line: self.line, text: self.parse_string()? };
+            let key = Key {
+                line: self.line,
+                text: self.parse_string()?,
+            };
             self.skip_whitespace();
             if !self.eat(":") {
                 return self.fault("`:` is missing");
@@ -141,7 +148,11 @@ impl<'a> StrictJsonParser<'a> {
     }
 
     fn parse_number(&mut self) -> Result<Value<'a>, Fault> {
-        let length = self.rest().bytes().take_while(|b| b.is_ascii_digit() || b"+-.eE".contains(b)).count();
+        let length = self
+            .rest()
+            .bytes()
+            .take_while(|b| b.is_ascii_digit() || b"+-.eE".contains(b))
+            .count();
         let text = &self.rest()[..length];
         self.at += length;
         let number: serde_json::Number = match serde_json::from_str(text) {

@@ -216,5 +216,7 @@ pub(crate) fn contains_word(list: &str, word: &str) -> bool {
 /// The word of a list that is nearest to one that is not in it, as the end of a sentence.
 pub(crate) fn spelling_hint(lists: &[&str], word: &str) -> String {
     let words = lists.iter().flat_map(|list| list.split_ascii_whitespace());
-    crate::diagnostics::nearest(word, words).map(|near| format!("; did you mean `{near}`?")).unwrap_or_default()
+    crate::diagnostics::nearest(word, words)
+        .map(|near| format!("; did you mean `{near}`?"))
+        .unwrap_or_default()
 }

@@ -30,7 +30,10 @@ pub(crate) fn verify_object(node: &Node<'_>, faults: &mut Vec<Fault>) {
     let version = node.text_at(&["apiVersion"]);
     let kind = node.text_at(&["kind"]);
     let Some((version, kind)) = version.zip(kind) else {
-        faults.push(Fault::at(node.line, "this is not a Kubernetes object: `apiVersion` or `kind` is missing"));
+        faults.push(Fault::at(
+            node.line,
+            "this is not a Kubernetes object: `apiVersion` or `kind` is missing",
+        ));
         return;
     };
     let name = format!("{version}/{kind}");
@@ -53,15 +56,24 @@ pub(crate) fn verify_object(node: &Node<'_>, faults: &mut Vec<Fault>) {
             ));
         }
         Some(namespace) if !namespaced => {
-            faults.push(Fault::at(namespace.line, format!("a {kind} is cluster-scoped and cannot have a namespace")));
+            faults.push(Fault::at(
+                namespace.line,
+                format!("a {kind} is cluster-scoped and cannot have a namespace"),
+            ));
         }
         _ => {}
     }
     verify_labels(node, faults);
     match kind {
-        "PrometheusRule" => node.get("spec").into_iter().for_each(|spec| prometheus::verify_rules(spec, faults)),
+        "PrometheusRule" => node
+            .get("spec")
+            .into_iter()
+            .for_each(|spec| prometheus::verify_rules(spec, faults)),
         // A service's own files are the user's, whatever they are called.
-        "ConfigMap" if node.text_at(&["metadata", "name"]).is_some_and(|name| name.starts_with("files.")) => {}
+        "ConfigMap"
+            if node
+                .text_at(&["metadata", "name"])
+                .is_some_and(|name| name.starts_with("files.")) => {}
         "ConfigMap" => verify_embedded_files(node, faults),
         "Secret" => faults.push(Fault::at(node.line, "hagen never writes a Secret; refer to it by name")),
         _ => {}
@@ -75,7 +87,10 @@ fn verify_labels(node: &Node<'_>, faults: &mut Vec<Fault>) {
         for (key, value) in labels.entries() {
             let text = value.text().unwrap_or_default();
             if !is_label_value(text) {
-                faults.push(Fault::at(value.line, format!("the label {} has an invalid value: {text:?}", key.text)));
+                faults.push(Fault::at(
+                    value.line,
+                    format!("the label {} has an invalid value: {text:?}", key.text),
+                ));
             }
             if !is_label_key(&key.text) {
                 faults.push(Fault::at(key.line, format!("{:?} is not a valid label name", key.text)));
@@ -100,8 +115,18 @@ fn verify_embedded_files(node: &Node<'_>, faults: &mut Vec<Fault>) {
             _ => continue,
         };
         // The text of a literal block begins on the line below its key.
-        let shift = |line: u32| if value.line > 0 && line > 0 { value.line + line } else { value.line };
-        faults.extend(found.into_iter().map(|f| Fault::at(shift(f.line), format!("in `{}`: {}", key.text, f.message))));
+        let shift = |line: u32| {
+            if value.line > 0 && line > 0 {
+                value.line + line
+            } else {
+                value.line
+            }
+        };
+        faults.extend(
+            found
+                .into_iter()
+                .map(|f| Fault::at(shift(f.line), format!("in `{}`: {}", key.text, f.message))),
+        );
     }
 }
 

@@ -8,13 +8,25 @@ use crate::blueprint::credential::SettingOwner;
 use crate::blueprint::{credential, names};
 use crate::render::{Artifact, ArtifactKind};
 
-const PROSE_KEYS: [&str; 8] = ["annotations", "description", "summary", "title", "text", "html", "details", "Comment"];
+const PROSE_KEYS: [&str; 8] = [
+    "annotations",
+    "description",
+    "summary",
+    "title",
+    "text",
+    "html",
+    "details",
+    "Comment",
+];
 
 /// Looks through a file that was read.
 pub(crate) fn find_leaks(artifact: &Artifact, read: &mut ParsedArtifact<'_>) {
     let text = artifact.text.as_str();
     for (line, kind) in credential::lines_with_key_material(text) {
-        read.faults.push(Fault::at(line, format!("this line contains {kind}; refer to secrets by name")));
+        read.faults.push(Fault::at(
+            line,
+            format!("this line contains {kind}; refer to secrets by name"),
+        ));
     }
     match artifact.syntax() {
         ArtifactKind::Markdown | ArtifactKind::Text | ArtifactKind::Shell => {}
@@ -37,7 +49,10 @@ pub(crate) fn find_leaks(artifact: &Artifact, read: &mut ParsedArtifact<'_>) {
                 let is_adopted = document.at(&["metadata", "annotations", names::ADOPTED]).is_some();
                 check_tree(document, "", (false, is_adopted), &mut faults);
                 check_env(document, &mut faults);
-                document.get("receivers").into_iter().for_each(|receivers| check_receivers(receivers, &mut faults));
+                document
+                    .get("receivers")
+                    .into_iter()
+                    .for_each(|receivers| check_receivers(receivers, &mut faults));
             }
             read.faults.extend(faults);
         }
@@ -48,10 +63,17 @@ pub(crate) fn find_leaks(artifact: &Artifact, read: &mut ParsedArtifact<'_>) {
 fn check_tree(node: &Node<'_>, last: &str, (is_prose, is_adopted): (bool, bool), faults: &mut Vec<Fault>) {
     match &node.value {
         Value::Text(text) if !is_prose => check_scalar(text, last, (node.line, is_adopted), faults),
-        Value::List(items) => items.iter().for_each(|item| check_tree(item, last, (is_prose, is_adopted), faults)),
+        Value::List(items) => items
+            .iter()
+            .for_each(|item| check_tree(item, last, (is_prose, is_adopted), faults)),
         Value::Map(entries) => {
             for (key, value) in entries {
-                check_tree(value, &key.text, (is_prose || PROSE_KEYS.contains(&key.text.as_ref()), is_adopted), faults);
+                check_tree(
+                    value,
+                    &key.text,
+                    (is_prose || PROSE_KEYS.contains(&key.text.as_ref()), is_adopted),
+                    faults,
+                );
             }
         }
         _ => {}
@@ -66,7 +88,10 @@ fn check_scalar(text: &str, last: &str, (line, is_adopted): (u32, bool), faults:
     // An ExternalSecret's `secretKey` is the name of a key, not a key.
     let is_name = last == "secretKey" || credential::is_secret_name_field(last);
     if credential::is_credential_name(last) && !is_name && credential::is_literal(text) {
-        faults.push(Fault::at(line, format!("`{last}` has a literal value; refer to secrets by name")));
+        faults.push(Fault::at(
+            line,
+            format!("`{last}` has a literal value; refer to secrets by name"),
+        ));
     }
 }
 
@@ -77,7 +102,10 @@ fn check_receivers(node: &Node<'_>, faults: &mut Vec<Fault>) {
         let is_secret =
             SettingOwner::Alertmanager.is_secret_setting(&key.text) && !credential::is_credential_name(&key.text);
         if is_secret && value.text().is_some_and(credential::is_literal) {
-            faults.push(Fault::at(value.line, format!("`{}` has a literal value; refer to secrets by name", key.text)));
+            faults.push(Fault::at(
+                value.line,
+                format!("`{}` has a literal value; refer to secrets by name", key.text),
+            ));
         }
         check_receivers(value, faults);
     }
@@ -119,7 +147,10 @@ fn check_lines(artifact: &Artifact, faults: &mut Vec<Fault>) {
             && (words.iter().any(|w| w == "insecure-password")
                 || words.windows(2).any(|pair| pair == ["stats", "auth"]))
         {
-            faults.push(Fault::at(number, "this line contains a password; refer to secrets by name"));
+            faults.push(Fault::at(
+                number,
+                "this line contains a password; refer to secrets by name",
+            ));
         }
     }
 }
@@ -127,7 +158,10 @@ fn check_lines(artifact: &Artifact, faults: &mut Vec<Fault>) {
 /// Reports a placeholder that was never filled in.
 fn check_placeholder(text: &str, line: u32, faults: &mut Vec<Fault>) {
     if credential::is_placeholder(text) {
-        faults.push(Fault::at(line, format!("a placeholder was never filled in: {text} (R-RD-03)")));
+        faults.push(Fault::at(
+            line,
+            format!("a placeholder was never filled in: {text} (R-RD-03)"),
+        ));
     }
 }
 
@@ -142,7 +176,11 @@ mod tests {
             check_tree(document, "", (false, false), &mut faults);
             check_env(document, &mut faults);
         }
-        faults.len() + text.lines().filter(|line| credential::key_material(line).is_some()).count()
+        faults.len()
+            + text
+                .lines()
+                .filter(|line| credential::key_material(line).is_some())
+                .count()
     }
 
     #[test]

@@ -63,7 +63,10 @@ pub struct Fault {
 impl Fault {
     /// A fault at a line.
     pub fn at(line: u32, message: impl Into<String>) -> Self {
-        Self { line, message: message.into() }
+        Self {
+            line,
+            message: message.into(),
+        }
     }
 }
 
@@ -124,13 +127,17 @@ pub fn verify(blueprint: &Blueprint, set: &ArtifactSet, selection: &Selection) -
     // A tree takes several times the memory of its text, so only the objects of one region are held at a time.
     for (region, indices) in by_region {
         release_memory(set);
-        let reads: Vec<RetainedArtifact> =
-            indices.into_par_iter().map(|index| verify_and_retain(artifacts[index as usize], index)).collect();
+        let reads: Vec<RetainedArtifact> = indices
+            .into_par_iter()
+            .map(|index| verify_and_retain(artifacts[index as usize], index))
+            .collect();
         let mut manifests = Vec::new();
         for RetainedArtifact { faults, objects, file } in reads {
             problems.extend(faults.into_iter().map(|fault| (file.index, fault)));
             if let Some(objects) = objects {
-                verified.objects.insert(artifacts[file.index as usize].path.clone(), objects);
+                verified
+                    .objects
+                    .insert(artifacts[file.index as usize].path.clone(), objects);
                 manifests.push(Arc::new(file));
             } else {
                 lists.push(file);
@@ -186,7 +193,15 @@ fn verify_and_retain(artifact: &Artifact, index: u32) -> RetainedArtifact {
     let ParsedArtifact { faults, documents } = verify_artifact(artifact);
     let documents: Vec<_> = documents.iter().map(|document| document.to_document(index)).collect();
     let objects = (artifact.kind == ArtifactKind::Kubernetes).then(|| kubernetes::object_ids(&documents));
-    RetainedArtifact { faults, objects, file: File { index, kind: Kind::Kubernetes, documents } }
+    RetainedArtifact {
+        faults,
+        objects,
+        file: File {
+            index,
+            kind: Kind::Kubernetes,
+            documents,
+        },
+    }
 }
 
 /// Reads one file as the system that it is for.
@@ -229,7 +244,10 @@ fn verify_artifact(artifact: &Artifact) -> ParsedArtifact<'_> {
 }
 
 const fn faults_only<'a>(faults: Vec<Fault>) -> ParsedArtifact<'a> {
-    ParsedArtifact { faults, documents: Vec::new() }
+    ParsedArtifact {
+        faults,
+        documents: Vec::new(),
+    }
 }
 
 /// Reads a file of several YAML documents.
@@ -248,9 +266,10 @@ fn verify_yaml_stream<'a>(text: &'a str, check: fn(&Node<'a>, &mut Vec<Fault>)) 
 fn verify_yaml<'a>(text: &'a str, schema: &str, check: fn(&Node<'_>, &mut Vec<Fault>)) -> ParsedArtifact<'a> {
     match yaml::read(text) {
         Err(fault) => faults_only(vec![fault]),
-        Ok(documents) if documents.len() != 1 => {
-            faults_only(vec![Fault::at(1, format!("the file must have one document, but has {}", documents.len()))])
-        }
+        Ok(documents) if documents.len() != 1 => faults_only(vec![Fault::at(
+            1,
+            format!("the file must have one document, but has {}", documents.len()),
+        )]),
         Ok(documents) => {
             let mut faults = Vec::new();
             validate_tree(schema, &documents[0], check, &mut faults);
@@ -266,7 +285,10 @@ fn verify_json<'a>(text: &'a str, schema: &str, check: fn(&Node<'_>, &mut Vec<Fa
         Ok(document) => {
             let mut faults = Vec::new();
             validate_tree(schema, &document, check, &mut faults);
-            ParsedArtifact { faults, documents: vec![document] }
+            ParsedArtifact {
+                faults,
+                documents: vec![document],
+            }
         }
     }
 }

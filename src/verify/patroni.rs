@@ -37,10 +37,14 @@ pub(crate) fn verify_config(node: &Node<'_>, faults: &mut Vec<Fault>) {
                 ),
             ));
         }
-        if let Some(slots) =
-            dcs.at(&["standby_cluster"]).filter(|s| s.get("host").is_none() && s.get("restore_command").is_none())
+        if let Some(slots) = dcs
+            .at(&["standby_cluster"])
+            .filter(|s| s.get("host").is_none() && s.get("restore_command").is_none())
         {
-            faults.push(Fault::at(slots.line, "a standby cluster needs a host or a restore_command"));
+            faults.push(Fault::at(
+                slots.line,
+                "a standby cluster needs a host or a restore_command",
+            ));
         }
     }
     for (key, value) in node.at(&["postgresql", "parameters"]).map_or(&[][..], Node::entries) {
@@ -51,15 +55,27 @@ pub(crate) fn verify_config(node: &Node<'_>, faults: &mut Vec<Fault>) {
             ));
         }
     }
-    let has_hba =
-        [&["bootstrap", "dcs", "postgresql", "pg_hba"][..], &["postgresql", "pg_hba"], &["bootstrap", "pg_hba"]]
-            .iter()
-            .any(|path| node.at(path).is_some_and(|rules| !rules.items().is_empty()));
+    let has_hba = [
+        &["bootstrap", "dcs", "postgresql", "pg_hba"][..],
+        &["postgresql", "pg_hba"],
+        &["bootstrap", "pg_hba"],
+    ]
+    .iter()
+    .any(|path| node.at(path).is_some_and(|rules| !rules.items().is_empty()));
     if !has_hba {
-        faults.push(Fault::at(node.line, "there is no pg_hba, so replication would be refused (R-PG-17)"));
+        faults.push(Fault::at(
+            node.line,
+            "there is no pg_hba, so replication would be refused (R-PG-17)",
+        ));
     }
-    for path in [&["bootstrap", "dcs", "postgresql", "pg_hba"][..], &["postgresql", "pg_hba"]] {
-        node.at(path).map_or(&[][..], Node::items).iter().for_each(|rule| verify_hba_line(rule, faults));
+    for path in [
+        &["bootstrap", "dcs", "postgresql", "pg_hba"][..],
+        &["postgresql", "pg_hba"],
+    ] {
+        node.at(path)
+            .map_or(&[][..], Node::items)
+            .iter()
+            .for_each(|rule| verify_hba_line(rule, faults));
     }
     for section in ["restapi", "postgresql"] {
         if let Some(address) = node.at(&[section, "connect_address"]) {
@@ -127,8 +143,15 @@ pub(crate) fn verify_etcd(node: &Node<'_>, faults: &mut Vec<Fault>) {
     if !members.iter().any(|member| member.starts_with(&own)) {
         faults.push(Fault::at(node.line, "initial-cluster does not name this member"));
     }
-    for advertised in node.text_at(&["initial-advertise-peer-urls"]).unwrap_or_default().split(',') {
-        if !members.iter().any(|member| member.strip_prefix(&own) == Some(advertised)) {
+    for advertised in node
+        .text_at(&["initial-advertise-peer-urls"])
+        .unwrap_or_default()
+        .split(',')
+    {
+        if !members
+            .iter()
+            .any(|member| member.strip_prefix(&own) == Some(advertised))
+        {
             faults.push(Fault::at(
                 node.line,
                 format!("initial-cluster gives this member an address other than {advertised}"),

@@ -63,7 +63,9 @@ pub(crate) fn prune_documents(kind: ArtifactKind, documents: &mut Vec<Node<'_>>)
     match kind {
         ArtifactKind::Kubernetes => documents.iter_mut().for_each(prune_object),
         ArtifactKind::Kustomization => {}
-        ArtifactKind::PrometheusTests => documents.iter_mut().for_each(|document| document.remove_path(&["tests"])),
+        ArtifactKind::PrometheusTests => documents
+            .iter_mut()
+            .for_each(|document| document.remove_path(&["tests"])),
         _ => documents.clear(),
     }
 }
@@ -76,7 +78,10 @@ fn prune_object(object: &mut Node<'_>) {
     }
     paths.iter().for_each(|path| object.remove_path(path));
     object.remove_path(&["metadata", "annotations", EPOCH]);
-    if object.at(&["metadata", "annotations"]).is_some_and(|rest| rest.entries().is_empty()) {
+    if object
+        .at(&["metadata", "annotations"])
+        .is_some_and(|rest| rest.entries().is_empty())
+    {
         object.remove_path(&["metadata", "annotations"]);
     }
     if let Some(pod) = object.at_mut(&["spec", "template", "spec"]) {

@@ -33,7 +33,9 @@ pub(crate) fn verify_config(text: &str, sentinel: bool) -> Vec<Fault> {
             faults.push(Fault::at(number, format!("the quotes are not closed: {content}")));
             continue;
         };
-        let (name, values) = words.split_first().map_or((String::new(), &[][..]), |(n, v)| (n.to_ascii_lowercase(), v));
+        let (name, values) = words
+            .split_first()
+            .map_or((String::new(), &[][..]), |(n, v)| (n.to_ascii_lowercase(), v));
         if let Some(message) = directive_error(&name, values, sentinel) {
             faults.push(Fault::at(number, message));
             continue;
@@ -41,11 +43,18 @@ pub(crate) fn verify_config(text: &str, sentinel: bool) -> Vec<Fault> {
         if let Some((first, _)) = seen.get(&name)
             && !REPEATED.contains(&name.as_str())
         {
-            faults.push(Fault::at(number, format!("`{name}` appears twice, first on line {first}")));
+            faults.push(Fault::at(
+                number,
+                format!("`{name}` appears twice, first on line {first}"),
+            ));
         }
         seen.insert(name, (number, values.to_vec()));
     }
-    let value = |name: &str| seen.get(name).and_then(|(_, values)| values.first()).map(String::as_str);
+    let value = |name: &str| {
+        seen.get(name)
+            .and_then(|(_, values)| values.first())
+            .map(String::as_str)
+    };
     if value("cluster-enabled") == Some("yes")
         && let Some((line, _)) = seen.get("replicaof")
     {
@@ -56,7 +65,9 @@ pub(crate) fn verify_config(text: &str, sentinel: bool) -> Vec<Fault> {
 
 fn directive_error(name: &str, values: &[String], sentinel: bool) -> Option<String> {
     let count = values.len();
-    if let Some(at) = values.iter().position(|value| value == "#" || (value.starts_with('#') && takes_one_value(name)))
+    if let Some(at) = values
+        .iter()
+        .position(|value| value == "#" || (value.starts_with('#') && takes_one_value(name)))
     {
         return Some(format!(
             "a comment follows the value of `{name}`, and Redis reads `{}` as a value (R-RD-02)",
@@ -64,14 +75,19 @@ fn directive_error(name: &str, values: &[String], sentinel: bool) -> Option<Stri
         ));
     }
     if SettingOwner::Redis.is_secret_setting(name) {
-        return Some(format!("`{name}` contains a secret; move it to a file that Redis includes or loads"));
+        return Some(format!(
+            "`{name}` contains a secret; move it to a file that Redis includes or loads"
+        ));
     }
     if sentinel && name == "sentinel" {
         let command = values.first().map(String::as_str).unwrap_or_default();
         return match SENTINEL.iter().find(|(known, _, _)| *known == command) {
             None => Some(format!("sentinel has no directive `{command}`")),
             Some((_, least, most)) if (*least..=*most).contains(&(count - 1)) => None,
-            Some((_, least, _)) => Some(format!("`sentinel {command}` takes {least} values, but has {}", count - 1)),
+            Some((_, least, _)) => Some(format!(
+                "`sentinel {command}` takes {least} values, but has {}",
+                count - 1
+            )),
         };
     }
     if let Some((_, least, most)) = REDIS_MANY.iter().find(|(known, _, _)| *known == name) {
@@ -82,7 +98,10 @@ fn directive_error(name: &str, values: &[String], sentinel: bool) -> Option<Stri
             .then(|| format!("`{name}` takes {least} to {most} values, but has {count}"));
     }
     if !known::contains_word(REDIS_ONE, name) {
-        return Some(format!("Redis has no directive `{name}`{}", known::spelling_hint(&[REDIS_ONE], name)));
+        return Some(format!(
+            "Redis has no directive `{name}`{}",
+            known::spelling_hint(&[REDIS_ONE], name)
+        ));
     }
     (count != 1).then(|| format!("`{name}` takes one value, but has {count}"))
 }
@@ -150,7 +169,10 @@ mod tests {
             ("logfile \"x", "not closed"),
         ] {
             let faults = verify_config(&format!("{good}{line}\n"), false);
-            assert!(faults.iter().any(|f| f.message.contains(expected) && f.line == 6), "{line}: {faults:?}");
+            assert!(
+                faults.iter().any(|f| f.message.contains(expected) && f.line == 6),
+                "{line}: {faults:?}"
+            );
         }
         assert!(!verify_config("cluster-enabled yes\nreplicaof 1.2.3.4 6379\n", false).is_empty());
         assert_eq!(verify_config("sentinel monitor m h 1 2\n", true), []);

@@ -6,8 +6,15 @@ use super::Fault;
 use super::tree::Node;
 
 /// The fields that choose a routing policy.
-const POLICIES: [&str; 7] =
-    ["Weight", "Region", "GeoLocation", "Failover", "MultiValueAnswer", "CidrRoutingConfig", "GeoProximityLocation"];
+const POLICIES: [&str; 7] = [
+    "Weight",
+    "Region",
+    "GeoLocation",
+    "Failover",
+    "MultiValueAnswer",
+    "CidrRoutingConfig",
+    "GeoProximityLocation",
+];
 
 /// The record sets of one name and type: their policy, and their identifiers.
 type RecordSetGroup<'a> = (Option<&'a str>, Vec<String>);
@@ -17,7 +24,9 @@ pub(crate) fn verify_changes(node: &Node<'_>, faults: &mut Vec<Fault>) {
     let mut sets: BTreeMap<(String, String), RecordSetGroup<'_>> = BTreeMap::new();
     let mut characters = 0;
     for change in node.at(&["ChangeBatch"]).map_or(&[][..], |batch| batch.list("Changes")) {
-        let Some(record) = change.get("ResourceRecordSet") else { continue };
+        let Some(record) = change.get("ResourceRecordSet") else {
+            continue;
+        };
         let text = |key: &str| record.text_at(&[key]).unwrap_or_default().to_owned();
         characters += 2 * record
             .list("ResourceRecords")
@@ -25,7 +34,10 @@ pub(crate) fn verify_changes(node: &Node<'_>, faults: &mut Vec<Fault>) {
             .filter_map(|r| r.text_at(&["Value"]))
             .map(str::len)
             .sum::<usize>();
-        let policies: Vec<&str> = POLICIES.into_iter().filter(|policy| record.get(policy).is_some()).collect();
+        let policies: Vec<&str> = POLICIES
+            .into_iter()
+            .filter(|policy| record.get(policy).is_some())
+            .collect();
         let name = text("Name").trim_end_matches('.').to_ascii_lowercase();
         let kind = text("Type");
         if policies.len() > 1 {
@@ -46,7 +58,10 @@ pub(crate) fn verify_changes(node: &Node<'_>, faults: &mut Vec<Fault>) {
         }
         let alias = record.get("AliasTarget").is_some();
         if alias && record.get("MultiValueAnswer").is_some() {
-            faults.push(Fault::at(record.line, format!("{name} {kind}: a multivalue answer cannot be an alias")));
+            faults.push(Fault::at(
+                record.line,
+                format!("{name} {kind}: a multivalue answer cannot be an alias"),
+            ));
         }
         // A geolocation record may do without by choice (`failover: none`): then nothing fails over, and nothing claims
         // to.
@@ -77,7 +92,10 @@ pub(crate) fn verify_changes(node: &Node<'_>, faults: &mut Vec<Fault>) {
         }
         let identifier = text("SetIdentifier");
         if seen.1.contains(&identifier) {
-            faults.push(Fault::at(record.line, format!("{name} {kind}: the same record appears twice in the batch")));
+            faults.push(Fault::at(
+                record.line,
+                format!("{name} {kind}: the same record appears twice in the batch"),
+            ));
         }
         seen.0 = policy;
         seen.1.push(identifier);
@@ -92,7 +110,9 @@ pub(crate) fn verify_changes(node: &Node<'_>, faults: &mut Vec<Fault>) {
 
 /// Checks a health check.
 pub(crate) fn verify_health_check(node: &Node<'_>, faults: &mut Vec<Fault>) {
-    let Some(config) = node.get("HealthCheckConfig") else { return };
+    let Some(config) = node.get("HealthCheckConfig") else {
+        return;
+    };
     let kind = config.text_at(&["Type"]).unwrap_or_default();
     let has = |key: &str| config.get(key).is_some();
     let mut report = |message: String| faults.push(Fault::at(config.line, message));

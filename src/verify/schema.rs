@@ -30,7 +30,9 @@ impl SchemaInput for Node<'_> {
 
 /// Returns `false` if the kind is unknown.
 pub(super) fn validate(schemas: &Schemas, kind: &str, node: &Node<'_>, faults: &mut Vec<Fault>) -> bool {
-    let Some(violations) = schemas.validate(kind, node) else { return false };
+    let Some(violations) = schemas.validate(kind, node) else {
+        return false;
+    };
     faults.extend(violations.iter().map(to_fault));
     true
 }
@@ -38,7 +40,12 @@ pub(super) fn validate(schemas: &Schemas, kind: &str, node: &Node<'_>, faults: &
 /// Like [`validate`], but required fields may be absent.
 pub(super) fn validate_partial(schemas: &Schemas, kind: &str, node: &Node<'_>, faults: &mut Vec<Fault>) {
     let violations = schemas.validate(kind, node).unwrap_or_default();
-    faults.extend(violations.iter().filter(|found| !matches!(found.breach, Breach::Missing(_))).map(to_fault));
+    faults.extend(
+        violations
+            .iter()
+            .filter(|found| !matches!(found.breach, Breach::Missing(_)))
+            .map(to_fault),
+    );
 }
 
 fn to_fault(violation: &Violation<'_, Node<'_>>) -> Fault {
@@ -52,11 +59,18 @@ fn to_fault(violation: &Violation<'_, Node<'_>>) -> Fault {
             format!("the value must be one of: {}", known.join(", "))
         }
         Breach::Pattern(pattern) => {
-            format!("{:?} does not match the pattern {pattern}", violation.node.text().unwrap_or_default())
+            format!(
+                "{:?} does not match the pattern {pattern}",
+                violation.node.text().unwrap_or_default()
+            )
         }
         Breach::Constraint(message) => message.clone(),
     };
-    let path = if violation.path.is_empty() { "the document" } else { &violation.path };
+    let path = if violation.path.is_empty() {
+        "the document"
+    } else {
+        &violation.path
+    };
     Fault::at(violation.position, format!("{path}: {message}"))
 }
 
@@ -68,8 +82,16 @@ mod tests {
     fn validation_errors(kind: &str, text: &str) -> Vec<String> {
         let documents = yaml::read(text).unwrap_or_default();
         let mut faults = Vec::new();
-        assert!(validate(&crate::scan::schema::KUBERNETES_SCHEMAS, kind, &documents[0], &mut faults));
-        faults.into_iter().map(|fault| format!("{}: {}", fault.line, fault.message)).collect()
+        assert!(validate(
+            &crate::scan::schema::KUBERNETES_SCHEMAS,
+            kind,
+            &documents[0],
+            &mut faults
+        ));
+        faults
+            .into_iter()
+            .map(|fault| format!("{}: {}", fault.line, fault.message))
+            .collect()
     }
 
     const DEPLOYMENT: &str = "apiVersion: apps/v1
@@ -96,10 +118,26 @@ spec:
     fn errors_name_line_and_path() {
         assert_eq!(validation_errors("apps/v1/Deployment", DEPLOYMENT), [""; 0]);
         for (from, to, expected) in [
-            ("  replicas: 3", "  replica: 3", "6: spec.replica: there is no such field; did you mean `replicas`?"),
-            ("  replicas: 3", "  replicas: '3'", "6: spec.replicas: found a text, but expected a whole number"),
-            ("  replicas: 3", "  replicas: 3000000000", "6: spec.replicas: 3000000000 is more than 2147483647"),
-            ("  replicas: 3", "  replicas: null", "6: spec.replicas: found nothing, but expected a whole number"),
+            (
+                "  replicas: 3",
+                "  replica: 3",
+                "6: spec.replica: there is no such field; did you mean `replicas`?",
+            ),
+            (
+                "  replicas: 3",
+                "  replicas: '3'",
+                "6: spec.replicas: found a text, but expected a whole number",
+            ),
+            (
+                "  replicas: 3",
+                "  replicas: 3000000000",
+                "6: spec.replicas: 3000000000 is more than 2147483647",
+            ),
+            (
+                "  replicas: 3",
+                "  replicas: null",
+                "6: spec.replicas: found nothing, but expected a whole number",
+            ),
             (
                 "512Mi",
                 "512MB",

@@ -12,7 +12,10 @@ pub(crate) fn verify_script(text: &str) -> Vec<Fault> {
     if !first.starts_with("#!/") || !(bash || first.ends_with("sh")) {
         faults.push(Fault::at(1, "the first line does not name a shell"));
     }
-    let mut code = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    let mut code = text
+        .lines()
+        .map(str::trim)
+        .filter(|line| !line.is_empty() && !line.starts_with('#'));
     let safe = |line: &str| {
         line.strip_prefix("set -").is_some_and(|flags| {
             let words: Vec<&str> = flags.split_whitespace().collect();
@@ -35,7 +38,11 @@ pub(crate) fn verify_script(text: &str) -> Vec<Fault> {
 
 /// Checks a script inside a ConfigMap. One without a shebang is sourced by others, so it is only lexed.
 pub(crate) fn verify_embedded(text: &str) -> Vec<Fault> {
-    if text.starts_with("#!") { verify_script(text) } else { read_tokens(text).err().into_iter().collect() }
+    if text.starts_with("#!") {
+        verify_script(text)
+    } else {
+        read_tokens(text).err().into_iter().collect()
+    }
 }
 
 /// The token kinds of a script, for comparing the structure of two scripts.
@@ -67,9 +74,11 @@ esac
     #[test]
     fn quotes_and_documents_that_are_not_closed_are_found() {
         assert_eq!(verify_script(GOOD), []);
-        for (from, to, line) in
-            [("echo \"x\"", "echo \"x", 11), ("\nEND\n", "\nEND2\n", 7), ("$(printf", "$( (printf", 4)]
-        {
+        for (from, to, line) in [
+            ("echo \"x\"", "echo \"x", 11),
+            ("\nEND\n", "\nEND2\n", 7),
+            ("$(printf", "$( (printf", 4),
+        ] {
             let faults = verify_script(&GOOD.replace(from, to));
             assert_eq!(faults.first().map(|f| f.line), Some(line), "{to}: {faults:?}");
         }
@@ -86,7 +95,11 @@ esac
             ("a `b", 1, "a backtick is not closed"),
             ("a ${b", 1, "the expression that starts here has no closing `}`"),
             ("cat <<\n", 1, "a here-document has no delimiter"),
-            ("a $((\ncase b in c) ;; d) ;; esac", 1, "the expression that starts here has no closing `)`"),
+            (
+                "a $((\ncase b in c) ;; d) ;; esac",
+                1,
+                "the expression that starts here has no closing `)`",
+            ),
             ("{ cat <<}\n}\n", 1, "a here-document has no delimiter"),
             ("cat <<END", 1, "the here-document is not closed with END"),
             ("cat <<END\n\tEND\n", 2, "the here-document is not closed with END"),
@@ -99,7 +112,12 @@ esac
 
     #[test]
     fn accepts_bash_extensions() {
-        for script in ["coproc a { b; }", "a=$(time { b; })", "case a in @(b|c)) ;; esac", "cat <<-END\n\tEND\n"] {
+        for script in [
+            "coproc a { b; }",
+            "a=$(time { b; })",
+            "case a in @(b|c)) ;; esac",
+            "cat <<-END\n\tEND\n",
+        ] {
             assert_eq!(verify_embedded(script), [], "{script}");
         }
     }

@@ -23,9 +23,13 @@ pub fn skeleton(artifact: &Artifact) -> Result<Vec<String>, Fault> {
         | ArtifactKind::Etcd => {
             // Both readers must see the same: a text that only one of them keeps in its place has broken out.
             let documents = yaml::read(text)?;
-            documents.iter().for_each(|document| tree_skeleton(document, "", &mut parts));
+            documents
+                .iter()
+                .for_each(|document| tree_skeleton(document, "", &mut parts));
             let mut others = Vec::new();
-            yaml::full(text)?.iter().for_each(|document| tree_skeleton(document, "", &mut others));
+            yaml::full(text)?
+                .iter()
+                .for_each(|document| tree_skeleton(document, "", &mut others));
             if parts != others {
                 return Err(Fault::at(0, "two YAML readers see two different trees"));
             }
@@ -41,7 +45,10 @@ pub fn skeleton(artifact: &Artifact) -> Result<Vec<String>, Fault> {
             parts.extend(entries.iter().map(|entry| format!("[{}] {}", entry.section, entry.key)));
         }
         ArtifactKind::Systemd => {
-            let lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with(['#', ';']));
+            let lines = text
+                .lines()
+                .map(str::trim)
+                .filter(|line| !line.is_empty() && !line.starts_with(['#', ';']));
             parts.extend(lines.map(|line| line.split('=').next().unwrap_or_default().to_owned()));
         }
         ArtifactKind::Redis => directive_skeleton(text, redis::split_words, &mut parts)?,
@@ -58,11 +65,15 @@ fn tree_skeleton(node: &Node<'_>, path: &str, parts: &mut Vec<String>) {
     match &node.value {
         Value::List(items) => {
             parts.push(format!("{path}[{}]", items.len()));
-            items.iter().for_each(|item| tree_skeleton(item, &format!("{path}[]"), parts));
+            items
+                .iter()
+                .for_each(|item| tree_skeleton(item, &format!("{path}[]"), parts));
         }
         Value::Map(entries) => {
             parts.push(format!("{path}{{{}}}", entries.len()));
-            entries.iter().for_each(|(key, value)| tree_skeleton(value, &format!("{path}.{}", key.text), parts));
+            entries
+                .iter()
+                .for_each(|(key, value)| tree_skeleton(value, &format!("{path}.{}", key.text), parts));
         }
         _ => parts.push(format!("{path}: {}", node.kind())),
     }
@@ -89,7 +100,11 @@ fn markdown_skeleton(text: &str, parts: &mut Vec<String>) {
     let mut inside = false;
     for line in text.lines() {
         let fence = line.trim_start().starts_with("```");
-        parts.push(if inside && !fence { "code".to_owned() } else { classify_line(line) });
+        parts.push(if inside && !fence {
+            "code".to_owned()
+        } else {
+            classify_line(line)
+        });
         inside ^= fence;
     }
 }
@@ -118,11 +133,17 @@ fn classify_line(line: &str) -> String {
         Some('`') if content.starts_with("```") => "fence",
         Some(c) if c.is_ascii_digit() => {
             let rest = content.trim_start_matches(|c: char| c.is_ascii_digit());
-            if rest.starts_with(['.', ')']) && marks(&rest[1..]) { "number" } else { "text" }
+            if rest.starts_with(['.', ')']) && marks(&rest[1..]) {
+                "number"
+            } else {
+                "text"
+            }
         }
         Some(_) => "text",
     };
-    let counts: Vec<String> =
-        ['|', '`', '[', ']', '<', '*', '!'].iter().map(|marker| unescaped(*marker).to_string()).collect();
+    let counts: Vec<String> = ['|', '`', '[', ']', '<', '*', '!']
+        .iter()
+        .map(|marker| unescaped(*marker).to_string())
+        .collect();
     format!("{kind} {}", counts.join(" "))
 }

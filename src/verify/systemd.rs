@@ -31,7 +31,9 @@ pub(crate) fn verify_unit(text: &str) -> Vec<Fault> {
             continue;
         };
         let key = key.trim();
-        if !known_directives(section).iter().any(|list| known::contains_word(list, key))
+        if !known_directives(section)
+            .iter()
+            .any(|list| known::contains_word(list, key))
             && !known_directives(section).is_empty()
         {
             let hint = known::spelling_hint(known_directives(section), key);
@@ -41,7 +43,10 @@ pub(crate) fn verify_unit(text: &str) -> Vec<Fault> {
             ));
         }
         if section == "Environment" || (key == "Environment" && contains_secret(value)) {
-            faults.push(Fault::at(number, "Environment contains a secret; move it to an EnvironmentFile"));
+            faults.push(Fault::at(
+                number,
+                "Environment contains a secret; move it to an EnvironmentFile",
+            ));
         }
         found.push((section, key));
     }
@@ -51,7 +56,11 @@ pub(crate) fn verify_unit(text: &str) -> Vec<Fault> {
         faults.push(Fault::at(1, "a service without ExecStart starts nothing"));
     }
     let timer = found.iter().any(|(section, _)| *section == "Timer");
-    if timer && !found.iter().any(|(section, key)| *section == "Timer" && key.starts_with("On")) {
+    if timer
+        && !found
+            .iter()
+            .any(|(section, key)| *section == "Timer" && key.starts_with("On"))
+    {
         faults.push(Fault::at(1, "a timer without a time never fires"));
     }
     if found.is_empty() {
@@ -74,7 +83,10 @@ fn known_directives(section: &str) -> &'static [&'static str] {
 }
 
 fn contains_secret(value: &str) -> bool {
-    value.split_whitespace().filter_map(|word| word.split_once('=')).any(|(name, _)| is_credential_name(name))
+    value
+        .split_whitespace()
+        .filter_map(|word| word.split_once('='))
+        .any(|(name, _)| is_credential_name(name))
 }
 
 #[cfg(test)]
@@ -85,8 +97,20 @@ mod tests {
     fn unknown_directives_are_rejected() {
         let good = "[Unit]\nDescription=x\n[Service]\nExecStart=/bin/a \\\n  --option=1\nRestart=always\n";
         assert_eq!(verify_unit(good), []);
-        assert!(verify_unit(&good.replace("Restart=", "Restrat="))[0].message.contains("did you mean `Restart`?"));
-        assert!(verify_unit(&good.replace("[Service]", "[Servcie]"))[0].message.contains("no section"));
-        assert!(verify_unit("[Timer]\nPersistent=true\n")[0].message.contains("never fires"));
+        assert!(
+            verify_unit(&good.replace("Restart=", "Restrat="))[0]
+                .message
+                .contains("did you mean `Restart`?")
+        );
+        assert!(
+            verify_unit(&good.replace("[Service]", "[Servcie]"))[0]
+                .message
+                .contains("no section")
+        );
+        assert!(
+            verify_unit("[Timer]\nPersistent=true\n")[0]
+                .message
+                .contains("never fires")
+        );
     }
 }

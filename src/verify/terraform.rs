@@ -17,7 +17,10 @@ fn parse_hcl(text: &str) -> Result<Body, Fault> {
 
 /// A fault at an offset. Lines are counted only for faults.
 fn fault_at_offset(text: &str, offset: usize, message: String) -> Fault {
-    Fault::at(text.as_bytes()[..offset].iter().filter(|byte| **byte == b'\n').count() as u32 + 1, message)
+    Fault::at(
+        text.as_bytes()[..offset].iter().filter(|byte| **byte == b'\n').count() as u32 + 1,
+        message,
+    )
 }
 
 fn start_offset(node: &impl Span) -> usize {
@@ -39,14 +42,22 @@ impl Contents {
         let body = parse_hcl(text)?;
         let mut contents = Self::default();
         for block in body.blocks() {
-            let labels = block.labels.iter().map(|label| label.as_str()).collect::<Vec<_>>().join(".");
+            let labels = block
+                .labels
+                .iter()
+                .map(|label| label.as_str())
+                .collect::<Vec<_>>()
+                .join(".");
             let address = match block.ident.as_str() {
                 "resource" => labels,
                 "variable" => format!("var.{labels}"),
                 kind @ ("data" | "ephemeral" | "module" | "output") => format!("{kind}.{labels}"),
                 _ => continue,
             };
-            let default = block.body.get_attribute("default").filter(|default| !default.value.is_null());
+            let default = block
+                .body
+                .get_attribute("default")
+                .filter(|default| !default.value.is_null());
             if default.is_some() && block.body.has_attribute("sensitive") {
                 contents.literal_secrets.push((address.clone(), start_offset(block)));
             }
@@ -59,7 +70,8 @@ impl Contents {
 
 impl Visit for Contents {
     fn visit_block(&mut self, block: &Block) {
-        self.names.push(format!("{} {}", block.ident.as_str(), block.labels.len()));
+        self.names
+            .push(format!("{} {}", block.ident.as_str(), block.labels.len()));
         // A `removed` block names a resource that is no longer declared.
         if block.ident.as_str() != "removed" {
             visit::visit_block(self, block);
@@ -81,7 +93,11 @@ impl Visit for Contents {
                 "data" | "ephemeral" => 2,
                 "var" | "module" => 1,
                 // Loops, `each` and dynamic blocks bring names of their own. Only a provider's prefix marks a resource.
-                name => usize::from(["aws_", "google_", "supabase_", "vercel_"].iter().any(|p| name.starts_with(p))),
+                name => usize::from(
+                    ["aws_", "google_", "supabase_", "vercel_"]
+                        .iter()
+                        .any(|p| name.starts_with(p)),
+                ),
             };
             let names = traversal.operators.iter().map_while(|operator| match operator.value() {
                 TraversalOperator::GetAttr(name) => Some(name.as_str()),
@@ -98,36 +114,61 @@ impl Visit for Contents {
 
 /// Reads one file.
 pub(crate) fn verify_file(text: &str) -> Vec<Fault> {
-    let secret =
-        |(name, at)| fault_at_offset(text, at, format!("`{name}` contains a credential; pass secrets as variables"));
-    Contents::parse(text)
-        .map_or_else(|fault| vec![fault], |read| read.literal_secrets.into_iter().map(secret).collect())
+    let secret = |(name, at)| {
+        fault_at_offset(
+            text,
+            at,
+            format!("`{name}` contains a credential; pass secrets as variables"),
+        )
+    };
+    Contents::parse(text).map_or_else(
+        |fault| vec![fault],
+        |read| read.literal_secrets.into_iter().map(secret).collect(),
+    )
 }
 
 /// The names of a file's blocks, arguments and references, without its texts.
 pub(crate) fn hcl_skeleton(text: &str) -> Result<Vec<String>, Fault> {
     let Contents { names, used, .. } = Contents::parse(text)?;
-    Ok(names.into_iter().chain(used.into_iter().map(|(address, _)| address)).collect())
+    Ok(names
+        .into_iter()
+        .chain(used.into_iter().map(|(address, _)| address))
+        .collect())
 }
 
 /// Finds addresses that a root module declares twice, or uses without declaring them. Each fault has the index of its
 /// file.
 pub(crate) fn verify_roots(artifacts: &[&Artifact]) -> Vec<(u32, Fault)> {
     let mut roots: BTreeMap<&str, Vec<(u32, &str, Contents)>> = BTreeMap::new();
-    for (artifact, index) in artifacts.iter().zip(0..).filter(|(file, _)| file.kind == ArtifactKind::Terraform) {
+    for (artifact, index) in artifacts
+        .iter()
+        .zip(0..)
+        .filter(|(file, _)| file.kind == ArtifactKind::Terraform)
+    {
         // A file that cannot be read has its own fault, and its declarations are unknown.
-        let Ok(contents) = Contents::parse(&artifact.text) else { return Vec::new() };
+        let Ok(contents) = Contents::parse(&artifact.text) else {
+            return Vec::new();
+        };
         let directory = artifact.path.rsplit_once('/').map_or("", |(directory, _)| directory);
-        roots.entry(directory).or_default().push((index, &artifact.text, contents));
+        roots
+            .entry(directory)
+            .or_default()
+            .push((index, &artifact.text, contents));
     }
     let mut faults = Vec::new();
     for files in roots.values() {
         let mut declared = BTreeSet::new();
         for (index, text, contents) in files {
-            let twice = contents.declared.iter().filter(|(address, _)| !declared.insert(address));
-            faults.extend(
-                twice.map(|(name, at)| (*index, fault_at_offset(text, *at, format!("`{name}` is declared twice")))),
-            );
+            let twice = contents
+                .declared
+                .iter()
+                .filter(|(address, _)| !declared.insert(address));
+            faults.extend(twice.map(|(name, at)| {
+                (
+                    *index,
+                    fault_at_offset(text, *at, format!("`{name}` is declared twice")),
+                )
+            }));
         }
         for (index, text, contents) in files {
             for (name, at) in contents.used.iter().filter(|(address, _)| !declared.contains(address)) {

@@ -46,7 +46,10 @@ pub struct Key<'a> {
 impl<'a> Node<'a> {
     /// The value of a key; `None` for anything but a map that has it.
     pub fn get(&self, key: &str) -> Option<&Node<'a>> {
-        self.entries().iter().find(|(k, _)| k.text == key).map(|(_, value)| value)
+        self.entries()
+            .iter()
+            .find(|(k, _)| k.text == key)
+            .map(|(_, value)| value)
     }
 
     /// Removes the entry at the end of a path of keys, from every item of the lists on the way.
@@ -66,7 +69,10 @@ impl<'a> Node<'a> {
     /// The value at the end of a path of keys, to change it.
     pub(super) fn at_mut(&mut self, path: &[&str]) -> Option<&mut Self> {
         path.iter().try_fold(self, |node, key| match &mut node.value {
-            Value::Map(entries) => entries.iter_mut().find(|(known, _)| known.text == *key).map(|(_, value)| value),
+            Value::Map(entries) => entries
+                .iter_mut()
+                .find(|(known, _)| known.text == *key)
+                .map(|(_, value)| value),
             _ => None,
         })
     }
@@ -74,8 +80,13 @@ impl<'a> Node<'a> {
     /// Drops what the values of a map hold, and keeps its keys.
     pub(super) fn clear_values(&mut self, key: &str) {
         if let Value::Map(entries) = &mut self.value
-            && let Some((_, Self { value: Value::Map(inside), .. })) =
-                entries.iter_mut().find(|(known, _)| known.text == key)
+            && let Some((
+                _,
+                Self {
+                    value: Value::Map(inside),
+                    ..
+                },
+            )) = entries.iter_mut().find(|(known, _)| known.text == key)
         {
             inside.iter_mut().for_each(|(_, node)| node.value = Value::Null);
         }
@@ -83,8 +94,17 @@ impl<'a> Node<'a> {
 
     /// Converts to the tree type that `scan` uses. Spans hold line numbers.
     pub(super) fn to_document(&self, file: u32) -> document::Node {
-        let place = |line: u32| Span { file, start: line, end: line };
-        let scalar = |text: &str, plain: bool| NodeKind::Scalar(Scalar { text: text.into(), plain });
+        let place = |line: u32| Span {
+            file,
+            start: line,
+            end: line,
+        };
+        let scalar = |text: &str, plain: bool| {
+            NodeKind::Scalar(Scalar {
+                text: text.into(),
+                plain,
+            })
+        };
         let kind = match &self.value {
             Value::Null => scalar("", true),
             Value::Bool(value) => scalar(if *value { "true" } else { "false" }, true),
@@ -102,7 +122,10 @@ impl<'a> Node<'a> {
                 NodeKind::Map(entries.iter().map(entry).collect())
             }
         };
-        document::Node { span: place(self.line), kind }
+        document::Node {
+            span: place(self.line),
+            kind,
+        }
     }
 
     /// The value at the end of a path of keys.
@@ -200,7 +223,10 @@ pub enum Step<'a> {
 /// The fault of a key that appears twice in a map, if one does.
 pub(crate) fn find_duplicate_key(entries: &[(Key<'_>, Node<'_>)]) -> Option<Fault> {
     let fault = |first: &Key<'_>, second: &Key<'_>| {
-        Fault::at(second.line, format!("`{}` appears twice, first on line {}", second.text, first.line))
+        Fault::at(
+            second.line,
+            format!("`{}` appears twice, first on line {}", second.text, first.line),
+        )
     };
     if entries.len() <= 16 {
         let pairs = entries.iter().enumerate();
@@ -211,5 +237,8 @@ pub(crate) fn find_duplicate_key(entries: &[(Key<'_>, Node<'_>)]) -> Option<Faul
     }
     let mut sorted: Vec<&Key<'_>> = entries.iter().map(|(key, _)| key).collect();
     sorted.sort_by(|a, b| (&a.text, a.line).cmp(&(&b.text, b.line)));
-    sorted.windows(2).find(|pair| pair[0].text == pair[1].text).map(|pair| fault(pair[0], pair[1]))
+    sorted
+        .windows(2)
+        .find(|pair| pair[0].text == pair[1].text)
+        .map(|pair| fault(pair[0], pair[1]))
 }

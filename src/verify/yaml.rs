@@ -41,7 +41,9 @@ pub fn full(text: &str) -> Result<Vec<Node<'static>>, Fault> {
     let mut documents = Vec::new();
     for document in serde_yaml::Deserializer::from_str(text) {
         let value = serde_yaml::Value::deserialize(document).map_err(|error| {
-            let line = error.location().map_or(0, |place| u32::try_from(place.line()).unwrap_or(0));
+            let line = error
+                .location()
+                .map_or(0, |place| u32::try_from(place.line()).unwrap_or(0));
             Fault::at(line, format!("invalid YAML: {error}"))
         })?;
         if !value.is_null() {
@@ -64,16 +66,25 @@ fn convert_value(value: serde_yaml::Value, depth: usize) -> Result<Node<'static>
             None => Value::Float(number.as_f64().unwrap_or(f64::NAN)),
         },
         Yaml::String(text) => Value::Text(Cow::Owned(text)),
-        Yaml::Sequence(items) => {
-            Value::List(items.into_iter().map(|item| convert_value(item, depth + 1)).collect::<Result<_, _>>()?)
-        }
+        Yaml::Sequence(items) => Value::List(
+            items
+                .into_iter()
+                .map(|item| convert_value(item, depth + 1))
+                .collect::<Result<_, _>>()?,
+        ),
         Yaml::Mapping(map) => {
             let mut entries = Vec::with_capacity(map.len());
             for (key, value) in map {
                 let Yaml::String(key) = key else {
                     return Err(Fault::at(0, "a key is not a string"));
                 };
-                entries.push((Key { line: 0, text: Cow::Owned(key) }, convert_value(value, depth + 1)?));
+                entries.push((
+                    Key {
+                        line: 0,
+                        text: Cow::Owned(key),
+                    },
+                    convert_value(value, depth + 1)?,
+                ));
             }
             Value::Map(entries)
         }
@@ -119,7 +130,11 @@ fn parse_strict(text: &str) -> Result<Vec<Node<'_>>, StrictYamlError> {
         let line = YamlLine {
             number: number as u32 + 1,
             indent: raw.len() - content.len(),
-            text: if content.starts_with('#') { "" } else { content.trim_end_matches(' ') },
+            text: if content.starts_with('#') {
+                ""
+            } else {
+                content.trim_end_matches(' ')
+            },
             raw,
         };
         if raw == "---" {
@@ -163,7 +178,10 @@ impl<'a> StrictYamlParser<'_, 'a> {
             return Err(StrictYamlError::Unsupported);
         };
         if depth > MAX_DEPTH {
-            return Err(StrictYamlError::Fault(Fault::at(line.number, "values are nested too deeply")));
+            return Err(StrictYamlError::Fault(Fault::at(
+                line.number,
+                "values are nested too deeply",
+            )));
         }
         if line.text.starts_with('\t') {
             return Err(StrictYamlError::Unsupported);
@@ -175,7 +193,10 @@ impl<'a> StrictYamlParser<'_, 'a> {
         } else {
             self.at += 1;
             let value = self.parse_inline(line.text, line.number, parent)?;
-            Ok(Node { line: line.number, value })
+            Ok(Node {
+                line: line.number,
+                value,
+            })
         }
     }
 
@@ -198,18 +219,33 @@ impl<'a> StrictYamlParser<'_, 'a> {
                     Some(next) if next.indent > indent || (next.indent == indent && is_item(next.text)) => {
                         self.parse_block(depth + 1, Some(indent))?
                     }
-                    _ => Node { line: line.number, value: Value::Null },
+                    _ => Node {
+                        line: line.number,
+                        value: Value::Null,
+                    },
                 }
             } else {
                 let value = self.parse_inline(rest, line.number, Some(indent))?;
-                Node { line: line.number, value }
+                Node {
+                    line: line.number,
+                    value,
+                }
             };
-            entries.push((Key { line: line.number, text: key }, node));
+            entries.push((
+                Key {
+                    line: line.number,
+                    text: key,
+                },
+                node,
+            ));
         }
         if let Some(fault) = find_duplicate_key(&entries) {
             return Err(StrictYamlError::Fault(fault));
         }
-        Ok(Node { line: first, value: Value::Map(entries) })
+        Ok(Node {
+            line: first,
+            value: Value::Map(entries),
+        })
     }
 
     fn parse_list(&mut self, indent: usize, depth: usize) -> Result<Node<'a>, StrictYamlError> {
@@ -227,20 +263,33 @@ impl<'a> StrictYamlParser<'_, 'a> {
                 self.at += 1;
                 items.push(match self.peek() {
                     Some(next) if next.indent > indent => self.parse_block(depth + 1, Some(indent))?,
-                    _ => Node { line: line.number, value: Value::Null },
+                    _ => Node {
+                        line: line.number,
+                        value: Value::Null,
+                    },
                 });
             } else if is_item(rest) || split_key(rest, line.number)?.is_some() {
                 // Treat the text after the dash as its own line, indented to its column.
                 let deeper = line.indent + line.text.len() - rest.len();
-                self.lines[self.at] = YamlLine { indent: deeper, text: rest, ..line };
+                self.lines[self.at] = YamlLine {
+                    indent: deeper,
+                    text: rest,
+                    ..line
+                };
                 items.push(self.parse_block(depth + 1, Some(indent))?);
             } else {
                 self.at += 1;
                 let value = self.parse_inline(rest, line.number, Some(indent))?;
-                items.push(Node { line: line.number, value });
+                items.push(Node {
+                    line: line.number,
+                    value,
+                });
             }
         }
-        Ok(Node { line: first, value: Value::List(items) })
+        Ok(Node {
+            line: first,
+            value: Value::List(items),
+        })
     }
 
     /// A value that begins behind a key or a dash; `parent` is the indent of that.
@@ -261,7 +310,11 @@ impl<'a> StrictYamlParser<'_, 'a> {
 
     /// A literal text: every line that is deeper than what holds it.
     fn parse_literal(&mut self, header: &str, parent: Option<usize>) -> Result<Value<'a>, StrictYamlError> {
-        let header = if header.len() > 1 { header.split(" #").next().unwrap_or("").trim_end() } else { header };
+        let header = if header.len() > 1 {
+            header.split(" #").next().unwrap_or("").trim_end()
+        } else {
+            header
+        };
         let (keep, strip) = match header {
             "" => (false, false),
             "-" => (false, true),
@@ -278,7 +331,10 @@ impl<'a> StrictYamlParser<'_, 'a> {
         if indent < outer {
             return Err(StrictYamlError::Unsupported);
         }
-        let length = rest.iter().take_while(|line| blank(line) || line.indent >= indent).count();
+        let length = rest
+            .iter()
+            .take_while(|line| blank(line) || line.indent >= indent)
+            .count();
         let mut text = String::with_capacity(rest[..length].iter().map(|line| line.raw.len() + 1).sum());
         let mut trailing = 0;
         for (at, line) in rest[..length].iter().enumerate() {
@@ -320,7 +376,9 @@ fn find_key_colon(text: &str) -> Option<usize> {
         b'#' => *at > 0 && bytes[*at - 1] == b' ',
         _ => false,
     };
-    memchr::memchr2_iter(b':', b'#', bytes).find(ends).filter(|at| bytes[*at] == b':')
+    memchr::memchr2_iter(b':', b'#', bytes)
+        .find(ends)
+        .filter(|at| bytes[*at] == b':')
 }
 
 /// Splits a line into its key and the text after the colon; `None` if it has no key.
@@ -338,7 +396,9 @@ fn split_key(text: &str, line: u32) -> Result<Option<(Cow<'_, str>, &str)>, Stri
         if matches!(text.as_bytes(), [b'[' | b'{' | b'|' | b'>', ..]) {
             return Ok(None);
         }
-        let Some(at) = find_key_colon(text) else { return Ok(None) };
+        let Some(at) = find_key_colon(text) else {
+            return Ok(None);
+        };
         if text.starts_with("? ") || text[..at].is_empty() {
             return Err(StrictYamlError::Unsupported);
         }

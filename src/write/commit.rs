@@ -82,12 +82,19 @@ pub(crate) fn apply_plan(env: &dyn Env, root: &Path, plan: &Plan<'_>) -> Result<
         renames: plan
             .writes
             .iter()
-            .map(|w| Rename { path: w.path.clone(), sha256: w.sha256.clone(), before: w.before.clone() })
+            .map(|w| Rename {
+                path: w.path.clone(),
+                sha256: w.sha256.clone(),
+                before: w.before.clone(),
+            })
             .collect(),
         removes: plan
             .removes
             .iter()
-            .map(|(path, sha256)| Remove { path: path.clone(), sha256: sha256.clone() })
+            .map(|(path, sha256)| Remove {
+                path: path.clone(),
+                sha256: sha256.clone(),
+            })
             .collect(),
         lock: plan.lock.is_some(),
     };
@@ -105,15 +112,25 @@ pub(crate) fn recover_interrupted(env: &dyn Env, root: &Path, force: bool) -> Re
     let mut done = None;
     if env.look(&path).map_err(|e| WriteError::io("read", &path, e))?.is_some() {
         let bytes = env.read(&path).map_err(|e| WriteError::io("read", &path, e))?;
-        let unreadable = |why: String| WriteError::Unreadable { path: path.clone(), why };
+        let unreadable = |why: String| WriteError::Unreadable {
+            path: path.clone(),
+            why,
+        };
         let journal: CommitJournal = serde_json::from_slice(&bytes).map_err(|e| unreadable(e.to_string()))?;
-        let all = journal.renames.iter().map(|r| &r.path).chain(journal.removes.iter().map(|r| &r.path));
+        let all = journal
+            .renames
+            .iter()
+            .map(|r| &r.path)
+            .chain(journal.removes.iter().map(|r| &r.path));
         if all.into_iter().any(|path| fault(path).is_some()) || !is_stage(&journal.stage) {
             return Err(unreadable("it names files that hagen never writes".to_owned()));
         }
         let changed = changed_meanwhile(env, root, &journal)?;
         if !changed.is_empty() && !force {
-            return Err(WriteError::ChangedMeanwhile { root: root.to_owned(), files: changed });
+            return Err(WriteError::ChangedMeanwhile {
+                root: root.to_owned(),
+                files: changed,
+            });
         }
         replay_journal(env, root, &journal)?;
         done = Some(Recovery::Finished);
@@ -128,16 +145,19 @@ pub(crate) fn recover_interrupted(env: &dyn Env, root: &Path, force: bool) -> Re
 }
 
 fn is_stage(name: &str) -> bool {
-    name.strip_prefix(STAGE_PREFIX).is_some_and(|rest| !rest.is_empty() && rest.bytes().all(|b| b.is_ascii_hexdigit()))
+    name.strip_prefix(STAGE_PREFIX)
+        .is_some_and(|rest| !rest.is_empty() && rest.bytes().all(|b| b.is_ascii_hexdigit()))
 }
 
 /// Fills the stage, tries the directories, moves the journal into place.
 fn prepare_stage(env: &dyn Env, root: &Path, plan: &Plan<'_>, journal: &CommitJournal) -> Result<(), WriteError> {
     let stage = root.join(&journal.stage);
-    env.create_directory(&stage).map_err(|e| WriteError::io("make", &stage, e))?;
+    env.create_directory(&stage)
+        .map_err(|e| WriteError::io("make", &stage, e))?;
     let write = |name: &str, bytes: &[u8], executable: bool| {
         let path = stage.join(name);
-        env.write(&path, bytes, executable).map_err(|e| WriteError::io("write", &path, e))?;
+        env.write(&path, bytes, executable)
+            .map_err(|e| WriteError::io("write", &path, e))?;
         if plan.writes.len() <= SYNC_AT_MOST {
             env.sync(&path).map_err(|e| WriteError::io("write", &path, e))?;
         }
@@ -149,12 +169,15 @@ fn prepare_stage(env: &dyn Env, root: &Path, plan: &Plan<'_>, journal: &CommitJo
     for directory in &prepared.tried {
         let ours = stage.join(TRY);
         let theirs = root.join(directory).join(PROBE);
-        env.rename(&ours, &theirs).map_err(|e| WriteError::io("write into", &root.join(directory), e))?;
-        env.rename(&theirs, &ours).map_err(|e| WriteError::io("write into", &root.join(directory), e))?;
+        env.rename(&ours, &theirs)
+            .map_err(|e| WriteError::io("write into", &root.join(directory), e))?;
+        env.rename(&theirs, &ours)
+            .map_err(|e| WriteError::io("write into", &root.join(directory), e))?;
     }
     for directory in &prepared.made {
         let path = root.join(directory);
-        env.create_directory(&path).map_err(|e| WriteError::io("make", &path, e))?;
+        env.create_directory(&path)
+            .map_err(|e| WriteError::io("make", &path, e))?;
     }
     let stage_file = |(number, file): (usize, &super::Write<'_>)| {
         write(&number.to_string(), file.text.as_bytes(), file.executable).map_err(|error| match error {
@@ -173,7 +196,8 @@ fn prepare_stage(env: &dyn Env, root: &Path, plan: &Plan<'_>, journal: &CommitJo
     }
     let from = stage.join(NEW_JOURNAL);
     let to = root.join(JOURNAL);
-    env.write(&from, &to_json(journal), false).map_err(|e| WriteError::io("write", &to, e))?;
+    env.write(&from, &to_json(journal), false)
+        .map_err(|e| WriteError::io("write", &to, e))?;
     for path in [&from, &stage] {
         env.sync(path).map_err(|e| WriteError::io("write", path, e))?;
     }
@@ -184,7 +208,12 @@ fn prepare_stage(env: &dyn Env, root: &Path, plan: &Plan<'_>, journal: &CommitJo
 /// The directories that the plan needs: those to be made, and those that are there and must take files.
 fn needed_directories(env: &dyn Env, root: &Path, journal: &CommitJournal) -> Result<PreparedDirectories, WriteError> {
     let mut all: BTreeSet<&str> = BTreeSet::new();
-    for path in journal.renames.iter().map(|r| &r.path).chain(journal.removes.iter().map(|r| &r.path)) {
+    for path in journal
+        .renames
+        .iter()
+        .map(|r| &r.path)
+        .chain(journal.removes.iter().map(|r| &r.path))
+    {
         all.extend(path.match_indices('/').map(|(at, _)| &path[..at]));
     }
     let holds = |directory: &str, path: &str| path.rsplit_once('/').is_some_and(|(parent, _)| parent == directory);
@@ -194,10 +223,16 @@ fn needed_directories(env: &dyn Env, root: &Path, journal: &CommitJournal) -> Re
         let full = root.join(directory);
         match env.look(&full).map_err(|e| WriteError::io("read", &full, e))? {
             // Below an obsolete file, which must go first: made later.
-            _ if blocked.iter().any(|b| directory.strip_prefix(b).is_some_and(|rest| rest.starts_with('/'))) => {}
+            _ if blocked
+                .iter()
+                .any(|b| directory.strip_prefix(b).is_some_and(|rest| rest.starts_with('/'))) => {}
             None => prepared.made.push(directory.to_owned()),
             Some(Entry::Directory) => {
-                let mut paths = journal.renames.iter().map(|r| &r.path).chain(journal.removes.iter().map(|r| &r.path));
+                let mut paths = journal
+                    .renames
+                    .iter()
+                    .map(|r| &r.path)
+                    .chain(journal.removes.iter().map(|r| &r.path));
                 if paths.any(|path| holds(directory, path)) {
                     prepared.tried.push(directory.to_owned());
                 }
@@ -211,8 +246,11 @@ fn needed_directories(env: &dyn Env, root: &Path, journal: &CommitJournal) -> Re
 /// The files that match neither their state before the interrupted run nor its result.
 fn changed_meanwhile(env: &dyn Env, root: &Path, journal: &CommitJournal) -> Result<Vec<String>, WriteError> {
     let through = state::blocking_parents(env, root, journal.renames.iter().map(|r| r.path.as_str()))?;
-    let mut changed: Vec<String> =
-        through.iter().filter(|(_, entry)| **entry == Entry::Link).map(|(path, _)| path.clone()).collect();
+    let mut changed: Vec<String> = through
+        .iter()
+        .filter(|(_, entry)| **entry == Entry::Link)
+        .map(|(path, _)| path.clone())
+        .collect();
     for rename in &journal.renames {
         let path = root.join(&rename.path);
         match env.look(&path).map_err(|e| WriteError::io("read", &path, e))? {
@@ -245,7 +283,10 @@ fn replay_journal(env: &dyn Env, root: &Path, journal: &CommitJournal) -> Result
     // Remove paths that block a new file or directory first, and all others last.
     let makes_room = |path: &str| {
         let inside = format!("{path}/");
-        targets.range(inside.as_str()..).next().is_some_and(|next| next.starts_with(&inside))
+        targets
+            .range(inside.as_str()..)
+            .next()
+            .is_some_and(|next| next.starts_with(&inside))
             || path.match_indices('/').any(|(at, _)| targets.contains(&path[..at]))
     };
     let (first, last): (Vec<&Remove>, Vec<&Remove>) = journal.removes.iter().partition(|r| makes_room(&r.path));
@@ -281,8 +322,13 @@ fn make_parents(env: &dyn Env, root: &Path, path: &str, ready: &mut BTreeSet<Str
             continue;
         }
         let directory = root.join(&path[..at]);
-        if env.look(&directory).map_err(|e| WriteError::io("read", &directory, e))?.is_none() {
-            env.create_directory(&directory).map_err(|e| WriteError::io("make", &directory, e))?;
+        if env
+            .look(&directory)
+            .map_err(|e| WriteError::io("read", &directory, e))?
+            .is_none()
+        {
+            env.create_directory(&directory)
+                .map_err(|e| WriteError::io("make", &directory, e))?;
         }
         ready.insert(path[..at].to_owned());
     }
@@ -292,8 +338,11 @@ fn make_parents(env: &dyn Env, root: &Path, path: &str, ready: &mut BTreeSet<Str
 /// Takes a stage away with everything that was prepared from it; whether it held new files.
 fn discard_stage(env: &dyn Env, root: &Path, stage: &str) -> Result<bool, WriteError> {
     let path = root.join(stage);
-    let prepared: PreparedDirectories =
-        env.read(&path.join(PREPARED)).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
+    let prepared: PreparedDirectories = env
+        .read(&path.join(PREPARED))
+        .ok()
+        .and_then(|bytes| serde_json::from_slice(&bytes).ok())
+        .unwrap_or_default();
     for directory in prepared.tried.iter().filter(|d| fault(d).is_none()) {
         let directory = root.join(directory);
         if env.look(&directory).is_ok_and(|entry| entry == Some(Entry::Directory)) {
@@ -327,8 +376,10 @@ fn discard_stage(env: &dyn Env, root: &Path, stage: &str) -> Result<bool, WriteE
 fn remove_with_directories(env: &dyn Env, root: &Path, path: &str) -> Result<(), WriteError> {
     let full = root.join(path);
     // On a replay, a directory may already have replaced the file.
-    if matches!(env.look(&full).map_err(|e| WriteError::io("read", &full, e))?, Some(Entry::File { .. } | Entry::Link))
-    {
+    if matches!(
+        env.look(&full).map_err(|e| WriteError::io("read", &full, e))?,
+        Some(Entry::File { .. } | Entry::Link)
+    ) {
         remove_if_exists(env, &full)?;
     }
     let mut path = path;

@@ -116,7 +116,11 @@ impl ConflictKind {
 impl WriteError {
     /// Wraps an I/O error.
     pub fn io(doing: &'static str, path: &Path, error: Error) -> Self {
-        Self::Io { doing, path: path.to_owned(), error }
+        Self::Io {
+            doing,
+            path: path.to_owned(),
+            error,
+        }
     }
 }
 
@@ -135,12 +139,19 @@ impl fmt::Display for WriteError {
         match self {
             Self::Conflicts { root, conflicts } => {
                 let root = root.display();
-                writeln!(f, "nothing was written into {root}: {} in the way", pluralize(conflicts.len(), "file"))?;
+                writeln!(
+                    f,
+                    "nothing was written into {root}: {} in the way",
+                    pluralize(conflicts.len(), "file")
+                )?;
                 for conflict in conflicts {
                     writeln!(f, "{conflict}")?;
                 }
                 if conflicts.iter().all(|c| c.kind.can_be_forced()) {
-                    write!(f, "next: move the change into the blueprint or a template, or overwrite it with --force")
+                    write!(
+                        f,
+                        "next: move the change into the blueprint or a template, or overwrite it with --force"
+                    )
                 } else {
                     write!(f, "next: move these files away, or render into another directory")
                 }
@@ -157,7 +168,11 @@ impl fmt::Display for WriteError {
                 root.display()
             ),
             Self::NoDirectory { path } => {
-                write!(f, "{} is not a directory\nnext: choose another path with -o", path.display())
+                write!(
+                    f,
+                    "{} is not a directory\nnext: choose another path with -o",
+                    path.display()
+                )
             }
             Self::Path { path, why } => write!(
                 f,
@@ -178,7 +193,12 @@ impl fmt::Display for WriteError {
                 files.join(", ")
             ),
             Self::Io { doing, path, error } => {
-                write!(f, "cannot {doing} {}: {error}\nnext: {}", path.display(), io_hint(error))
+                write!(
+                    f,
+                    "cannot {doing} {}: {error}\nnext: {}",
+                    path.display(),
+                    io_hint(error)
+                )
             }
         }
     }
@@ -211,5 +231,9 @@ fn io_hint(error: &Error) -> &'static str {
 
 /// `1 file`, `2 files`.
 fn pluralize(number: usize, what: &str) -> String {
-    if number == 1 { format!("1 {what}") } else { format!("{number} {what}s") }
+    if number == 1 {
+        format!("1 {what}")
+    } else {
+        format!("{number} {what}s")
+    }
 }

@@ -14,7 +14,11 @@ fn resource_path(artifact: &Artifact, line: &str) -> Option<String> {
 
 /// The files that a kustomization names; none for any other file.
 pub(crate) fn listed_files(artifact: &Artifact) -> impl Iterator<Item = String> {
-    let lines = if artifact.kind == ArtifactKind::Kustomization { artifact.text.as_str() } else { "" };
+    let lines = if artifact.kind == ArtifactKind::Kustomization {
+        artifact.text.as_str()
+    } else {
+        ""
+    };
     lines.lines().filter_map(|line| resource_path(artifact, line))
 }
 
@@ -22,7 +26,10 @@ pub(crate) fn listed_files(artifact: &Artifact) -> impl Iterator<Item = String> 
 pub(crate) fn without_missing(artifact: &Artifact, is_there: impl Fn(&str) -> bool) -> Option<Artifact> {
     let gone = |line: &&str| resource_path(artifact, line).is_some_and(|path| !is_there(&path));
     let lines = artifact.text.lines().filter(|line| !gone(line));
-    let reduced = Artifact { text: lines.flat_map(|line| [line, "\n"]).collect(), ..artifact.clone() };
+    let reduced = Artifact {
+        text: lines.flat_map(|line| [line, "\n"]).collect(),
+        ..artifact.clone()
+    };
     let any = listed_files(&reduced).next().is_some();
     any.then_some(reduced)
 }

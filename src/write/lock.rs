@@ -126,15 +126,25 @@ impl Lock {
             #[serde(default)]
             hagen: String,
         }
-        let head = serde_json::from_slice::<Head>(bytes).ok().filter(|head| head.format > FORMAT)?;
-        Some(format!("a newer hagen wrote it (form {}); install hagen {}", head.format, head.hagen.escape_debug()))
+        let head = serde_json::from_slice::<Head>(bytes)
+            .ok()
+            .filter(|head| head.format > FORMAT)?;
+        Some(format!(
+            "a newer hagen wrote it (form {}); install hagen {}",
+            head.format,
+            head.hagen.escape_debug()
+        ))
     }
 
     /// Serializes the lock. git treats changes to adjacent lines as a conflict, so each file's changing fields share
     /// one line between two stable ones.
     pub fn text(&self) -> String {
         // Growing would leave copies of several megabytes behind; capacity that stays unused takes no memory.
-        let size: usize = self.files.iter().map(|file| 384 + 160 * file.objects.len() + 48 * file.from.len()).sum();
+        let size: usize = self
+            .files
+            .iter()
+            .map(|file| 384 + 160 * file.objects.len() + 48 * file.from.len())
+            .sum();
         let mut text = String::with_capacity(128 + size);
         let _ = writeln!(text, "{{");
         let _ = writeln!(text, "  \"format\": {},", self.format);
@@ -162,7 +172,10 @@ fn to_json(value: &impl Serialize) -> String {
 
 /// The name of a part of the output, as `--only` takes it.
 fn family_name(family: Family) -> String {
-    family.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
+    family
+        .to_possible_value()
+        .map(|value| value.get_name().to_owned())
+        .unwrap_or_default()
 }
 
 /// The SHA-256 of a text, in hexadecimal digits.
@@ -180,5 +193,8 @@ pub(crate) fn union_locks(locks: &[Lock]) -> Option<Lock> {
     for file in locks.iter().flat_map(|lock| &lock.files) {
         files.entry(&file.path).or_insert(file);
     }
-    Some(Lock { files: files.into_values().cloned().collect(), ..locks.first()?.clone() })
+    Some(Lock {
+        files: files.into_values().cloned().collect(),
+        ..locks.first()?.clone()
+    })
 }

@@ -20,7 +20,10 @@ pub(crate) fn split_sides(text: &str) -> Option<[String; 2]> {
         let word = line.split([' ', '\n']).next().unwrap_or_default();
         // A base may hold conflicts of its own, which have longer markers.
         let fits = width.map_or(word.len() >= MIN_MARKER_WIDTH, |width| word.len() == width);
-        let marker = word.chars().next().filter(|marker| fits && word.chars().all(|c| c == *marker));
+        let marker = word
+            .chars()
+            .next()
+            .filter(|marker| fits && word.chars().all(|c| c == *marker));
         match (part, marker) {
             (ConflictSection::Both, Some('<')) => {
                 part = ConflictSection::Ours;

@@ -30,18 +30,27 @@ pub(crate) fn adopt_merged_files(state: &mut State, rendered: &ArtifactSet, hist
     let mut locked: BTreeMap<String, LockedFile> = lock.files.drain(..).map(|file| (file.path.clone(), file)).collect();
     let mut doubtful: BTreeMap<&str, &str> = BTreeMap::new();
     for (path, found) in &state.found {
-        let Found::File { text: Some(text), .. } = found else { continue };
-        if locked.get(path).map_or_else(|| rendered.contains_key(path), |file| !found.matches_digest(&file.sha256)) {
+        let Found::File { text: Some(text), .. } = found else {
+            continue;
+        };
+        if locked.get(path).map_or_else(
+            || rendered.contains_key(path),
+            |file| !found.matches_digest(&file.sha256),
+        ) {
             doubtful.insert(path, text);
         }
     }
     if !doubtful.is_empty() {
         let marked = doubtful.iter().filter(|(_, text)| split_sides(text).is_some());
         state.conflicted.extend(marked.map(|(path, _)| (*path).to_owned()));
-        let merges = history(&doubtful.keys().copied().collect::<Vec<_>>(), !state.conflicted.is_empty());
+        let merges = history(
+            &doubtful.keys().copied().collect::<Vec<_>>(),
+            !state.conflicted.is_empty(),
+        );
         let entries = state.sides.iter().flat_map(|lock| &lock.files);
-        let entries: BTreeMap<(&str, &str), &LockedFile> =
-            entries.map(|file| ((file.path.as_str(), file.sha256.as_str()), file)).collect();
+        let entries: BTreeMap<(&str, &str), &LockedFile> = entries
+            .map(|file| ((file.path.as_str(), file.sha256.as_str()), file))
+            .collect();
         for (path, text) in doubtful {
             let there = split_sides(text).map_or_else(|| vec![text.to_owned()], Vec::from);
             let merge = merges.iter().find(|merge| merge.paths.contains(path));
@@ -51,15 +60,27 @@ pub(crate) fn adopt_merged_files(state: &mut State, rendered: &ArtifactSet, hist
                 continue;
             }
             // Without version control, the lock alone may show that hagen wrote a side.
-            let entry = |text: &str| entries.get(&(path, digest(text.as_bytes()).as_str())).map(|file| (*file).clone());
+            let entry = |text: &str| {
+                entries
+                    .get(&(path, digest(text.as_bytes()).as_str()))
+                    .map(|file| (*file).clone())
+            };
             own.extend(there.iter().filter_map(|text| Some((entry(text)?, text.as_str()))));
             let new = rendered.get(path).map(|artifact| artifact.text.as_str());
             let sources: Vec<&str> = new.into_iter().chain(own.iter().map(|(_, text)| *text)).collect();
-            let is_untouched = merge.and_then(|merge| merge.result.get(path)).is_some_and(|result| result == text);
+            let is_untouched = merge
+                .and_then(|merge| merge.result.get(path))
+                .is_some_and(|result| result == text);
             if let Some((file, _)) = own.into_iter().find(|(file, _)| file.path == path)
                 && (is_untouched || there.iter().all(|side| is_made_of(side, &sources)))
             {
-                locked.insert(path.to_owned(), LockedFile { sha256: digest(text.as_bytes()), ..file });
+                locked.insert(
+                    path.to_owned(),
+                    LockedFile {
+                        sha256: digest(text.as_bytes()),
+                        ..file
+                    },
+                );
             }
         }
     }
@@ -76,8 +97,15 @@ impl Merge {
             Some(&file.kind) == kind && !self.sides.iter().all(|side| side.contains_key(&file.path))
         };
         let without = self.sides.iter().filter(|side| !side.contains_key(path));
-        sources.extend(without.flat_map(BTreeMap::values).filter(|(file, _)| may_be_renamed(file)));
-        sources.into_iter().map(|(file, text)| (file.clone(), text.as_str())).collect()
+        sources.extend(
+            without
+                .flat_map(BTreeMap::values)
+                .filter(|(file, _)| may_be_renamed(file)),
+        );
+        sources
+            .into_iter()
+            .map(|(file, text)| (file.clone(), text.as_str()))
+            .collect()
     }
 }
 
@@ -93,7 +121,12 @@ fn is_made_of(merged: &str, sources: &[&str]) -> bool {
     let mut is_known = vec![false; merged.len() - 1];
     sources.iter().any(|source| {
         for part in capture_diff_slices(Algorithm::Patience, &padded_lines(source), &merged) {
-            if let DiffOp::Equal { new_index, len: len @ 1.., .. } = part {
+            if let DiffOp::Equal {
+                new_index,
+                len: len @ 1..,
+                ..
+            } = part
+            {
                 is_known[new_index..new_index + len - 1].fill(true);
             }
         }

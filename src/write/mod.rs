@@ -120,7 +120,10 @@ pub struct Before {
 impl Before {
     fn from_state(state: &State) -> Self {
         let other_version = state.sides.iter().find_map(Lock::other_version).cloned();
-        Self { other_version, conflicted: state.conflicted.clone() }
+        Self {
+            other_version,
+            conflicted: state.conflicted.clone(),
+        }
     }
 }
 
@@ -147,9 +150,15 @@ pub fn write_with(
     let mut state = State::read_with_force(env, &root, request.files, request.force)?;
     merge::adopt_merged_files(&mut state, request.files, history);
     let plan = plan::plan_writes(request, &state)?;
-    let refused = plan.conflicts.iter().any(|conflict| !request.force || !conflict.kind.can_be_forced());
+    let refused = plan
+        .conflicts
+        .iter()
+        .any(|conflict| !request.force || !conflict.kind.can_be_forced());
     if refused {
-        return Err(WriteError::Conflicts { root, conflicts: plan.conflicts });
+        return Err(WriteError::Conflicts {
+            root,
+            conflicts: plan.conflicts,
+        });
     }
     commit::apply_plan(env, &root, &plan)?;
     drop(guard);
@@ -191,7 +200,10 @@ pub fn check_with(
         let diff = artifact.map(|artifact| plan::unified_diff(artifact, state.at(&difference.path)));
         (difference, diff.unwrap_or_default())
     };
-    Ok((differences.into_iter().map(with_diff).collect(), Before::from_state(&state)))
+    Ok((
+        differences.into_iter().map(with_diff).collect(),
+        Before::from_state(&state),
+    ))
 }
 
 fn compare_tree(
@@ -213,8 +225,15 @@ fn compare_tree(
     merge::adopt_merged_files(&mut state, request.files, history);
     let mut differences = plan::find_differences(request, &state)?;
     let journal = root.join(JOURNAL);
-    if env.look(&journal).map_err(|e| WriteError::io("read", &journal, e))?.is_some() {
-        differences.push(Difference { path: JOURNAL.to_owned(), what: Staleness::Unfinished });
+    if env
+        .look(&journal)
+        .map_err(|e| WriteError::io("read", &journal, e))?
+        .is_some()
+    {
+        differences.push(Difference {
+            path: JOURNAL.to_owned(),
+            what: Staleness::Unfinished,
+        });
     }
     differences.sort();
     Ok((differences, state))
@@ -232,7 +251,8 @@ fn ensure_root(env: &dyn Env, root: &Path) -> Result<PathBuf, WriteError> {
         }
     }
     for directory in missing.into_iter().rev() {
-        env.create_directory(directory).map_err(|e| WriteError::io("make", directory, e))?;
+        env.create_directory(directory)
+            .map_err(|e| WriteError::io("make", directory, e))?;
     }
     let root = env.canonical(root).map_err(|e| WriteError::io("read", root, e))?;
     match env.look(&root).map_err(|e| WriteError::io("read", &root, e))? {

@@ -9,7 +9,12 @@ pub use self::refuse_unsafe as check;
 /// Checks that every path is safe to write inside the directory.
 pub fn refuse_unsafe(files: &ArtifactSet) -> Result<(), WriteError> {
     for path in files.keys() {
-        let refuse = |why| Err(WriteError::Path { path: path.clone(), why });
+        let refuse = |why| {
+            Err(WriteError::Path {
+                path: path.clone(),
+                why,
+            })
+        };
         if let Some(why) = fault(path) {
             return refuse(why);
         }

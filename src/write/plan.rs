@@ -55,7 +55,11 @@ pub(crate) fn plan_writes<'a>(request: &Request<'a>, state: &State) -> Result<Pl
         let old = merged.old.get(entry.path.as_str()).copied();
         let found = state.at(&entry.path);
         if let Some(kind) = find_conflict(found, entry, old, &obsolete) {
-            plan.conflicts.push(Conflict { path: entry.path.clone(), kind, diff: unified_diff(artifact, found) });
+            plan.conflicts.push(Conflict {
+                path: entry.path.clone(),
+                kind,
+                diff: unified_diff(artifact, found),
+            });
         }
         if is_up_to_date(found, entry) {
             plan.unchanged += 1;
@@ -89,7 +93,11 @@ pub(crate) fn plan_writes<'a>(request: &Request<'a>, state: &State) -> Result<Pl
             found @ Found::File { sha256, .. } => {
                 if !found.matches_digest(&file.sha256) {
                     let kind = ConflictKind::EditedAndObsolete;
-                    plan.conflicts.push(Conflict { path: file.path.clone(), kind, diff: String::new() });
+                    plan.conflicts.push(Conflict {
+                        path: file.path.clone(),
+                        kind,
+                        diff: String::new(),
+                    });
                 }
                 plan.removes.push((file.path.clone(), sha256.clone()));
             }
@@ -109,7 +117,12 @@ pub(crate) fn find_differences(request: &Request<'_>, state: &State) -> Result<V
     let merged = update_lock(request, state)?;
     let obsolete: BTreeSet<&str> = merged.removed.iter().map(|file| file.path.as_str()).collect();
     let mut differences = Vec::new();
-    let mut differs = |path: &str, what| differences.push(Difference { path: path.to_owned(), what });
+    let mut differs = |path: &str, what| {
+        differences.push(Difference {
+            path: path.to_owned(),
+            what,
+        })
+    };
     for entry in merged.rendered_entries() {
         let found = state.at(&entry.path);
         let old = merged.old.get(entry.path.as_str()).copied();
@@ -131,8 +144,15 @@ pub(crate) fn find_differences(request: &Request<'_>, state: &State) -> Result<V
         }
     }
     if state.conflicted.contains(LOCK) || differences.is_empty() && !is_current(state, &merged.lock) {
-        let what = if state.lock.is_some() { Staleness::Stale } else { Staleness::Missing };
-        differences.push(Difference { path: LOCK.to_owned(), what });
+        let what = if state.lock.is_some() {
+            Staleness::Stale
+        } else {
+            Staleness::Missing
+        };
+        differences.push(Difference {
+            path: LOCK.to_owned(),
+            what,
+        });
     }
     Ok(differences)
 }
@@ -185,22 +205,29 @@ fn update_lock<'a>(request: &Request<'_>, state: &'a State) -> Result<LockUpdate
             ours: Lock::owner(request.blueprint, request.environment),
         });
     }
-    let picks = |file: &LockedFile| match file.family() {
-        Some(Family::Kubernetes) if file.kind == ArtifactKind::Kustomization.name() => {
-            request.selection.picks_file(ArtifactKind::Kustomization, Family::Kubernetes, file.region.as_deref())
-        }
-        Some(family) => request.selection.picks(family, file.region.as_deref()),
-        // Of a part that this version does not know: only a run over everything may take it away.
-        None => request.selection.only.is_empty() && request.selection.regions.is_empty(),
-    };
+    let picks =
+        |file: &LockedFile| match file.family() {
+            Some(Family::Kubernetes) if file.kind == ArtifactKind::Kustomization.name() => request
+                .selection
+                .picks_file(ArtifactKind::Kustomization, Family::Kubernetes, file.region.as_deref()),
+            Some(family) => request.selection.picks(family, file.region.as_deref()),
+            // Of a part that this version does not know: only a run over everything may take it away.
+            None => request.selection.only.is_empty() && request.selection.regions.is_empty(),
+        };
     let mut chosen: BTreeMap<&str, &Artifact> = BTreeMap::new();
     for (path, artifact) in request.files {
-        if request.selection.picks_file(artifact.kind, artifact.family, artifact.region.as_deref()) {
+        if request
+            .selection
+            .picks_file(artifact.kind, artifact.family, artifact.region.as_deref())
+        {
             chosen.insert(path, artifact);
         }
     }
-    let reduced =
-        if request.selection.is_partial() { prune_kustomizations(&mut chosen, state, &picks) } else { BTreeMap::new() };
+    let reduced = if request.selection.is_partial() {
+        prune_kustomizations(&mut chosen, state, &picks)
+    } else {
+        BTreeMap::new()
+    };
     let objects = |path: &str| request.objects.get(path).cloned().unwrap_or_default();
     let installs = crate::render::artifact::install_targets(request.files);
     // In parallel, because each file is hashed.
@@ -222,7 +249,11 @@ fn update_lock<'a>(request: &Request<'_>, state: &'a State) -> Result<LockUpdate
             removed.push(file);
         } else {
             let by = file.hagen.as_ref().or(old_lock.map(|lock| &lock.hagen));
-            kept.push(LockedFile { model: None, hagen: by.filter(|by| *by != VERSION).cloned(), ..file.clone() });
+            kept.push(LockedFile {
+                model: None,
+                hagen: by.filter(|by| *by != VERSION).cloned(),
+                ..file.clone()
+            });
         }
     }
     let mut files: Vec<LockedFile> = picked.into_iter().chain(kept).collect();
@@ -235,8 +266,18 @@ fn update_lock<'a>(request: &Request<'_>, state: &'a State) -> Result<LockUpdate
         model: String::new(),
         files,
     };
-    let old = old_lock.iter().flat_map(|lock| &lock.files).map(|file| (file.path.as_str(), file)).collect();
-    Ok(LockUpdate { old, rendered, removed, lock, reduced })
+    let old = old_lock
+        .iter()
+        .flat_map(|lock| &lock.files)
+        .map(|file| (file.path.as_str(), file))
+        .collect();
+    Ok(LockUpdate {
+        old,
+        rendered,
+        removed,
+        lock,
+        reduced,
+    })
 }
 
 /// Removes absent files from kustomizations, and deselects those that become empty.
@@ -246,16 +287,25 @@ fn prune_kustomizations(
     picks: &impl Fn(&LockedFile) -> bool,
 ) -> BTreeMap<String, Artifact> {
     let locked = state.lock.iter().flat_map(|lock| &lock.files);
-    let goes: BTreeSet<&str> = locked.filter(|file| picks(file)).map(|file| file.path.as_str()).collect();
+    let goes: BTreeSet<&str> = locked
+        .filter(|file| picks(file))
+        .map(|file| file.path.as_str())
+        .collect();
     let there =
         |path: &str| chosen.contains_key(path) || !goes.contains(path) && matches!(state.at(path), Found::File { .. });
-    let all = chosen.iter().filter(|(_, artifact)| artifact.kind == ArtifactKind::Kustomization);
-    let reduced: Vec<(String, Option<Artifact>)> =
-        all.map(|(path, artifact)| ((*path).to_owned(), kustomization::without_missing(artifact, there))).collect();
+    let all = chosen
+        .iter()
+        .filter(|(_, artifact)| artifact.kind == ArtifactKind::Kustomization);
+    let reduced: Vec<(String, Option<Artifact>)> = all
+        .map(|(path, artifact)| ((*path).to_owned(), kustomization::without_missing(artifact, there)))
+        .collect();
     for (path, _) in reduced.iter().filter(|(_, left)| left.is_none()) {
         chosen.remove(path.as_str());
     }
-    reduced.into_iter().filter_map(|(path, left)| Some((path, left?))).collect()
+    reduced
+        .into_iter()
+        .filter_map(|(path, left)| Some((path, left?)))
+        .collect()
 }
 
 fn is_up_to_date(found: &Found, entry: &LockedFile) -> bool {
@@ -306,7 +356,10 @@ pub(crate) fn unified_diff(artifact: &Artifact, found: &Found) -> String {
     let diff = TextDiff::from_lines(text.as_str(), artifact.text.as_str());
     let there = format!("{} (there)", artifact.path);
     let rendered = format!("{} (rendered)", artifact.path);
-    diff.unified_diff().context_radius(3).header(&there, &rendered).to_string()
+    diff.unified_diff()
+        .context_radius(3)
+        .header(&there, &rendered)
+        .to_string()
 }
 
 /// The `.gitattributes`, where the directory has none.

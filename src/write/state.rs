@@ -43,7 +43,9 @@ pub enum Found {
 impl Found {
     /// Whether it is a file with the content of that digest, whatever its line ends are.
     pub(super) fn matches_digest(&self, wanted: &str) -> bool {
-        let Self::File { sha256, text, .. } = self else { return false };
+        let Self::File { sha256, text, .. } = self else {
+            return false;
+        };
         sha256 == wanted || text.as_ref().is_some_and(|text| digest(text.as_bytes()) == wanted)
     }
 }
@@ -80,9 +82,14 @@ impl State {
     ) -> Result<Self, WriteError> {
         let (sides, lock_text) = read_lock(env, root, force)?;
         let lock = union_locks(&sides);
-        let conflicted = markers::split_sides(&lock_text).map(|_| LOCK.to_owned()).into_iter().collect();
-        let mut wanted: BTreeMap<&str, Option<&str>> =
-            files.values().map(|a| (a.path.as_str(), Some(a.text.as_str()))).collect();
+        let conflicted = markers::split_sides(&lock_text)
+            .map(|_| LOCK.to_owned())
+            .into_iter()
+            .collect();
+        let mut wanted: BTreeMap<&str, Option<&str>> = files
+            .values()
+            .map(|a| (a.path.as_str(), Some(a.text.as_str())))
+            .collect();
         for file in lock.iter().flat_map(|lock| &lock.files) {
             wanted.entry(&file.path).or_insert(None);
         }
@@ -97,7 +104,14 @@ impl State {
             .par_iter()
             .map(|(path, rendered)| Ok(((*path).to_owned(), inspect_path(env, root, path, *rendered, &through)?)))
             .collect::<Result<BTreeMap<_, _>, WriteError>>()?;
-        Ok(Self { root: root.to_owned(), lock, sides, conflicted, lock_text, found })
+        Ok(Self {
+            root: root.to_owned(),
+            lock,
+            sides,
+            conflicted,
+            lock_text,
+            found,
+        })
     }
 
     /// The entry at a path.
@@ -109,7 +123,10 @@ impl State {
 /// The lock, or both sides of its conflicts, and its text.
 fn read_lock(env: &dyn Env, root: &Path, force: bool) -> Result<(Vec<Lock>, String), WriteError> {
     let path = root.join(LOCK);
-    let unreadable = |why: String| WriteError::Unreadable { path: path.clone(), why };
+    let unreadable = |why: String| WriteError::Unreadable {
+        path: path.clone(),
+        why,
+    };
     match env.look(&path).map_err(|e| WriteError::io("read", &path, e))? {
         None => return Ok((Vec::new(), String::new())),
         Some(Entry::File { .. }) => {}
@@ -130,8 +147,15 @@ fn read_lock(env: &dyn Env, root: &Path, force: bool) -> Result<(Vec<Lock>, Stri
         return Err(unreadable(why));
     }
     // Whoever can write the lock must not be able to have other files removed.
-    if let Some(file) = locks.iter().flat_map(|lock| &lock.files).find(|file| paths::fault(&file.path).is_some()) {
-        return Err(unreadable(format!("it lists {:?}, which hagen never writes", file.path)));
+    if let Some(file) = locks
+        .iter()
+        .flat_map(|lock| &lock.files)
+        .find(|file| paths::fault(&file.path).is_some())
+    {
+        return Err(unreadable(format!(
+            "it lists {:?}, which hagen never writes",
+            file.path
+        )));
     }
     Ok((locks, text))
 }
@@ -156,7 +180,10 @@ pub(super) fn blocking_parents<'a>(
         }
     }
     let odd = |entry: Option<Entry>| entry.filter(|entry| *entry != Entry::Directory);
-    Ok(seen.into_iter().filter_map(|(path, entry)| Some((path, odd(entry)?))).collect())
+    Ok(seen
+        .into_iter()
+        .filter_map(|(path, entry)| Some((path, odd(entry)?)))
+        .collect())
 }
 
 fn inspect_path(
@@ -188,8 +215,16 @@ fn inspect_path(
     let bytes = env.read(&full).map_err(|e| WriteError::io("read", &full, e))?;
     let sha256 = digest(&bytes);
     let same = rendered.is_some_and(|text| text.as_bytes() == bytes);
-    let text = if same { None } else { String::from_utf8(bytes).ok().map(with_line_feeds) };
-    Ok(Found::File { sha256, executable, text })
+    let text = if same {
+        None
+    } else {
+        String::from_utf8(bytes).ok().map(with_line_feeds)
+    };
+    Ok(Found::File {
+        sha256,
+        executable,
+        text,
+    })
 }
 
 /// The files and links in a directory, at any depth.
@@ -197,7 +232,9 @@ fn collect_files(env: &dyn Env, root: &Path, directory: &str, holds: &mut Vec<St
     let full = root.join(directory);
     for name in env.list(&full).map_err(|e| WriteError::io("read", &full, e))? {
         let path = format!("{directory}/{name}");
-        let entry = env.look(&full.join(&name)).map_err(|e| WriteError::io("read", &full, e))?;
+        let entry = env
+            .look(&full.join(&name))
+            .map_err(|e| WriteError::io("read", &full, e))?;
         if entry == Some(Entry::Directory) {
             collect_files(env, root, &path, holds)?;
         } else {

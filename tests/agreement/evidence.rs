@@ -27,20 +27,46 @@ fn run(day: u32, copies_files: bool, status: &str) -> String {
 #[test]
 fn velero_is_judged_by_its_runs() {
     let good = run(10, true, "Completed");
-    let later = object("v1", "ConfigMap", "name: a, creationTimestamp: '2026-03-20T00:00:00Z'", "");
-    let excluded = object("v1", "Namespace", "name: shop, labels: {velero.io/exclude-from-backup: 'true'}", "");
+    let later = object(
+        "v1",
+        "ConfigMap",
+        "name: a, creationTimestamp: '2026-03-20T00:00:00Z'",
+        "",
+    );
+    let excluded = object(
+        "v1",
+        "Namespace",
+        "name: shop, labels: {velero.io/exclude-from-backup: 'true'}",
+        "",
+    );
     for (template, more, loss) in [
         ("snapshotVolumes: false", String::new(), "unknown"),
         ("snapshotVolumes: false", good.clone(), "holds"),
-        ("includedNamespaces: ['s?o[op]']", good.clone() + &run(11, true, "InProgress"), "holds"),
+        (
+            "includedNamespaces: ['s?o[op]']",
+            good.clone() + &run(11, true, "InProgress"),
+            "holds",
+        ),
         ("", good.clone() + &run(11, true, "Failed"), "fails"),
         ("", good.clone() + &run(11, true, "PartiallyFailed"), "unknown"),
         ("", good.clone() + &later, "fails"),
         ("", good + &excluded, "fails"),
         ("", run(10, false, "Completed"), "fails"),
-        ("", run(10, false, "PartiallyFailed, volumeSnapshotsAttempted: 9, volumeSnapshotsCompleted: 9"), "holds"),
+        (
+            "",
+            run(
+                10,
+                false,
+                "PartiallyFailed, volumeSnapshotsAttempted: 9, volumeSnapshotsCompleted: 9",
+            ),
+            "holds",
+        ),
     ] {
-        assert_eq!(verdict(&with_schedule(template, &more), "data-corruption", "loss"), loss, "{template} {more}");
+        assert_eq!(
+            verdict(&with_schedule(template, &more), "data-corruption", "loss"),
+            loss,
+            "{template} {more}"
+        );
     }
 }
 
@@ -57,7 +83,12 @@ fn a_selector_that_matches_nothing_saves_nothing() {
 fn zalando_takes_settings_from_its_operator() {
     let spec = "spec: {numberOfInstances: 3, volume: {size: 1Gi}, enableLogicalBackup: true}";
     let cluster = object("acid.zalan.do/v1", "postgresql", "name: db, namespace: shop", spec);
-    let map = object("v1", "ConfigMap", "name: env, namespace: ops", "data: {WALG_S3_PREFIX: 's3://wal'}");
+    let map = object(
+        "v1",
+        "ConfigMap",
+        "name: env, namespace: ops",
+        "data: {WALG_S3_PREFIX: 's3://wal'}",
+    );
     let set = object(
         "apps/v1",
         "StatefulSet",
@@ -66,17 +97,56 @@ fn zalando_takes_settings_from_its_operator() {
          spec: {containers: [{name: postgres, image: spilo-17}]}}}",
     );
     for (settings, more, field, value) in [
-        ("kubernetes: {pod_environment_configmap: ops/env}", &map, "/backups/archive/maxAge", json!("30m")),
-        ("kubernetes: {pod_environment_secret: env}", &map, "/backups/unread", json!({})),
-        ("aws_or_gcp: {wal_s3_bucket: wal}", &set, "/backups/archive", json!(null)),
-        ("kubernetes: {enable_pod_antiaffinity: true}", &map, "/spread/nodes", json!("required")),
-        ("patroni: {enable_patroni_failsafe_mode: true}", &map, "/failover/failsafe", json!(true)),
-        ("logical_backup: {logical_backup_schedule: 0 0 * * 0}", &map, "/backups/dumps/maxAge", json!("7d")),
+        (
+            "kubernetes: {pod_environment_configmap: ops/env}",
+            &map,
+            "/backups/archive/maxAge",
+            json!("30m"),
+        ),
+        (
+            "kubernetes: {pod_environment_secret: env}",
+            &map,
+            "/backups/unread",
+            json!({}),
+        ),
+        (
+            "aws_or_gcp: {wal_s3_bucket: wal}",
+            &set,
+            "/backups/archive",
+            json!(null),
+        ),
+        (
+            "kubernetes: {enable_pod_antiaffinity: true}",
+            &map,
+            "/spread/nodes",
+            json!("required"),
+        ),
+        (
+            "patroni: {enable_patroni_failsafe_mode: true}",
+            &map,
+            "/failover/failsafe",
+            json!(true),
+        ),
+        (
+            "logical_backup: {logical_backup_schedule: 0 0 * * 0}",
+            &map,
+            "/backups/dumps/maxAge",
+            json!("7d"),
+        ),
     ] {
         let settings = format!("configuration: {{{settings}}}");
-        let operator = object("acid.zalan.do/v1", "OperatorConfiguration", "name: a, namespace: ops", &settings);
+        let operator = object(
+            "acid.zalan.do/v1",
+            "OperatorConfiguration",
+            "name: a, namespace: ops",
+            &settings,
+        );
         let store = &blueprint(&imported(&format!("{cluster}{operator}{more}")))["stores"]["db"];
-        assert_eq!(store.pointer(field).cloned().unwrap_or_default(), value, "{settings}: {store}");
+        assert_eq!(
+            store.pointer(field).cloned().unwrap_or_default(),
+            value,
+            "{settings}: {store}"
+        );
     }
 }
 
@@ -107,7 +177,11 @@ fn a_module_passes_null_on_to_its_resources() {
         });
         let shell = Shell::new();
         shell.write("plan.json", &plan.to_string());
-        assert_eq!(answer(&shell, "check --files plan.json").to_string().contains("BK025"), is_off, "{arguments}");
+        assert_eq!(
+            answer(&shell, "check --files plan.json").to_string().contains("BK025"),
+            is_off,
+            "{arguments}"
+        );
     }
 }
 
@@ -116,8 +190,14 @@ fn an_outage_does_not_grow_with_the_number_of_stores() {
     let steps = |count: usize| {
         let copies =
             (0..count).map(|at| server("postgres:17", DATA, "emptyDir: {}").replace(": db", &format!(": db{at}")));
-        let report = answer(&imported(&String::from_iter(copies)), "assess b.yaml --explain region-loss");
-        report["scenarios"][0]["rows"][0]["outage"]["steps"].as_array().unwrap().len()
+        let report = answer(
+            &imported(&String::from_iter(copies)),
+            "assess b.yaml --explain region-loss",
+        );
+        report["scenarios"][0]["rows"][0]["outage"]["steps"]
+            .as_array()
+            .unwrap()
+            .len()
     };
     assert_eq!(steps(22), steps(26));
 }

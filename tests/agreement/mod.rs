@@ -57,7 +57,11 @@ fn answer(shell: &Shell, command: &str) -> Value {
 fn levels(shell: &Shell, rule: &str) -> [String; 2] {
     ["check --files dump.yaml", "check b.yaml"].map(|command| {
         let report = answer(shell, command);
-        let findings = report["findings"].as_array().unwrap().iter().filter(|finding| finding["id"] == rule);
+        let findings = report["findings"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter(|finding| finding["id"] == rule);
         Vec::from_iter(findings.map(|finding| finding["level"].as_str().unwrap())).join(" ")
     })
 }
@@ -65,6 +69,17 @@ fn levels(shell: &Shell, rule: &str) -> [String; 2] {
 /// The first verdict of a scenario on the `outage` or the `loss`.
 fn verdict(shell: &Shell, scenario: &str, figure: &str) -> String {
     let report = answer(shell, "assess --from dump.yaml --rto 5m --rpo 25h");
-    let scenario = report["scenarios"].as_array().unwrap().iter().find(|known| known["id"] == scenario).unwrap();
-    scenario["rows"].as_array().unwrap().iter().find_map(|row| row[figure]["verdict"].as_str()).unwrap().to_owned()
+    let scenario = report["scenarios"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|known| known["id"] == scenario)
+        .unwrap();
+    scenario["rows"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find_map(|row| row[figure]["verdict"].as_str())
+        .unwrap()
+        .to_owned()
 }

@@ -13,8 +13,18 @@ fn a_store_loses_its_data_for_every_command_or_for_none() {
         ("pgvector/pgvector:0.8.0-pg17", "/var/lib/postgresql", CLAIM, "warning"),
         ("bitnami/postgresql-repmgr:17", "/bitnami/postgresql", EMPTY, "error"),
         ("percona/percona-server:8", "/var/lib/mysql", EMPTY, "error"),
-        ("elasticsearch:8.15.0", "/usr/share/elasticsearch/data", EMPTY, "warning"),
-        ("shop/accounts:1, ports: [{containerPort: 5432}]", DATA, EMPTY, "warning"),
+        (
+            "elasticsearch:8.15.0",
+            "/usr/share/elasticsearch/data",
+            EMPTY,
+            "warning",
+        ),
+        (
+            "shop/accounts:1, ports: [{containerPort: 5432}]",
+            DATA,
+            EMPTY,
+            "warning",
+        ),
         ("mongo:7", "/data", CLAIM, "warning"),
         ("mongo:7, args: [--dbpath, /data]", "/data", CLAIM, ""),
         ("bitnami/redis:7.4", "/data", CLAIM, "warning"),
@@ -24,7 +34,11 @@ fn a_store_loses_its_data_for_every_command_or_for_none() {
     ] {
         let shell = imported(&server(image, path, volume));
         assert_eq!(levels(&shell, "K8101"), [level; 2], "{image} {path}");
-        assert_eq!(verdict(&shell, "node-loss", "loss"), if level.is_empty() { "holds" } else { "fails" }, "{image}");
+        assert_eq!(
+            verdict(&shell, "node-loss", "loss"),
+            if level.is_empty() { "holds" } else { "fails" },
+            "{image}"
+        );
     }
 }
 
@@ -32,9 +46,24 @@ fn a_store_loses_its_data_for_every_command_or_for_none() {
 fn a_dump_has_one_destination() {
     for (script, rule, level, loss) in [
         ("cd /tmp; pg_dumpall -h db >all.sql", "BK101", "error", "fails"),
-        ("cd /tmp; pg_dumpall -h db >all.sql; aws s3 cp all.sql s3://dumps", "BK101", "", "holds"),
-        ("pg_dumpall -h db | aws s3 cp - s3://dumps/all", "BK020", "warning", "holds"),
-        ("set -o pipefail; pg_dumpall -h db | aws s3 cp - s3://dumps/all", "BK020", "", "holds"),
+        (
+            "cd /tmp; pg_dumpall -h db >all.sql; aws s3 cp all.sql s3://dumps",
+            "BK101",
+            "",
+            "holds",
+        ),
+        (
+            "pg_dumpall -h db | aws s3 cp - s3://dumps/all",
+            "BK020",
+            "warning",
+            "holds",
+        ),
+        (
+            "set -o pipefail; pg_dumpall -h db | aws s3 cp - s3://dumps/all",
+            "BK020",
+            "",
+            "holds",
+        ),
     ] {
         let job = format!(
             "---\napiVersion: batch/v1\nkind: CronJob\nmetadata: {{name: dump, namespace: shop}}\nspec:\n  \
@@ -58,8 +87,14 @@ fn every_real_zone_label_spreads_pods() {
         );
         let shell = imported(&workload(3, "image: web:1", &affinity));
         assert_eq!(blueprint(&shell)["services"]["db"]["spread"]["zone"], spread);
-        assert_eq!(verdict(&shell, "zone-loss", "outage") == "holds", spread == "hard", "{key}");
-        shell.run("diff b.yaml --against dump.yaml --max-risk metadata").exits(0);
+        assert_eq!(
+            verdict(&shell, "zone-loss", "outage") == "holds",
+            spread == "hard",
+            "{key}"
+        );
+        shell
+            .run("diff b.yaml --against dump.yaml --max-risk metadata")
+            .exits(0);
     }
 }
 
@@ -81,14 +116,28 @@ fn an_adopted_workload_is_judged_as_its_manifest() {
         ("path: /live}, periodSeconds: 2", "", "K8017", "warning"),
         ("path: /live}, timeoutSeconds: 10", "", "K8015", ""),
         ("path: /live}, periodSeconds: 2", "", "K8015", "warning"),
-        ("path: /live}, periodSeconds: 2, timeoutSeconds: 1", "", "K8015", "warning"),
+        (
+            "path: /live}, periodSeconds: 2, timeoutSeconds: 1",
+            "",
+            "K8015",
+            "warning",
+        ),
         ("path: /ready}", "", "K8018", ""),
-        ("path: /ready}}, env: [{name: DB_NAME, value: shop}], securityContext: {", "", "K8018", "warning"),
+        (
+            "path: /ready}}, env: [{name: DB_NAME, value: shop}], securityContext: {",
+            "",
+            "K8018",
+            "warning",
+        ),
         ("path: /live}", "", "K8020", ""),
         ("path: /live}", INGRESS, "K8020", "warning"),
         ("path: /live}", "", "K8025", ""),
     ] {
-        assert_eq!(levels(&imported(&(probed(liveness) + more)), rule), [level; 2], "{rule} {liveness}");
+        assert_eq!(
+            levels(&imported(&(probed(liveness) + more)), rule),
+            [level; 2],
+            "{rule} {liveness}"
+        );
     }
 }
 
@@ -106,7 +155,10 @@ fn a_waiver_of_withheld_advice_is_still_used() {
 #[test]
 fn an_import_keeps_the_name_of_a_password_and_never_its_value() {
     for (script, is_kept) in [
-        (r#"pw="${MYSQL_ROOT_PASSWORD:-}"; mysqladmin status -uroot -p"${pw}""#, true),
+        (
+            r#"pw="${MYSQL_ROOT_PASSWORD:-}"; mysqladmin status -uroot -p"${pw}""#,
+            true,
+        ),
         ("pg_isready -U app -p 5432 && mkdir -p cache", true),
         ("wait-for -h mysql -p 3306; find /backup/mysql -print", true),
         ("mysql -e 'SELECT 1;' -phunter2x", false),
@@ -115,9 +167,16 @@ fn an_import_keeps_the_name_of_a_password_and_never_its_value() {
         ("mysql -p${MYSQL_PASSWORD:-hunter2x}", false),
     ] {
         let command = format!("command: [sh, -c, {script:?}]");
-        let shell =
-            imported(&workload(1, &format!("image: web:1, {command}, livenessProbe: {{exec: {{{command}}}}}"), ""));
-        assert_eq!(blueprint(&shell)["services"].to_string().contains("liveness"), is_kept, "{script}");
+        let shell = imported(&workload(
+            1,
+            &format!("image: web:1, {command}, livenessProbe: {{exec: {{{command}}}}}"),
+            "",
+        ));
+        assert_eq!(
+            blueprint(&shell)["services"].to_string().contains("liveness"),
+            is_kept,
+            "{script}"
+        );
         assert!(!shell.read("b.yaml").contains("hunter2x"), "{script}");
     }
 }

@@ -17,16 +17,34 @@ const ASSESS: &str = "assess b.yaml o.yaml --now 2027-06-30";
 fn a_risk_passes_until_its_last_day_and_never_holds() {
     let shell = Shell::with_overlay(STARTER, PAYMENTS);
     let shown = shell.run(&format!("{ASSESS} --html page.html")).exits(0);
-    shown.prints("is an accepted risk").prints("Accepted by shop until 2027-06-30").lacks("FAILS");
+    shown
+        .prints("is an accepted risk")
+        .prints("Accepted by shop until 2027-06-30")
+        .lacks("FAILS");
     assert!(shell.read("page.html").contains("there is one bank"));
-    assert_eq!(standing(&assess_json(&shell, "--now 2027-06-30 --accept-conditions"), "dependency-loss"), "fails");
-    shell.run("assess b.yaml o.yaml --now 2027-07-01").exits(1).prints("expired on 2027-06-30");
+    assert_eq!(
+        standing(
+            &assess_json(&shell, "--now 2027-06-30 --accept-conditions"),
+            "dependency-loss"
+        ),
+        "fails"
+    );
+    shell
+        .run("assess b.yaml o.yaml --now 2027-07-01")
+        .exits(1)
+        .prints("expired on 2027-06-30");
 }
 
 #[test]
 fn it_covers_only_its_scenario_and_item() {
-    for (old, new) in [("dependency-loss", "zone-loss"), ("at: external.payments", "at: postgres.main")] {
-        Shell::with_overlay(STARTER, &PAYMENTS.replace(old, new)).run(ASSESS).exits(1).prints("covers no missed");
+    for (old, new) in [
+        ("dependency-loss", "zone-loss"),
+        ("at: external.payments", "at: postgres.main"),
+    ] {
+        Shell::with_overlay(STARTER, &PAYMENTS.replace(old, new))
+            .run(ASSESS)
+            .exits(1)
+            .prints("covers no missed");
     }
 }
 
@@ -38,17 +56,27 @@ services: {api: {needs: {stores.orders: {}}}}
 policy: {accept: [{scenario: zone-loss, at: stores.orders, reason: cost, owner: shop, until: 2027-06-30}]}
 ";
     let command = format!("{ASSESS} --explain zone-loss");
-    Shell::with_overlay(STARTER, overlay).run(&command).exits(0).prints("accepted");
+    Shell::with_overlay(STARTER, overlay)
+        .run(&command)
+        .exits(0)
+        .prints("accepted");
     let tight = overlay.replace("{api: {", "{api: {objectives: {rto: 5s}, ");
-    Shell::with_overlay(STARTER, &tight).run(&command).exits(1).prints("FAILS");
+    Shell::with_overlay(STARTER, &tight)
+        .run(&command)
+        .exits(1)
+        .prints("FAILS");
 }
 
 #[test]
 fn a_waiver_accepts_nothing() {
-    let waived = PAYMENTS
-        .replace("accept:", "waive:")
-        .replace("scenario: dependency-loss, at: external.payments", "rule: TG001, at: objectives");
-    Shell::with_overlay(STARTER, &waived).run(ASSESS).exits(1).prints("FAILS");
+    let waived = PAYMENTS.replace("accept:", "waive:").replace(
+        "scenario: dependency-loss, at: external.payments",
+        "rule: TG001, at: objectives",
+    );
+    Shell::with_overlay(STARTER, &waived)
+        .run(ASSESS)
+        .exits(1)
+        .prints("FAILS");
 }
 
 #[test]

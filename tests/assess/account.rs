@@ -16,15 +16,25 @@ fn assess(overlay: &str) -> Value {
 /// The bound of a figure when the account is deleted, and when it is encrypted.
 fn bounds(overlay: &str, item: &str, figure: &str) -> String {
     let all = assess(overlay);
-    let scenario = list(&all["scenarios"]).iter().find(|it| it["id"] == "account-loss").unwrap();
-    let rows = list(&scenario["rows"]).iter().filter(|row| list(&row["items"]).iter().any(|it| it == item));
-    rows.map(|row| row[figure]["bound"].as_str().unwrap()).collect::<Vec<_>>().join(" ")
+    let scenario = list(&all["scenarios"])
+        .iter()
+        .find(|it| it["id"] == "account-loss")
+        .unwrap();
+    let rows = list(&scenario["rows"])
+        .iter()
+        .filter(|row| list(&row["items"]).iter().any(|it| it == item));
+    rows.map(|row| row[figure]["bound"].as_str().unwrap())
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 #[test]
 fn the_account_and_the_lock_of_a_destination_decide() {
     for (fields, expected) in [
-        ("retention: 60d, replicateTo: eu-west-1, replicaBucket: shop-copy", "unbounded unbounded"),
+        (
+            "retention: 60d, replicateTo: eu-west-1, replicaBucket: shop-copy",
+            "unbounded unbounded",
+        ),
         // A week between full backups, and three days to notice.
         ("immutable: 10d", "unbounded known"),
         ("immutable: 9d", "unbounded unbounded"),
@@ -38,7 +48,10 @@ fn the_account_and_the_lock_of_a_destination_decide() {
         assert_eq!(bounds(&overlay, "postgres.main", "loss"), expected, "{fields}");
         assert_eq!(bounds(&overlay, "services.api", "outage"), expected, "{fields}");
     }
-    assert_eq!(bounds("regions: {eu-central-1: {provider: azure}}", "postgres.main", "loss"), "known known");
+    assert_eq!(
+        bounds("regions: {eu-central-1: {provider: azure}}", "postgres.main", "loss"),
+        "known known"
+    );
 }
 
 #[test]
@@ -50,7 +63,9 @@ fn copies_outside_the_account_must_outlast_the_time_to_notice() {
 #[test]
 fn only_a_target_that_names_the_scenario_applies() {
     let own = "postgres: {main: {tier: gold, objectives: {rto: 5m}}}";
-    let all = assess(&format!("{OUTSIDE}\n{own}\nobjectives: {{tiers: {{gold: {{rpo: 1m}}}}}}"));
+    let all = assess(&format!(
+        "{OUTSIDE}\n{own}\nobjectives: {{tiers: {{gold: {{rpo: 1m}}}}}}"
+    ));
     let found = row(&all, "account-loss", "rows", "postgres.main");
     assert!(found["outage"]["target"].is_null() && found["loss"]["target"].is_null());
 
@@ -59,13 +74,29 @@ fn only_a_target_that_names_the_scenario_applies() {
     let tight = target("rpo: 5s");
     let service = format!("services: {{api: {{objectives: {{{}}}}}}}", target("rto: 7h"));
     let tiers = format!("tiers: {{gold: {{{tight}}}, idle: {{{tight}}}}}");
-    let shell = Shell::with_overlay(BASE, &format!("{OUTSIDE}\n{own}\n{service}\nobjectives: {{{day}, {tiers}}}"));
+    let shell = Shell::with_overlay(
+        BASE,
+        &format!("{OUTSIDE}\n{own}\n{service}\nobjectives: {{{day}, {tiers}}}"),
+    );
     let all = assess_json(&shell, "");
     let found = row(&all, "account-loss", "rows", "postgres.main");
-    assert_eq!([&found["outage"]["verdict"], &found["loss"]["verdict"]], ["holds", "fails"]);
-    assert_eq!(best_and_worst(step(&found["outage"], "account-rebuild")).1, 6.0 * 3600.0);
-    assert_eq!(row(&all, "account-loss", "rows", "services.api")["outage"]["verdict"], "fails");
-    assert!(all["unjudged"].to_string().contains("tiers.idle.scenarios.account-loss.rpo"));
+    assert_eq!(
+        [&found["outage"]["verdict"], &found["loss"]["verdict"]],
+        ["holds", "fails"]
+    );
+    assert_eq!(
+        best_and_worst(step(&found["outage"], "account-rebuild")).1,
+        6.0 * 3600.0
+    );
+    assert_eq!(
+        row(&all, "account-loss", "rows", "services.api")["outage"]["verdict"],
+        "fails"
+    );
+    assert!(
+        all["unjudged"]
+            .to_string()
+            .contains("tiers.idle.scenarios.account-loss.rpo")
+    );
     shell.run("validate b.yaml o.yaml --resolved").prints("account-loss:");
 }
 
@@ -78,7 +109,11 @@ brokers: {events: {kind: kafka, endpoints: {eu-central-1: 'kafka.example.com:909
     for item in ["postgres.aurora", "redis.jobs", "storage.files", "brokers.events"] {
         assert_eq!(bounds(stores, item, "loss"), "unbounded unbounded", "{item}");
         let copy = format!("assessment: {{constants: {{outside-copy-age/{item}: {{worst: 1d, {MEASURED}}}}}}}");
-        assert_eq!(bounds(&format!("{stores}\n{copy}"), item, "loss"), "known known", "{item}");
+        assert_eq!(
+            bounds(&format!("{stores}\n{copy}"), item, "loss"),
+            "known known",
+            "{item}"
+        );
     }
     assert_eq!(bounds(stores, "postgres.foreign", "loss"), "unknown unknown");
     assert_eq!(bounds(stores, "redis.jobs", "outage"), "known known");
@@ -88,10 +123,19 @@ brokers: {events: {kind: kafka, endpoints: {eu-central-1: 'kafka.example.com:909
 fn the_rebuild_needs_its_sources() {
     let images = "images: {holds: images, at: 123456789012.dkr.ecr.eu-central-1.amazonaws.com}";
     for (sources, expected) in [
-        ("keys: {holds: secrets, at: Secrets Manager, region: eu-central-1}", "unbounded unbounded"),
-        ("keys: {holds: secrets, at: Secrets Manager, region: eu-central-1, otherAccount: true}", "known known"),
+        (
+            "keys: {holds: secrets, at: Secrets Manager, region: eu-central-1}",
+            "unbounded unbounded",
+        ),
+        (
+            "keys: {holds: secrets, at: Secrets Manager, region: eu-central-1, otherAccount: true}",
+            "known known",
+        ),
         (images, "unknown unknown"),
-        (&format!("{images}, code: {{holds: code, at: github.com/example/shop, region: global}}"), "known known"),
+        (
+            &format!("{images}, code: {{holds: code, at: github.com/example/shop, region: global}}"),
+            "known known",
+        ),
     ] {
         let overlay = format!("{OUTSIDE}\nsources: {{{sources}}}");
         assert_eq!(bounds(&overlay, "services.api", "outage"), expected, "{sources}");

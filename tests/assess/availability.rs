@@ -4,7 +4,11 @@ use super::*;
 
 fn of_gateway(overlay: &str) -> Value {
     let all = assess_json(&Shell::with_overlay(LARGE, overlay), "");
-    list(&all["availability"]).iter().find(|some| some["items"].to_string().contains("l09")).unwrap().clone()
+    list(&all["availability"])
+        .iter()
+        .find(|some| some["items"].to_string().contains("l09"))
+        .unwrap()
+        .clone()
 }
 
 #[test]
@@ -24,14 +28,24 @@ fn levels_multiply_in_series_and_a_common_cause_limits_what_is_parallel() {
 fn no_downtime_is_expected_without_frequencies() {
     let some = of_gateway("assessment: {frequency: null}");
     assert!(some["expected"].is_null());
-    assert_eq!((&some["budget"], &some["worstEvent"]["scenario"]), (&1296.into(), &"data-corruption".into()));
+    assert_eq!(
+        (&some["budget"], &some["worstEvent"]["scenario"]),
+        (&1296.into(), &"data-corruption".into())
+    );
 }
 
 #[test]
 fn frequent_short_outages_use_up_the_budget() {
     let daily = |share: &str| format!("assessment: {{frequency: {{node-loss: {{every: 1d, share: {share}}}}}}}");
     let sum = &of_gateway(&daily("100%"))["expected"];
-    assert_eq!((&sum["events"][0]["typical"], &sum["verdict"]), (&(30 * 475 / 10).into(), &"fails".into()));
-    Shell::with_overlay(LARGE, &daily("100%")).run("assess b.yaml o.yaml").exits(1);
-    Shell::with_overlay(LARGE, &daily("10%")).run("assess b.yaml o.yaml").exits(0);
+    assert_eq!(
+        (&sum["events"][0]["typical"], &sum["verdict"]),
+        (&(30 * 475 / 10).into(), &"fails".into())
+    );
+    Shell::with_overlay(LARGE, &daily("100%"))
+        .run("assess b.yaml o.yaml")
+        .exits(1);
+    Shell::with_overlay(LARGE, &daily("10%"))
+        .run("assess b.yaml o.yaml")
+        .exits(0);
 }

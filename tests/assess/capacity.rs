@@ -18,7 +18,10 @@ fn with_billing(fields: &str) -> Shell {
 fn a_pod_needs_its_room_on_one_node() {
     let scaled = "load: {base: 25/s, perPod: 10/s}, replicas: {min: 3, max: 9}, autoscale: {cpu: 60%}";
     let sized = |cpu| with_billing(&format!("{scaled}, resources: {{requests: {{cpu: {cpu}}}}}"));
-    sized("2100m").run("assess b.yaml o.yaml --load 2x").exits(1).prints("places for pods of billing");
+    sized("2100m")
+        .run("assess b.yaml o.yaml --load 2x")
+        .exits(1)
+        .prints("places for pods of billing");
     assert_eq!(bound(&sized("2100m"), "overload", "services.billing"), "unbounded");
     assert_eq!(bound(&sized("1900m"), "overload", "services.billing"), "known");
 }
@@ -35,7 +38,10 @@ fn too_few_replicas_do_not_carry_the_load_in_the_survivor() {
 fn cloud_run_scales_only_to_its_maximum() {
     let shell =
         with_billing("platform: cloud-run, needs: null, load: {base: 9/s, perPod: 9/s}, replicas: {min: 1, max: 2}");
-    shell.run("assess b.yaml o.yaml --load 3x").exits(1).prints("First to break: pods of billing");
+    shell
+        .run("assess b.yaml o.yaml --load 3x")
+        .exits(1)
+        .prints("First to break: pods of billing");
 }
 
 #[test]
@@ -44,6 +50,9 @@ fn an_init_container_needs_room() {
         let init = format!("{{name: i, image: busybox, resources: {{requests: {{cpu: {cpu}}}}}}}");
         let service = format!("selector: {{app: x}}, adopted: {{pod: {{initContainers: [{init}]}}}}");
         let overlay = format!("{NODES}\nplatform: {{sharedNamespace: true}}\nservices: {{billing: {{{service}}}}}");
-        assert_eq!(bound(&Shell::with_overlay(BASE, &overlay), "zone-loss", "services.billing"), expected);
+        assert_eq!(
+            bound(&Shell::with_overlay(BASE, &overlay), "zone-loss", "services.billing"),
+            expected
+        );
     }
 }

@@ -26,9 +26,16 @@ fn a_slower_decision_shows_in_every_format() {
     let assessed = assess_json(&shell, "");
     let change = &report["recovery_times"][0];
     let seconds = |side: &str| change[side]["seconds"].as_u64().unwrap();
-    assert_eq!(row(&assessed, "region-loss", "rows", "postgres.main")["outage"]["worst"], seconds("after"));
+    assert_eq!(
+        row(&assessed, "region-loss", "rows", "postgres.main")["outage"]["worst"],
+        seconds("after")
+    );
     assert_eq!(seconds("after") - seconds("before"), 15 * 60);
-    assert!(list(&report["recovery_times"]).iter().all(|change| change["scenario"] == "region-loss"));
+    assert!(
+        list(&report["recovery_times"])
+            .iter()
+            .all(|change| change["scenario"] == "region-loss")
+    );
     let [before, after] =
         ["before", "after"].map(|side| format!("{} min {} s", seconds(side) / 60, seconds(side) % 60));
     shell.run(DIFF).prints(&format!(
@@ -47,9 +54,20 @@ fn a_slower_decision_shows_in_every_format() {
 fn times_alone_leave_the_exit_status() {
     let shell = render_then_change(ROLLBACK);
     shell.run("diff b.yaml --against out").exits(0).lacks("recovery times");
-    shell.run(DIFF).exits(0).prints("no difference").prints("bad deployment: ").prints("1 change in recovery times");
-    shell.run(&format!("{DIFF} --format markdown")).exits(0).prints("| bad deployment |");
-    shell.run(&format!("{DIFF} --only kubernetes")).exits(0).lacks("recovery times");
+    shell
+        .run(DIFF)
+        .exits(0)
+        .prints("no difference")
+        .prints("bad deployment: ")
+        .prints("1 change in recovery times");
+    shell
+        .run(&format!("{DIFF} --format markdown"))
+        .exits(0)
+        .prints("| bad deployment |");
+    shell
+        .run(&format!("{DIFF} --only kubernetes"))
+        .exits(0)
+        .lacks("recovery times");
 }
 
 #[test]
@@ -60,7 +78,10 @@ fn a_tighter_target_turns_verdicts_which_come_first_and_fit_the_comment() {
     let report = diff_json(&shell);
     let first = &report["recovery_times"][0];
     assert_eq!(first["before"]["seconds"], first["after"]["seconds"]);
-    assert_eq!([&first["before"]["verdict"], &first["after"]["verdict"]], ["holds", "fails"]);
+    assert_eq!(
+        [&first["before"]["verdict"], &first["after"]["verdict"]],
+        ["holds", "fails"]
+    );
     let comment = shell
         .run(&format!("{DIFF} --format markdown --limit 2000"))
         .prints("30 min → 20 min")
@@ -75,7 +96,10 @@ fn a_tree_without_readable_times_gets_a_note() {
     shell.run(DIFF).exits(0).prints("recovery times are not compared");
     let lock = shell.read("out/hagen.lock.json");
     let mut lock: Value = serde_json::from_str(&lock).unwrap();
-    lock["files"].as_array_mut().unwrap().retain(|file| file["path"] != "recovery-times.json");
+    lock["files"]
+        .as_array_mut()
+        .unwrap()
+        .retain(|file| file["path"] != "recovery-times.json");
     shell.write("out/hagen.lock.json", &lock.to_string());
     std::fs::remove_file(shell.path().join(FILE)).unwrap();
     shell.run(DIFF).exits(0).prints("recovery times are not compared");
@@ -85,7 +109,10 @@ fn a_tree_without_readable_times_gets_a_note() {
 fn more_services_of_a_kind_leave_the_file_alone() {
     let [one, many] = [1, 20].map(|count| {
         let service = |n| format!("  s{n}: {{image: 'r.example.com/s:1.0.0@sha256:{n:064}', port: 8080}}\n");
-        let shell = Shell::with_overlay(BASE, &format!("services:\n{}", (0..count).map(service).collect::<String>()));
+        let shell = Shell::with_overlay(
+            BASE,
+            &format!("services:\n{}", (0..count).map(service).collect::<String>()),
+        );
         shell.run("render b.yaml o.yaml -o out --only docs").exits(0);
         shell.read(FILE)
     });

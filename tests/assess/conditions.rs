@@ -15,10 +15,20 @@ fn rollback_outage(shell: &Shell) -> Value {
 #[test]
 fn only_the_flag_lets_a_condition_pass() {
     let shell = Shell::with_overlay(STARTER, UNNOTICED);
-    shell.run("assess b.yaml o.yaml").exits(1).prints("holds if people notice within").prints("--accept-conditions");
+    shell
+        .run("assess b.yaml o.yaml")
+        .exits(1)
+        .prints("holds if people notice within")
+        .prints("--accept-conditions");
     assert_eq!(standing(&assess_json(&shell, ""), "bad-deployment"), "holds-if");
-    shell.run("assess b.yaml o.yaml --accept-conditions").exits(0).prints("holds if people notice within");
-    assert_eq!(standing(&assess_json(&shell, "--accept-conditions"), "bad-deployment"), "holds");
+    shell
+        .run("assess b.yaml o.yaml --accept-conditions")
+        .exits(0)
+        .prints("holds if people notice within");
+    assert_eq!(
+        standing(&assess_json(&shell, "--accept-conditions"), "bad-deployment"),
+        "holds"
+    );
 }
 
 #[test]
@@ -28,16 +38,23 @@ fn the_stated_time_is_just_enough() {
     let under = condition["under"].as_u64().unwrap();
     for (seconds, verdict) in [(under, "holds"), (under + 1, "fails")] {
         let overlay = UNNOTICED.replace("notice: null", &format!("notice: {{worst: {seconds}s}}"));
-        assert_eq!(rollback_outage(&Shell::with_overlay(STARTER, &overlay))["verdict"], verdict);
+        assert_eq!(
+            rollback_outage(&Shell::with_overlay(STARTER, &overlay))["verdict"],
+            verdict
+        );
     }
 }
 
 #[test]
 fn people_get_at_least_five_minutes() {
-    let known = rollback_outage(&Shell::with_overlay(STARTER, UNNOTICED))["worst"].as_u64().unwrap();
+    let known = rollback_outage(&Shell::with_overlay(STARTER, UNNOTICED))["worst"]
+        .as_u64()
+        .unwrap();
     for (left, conditions) in [(300, 1), (299, 0)] {
-        let outage =
-            rollback_outage(&Shell::with_overlay(STARTER, &UNNOTICED.replace("2h", &format!("{}s", known + left))));
+        let outage = rollback_outage(&Shell::with_overlay(
+            STARTER,
+            &UNNOTICED.replace("2h", &format!("{}s", known + left)),
+        ));
         assert_eq!(outage["verdict"], "unknown");
         assert_eq!(list(&outage["conditions"]).len(), conditions);
     }
@@ -56,6 +73,10 @@ fn structure_repairs_and_a_zero_rpo_are_no_conditions() {
         ("members: 1, volume: zone".to_owned(), "fails"),
     ] {
         let shell = Shell::with_overlay(STARTER, &format!("{UNNOTICED}\nstores: {{orders: {{{fields}}}}}"));
-        assert_eq!(standing(&assess_json(&shell, "--explain zone-loss"), "zone-loss"), expected, "{fields}");
+        assert_eq!(
+            standing(&assess_json(&shell, "--explain zone-loss"), "zone-loss"),
+            expected,
+            "{fields}"
+        );
     }
 }

@@ -8,8 +8,13 @@ const GATEWAY: &str = "services.l09-gateway";
 
 /// One row of the large blueprint with an overlay.
 fn derive_row(overlay: &str, scenario: &str, item: &str) -> Value {
-    row(&assess_json(&Shell::with_overlay(LARGE, overlay), &format!("--explain {scenario}")), scenario, "rows", item)
-        .clone()
+    row(
+        &assess_json(&Shell::with_overlay(LARGE, overlay), &format!("--explain {scenario}")),
+        scenario,
+        "rows",
+        item,
+    )
+    .clone()
 }
 
 fn assert_terms(figure: &Value, terms: &[(&str, f64, f64)]) {
@@ -23,9 +28,17 @@ fn a_lost_primary_is_lease_race_promotion_and_router() {
     let row = derive_row("", "postgres-host", DATABASE);
     assert_terms(
         &row["outage"],
-        &[("lease", 15., 20.), ("election", 0., 2.), ("promote", 0.1, 2.), ("router", 1., 5.)],
+        &[
+            ("lease", 15., 20.),
+            ("election", 0., 2.),
+            ("promote", 0.1, 2.),
+            ("router", 1., 5.),
+        ],
     );
-    assert_eq!((best_and_worst(&row["outage"]), best_and_worst(&row["loss"])), ((16.1, 29.), (0., 0.)));
+    assert_eq!(
+        (best_and_worst(&row["outage"]), best_and_worst(&row["loss"])),
+        ((16.1, 29.), (0., 0.))
+    );
     let slow = "postgres: {main: {failover: {ttl: 30s, loopWait: 10s, retryTimeout: 10s}}}";
     let outage = &derive_row(slow, "network-partition", DATABASE)["outage"];
     assert_terms(outage, &[("lease", 20., 30.), ("demote", 0., 20.)]);
@@ -37,7 +50,12 @@ fn a_zone_takes_as_long_as_its_slowest_part() {
     let outage = &derive_row("", "zone-loss", GATEWAY)["outage"];
     assert_terms(
         outage,
-        &[("node-detection", 0., 55.), ("lease", 15., 20.), ("node-timeout", 5., 10.3), ("balancer-check", 10., 25.)],
+        &[
+            ("node-detection", 0., 55.),
+            ("lease", 15., 20.),
+            ("node-timeout", 5., 10.3),
+            ("balancer-check", 10., 25.),
+        ],
     );
     assert_eq!(best_and_worst(outage), (16.1, 55.));
     assert_eq!(
@@ -54,8 +72,14 @@ fn the_loss_of_redis_has_a_bound_only_where_something_sets_one() {
     assert_eq!(row["loss"]["bound"], "unbounded");
     let bounded =
         "redis: {sessions: {minReplicasToWrite: 1, replicasPerShard: 2}}\nassessment: {constants: {redis-lag: null}}";
-    assert_eq!(best_and_worst(&derive_row(bounded, "zone-loss", REDIS)["loss"]), (0., 10.));
-    assert_eq!(best_and_worst(&derive_row("", "network-partition", REDIS)["loss"]), (0., 5.));
+    assert_eq!(
+        best_and_worst(&derive_row(bounded, "zone-loss", REDIS)["loss"]),
+        (0., 10.)
+    );
+    assert_eq!(
+        best_and_worst(&derive_row("", "network-partition", REDIS)["loss"]),
+        (0., 5.)
+    );
 }
 
 #[test]
@@ -69,7 +93,10 @@ assessment:
     .to_owned();
     overlay += &format!("    page-delivery: {{best: 20s, worst: 50s, {MEASURED}}}\n");
     for id in "see.lost gitops.hold fence.try pg.replay pg.far pg.promote pg.clients svc.size edge.answers".split(' ') {
-        overlay += &format!("    step/{id}: {{worst: {}s, {MEASURED}}}\n", if id == "pg.promote" { 60 } else { 0 });
+        overlay += &format!(
+            "    step/{id}: {{worst: {}s, {MEASURED}}}\n",
+            if id == "pg.promote" { 60 } else { 0 }
+        );
     }
     let outage = &derive_row(&overlay, "region-loss", GATEWAY)["outage"];
     assert_eq!(step(outage, "respond")["start"], 180);
@@ -84,10 +111,19 @@ assessment:
         ],
     );
     assert_eq!(step(outage, "dns-ttl")["role"], "beside");
-    assert_eq!((best_and_worst(outage), list(&outage["guesses"]).len()), ((570., 660.), 0));
-    assert_eq!(derive_row(&overlay, "region-loss", DATABASE)["loss"]["condition"]["lagUnder"], 300);
+    assert_eq!(
+        (best_and_worst(outage), list(&outage["guesses"]).len()),
+        ((570., 660.), 0)
+    );
+    assert_eq!(
+        derive_row(&overlay, "region-loss", DATABASE)["loss"]["condition"]["lagUnder"],
+        300
+    );
     let unwatched = "monitoring: {alerts: {CrossRegionReplicationLag: {enabled: false}}}";
-    assert_eq!(derive_row(unwatched, "region-loss", DATABASE)["loss"]["verdict"], "unknown");
+    assert_eq!(
+        derive_row(unwatched, "region-loss", DATABASE)["loss"]["verdict"],
+        "unknown"
+    );
 }
 
 #[test]
@@ -98,7 +134,10 @@ fn a_restore_from_a_daily_backup_is_mostly_replay() {
         "data-corruption",
         DATABASE,
     );
-    assert_terms(&row["outage"], &[("copy", 500., 500.), ("replay", 0., 1440.), ("decide", 600., 600.)]);
+    assert_terms(
+        &row["outage"],
+        &[("copy", 500., 500.), ("replay", 0., 1440.), ("decide", 600., 600.)],
+    );
     assert_terms(&row["loss"], &[("archive", 0., 60.), ("wal-upload", 0., 10.)]);
     let outage = &derive_row("postgres: {main: {data: {size: null}}}", "data-corruption", DATABASE)["outage"];
     assert_eq!(outage["verdict"], "unknown");
@@ -111,12 +150,21 @@ fn pods_leave_by_their_probes_and_return_after_their_toleration() {
     let own = |text: &str| format!("services: {{l01-data-layer: {{{text}}}}}");
     let probes = own("probes: {readiness: {timeout: 1s}, liveness: {timeout: 1s}}, shutdown: {grace: 30s}");
     let outage = &derive_row(&probes, "process-hang", item)["outage"];
-    assert_terms(outage, &[("readiness", 10., 16.), ("liveness", 20., 31.), ("grace", 0., 30.)]);
+    assert_terms(
+        outage,
+        &[("readiness", 10., 16.), ("liveness", 20., 31.), ("grace", 0., 30.)],
+    );
     assert_eq!(best_and_worst(outage), (10., 16.));
     let outage = &derive_row(&own("toleration: 300s"), "node-loss", item)["outage"];
-    assert_eq!((best_and_worst(outage).1, &step(outage, "start")["start"]), (55., &355.into()));
+    assert_eq!(
+        (best_and_worst(outage).1, &step(outage, "start")["start"]),
+        (55., &355.into())
+    );
     let alone = own("toleration: 300s, replicas: {min: 1}");
-    assert_eq!(best_and_worst(&derive_row(&alone, "node-loss", GATEWAY)["outage"]).1, 385.);
+    assert_eq!(
+        best_and_worst(&derive_row(&alone, "node-loss", GATEWAY)["outage"]).1,
+        385.
+    );
 }
 
 #[test]
@@ -128,10 +176,19 @@ fn a_dependency_costs_a_timeout_with_a_fallback_and_has_no_bound_without() {
         )
     };
     let row = derive_row(&need(""), "dependency-loss", GATEWAY);
-    assert_eq!((best_and_worst(&row["outage"]), &row["degraded"]), ((0., 30.), &true.into()));
+    assert_eq!(
+        (best_and_worst(&row["outage"]), &row["degraded"]),
+        ((0., 30.), &true.into())
+    );
     let unbounded = need("timeout: null, perTry: null, retries: null");
-    assert_eq!(derive_row(&unbounded, "dependency-loss", GATEWAY)["outage"]["verdict"], "unknown");
-    assert_eq!(derive_row(&need("fallback: null"), "dependency-loss", GATEWAY)["outage"]["bound"], "unbounded");
+    assert_eq!(
+        derive_row(&unbounded, "dependency-loss", GATEWAY)["outage"]["verdict"],
+        "unknown"
+    );
+    assert_eq!(
+        derive_row(&need("fallback: null"), "dependency-loss", GATEWAY)["outage"]["bound"],
+        "unbounded"
+    );
 }
 
 #[test]
@@ -141,7 +198,11 @@ fn a_quorum_survives_one_of_three_zones_and_neither_two_nor_one_of_two() {
         assert_eq!(row(&all, "zone-loss", "second", item)["outage"]["bound"], "unbounded");
     }
     // A lost account leaves nothing that could fail next.
-    assert!(list(&all["scenarios"]).iter().all(|it| list(&it["second"]).is_empty() == (it["id"] == "account-loss")));
+    assert!(
+        list(&all["scenarios"])
+            .iter()
+            .all(|it| list(&it["second"]).is_empty() == (it["id"] == "account-loss"))
+    );
     let two = "regions: {us-east-1: {zones: [us-east-1a, us-east-1b]}}";
     assert!(
         step(&derive_row(two, "zone-loss", DATABASE)["outage"], "repair")["what"]
@@ -170,10 +231,19 @@ assessment: {{serviceLevels: {{dns: {{share: 100%, {MEASURED}}}}}}}
     let all = assess_json(&Shell::with_overlay(&base, ""), "");
     let restore = row(&all, "data-corruption", "rows", DATABASE);
     // People use up the whole target, whatever the unknown restore takes.
-    assert_eq!([&restore["outage"]["bound"], &restore["outage"]["verdict"]], ["unknown", "fails"]);
+    assert_eq!(
+        [&restore["outage"]["bound"], &restore["outage"]["verdict"]],
+        ["unknown", "fails"]
+    );
     assert_eq!(best_and_worst(&restore["loss"]), (0., 120.));
-    assert_eq!(row(&all, "bad-deployment", "rows", "services.relay")["outage"]["verdict"], "fails");
-    assert_eq!(best_and_worst(&row(&all, "postgres-host", "rows", "postgres.other")["outage"]), (60., 120.));
+    assert_eq!(
+        row(&all, "bad-deployment", "rows", "services.relay")["outage"]["verdict"],
+        "fails"
+    );
+    assert_eq!(
+        best_and_worst(&row(&all, "postgres-host", "rows", "postgres.other")["outage"]),
+        (60., 120.)
+    );
     assert!(row(&all, "redis-primary", "rows", "redis.hub")["loss"].is_null());
     let relay = list(&all["availability"]).last().unwrap();
     assert_eq!(format!("{:.2}", relay["levels"]["percent"].as_f64().unwrap()), "99.84");
@@ -186,12 +256,36 @@ fn what_a_real_failure_would_break_does_not_hold() {
          assessment: {{constants: {{crash-recovery: {{worst: 5s, {MEASURED}}}}}}}"
     );
     for (overlay, scenario, message) in [
-        ("services: {l09-gateway: {start: 30m}}", "region-loss", "`services.l09-gateway.start`: 30m"),
-        ("services: {l09-gateway: {load: {base: 1000/s, perPod: 10/s}}}", "node-loss", "even all pods cannot carry"),
-        ("postgres: {main: {members: 5}}", "zone-loss", "the standbys may lack the latest writes"),
-        ("regions: {eu-west-1: {zones: [eu-west-1a, eu-west-1b]}}", "zone-loss", "one zone of eu-west-1 is lost"),
-        ("regions: {us-east-1: {nodes: {count: 1, cpu: 90, memory: 900Gi}}}", "node-loss", "no member is left"),
-        ("regions: {us-east-1: {nodes: {cpu: 100m}}}", "node-loss", "new pods do not fit"),
+        (
+            "services: {l09-gateway: {start: 30m}}",
+            "region-loss",
+            "`services.l09-gateway.start`: 30m",
+        ),
+        (
+            "services: {l09-gateway: {load: {base: 1000/s, perPod: 10/s}}}",
+            "node-loss",
+            "even all pods cannot carry",
+        ),
+        (
+            "postgres: {main: {members: 5}}",
+            "zone-loss",
+            "the standbys may lack the latest writes",
+        ),
+        (
+            "regions: {eu-west-1: {zones: [eu-west-1a, eu-west-1b]}}",
+            "zone-loss",
+            "one zone of eu-west-1 is lost",
+        ),
+        (
+            "regions: {us-east-1: {nodes: {count: 1, cpu: 90, memory: 900Gi}}}",
+            "node-loss",
+            "no member is left",
+        ),
+        (
+            "regions: {us-east-1: {nodes: {cpu: 100m}}}",
+            "node-loss",
+            "new pods do not fit",
+        ),
         (&unflushed, "postgres-process", "commits are not on disk yet"),
     ] {
         Shell::with_overlay(LARGE, overlay)

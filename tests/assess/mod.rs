@@ -60,18 +60,28 @@ fn best_and_worst(time: &Value) -> (f64, f64) {
 }
 
 fn step<'a>(figure: &'a Value, id: &str) -> &'a Value {
-    list(&figure["steps"]).iter().find(|step| step["id"] == id).unwrap_or_else(|| panic!("no {id} in {figure:#}"))
+    list(&figure["steps"])
+        .iter()
+        .find(|step| step["id"] == id)
+        .unwrap_or_else(|| panic!("no {id} in {figure:#}"))
 }
 
 /// The worst verdict of a scenario. An unknown one with conditions is `holds-if`.
 #[track_caller]
 fn standing<'a>(assessment: &'a Value, id: &str) -> &'a str {
     const ORDER: [&str; 5] = ["no-target", "holds", "holds-if", "unknown", "fails"];
-    let scenario = list(&assessment["scenarios"]).iter().find(|scenario| scenario["id"] == id).expect(id);
-    let figures = list(&scenario["rows"]).iter().flat_map(|row| [&row["outage"], &row["loss"]]);
+    let scenario = list(&assessment["scenarios"])
+        .iter()
+        .find(|scenario| scenario["id"] == id)
+        .expect(id);
+    let figures = list(&scenario["rows"])
+        .iter()
+        .flat_map(|row| [&row["outage"], &row["loss"]]);
     let words = figures.filter_map(|figure| match figure["verdict"].as_str()? {
         "unknown" if !list(&figure["conditions"]).is_empty() => Some("holds-if"),
         verdict => Some(verdict),
     });
-    words.max_by_key(|word| ORDER.iter().position(|known| known == word)).unwrap()
+    words
+        .max_by_key(|word| ORDER.iter().position(|known| known == word))
+        .unwrap()
 }

@@ -60,8 +60,14 @@ fn the_page_never_overwrites_an_input() {
 #[test]
 fn a_run_that_cannot_work_leaves_no_page() {
     let shell = Shell::new();
-    shell.run("assess good.yaml --html missing/p.html").exits(2).prints("missing/p.html");
-    shell.run("assess good.yaml --html -").exits(2).prints("standard output");
+    shell
+        .run("assess good.yaml --html missing/p.html")
+        .exits(2)
+        .prints("missing/p.html");
+    shell
+        .run("assess good.yaml --html -")
+        .exits(2)
+        .prints("standard output");
     shell.run("assess --constants --html p.html").exits(2);
     shell.run("assess bad.yaml --html p.html").prints("rto");
     assert!(!shell.exists("p.html") && !shell.exists("-"));
@@ -74,13 +80,19 @@ fn the_page_has_every_figure_of_the_json() {
     let page = page_data(&shell)["assessment"].take();
     let shared = |index: &Value| &page["shared"][index.as_u64().unwrap() as usize];
     let rows = |of: &Value| -> Vec<Value> {
-        list(&of["scenarios"]).iter().flat_map(|one| [list(&one["rows"]), list(&one["second"])].concat()).collect()
+        list(&of["scenarios"])
+            .iter()
+            .flat_map(|one| [list(&one["rows"]), list(&one["second"])].concat())
+            .collect()
     };
     assert_eq!(rows(&all).len(), rows(&page).len());
     for (row, drawn) in rows(&all).iter().zip(rows(&page)) {
         assert_eq!(&row["items"], shared(&drawn["items"]));
         for (figure, drawn) in ["outage", "loss"].map(|name| (&row[name], &drawn[name])) {
-            assert_eq!((&figure["worst"], &figure["verdict"]), (&drawn["time"]["worst"], &drawn["verdict"]));
+            assert_eq!(
+                (&figure["worst"], &figure["verdict"]),
+                (&drawn["time"]["worst"], &drawn["verdict"])
+            );
             let sources = list(&drawn["steps"]).iter().map(|index| &shared(index)["source"]);
             assert!(sources.eq(list(&figure["steps"]).iter().map(|step| &step["source"])));
         }
@@ -113,7 +125,9 @@ fn a_text_cannot_end_its_element() {
     let text = "</script><!--<img src=x>&amp;";
     let own = format!("{{worst: 4m, basis: guess, date: '2026-11-30', source: '{text}'}}");
     let shell = Shell::with_overlay(LARGE, &format!("assessment: {{constants: {{rollback: {own}}}}}"));
-    shell.run("assess b.yaml o.yaml --explain bad-deployment --html p.html").prints(text);
+    shell
+        .run("assess b.yaml o.yaml --explain bad-deployment --html p.html")
+        .prints(text);
     let page = shell.read("p.html");
     assert!(!page.contains("<img") && !page.contains("<!--"));
     assert!(page_data(&shell).to_string().contains(text));

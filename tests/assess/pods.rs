@@ -37,7 +37,11 @@ fn outage<'a>(all: &'a Value, scenario: &str) -> &'a Value {
 
 /// The verdicts on the `outage` or the `loss` for a lost node, zone and region.
 fn verdicts(all: &Value, figure: &str) -> String {
-    let verdict = |scenario| row(all, scenario, "rows", "services.app")[figure]["verdict"].as_str().unwrap_or("none");
+    let verdict = |scenario| {
+        row(all, scenario, "rows", "services.app")[figure]["verdict"]
+            .as_str()
+            .unwrap_or("none")
+    };
     ["node-loss", "zone-loss", "region-loss"].map(verdict).join(" ")
 }
 
@@ -55,19 +59,32 @@ fn a_claim_survives_what_is_smaller_than_its_scope() {
         ("scope: zone, backup: {maxAge: 1h, region: away}", "holds holds holds"),
     ] {
         let all = assess(CLAIM, &format!("claims: {{files: {{{claim}}}}}\n{restore}"));
-        assert_eq!([verdicts(&all, "outage"), verdicts(&all, "loss")], [expected; 2], "{claim}");
+        assert_eq!(
+            [verdicts(&all, "outage"), verdicts(&all, "loss")],
+            [expected; 2],
+            "{claim}"
+        );
         let damaged = &row(&all, "data-corruption", "rows", "services.app")["loss"];
         assert_eq!(damaged["verdict"] == "holds", claim.contains("backup"), "{claim}");
     }
     let scratch = assess(CLAIM, "claims: {files: {scope: zone, scratch: true}}");
-    assert_eq!([verdicts(&scratch, "outage"), verdicts(&scratch, "loss")], ["holds holds holds", "none none none"]);
+    assert_eq!(
+        [verdicts(&scratch, "outage"), verdicts(&scratch, "loss")],
+        ["holds holds holds", "none none none"]
+    );
 }
 
 #[test]
 fn only_an_isolated_backup_of_a_claim_survives_the_account() {
     for (isolated, bound) in [(false, "unbounded"), (true, "known")] {
-        let all = assess(CLAIM, &format!("claims: {{files: {{backup: {{maxAge: 1h, isolated: {isolated}}}}}}}"));
-        assert_eq!(row(&all, "account-loss", "rows", "services.app")["loss"]["bound"], bound);
+        let all = assess(
+            CLAIM,
+            &format!("claims: {{files: {{backup: {{maxAge: 1h, isolated: {isolated}}}}}}}"),
+        );
+        assert_eq!(
+            row(&all, "account-loss", "rows", "services.app")["loss"]["bound"],
+            bound
+        );
     }
 }
 
@@ -79,7 +96,10 @@ fn all_pods_of_a_block_volume_wait_for_another_node_of_its_zone() {
     assert_eq!(step(outage(&all, "node-loss"), "volume-detach")["role"], "decides");
     assert_eq!(outage(&all, "bad-deployment")["verdict"], "unknown");
     let alone = assess(&app, &format!("{zonal}\nregions: {{home: {{nodes: {{count: 3}}}}}}"));
-    assert_eq!([verdicts(&alone, "outage"), verdicts(&alone, "loss")], ["fails fails fails", "holds fails fails"]);
+    assert_eq!(
+        [verdicts(&alone, "outage"), verdicts(&alone, "loss")],
+        ["fails fails fails", "holds fails fails"]
+    );
 }
 
 #[test]
@@ -99,14 +119,27 @@ fn the_pods_of_a_statefulset_return_with_their_volumes() {
 fn pods_return_only_to_the_nodes_that_they_select() {
     for (adopted, expected) in [
         ("pod: {nodeSelector: {kubernetes.io/os: linux}}", "holds holds holds"),
-        ("pod: {nodeSelector: {topology.kubernetes.io/zone: b}}", "holds fails fails"),
+        (
+            "pod: {nodeSelector: {topology.kubernetes.io/zone: b}}",
+            "holds fails fails",
+        ),
         ("pod: {nodeName: n1}", "fails fails fails"),
         ("pod: {nodeSelector: {pool: gpu}}", "unknown unknown unknown"),
-        ("pod: {nodeSelector: {pool: gpu}}, eligibleNodes: {c: 2}", "holds fails unknown"),
-        ("pod: {nodeSelector: {pool: gpu}}, eligibleNodes: {a: 1, c: 1, x: 1}", "holds holds holds"),
+        (
+            "pod: {nodeSelector: {pool: gpu}}, eligibleNodes: {c: 2}",
+            "holds fails unknown",
+        ),
+        (
+            "pod: {nodeSelector: {pool: gpu}}, eligibleNodes: {a: 1, c: 1, x: 1}",
+            "holds holds holds",
+        ),
         ("kind: DaemonSet", "holds holds holds"),
     ] {
-        assert_eq!(verdicts(&assess(&format!("adopted: {{{adopted}}}"), ""), "outage"), expected, "{adopted}");
+        assert_eq!(
+            verdicts(&assess(&format!("adopted: {{{adopted}}}"), ""), "outage"),
+            expected,
+            "{adopted}"
+        );
     }
     let job = "port: null, replicas: null, selector: null, schedule: '0 3 * * *', \
         adopted: {service: null, pod: {nodeName: n1, restartPolicy: Never}}";
@@ -127,7 +160,11 @@ fn hard_rules_keep_replacements_out_in_the_table_and_in_the_state() {
         ("nodeSelector: {topology.kubernetes.io/zone: a}".to_owned(), 0),
     ] {
         let app = format!("replicas: {{min: 3}}, load: {{base: 3/s, perPod: 1/s}}, adopted: {{pod: {{{pod}}}}}");
-        assert_eq!(outage(&assess(&app, ""), "zone-loss")["verdict"] == "holds", running == 3, "{pod}");
+        assert_eq!(
+            outage(&assess(&app, ""), "zone-loss")["verdict"] == "holds",
+            running == 3,
+            "{pod}"
+        );
         let state = assess_json(&shell(&app, ""), "--lose zone=a");
         let count = &state["state"]["regions"][0]["parts"][0]["running"];
         assert!(count["least"] == running && count["most"] == running, "{pod}: {count}");
@@ -138,8 +175,14 @@ fn hard_rules_keep_replacements_out_in_the_table_and_in_the_state() {
 fn the_adopted_toleration_decides_the_eviction() {
     let after = |toleration| assess(&format!("adopted: {{pod: {{tolerations: [{{{toleration}}}]}}}}"), "");
     let long = after("operator: Exists, effect: NoExecute, tolerationSeconds: 6000");
-    assert_eq!(best_and_worst(step(outage(&long, "node-loss"), "toleration")), (6000.0, 6000.0));
-    assert_eq!(step(outage(&after("operator: Exists"), "node-loss"), "intervention")["by"], "people");
+    assert_eq!(
+        best_and_worst(step(outage(&long, "node-loss"), "toleration")),
+        (6000.0, 6000.0)
+    );
+    assert_eq!(
+        step(outage(&after("operator: Exists"), "node-loss"), "intervention")["by"],
+        "people"
+    );
 }
 
 #[test]
@@ -154,11 +197,17 @@ fn the_survivor_needs_room_for_the_whole_load() {
     let load = ", load: {base: 9/s, perPod: 1/s}";
     for (load, cores, verdict) in [(load, 3, "holds"), (load, 2, "fails"), ("", 2, "unknown")] {
         let app = format!("replicas: {{min: 9}}, resources: {{requests: {{cpu: '1'}}}}{load}");
-        let all = assess(&app, &format!("regions: {{away: {{nodes: {{count: 3, cpu: '{cores}', memory: 8Gi}}}}}}"));
+        let all = assess(
+            &app,
+            &format!("regions: {{away: {{nodes: {{count: 3, cpu: '{cores}', memory: 8Gi}}}}}}"),
+        );
         let outage = outage(&all, "region-loss");
         assert_eq!(outage["verdict"], verdict, "{outage:#}");
         let mut needs = list(&outage["steps"]).iter().flat_map(|step| list(&step["needs"]));
-        assert_eq!(needs.any(|need| need["field"] == "regions.away.nodes.count"), verdict != "holds");
+        assert_eq!(
+            needs.any(|need| need["field"] == "regions.away.nodes.count"),
+            verdict != "holds"
+        );
     }
 }
 
@@ -182,12 +231,18 @@ fn import_reads_volumes_nodes_and_secrets() {
 #[test]
 fn a_managed_database_does_not_run_on_the_nodes() {
     let shop = include_str!("../../examples/shop/blueprint.yaml");
-    let assess =
-        |region: &str| assess_json(&Shell::with_overlay(shop, &format!("regions: {{eu-central-1: {region}}}")), "");
+    let assess = |region: &str| {
+        assess_json(
+            &Shell::with_overlay(shop, &format!("regions: {{eu-central-1: {region}}}")),
+            "",
+        )
+    };
     let all = assess("{nodes: {count: 1, cpu: 32, memory: 64Gi}}");
     assert_eq!(row(&all, "node-loss", "rows", "postgres.main")["loss"]["worst"], 0);
     let all = assess("{zones: [eu-central-1a]}");
     assert!(
-        row(&all, "zone-loss", "rows", "postgres.main").to_string().contains("a zone that the blueprint does not list")
+        row(&all, "zone-loss", "rows", "postgres.main")
+            .to_string()
+            .contains("a zone that the blueprint does not list")
     );
 }

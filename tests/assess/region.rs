@@ -14,14 +14,24 @@ const BANK_AT_HOME: &str = "external: {bank: {region: us-east-1}}";
 
 fn rows(shell: &Shell, lost: &str) -> Vec<Value> {
     let all = assess_json(shell, "");
-    let scenario = list(&all["scenarios"]).iter().find(|it| it["id"] == "region-loss").unwrap();
-    list(&scenario["rows"]).iter().filter(|row| row["of"] == lost).cloned().collect()
+    let scenario = list(&all["scenarios"])
+        .iter()
+        .find(|it| it["id"] == "region-loss")
+        .unwrap();
+    list(&scenario["rows"])
+        .iter()
+        .filter(|row| row["of"] == lost)
+        .cloned()
+        .collect()
 }
 
 fn outage(overlay: &str, lost: &str, service: &str) -> Value {
     let item = Value::from(format!("services.{service}"));
     let rows = rows(&Shell::with_overlay(BASE, overlay), lost);
-    rows.iter().find(|row| list(&row["items"]).contains(&item)).expect(service)["outage"].clone()
+    rows.iter()
+        .find(|row| list(&row["items"]).contains(&item))
+        .expect(service)["outage"]
+        .clone()
 }
 
 /// The step and the field of each need with this status.
@@ -29,7 +39,11 @@ fn needs(outage: &Value, status: &str) -> Vec<String> {
     let mut found = Vec::new();
     for step in list(&outage["steps"]) {
         for need in list(&step["needs"]).iter().filter(|need| need["status"] == status) {
-            found.push(format!("{} {}", step["id"].as_str().unwrap(), need["field"].as_str().unwrap()));
+            found.push(format!(
+                "{} {}",
+                step["id"].as_str().unwrap(),
+                need["field"].as_str().unwrap()
+            ));
         }
     }
     found
@@ -37,7 +51,10 @@ fn needs(outage: &Value, status: &str) -> Vec<String> {
 
 #[test]
 fn a_record_cannot_be_edited_without_us_east_1() {
-    assert_eq!(needs(&outage(SIMPLE, HOME, "web"), "lost"), ["dns.out dns.records.web.routing"]);
+    assert_eq!(
+        needs(&outage(SIMPLE, HOME, "web"), "lost"),
+        ["dns.out dns.records.web.routing"]
+    );
     let swapped = format!("{SIMPLE}\nregions: {{us-east-1: {{role: secondary}}, eu-west-1: {{role: primary}}}}");
     for lost in [HOME, "eu-west-1"] {
         assert_eq!(outage(&swapped, lost, "web")["verdict"], "holds");
@@ -50,7 +67,10 @@ fn a_record_cannot_be_edited_without_us_east_1() {
 fn a_record_needs_a_load_balancer_in_the_survivor() {
     let regions = "regions: {us-east-1: {role: secondary, loadBalancer: null}, eu-west-1: {role: primary}}";
     let outage = outage(&format!("{SIMPLE}\n{regions}"), "eu-west-1", "web");
-    assert_eq!(needs(&outage, "unknown"), ["edge.answers regions.us-east-1.loadBalancer"]);
+    assert_eq!(
+        needs(&outage, "unknown"),
+        ["edge.answers regions.us-east-1.loadBalancer"]
+    );
 }
 
 #[test]
@@ -63,10 +83,17 @@ fn a_lost_external_service_stops_only_its_callers() {
         ("region: us-east-1, critical: false", "holds"),
         ("region: eu-west-1", "holds"),
     ] {
-        assert_eq!(outage(&format!("external: {{bank: {{{bank}}}}}"), HOME, "billing")["verdict"], verdict, "{bank}");
+        assert_eq!(
+            outage(&format!("external: {{bank: {{{bank}}}}}"), HOME, "billing")["verdict"],
+            verdict,
+            "{bank}"
+        );
     }
     assert_eq!(outage(BANK_AT_HOME, HOME, "web")["verdict"], "holds");
-    assert_eq!(outage("external: {bank: {region: eu-west-1}}", "eu-west-1", "billing")["verdict"], "fails");
+    assert_eq!(
+        outage("external: {bank: {region: eu-west-1}}", "eu-west-1", "billing")["verdict"],
+        "fails"
+    );
     assert!(needs(&outage("", HOME, "ledger"), "assumed").contains(&"take-over external.bank.region".to_owned()));
 }
 
@@ -83,7 +110,10 @@ services: {{ledger: {{needs: {{external.bank: {{fallback: external.spare}}, exte
 
 #[test]
 fn an_address_in_a_variable_is_not_judged() {
-    for (value, verdict) in [("https://sqs.us-east-1.amazonaws.com/1/q", "unknown"), ("us-east-1", "holds")] {
+    for (value, verdict) in [
+        ("https://sqs.us-east-1.amazonaws.com/1/q", "unknown"),
+        ("us-east-1", "holds"),
+    ] {
         let overlay = format!("services: {{ledger: {{env: {{PLACE: '{value}'}}}}}}");
         assert_eq!(outage(&overlay, HOME, "billing")["verdict"], verdict, "{value}");
     }
@@ -97,13 +127,23 @@ fn a_store_address_that_a_service_sets_does_not_follow_the_primary() {
              objectives: {{rto: 2h}}\n\
              operations: {{decision: {{regionFailover: 5m}}, recovery: {{steps: [{steps}]}}}}"
         );
-        let rows = rows(&Shell::with_overlay(include_str!("../../blueprints/minimal.yaml"), &overlay), "home");
-        rows.iter().find(|row| list(&row["items"]).contains(&"services.api".into())).unwrap()["outage"]["verdict"]
+        let rows = rows(
+            &Shell::with_overlay(include_str!("../../blueprints/minimal.yaml"), &overlay),
+            "home",
+        );
+        rows.iter()
+            .find(|row| list(&row["items"]).contains(&"services.api".into()))
+            .unwrap()["outage"]["verdict"]
             .clone()
     };
-    for host in
-        ["db1.example.com", "pg.home.example.com", "10.0.0.7", "'fd00::7'", "$(DB).example.com", "a.b.svc.example.com"]
-    {
+    for host in [
+        "db1.example.com",
+        "pg.home.example.com",
+        "10.0.0.7",
+        "'fd00::7'",
+        "$(DB).example.com",
+        "a.b.svc.example.com",
+    ] {
         assert_eq!(verdict(&format!("env: {{MAIN_HOST: {host}}}"), ""), "unknown", "{host}");
     }
     for setting in [
@@ -122,7 +162,10 @@ fn a_store_address_that_a_service_sets_does_not_follow_the_primary() {
 fn a_broker_needs_an_address_outside_the_lost_region() {
     let overlay = "services: {ledger: {needs: {brokers.bus: {timeout: 1s}}}}
 brokers: {bus: {kind: kafka, endpoints: {us-east-1: 'a.us-east-1.x.org:9092', eu-west-1: 'b.us-east-1.x.org:9092'}}}";
-    assert_eq!(needs(&outage(overlay, HOME, "ledger"), "lost"), ["take-over brokers.bus.endpoints.eu-west-1"]);
+    assert_eq!(
+        needs(&outage(overlay, HOME, "ledger"), "lost"),
+        ["take-over brokers.bus.endpoints.eu-west-1"]
+    );
 }
 
 #[test]
@@ -135,7 +178,11 @@ fn a_lost_source_stops_the_steps_that_use_it() {
     for (strategy, source, verdict) in [
         (COLD, "holds: configuration, region: us-east-1", "fails"),
         (COLD, "holds: configuration", "unknown"),
-        (COLD, "holds: configuration, region: us-east-1, replicateTo: [eu-west-1]", "holds"),
+        (
+            COLD,
+            "holds: configuration, region: us-east-1, replicateTo: [eu-west-1]",
+            "holds",
+        ),
         (COLD, "holds: terraform-state, region: us-east-1", "holds"),
         ("", "holds: configuration, region: us-east-1", "holds"),
     ] {
@@ -149,16 +196,32 @@ fn plans_and_runbooks_print_the_assessment() {
     for (overlay, lost) in [("", HOME), (COLD, HOME), (COLD, "eu-west-1"), (BANK_AT_HOME, HOME)] {
         let shell = Shell::with_overlay(BASE, overlay).render();
         let rows = rows(&shell, lost);
-        let figure = match rows.iter().map(|row| row["outage"]["worst"].as_f64().unwrap().ceil() as u64).max() {
+        let figure = match rows
+            .iter()
+            .map(|row| row["outage"]["worst"].as_f64().unwrap().ceil() as u64)
+            .max()
+        {
             _ if rows.iter().any(|row| row["outage"]["bound"] == "unbounded") => "unbounded".to_owned(),
             Some(0) | None => "none".to_owned(),
             Some(seconds) => format!("{:#}", Duration::from_secs(seconds)),
         };
-        let need = if overlay == BANK_AT_HOME { "external.bank is in us-east-1" } else { "external.bank answers" };
-        let result = shell.run(&format!("recover plan b.yaml o.yaml --lost {lost} -o dr")).exits(0);
+        let need = if overlay == BANK_AT_HOME {
+            "external.bank is in us-east-1"
+        } else {
+            "external.bank answers"
+        };
+        let result = shell
+            .run(&format!("recover plan b.yaml o.yaml --lost {lost} -o dr"))
+            .exits(0);
         result.prints(&format!("expected outage: {figure}")).prints(need);
-        for page in [shell.read("dr/README.md"), shell.read(&format!("out/runbooks/region-{lost}.md"))] {
-            assert!(page.contains(&format!("Expected outage: {figure}.")) && page.contains(need), "{page}");
+        for page in [
+            shell.read("dr/README.md"),
+            shell.read(&format!("out/runbooks/region-{lost}.md")),
+        ] {
+            assert!(
+                page.contains(&format!("Expected outage: {figure}.")) && page.contains(need),
+                "{page}"
+            );
         }
         assert!(shell.read("dr/plan.json").contains(need));
     }
@@ -167,7 +230,11 @@ fn plans_and_runbooks_print_the_assessment() {
 #[test]
 fn a_cold_region_waits_for_a_late_probe() {
     assert_eq!(outage(COLD, HOME, "ledger")["verdict"], "holds");
-    for probe in ["readiness: {initialDelay: 3h}", "startup: {initialDelay: 3h}", "readiness: {period: 1h}"] {
+    for probe in [
+        "readiness: {initialDelay: 3h}",
+        "startup: {initialDelay: 3h}",
+        "readiness: {period: 1h}",
+    ] {
         let overlay = format!("{COLD}\nservices: {{ledger: {{probes: {{{probe}}}}}}}");
         assert_eq!(outage(&overlay, HOME, "ledger")["verdict"], "fails", "{probe}");
     }
@@ -182,7 +249,10 @@ fn an_address_in_the_lost_region_counts_wherever_a_container_gets_it() {
         ("env: {DB: '/cloudsql/mill:us-east-1:db'}", "unknown"),
         ("args: [--aws.region=us-east-1]", "holds"),
         ("files: {/etc/a.conf: db=x.us-east-1.rds.amazonaws.com}", "unknown"),
-        ("selector: {app: x}, adopted: {container: {env: [{name: DB, value: x.us-east-1.example.com}]}}", "unknown"),
+        (
+            "selector: {app: x}, adopted: {container: {env: [{name: DB, value: x.us-east-1.example.com}]}}",
+            "unknown",
+        ),
     ] {
         let overlay = format!("platform: {{sharedNamespace: true}}\nservices: {{billing: {{{setting}}}}}");
         assert_eq!(outage(&overlay, HOME, "billing")["verdict"], verdict, "{setting}");

@@ -7,11 +7,18 @@ use super::*;
 /// Assesses with one more overlay, which sets a field.
 fn assess_with(shell: &Shell, field: &str, value: &str, scenario: &str) -> Value {
     let path: Path = field.parse().unwrap();
-    let nested = path.steps().iter().rev().fold(value.to_owned(), |inner, step| match step {
-        Step::Key(key) => format!("{{{key:?}: {inner}}}"),
-        Step::Index(_) => panic!("{field}"),
-    });
-    shell.write("m.yaml", &format!("{{apiVersion: hagen.dev/v1, kind: Overlay, {}", &nested[1..]));
+    let nested = path
+        .steps()
+        .iter()
+        .rev()
+        .fold(value.to_owned(), |inner, step| match step {
+            Step::Key(key) => format!("{{{key:?}: {inner}}}"),
+            Step::Index(_) => panic!("{field}"),
+        });
+    shell.write(
+        "m.yaml",
+        &format!("{{apiVersion: hagen.dev/v1, kind: Overlay, {}", &nested[1..]),
+    );
     assess_json(shell, &format!("m.yaml --explain {scenario}"))
 }
 
@@ -85,10 +92,16 @@ fn each_remediation_makes_its_target_hold() {
 #[test]
 fn a_range_ends_where_the_target_does() {
     let shell = Shell::with_overlay(LARGE, "postgres: {main: {objectives: {rto: 60s}}}");
-    shell.run("assess b.yaml o.yaml --solve postgres-host").exits(0).prints("≤ 51s");
+    shell
+        .run("assess b.yaml o.yaml --solve postgres-host")
+        .exits(0)
+        .prints("≤ 51s");
     for (ttl, verdict) in [("51s", "holds"), ("52s", "fails")] {
         let all = assess_with(&shell, "postgres.main.failover.ttl", ttl, "postgres-host");
-        assert_eq!(row(&all, "postgres-host", "rows", "postgres.main")["outage"]["verdict"], verdict);
+        assert_eq!(
+            row(&all, "postgres-host", "rows", "postgres.main")["outage"]["verdict"],
+            verdict
+        );
     }
 }
 

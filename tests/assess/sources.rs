@@ -11,7 +11,11 @@ fn walk<'a>(value: &'a Value, visit: &mut impl FnMut(&'a Value)) {
     if value.is_object() {
         visit(value);
     }
-    let inner = value.as_object().into_iter().flat_map(|object| object.values()).chain(list(value));
+    let inner = value
+        .as_object()
+        .into_iter()
+        .flat_map(|object| object.values())
+        .chain(list(value));
     inner.for_each(|inner| walk(inner, visit));
 }
 
@@ -27,7 +31,11 @@ fn every_figure_of_the_shipped_blueprints_has_a_source_and_no_target_is_unknown(
     let schema = jsonschema::validator_for(&schema).unwrap();
     let mut ids = BTreeSet::new();
     let id = regex_lite::Regex::new("[FXR]-[A-Z0-9]{2}-[0-9]+").unwrap();
-    let runs: Vec<_> = shipped().into_iter().map(|text| (text, "")).chain([(LARGE.to_owned(), "-e staging")]).collect();
+    let runs: Vec<_> = shipped()
+        .into_iter()
+        .map(|text| (text, ""))
+        .chain([(LARGE.to_owned(), "-e staging")])
+        .collect();
     assert!(runs.len() > 10);
     for (text, flags) in runs {
         let all = assess_json(&Shell::with_overlay(&text, ""), flags);
@@ -39,9 +47,17 @@ fn every_figure_of_the_shipped_blueprints_has_a_source_and_no_target_is_unknown(
             if object["verdict"] == "unknown" {
                 // Two examples show a logical subscriber, whose takeover hagen cannot judge.
                 let missing = Vec::from_iter(list(&object["steps"]).iter().flat_map(|step| list(&step["missing"])));
-                assert_eq!(missing, ["postgres.catalog.crossRegion.mode"], "{}: {object:#}", all["system"]);
+                assert_eq!(
+                    missing,
+                    ["postgres.catalog.crossRegion.mode"],
+                    "{}: {object:#}",
+                    all["system"]
+                );
             }
-            assert!(["best", "typical", "worst"].map(|end| object[end].as_f64()).is_sorted(), "{object:#}");
+            assert!(
+                ["best", "typical", "worst"].map(|end| object[end].as_f64()).is_sorted(),
+                "{object:#}"
+            );
             if object["role"].is_string() {
                 assert!(
                     id.is_match(source) || !list(&object["inputs"]).is_empty() || object["bound"] == "unknown",
@@ -49,18 +65,26 @@ fn every_figure_of_the_shipped_blueprints_has_a_source_and_no_target_is_unknown(
                 );
                 // A step with a lost need may also lack a time.
                 let is_complete = list(&object["missing"]).is_empty();
-                assert!(object["bound"] == "unbounded" || is_complete == (object["bound"] == "known"), "{object:#}");
+                assert!(
+                    object["bound"] == "unbounded" || is_complete == (object["bound"] == "known"),
+                    "{object:#}"
+                );
             }
             if object["bound"] == "known" && object["steps"].is_array() {
-                let counted = list(&object["steps"]).iter().filter(|step| step["role"] != "afterwards");
-                let end =
-                    counted.map(|step| step["start"].as_f64().unwrap() + best_and_worst(step).1).fold(0., f64::max);
+                let counted = list(&object["steps"])
+                    .iter()
+                    .filter(|step| step["role"] != "afterwards");
+                let end = counted
+                    .map(|step| step["start"].as_f64().unwrap() + best_and_worst(step).1)
+                    .fold(0., f64::max);
                 assert!((end - best_and_worst(object).1).abs() < 1e-6, "{object:#}");
             }
             ids.extend(id.find_iter(source).map(|found| found.as_str().to_owned()));
         });
         assert!(
-            list(&all["availability"]).iter().all(|some| some["levels"]["percent"].is_number()),
+            list(&all["availability"])
+                .iter()
+                .all(|some| some["levels"]["percent"].is_number()),
             "{}",
             all["system"]
         );
@@ -72,7 +96,10 @@ fn every_figure_of_the_shipped_blueprints_has_a_source_and_no_target_is_unknown(
 
 #[test]
 fn each_page_takes_as_long_as_the_rendered_alert_says() {
-    let shell = Shell::with_overlay(LARGE, "postgres: {main: {failover: {ttl: 70s}}}\nmonitoring: {interval: 20s}");
+    let shell = Shell::with_overlay(
+        LARGE,
+        "postgres: {main: {failover: {ttl: 70s}}}\nmonitoring: {interval: 20s}",
+    );
     shell.run("render b.yaml o.yaml -o out").exits(0);
     let page = shell.read("out/global/alerts/README.md");
     let all = assess_json(&shell, "");
@@ -84,8 +111,13 @@ fn each_page_takes_as_long_as_the_rendered_alert_says() {
     });
     assert!(seen.len() >= 7, "{seen:?}");
     for (name, time) in seen {
-        let line = page.lines().find(|line| line.starts_with(&format!("| {name} | critical |")));
-        assert!(line.is_some_and(|line| line.contains(&format!("| {time:#} |"))), "{name}: {time}, {line:?}");
+        let line = page
+            .lines()
+            .find(|line| line.starts_with(&format!("| {name} | critical |")));
+        assert!(
+            line.is_some_and(|line| line.contains(&format!("| {time:#} |"))),
+            "{name}: {time}, {line:?}"
+        );
     }
 }
 

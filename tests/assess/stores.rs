@@ -16,7 +16,9 @@ fn assess(base: &str, overlay: &str) -> Value {
 /// The fields of a figure's needs with this status.
 fn needs<'a>(figure: &'a Value, status: &str) -> Vec<&'a str> {
     let all = list(&figure["steps"]).iter().flat_map(|step| list(&step["needs"]));
-    all.filter(|need| need["status"] == status).map(|need| need["field"].as_str().unwrap()).collect()
+    all.filter(|need| need["status"] == status)
+        .map(|need| need["field"].as_str().unwrap())
+        .collect()
 }
 
 #[test]
@@ -28,23 +30,42 @@ fn backups_must_outlast_the_time_to_notice() {
         ("redis.carts", "instance.snapshots"),
         ("storage.files", "versions"),
     ] {
-        assert_eq!(row(&early, "data-corruption", "rows", item)["loss"]["verdict"], "holds", "{item}");
-        assert_eq!(needs(&row(&late, "data-corruption", "rows", item)["loss"], "lost"), [format!("{item}.{field}")]);
+        assert_eq!(
+            row(&early, "data-corruption", "rows", item)["loss"]["verdict"],
+            "holds",
+            "{item}"
+        );
+        assert_eq!(
+            needs(&row(&late, "data-corruption", "rows", item)["loss"], "lost"),
+            [format!("{item}.{field}")]
+        );
     }
-    assert_eq!(row(&late, "data-corruption", "rows", MAIN)["outage"]["verdict"], "fails");
+    assert_eq!(
+        row(&late, "data-corruption", "rows", MAIN)["outage"]["verdict"],
+        "fails"
+    );
     assert_eq!(row(&late, "zone-loss", "rows", MAIN)["outage"]["verdict"], "holds");
-    assert_eq!(row(&late, "data-corruption", "rows", "postgres.aurora")["loss"]["verdict"], "unknown");
+    assert_eq!(
+        row(&late, "data-corruption", "rows", "postgres.aurora")["loss"]["verdict"],
+        "unknown"
+    );
 }
 
 #[test]
 fn a_restore_needs_its_wal_and_room() {
     for (change, field) in [
         ("parameters: {archive_mode: 'off'}", "parameters.archive_mode"),
-        ("parameters: {archive_command: 'wal-g wal-push %p'}", "parameters.archive_command"),
+        (
+            "parameters: {archive_command: 'wal-g wal-push %p'}",
+            "parameters.archive_command",
+        ),
         ("data: {size: 101Gi}", "storage.size"),
     ] {
         let all = assess(PATRONI, &format!("postgres: {{main: {{{change}}}}}"));
-        assert_eq!(needs(&row(&all, "data-corruption", "rows", MAIN)["outage"], "lost"), [format!("{MAIN}.{field}")]);
+        assert_eq!(
+            needs(&row(&all, "data-corruption", "rows", MAIN)["outage"], "lost"),
+            [format!("{MAIN}.{field}")]
+        );
     }
 }
 
@@ -58,14 +79,27 @@ fn a_single_member_is_restored_if_it_has_a_backup() {
         ("redis.carts", "provider-restore"),
     ] {
         let outage = &row(&all, "zone-loss", "rows", item)["outage"];
-        assert_eq!((&outage["verdict"], &step(outage, id)["role"]), (&json!("holds"), &json!("decides")), "{item}");
+        assert_eq!(
+            (&outage["verdict"], &step(outage, id)["role"]),
+            (&json!("holds"), &json!("decides")),
+            "{item}"
+        );
     }
     let patroni = assess(PATRONI, "postgres: {main: {members: 1, replication: asynchronous}}");
     assert_eq!(row(&patroni, "zone-loss", "rows", MAIN)["outage"]["bound"], "known");
     let redis = assess(PATRONI, "redis: {sessions: {replicasPerShard: 0}}");
-    assert_eq!(row(&redis, "zone-loss", "rows", "redis.sessions")["outage"]["bound"], "known");
-    for overlay in ["postgres: {main: {backup: null}}", "regions: {eu-west-1: {zones: [eu-west-1a]}}"] {
-        assert_eq!(row(&assess(STORES, overlay), "zone-loss", "rows", MAIN)["outage"]["bound"], "unbounded");
+    assert_eq!(
+        row(&redis, "zone-loss", "rows", "redis.sessions")["outage"]["bound"],
+        "known"
+    );
+    for overlay in [
+        "postgres: {main: {backup: null}}",
+        "regions: {eu-west-1: {zones: [eu-west-1a]}}",
+    ] {
+        assert_eq!(
+            row(&assess(STORES, overlay), "zone-loss", "rows", MAIN)["outage"]["bound"],
+            "unbounded"
+        );
     }
 }
 
@@ -81,11 +115,19 @@ fn a_fourth_member_in_three_zones_needs_a_second_confirmation() {
 
 #[test]
 fn a_promotion_needs_a_standby_that_keeps_up() {
-    let [usual, slow, delayed] = ["", "data: {replayThroughput: 1MiB/s}", "parameters: {recovery_min_apply_delay: 3h}"]
-        .map(|change| assess(PATRONI, &format!("postgres: {{main: {{{change}}}}}")));
+    let [usual, slow, delayed] = [
+        "",
+        "data: {replayThroughput: 1MiB/s}",
+        "parameters: {recovery_min_apply_delay: 3h}",
+    ]
+    .map(|change| assess(PATRONI, &format!("postgres: {{main: {{{change}}}}}")));
     for scenario in ["postgres-host", "zone-loss", "region-loss"] {
         let outage = &row(&slow, scenario, "rows", MAIN)["outage"];
-        assert_eq!(needs(outage, "lost"), ["postgres.main.data.replayThroughput"], "{scenario}");
+        assert_eq!(
+            needs(outage, "lost"),
+            ["postgres.main.data.replayThroughput"],
+            "{scenario}"
+        );
     }
     for scenario in ["postgres-host", "region-loss"] {
         let worst = |all| best_and_worst(&row(all, scenario, "rows", MAIN)["outage"]).1;
@@ -104,7 +146,10 @@ fn the_loss_between_regions_is_a_measured_lag_or_a_condition() {
     let silent = "monitoring: {alerts: {CrossRegionReplicationLag: {enabled: false}}}";
     for rpo in [180, 300] {
         let watched = loss(rpo, "");
-        assert_eq!((&watched["verdict"], &watched["bound"]), (&json!("holds"), &json!("unknown")));
+        assert_eq!(
+            (&watched["verdict"], &watched["bound"]),
+            (&json!("holds"), &json!("unknown"))
+        );
         assert_eq!(watched["condition"]["lagUnder"], rpo);
         assert_eq!(loss(rpo, &measured)["worst"], 8);
         assert_eq!(loss(rpo, silent)["verdict"], "unknown");
@@ -121,14 +166,22 @@ fn a_typical_time_is_marked_until_it_is_measured() {
         row(&all, "postgres-host", "rows", "postgres.rds")["outage"]["vendorTypical"].clone()
     };
     assert_eq!(marked(""), json!(["rds-failover"]));
-    assert_eq!(marked(&format!("assessment: {{constants: {{rds-failover: {{worst: 3m, {MEASURED}}}}}}}")), json!([]));
+    assert_eq!(
+        marked(&format!(
+            "assessment: {{constants: {{rds-failover: {{worst: 3m, {MEASURED}}}}}}}"
+        )),
+        json!([])
+    );
 }
 
 #[test]
 fn a_broker_loses_a_node() {
     let all = assess(STORES, "");
     let broker = row(&all, "node-loss", "rows", "brokers.events");
-    assert_eq!([&broker["outage"]["verdict"], &broker["loss"]["verdict"]], ["unknown"; 2]);
+    assert_eq!(
+        [&broker["outage"]["verdict"], &broker["loss"]["verdict"]],
+        ["unknown"; 2]
+    );
 }
 
 #[test]
@@ -137,7 +190,9 @@ fn every_store_that_is_hit_has_a_loss() {
         for scenario in list(&all["scenarios"]) {
             for row in list(&scenario["rows"]).iter().chain(list(&scenario["second"])) {
                 let item = row["items"][0].as_str().unwrap();
-                let is_store = ["postgres", "redis", "brokers", "storage"].iter().any(|kind| item.starts_with(kind));
+                let is_store = ["postgres", "redis", "brokers", "storage"]
+                    .iter()
+                    .any(|kind| item.starts_with(kind));
                 assert!(!is_store || row["loss"].is_object(), "{item} in {}", scenario["id"]);
             }
         }

@@ -22,7 +22,10 @@ fn missed_targets(shell: &Shell) -> BTreeSet<String> {
 }
 
 fn assert_passes(shell: &Shell, files: &str) {
-    shell.run(&format!("assess {files} --now 2027-01-15")).exits(0).lacks("warning:");
+    shell
+        .run(&format!("assess {files} --now 2027-01-15"))
+        .exits(0)
+        .lacks("warning:");
 }
 
 fn assert_misses(system: &str, met_by_overlay: &[&str], unreachable: &[&str]) {
@@ -36,19 +39,29 @@ fn assert_misses(system: &str, met_by_overlay: &[&str], unreachable: &[&str]) {
     }
     let overlay = read("overlays").unwrap();
     for field in ["rto:", "rpo:", "availability:", "scenarios:", "assessment:"] {
-        assert!(!overlay.contains(field), "the overlay changes `{field}` and not the design");
+        assert!(
+            !overlay.contains(field),
+            "the overlay changes `{field}` and not the design"
+        );
     }
     shell.write("o.yaml", &overlay);
     assert_eq!(missed_targets(&shell), set(unreachable));
     assert_passes(&shell, "b.yaml o.yaml");
-    shell.run("check b.yaml o.yaml --fail-on warning --now 2027-01-15").exits(0);
+    shell
+        .run("check b.yaml o.yaml --fail-on warning --now 2027-01-15")
+        .exits(0);
     shell.run("render b.yaml o.yaml -o out").exits(0);
 }
 
 #[test]
 fn the_agentic_platform_misses_five_targets() {
-    let missed =
-        ["zone-loss rpo", "region-loss rpo", "bad-deployment rto", "data-corruption rto", "data-corruption rpo"];
+    let missed = [
+        "zone-loss rpo",
+        "region-loss rpo",
+        "bad-deployment rto",
+        "data-corruption rto",
+        "data-corruption rpo",
+    ];
     assert_misses("agentic-platform", &[], &missed);
 }
 
@@ -59,16 +72,29 @@ fn the_agents_have_no_target_to_miss() {
 
 #[test]
 fn the_relay_misses_three_estimates() {
-    assert_misses("websocket-relay", &[], &["all-regions-loss rto", "bad-deployment rto", "data-corruption rto"]);
+    assert_misses(
+        "websocket-relay",
+        &[],
+        &["all-regions-loss rto", "bad-deployment rto", "data-corruption rto"],
+    );
 }
 
 #[test]
 fn the_backend_needs_monitoring_outside_its_region() {
-    assert_misses("fastapi-supabase", &["region-loss rto"], &["region-loss rpo", "dependency-loss rto"]);
+    assert_misses(
+        "fastapi-supabase",
+        &["region-loss rto"],
+        &["region-loss rpo", "dependency-loss rto"],
+    );
 }
 
 #[test]
 fn vercel_and_supabase_miss_four_targets() {
-    let missed = ["region-loss rpo", "dependency-loss rto", "bad-deployment rto", "data-corruption rto"];
+    let missed = [
+        "region-loss rpo",
+        "dependency-loss rto",
+        "bad-deployment rto",
+        "data-corruption rto",
+    ];
     assert_misses("vercel-supabase", &[], &missed);
 }

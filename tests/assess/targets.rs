@@ -20,7 +20,10 @@ fn a_service_lends_its_rpo_to_the_stores_that_have_none() {
     let loss = |item| &row(&all, "data-corruption", "rows", item)["loss"];
     assert_eq!(loss("postgres.main")["target"]["source"], "services.api.objectives.rpo");
     assert_eq!(loss("postgres.main")["verdict"], "fails");
-    assert_eq!(loss("redis.sessions")["target"]["source"], "redis.sessions.objectives.rpo");
+    assert_eq!(
+        loss("redis.sessions")["target"]["source"],
+        "redis.sessions.objectives.rpo"
+    );
 }
 
 #[test]
@@ -35,7 +38,11 @@ fn a_target_without_a_figure_is_listed_with_the_reason() {
         ("services.api.objectives.rpo", "such as `objectives.rpo`"),
     ] {
         let listed = list(&all["unjudged"]).iter().find(|target| target["source"] == field);
-        assert!(listed.is_some_and(|target| target["reason"].to_string().contains(reason)), "{:#}", all["unjudged"]);
+        assert!(
+            listed.is_some_and(|target| target["reason"].to_string().contains(reason)),
+            "{:#}",
+            all["unjudged"]
+        );
     }
 }
 
@@ -46,7 +53,10 @@ fn monitoring_without_a_contact_leaves_the_response_unknown() {
     assert_eq!(outage["verdict"], "unknown");
     assert_eq!(step(&outage, "respond")["needs"][0]["field"], "operations.escalation");
     let shell = Shell::with_overlay(BASE, &overlay);
-    shell.run("check b.yaml o.yaml -v").prints("RB001").lacks("names nobody who is on call");
+    shell
+        .run("check b.yaml o.yaml -v")
+        .prints("RB001")
+        .lacks("names nobody who is on call");
 }
 
 #[test]
@@ -74,13 +84,19 @@ fn only_a_measured_notice_beats_the_alert() {
 #[test]
 fn alertmanagers_in_the_lost_region_page_nobody() {
     let all = assess_overlay("monitoring: {exporters: {alertmanagers: ['alerts.us-east-1.example.org:9093']}}");
-    assert_eq!(row(&all, "region-loss", "rows", "postgres.main")["outage"]["verdict"], "unknown");
+    assert_eq!(
+        row(&all, "region-loss", "rows", "postgres.main")["outage"]["verdict"],
+        "unknown"
+    );
 }
 
 #[test]
 fn a_lost_need_has_its_own_row_and_finding_and_no_faster_setting() {
     let service = |name: &str, more: &str| {
-        format!("  {name}: {{image: 'r.example.com/s:1.0.0@sha256:{:064}', port: 8080, {more}}}\n", 7)
+        format!(
+            "  {name}: {{image: 'r.example.com/s:1.0.0@sha256:{:064}', port: 8080, {more}}}\n",
+            7
+        )
     };
     let claims = ["left", "right"].map(|name| service(name, &format!("volumes: {{/data: {{claim: {name}}}}}")));
     let shell = Shell::with_overlay(BASE, &format!("services:\n{}", claims.concat()));
@@ -90,8 +106,15 @@ fn a_lost_need_has_its_own_row_and_finding_and_no_faster_setting() {
         let own = row(&all, "region-loss", "rows", item);
         assert_eq!(list(&own["items"]).len(), 1);
         assert!(own["outage"]["mends"]["gainsMost"].is_null(), "{own:#}");
-        let mut needs = list(&own["outage"]["steps"]).iter().flat_map(|step| list(&step["needs"]));
+        let mut needs = list(&own["outage"]["steps"])
+            .iter()
+            .flat_map(|step| list(&step["needs"]));
         let fix = needs.find_map(|need| need["fix"].as_str()).unwrap();
-        assert!(findings.out.contains(fix) || findings.err.contains(fix), "{fix}\n{}{}", findings.out, findings.err);
+        assert!(
+            findings.out.contains(fix) || findings.err.contains(fix),
+            "{fix}\n{}{}",
+            findings.out,
+            findings.err
+        );
     }
 }

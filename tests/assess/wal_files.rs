@@ -13,19 +13,32 @@ fn the_estimate_counts_the_files_of_the_timeout_and_of_the_volume() {
         ("backup: {full: '0 2 * * *', archiveTimeout: 60s}", 1440 + 300),
         ("backup: {full: '0 2 * * *', archiveTimeout: 10s}", 8640 + 300),
         ("backup: {full: '0 */6 * * *', archiveTimeout: 60s}", 360 + 75),
-        ("backup: {full: '0 2 * * *', archiveTimeout: 60s}, data: {walPerHour: 2Gi}", 1440 + 3072),
+        (
+            "backup: {full: '0 2 * * *', archiveTimeout: 60s}, data: {walPerHour: 2Gi}",
+            1440 + 3072,
+        ),
     ] {
         let shell = Shell::with_overlay(STARTER, &format!("postgres: {{main: {{{fields}}}}}\n{ONE_SECOND_EACH}"));
         let all = assess_json(&shell, "");
         let outage = &row(&all, "data-corruption", "rows", "postgres.main")["outage"];
-        assert_eq!(best_and_worst(step(outage, "barman-wal-fetch")), (0.0, f64::from(files)), "{fields}");
+        assert_eq!(
+            best_and_worst(step(outage, "barman-wal-fetch")),
+            (0.0, f64::from(files)),
+            "{fields}"
+        );
     }
 }
 
 #[test]
 fn without_incremental_backups_the_advice_is_more_full_backups() {
-    let shell = Shell::with_overlay(STARTER, "postgres: {main: {backup: {full: '0 2 * * *', archiveTimeout: 60s}}}");
-    shell.run("check b.yaml o.yaml").prints("1740 WAL files").prints("`postgres.main.backup.full: ");
+    let shell = Shell::with_overlay(
+        STARTER,
+        "postgres: {main: {backup: {full: '0 2 * * *', archiveTimeout: 60s}}}",
+    );
+    shell
+        .run("check b.yaml o.yaml")
+        .prints("1740 WAL files")
+        .prints("`postgres.main.backup.full: ");
 }
 
 #[test]

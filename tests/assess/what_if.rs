@@ -10,20 +10,34 @@ const IMAGE: &str = "image: 'example.com/x:1@sha256:1111111111111111111111111111
 const LOSE_ZONE: &str = "--lose zone=eu-north-1b";
 
 fn outage(overlay: &str, scenario: &str, item: &str) -> Value {
-    row(&assess_json(&Shell::with_overlay(KIOSK, overlay), ""), scenario, "rows", item)["outage"].clone()
+    row(
+        &assess_json(&Shell::with_overlay(KIOSK, overlay), ""),
+        scenario,
+        "rows",
+        item,
+    )["outage"]
+        .clone()
 }
 
 /// The outage of `web` while an external service is down.
 fn outage_without(external: &str, overlay: &str) -> Value {
     let all = assess_json(&Shell::with_overlay(KIOSK, overlay), "--explain dependency-loss");
-    let mut rows = list(&all["scenarios"][0]["rows"]).iter().filter(|row| row["of"] == external);
-    rows.find(|row| list(&row["items"]).contains(&"services.web".into())).unwrap()["outage"].clone()
+    let mut rows = list(&all["scenarios"][0]["rows"])
+        .iter()
+        .filter(|row| row["of"] == external);
+    rows.find(|row| list(&row["items"]).contains(&"services.web".into()))
+        .unwrap()["outage"]
+        .clone()
 }
 
 #[test]
 fn an_outage_ends_when_the_fallback_is_back() {
     let web = |need: &str| {
-        outage(&format!("services: {{web: {{needs: {{postgres.solo: {{{need}}}}}}}}}"), "zone-loss", "services.web")
+        outage(
+            &format!("services: {{web: {{needs: {{postgres.solo: {{{need}}}}}}}}}"),
+            "zone-loss",
+            "services.web",
+        )
     };
     assert_ne!(web("timeout: 1s")["bound"], "known");
     assert_eq!(
@@ -56,7 +70,12 @@ fn a_probe_makes_what_it_asks_critical() {
             );
             let figure = outage_without(asked, &overlay);
             assert_eq!(figure["verdict"], "fails");
-            assert!(figure.to_string().contains(&format!("the {probe} probe checks {asked}")), "{figure:#}");
+            assert!(
+                figure
+                    .to_string()
+                    .contains(&format!("the {probe} probe checks {asked}")),
+                "{figure:#}"
+            );
         }
     }
 }
@@ -66,7 +85,10 @@ fn a_probe_passes_only_some_time_after_the_dependency_is_back() {
     // The database takes 120 s. A period is 10 s, the back-off 130 s and a start 30 s.
     for (probe, worst) in [("readiness", 130.), ("liveness", 290.)] {
         let overlay = format!("services: {{web: {{probes: {{{probe}: {{http: /health, asks: [postgres.pair]}}}}}}}}");
-        assert_eq!(best_and_worst(&outage(&overlay, "postgres-host", "services.web")).1, worst);
+        assert_eq!(
+            best_and_worst(&outage(&overlay, "postgres-host", "services.web")).1,
+            worst
+        );
     }
 }
 
@@ -90,7 +112,10 @@ switches: {{plain: {{does: no maps, when: maps fail, off: flags unset, check: fl
 #[test]
 fn a_job_waits_for_its_database() {
     let overlay = format!("services: {{sweep: {{{IMAGE}, schedule: '0 3 * * *', needs: {{postgres.pair: {{}}}}}}}}");
-    assert_eq!(best_and_worst(&outage(&overlay, "postgres-host", "services.sweep")), (60., 120.));
+    assert_eq!(
+        best_and_worst(&outage(&overlay, "postgres-host", "services.sweep")),
+        (60., 120.)
+    );
 }
 
 #[test]
@@ -98,7 +123,10 @@ fn a_caller_shows_each_lost_need() {
     let overlay = "services: {web: {needs: {external.maps: {}, external.atlas: {}}}}
 external: {maps: {region: eu-north-1}, atlas: {region: eu-north-1, critical: true}}";
     let figure = outage(overlay, "region-loss", "services.web").to_string();
-    assert!(figure.contains("external.maps is in") && figure.contains("external.atlas is in"), "{figure}");
+    assert!(
+        figure.contains("external.maps is in") && figure.contains("external.atlas is in"),
+        "{figure}"
+    );
 }
 
 #[test]
@@ -112,12 +140,22 @@ fn a_loss_has_the_figures_of_its_scenario() {
     ] {
         let answer = assess_json(&shell, flag);
         for item in ["services.web", "postgres.pair", "postgres.solo"] {
-            let found = list(&answer["state"]["rows"]).iter().find(|row| list(&row["items"]).contains(&item.into()));
+            let found = list(&answer["state"]["rows"])
+                .iter()
+                .find(|row| list(&row["items"]).contains(&item.into()));
             let steps = |row: &Value| ["outage", "loss"].map(|name| row[name]["steps"].clone());
-            assert_eq!(found.map(steps), Some(steps(row(&table, scenario, "rows", item))), "{item} in {scenario}");
+            assert_eq!(
+                found.map(steps),
+                Some(steps(row(&table, scenario, "rows", item))),
+                "{item} in {scenario}"
+            );
         }
         let said = shell.run(&format!("assess b.yaml o.yaml {flag}"));
-        assert!(said.out.lines().next().unwrap().contains("postgres.solo"), "{}", said.out);
+        assert!(
+            said.out.lines().next().unwrap().contains("postgres.solo"),
+            "{}",
+            said.out
+        );
         assert!(said.out.lines().all(|line| line.chars().count() <= 100), "{}", said.out);
         said.exits(1);
     }
@@ -125,9 +163,15 @@ fn a_loss_has_the_figures_of_its_scenario() {
 
 #[test]
 fn a_loss_passes_only_within_the_targets() {
-    for (rto, status, text) in [("2h", 0, "The loss stops nothing"), ("90s", 1, "Misses a target: postgres.pair")] {
+    for (rto, status, text) in [
+        ("2h", 0, "The loss stops nothing"),
+        ("90s", 1, "Misses a target: postgres.pair"),
+    ] {
         let shell = Shell::with_overlay(KIOSK, &format!("postgres: {{solo: null}}\nobjectives: {{rto: {rto}}}"));
-        shell.run(&format!("assess b.yaml o.yaml {LOSE_ZONE}")).exits(status).prints(text);
+        shell
+            .run(&format!("assess b.yaml o.yaml {LOSE_ZONE}"))
+            .exits(status)
+            .prints(text);
     }
 }
 
@@ -135,17 +179,29 @@ fn a_loss_passes_only_within_the_targets() {
 fn a_single_pod_is_never_counted_as_one_of_one() {
     let shell = Shell::with_overlay(KIOSK, "postgres: {solo: null}\nservices: {web: {replicas: {min: 1}}}");
     let steps = shell.run("assess b.yaml o.yaml --explain process-crash --format markdown");
-    steps.prints("services.web loses its only pod, so the outage lasts until a new pod is ready.").lacks("of 1 ");
-    shell.run(&format!("assess b.yaml o.yaml {LOSE_ZONE} --format json")).lacks("of 1 pods");
-    shell.run("assess b.yaml o.yaml --load 1x --format json").prints("its only pod is running").lacks("of 1 pods");
+    steps
+        .prints("services.web loses its only pod, so the outage lasts until a new pod is ready.")
+        .lacks("of 1 ");
+    shell
+        .run(&format!("assess b.yaml o.yaml {LOSE_ZONE} --format json"))
+        .lacks("of 1 pods");
+    shell
+        .run("assess b.yaml o.yaml --load 1x --format json")
+        .prints("its only pod is running")
+        .lacks("of 1 pods");
     let shell = Shell::with_overlay(KIOSK, "objectives: {rto: 1s}");
-    shell.run("assess b.yaml o.yaml --solve node-loss").prints("1 of 2 stores fails");
+    shell
+        .run("assess b.yaml o.yaml --solve node-loss")
+        .prints("1 of 2 stores fails");
 }
 
 #[test]
 fn a_loss_assumes_room_like_the_table() {
     let shell = Shell::with_overlay(KIOSK, "postgres: {solo: null}\nservices: {web: {spread: {zone: none}}}");
-    shell.run(&format!("assess b.yaml o.yaml {LOSE_ZONE}")).exits(0).prints("Assumed: the nodes of eu-north-1");
+    shell
+        .run(&format!("assess b.yaml o.yaml {LOSE_ZONE}"))
+        .exits(0)
+        .prints("Assumed: the nodes of eu-north-1");
 }
 
 #[test]

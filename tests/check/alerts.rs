@@ -22,7 +22,11 @@ fn an_alert_fires_if_any_value_meets_it() {
         ("-up < 0", 0),
         ("(count(up) or vector(0)) == 0", 0),
     ] {
-        assert_eq!(levels("AL119", &[("a.yml", &alert(expression)), ("b.yml", exporter)]).len(), count, "{expression}");
+        assert_eq!(
+            levels("AL119", &[("a.yml", &alert(expression)), ("b.yml", exporter)]).len(),
+            count,
+            "{expression}"
+        );
     }
 }
 
@@ -34,13 +38,20 @@ fn the_first_route_that_matches_takes_the_alert() {
         ("match: {env: staging}", 0),
         (r#"matchers: ['{team="a", severity!="critical"}']"#, 0),
         ("match_re: {severity: warning|critical}", 1),
-        ("match: {team: a}, routes: [{match: {severity: critical}, receiver: pager}]", 0),
+        (
+            "match: {team: a}, routes: [{match: {severity: critical}, receiver: pager}]",
+            0,
+        ),
     ] {
         let routes = format!(
             "route: {{receiver: chat, routes: [{{{first}}}, {{match: {{severity: critical}}, receiver: pager}}]}}\n\
              receivers: [{{name: chat, slack_configs: [{{}}]}}, {{name: pager, pagerduty_configs: [{{}}]}}]"
         );
-        assert_eq!(levels("AL018", &[("a.yml", &alert("x")), ("b.yml", &routes)]).len(), count, "{first}");
+        assert_eq!(
+            levels("AL018", &[("a.yml", &alert("x")), ("b.yml", &routes)]).len(),
+            count,
+            "{first}"
+        );
     }
 }
 
@@ -49,9 +60,16 @@ fn only_its_own_job_excuses_an_alert_on_up() {
     for (other, count) in [
         (&*alert(r#"absent(up{job="a"})"#), 0),
         (&alert(r#"absent(up{service="b"})"#), 1),
-        ("scrape_configs:\n{% if a %}\n- job_name: a\n  static_configs: {{ hosts }}\n{% endif %}\n", 0),
+        (
+            "scrape_configs:\n{% if a %}\n- job_name: a\n  static_configs: {{ hosts }}\n{% endif %}\n",
+            0,
+        ),
         ("scrape_configs: [{job_name: b, static_configs: []}]", 1),
     ] {
-        assert_eq!(levels("AL001", &[("a.yml", &alert(r#"up{job="a"} == 0"#)), ("b", other)]).len(), count, "{other}");
+        assert_eq!(
+            levels("AL001", &[("a.yml", &alert(r#"up{job="a"} == 0"#)), ("b", other)]).len(),
+            count,
+            "{other}"
+        );
     }
 }

@@ -15,7 +15,9 @@ use crate::support::{Shell, fixture, marks};
 /// Returns the file name, line and id of each finding in a directory.
 fn finding_locations(path: &Path) -> BTreeSet<(String, usize, String)> {
     let read = |file: &Path| std::fs::read_to_string(file).unwrap();
-    let texts = fixture(path).into_iter().map(|file| (file.display().to_string(), read(&file)));
+    let texts = fixture(path)
+        .into_iter()
+        .map(|file| (file.display().to_string(), read(&file)));
     let file_set = FileSet::read(texts);
     assert!(
         file_set.problems.is_empty() && file_set.unknown.is_empty(),
@@ -24,9 +26,15 @@ fn finding_locations(path: &Path) -> BTreeSet<(String, usize, String)> {
         file_set.unknown
     );
     let place = |finding: hagen::diagnostics::Diagnostic| {
-        let Place::Span(span) = finding.primary.place else { panic!("{}: a place in a file", finding.id) };
+        let Place::Span(span) = finding.primary.place else {
+            panic!("{}: a place in a file", finding.id)
+        };
         let source = &file_set.sources[span.file as usize];
-        let file = Path::new(&source.name).file_name().unwrap().to_string_lossy().into_owned();
+        let file = Path::new(&source.name)
+            .file_name()
+            .unwrap()
+            .to_string_lossy()
+            .into_owned();
         (file, source.position(span.start).line, finding.id.into_owned())
     };
     rules::check_files(&file_set).into_iter().map(place).collect()
@@ -41,10 +49,16 @@ fn what_is_marked_in_files_that_grew_by_hand_is_found_and_nothing_else() {
         let found = finding_locations(&path);
         let expected = marks(&path);
         assert!(!expected.is_empty(), "{}: nothing is marked", path.display());
-        failures
-            .extend(expected.difference(&found).map(|(file, line, id)| format!("{file}:{line}: {id} is not found")));
-        failures
-            .extend(found.difference(&expected).map(|(file, line, id)| format!("{file}:{line}: {id} is not marked")));
+        failures.extend(
+            expected
+                .difference(&found)
+                .map(|(file, line, id)| format!("{file}:{line}: {id} is not found")),
+        );
+        failures.extend(
+            found
+                .difference(&expected)
+                .map(|(file, line, id)| format!("{file}:{line}: {id} is not marked")),
+        );
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
@@ -61,21 +75,33 @@ fn objects_without_a_line_between_them_are_one_problem() {
 
 #[test]
 fn neither_an_empty_receiver_nor_a_chat_pages() {
-    for (receiver, level) in
-        [("{name: a}", Level::Warning), ("{name: a, slack_configs: [{channel: a}]}", Level::Warning)]
-    {
+    for (receiver, level) in [
+        ("{name: a}", Level::Warning),
+        ("{name: a, slack_configs: [{channel: a}]}", Level::Warning),
+    ] {
         let text =
             format!("route: {{receiver: a, routes: [{{match: {{severity: page}}}}]}}\nreceivers: [{receiver}]\n");
         let found = hagen::rules::check_files(&FileSet::read([("a.yaml".to_owned(), text)]));
-        assert_eq!(found.iter().find(|found| found.id == "AL018").map(|found| found.level), Some(level));
+        assert_eq!(
+            found.iter().find(|found| found.id == "AL018").map(|found| found.level),
+            Some(level)
+        );
     }
 }
 
 /// The levels of what a rule finds in some files.
 pub fn levels(id: &str, files: &[(&str, &str)]) -> Vec<Level> {
-    let file_set = FileSet::read(files.iter().map(|(name, text)| (format!("./{name}"), (*text).to_owned())));
+    let file_set = FileSet::read(
+        files
+            .iter()
+            .map(|(name, text)| (format!("./{name}"), (*text).to_owned())),
+    );
     assert!(file_set.problems.is_empty(), "{:?}", file_set.problems);
-    rules::check_files(&file_set).iter().filter(|found| found.id == id).map(|found| found.level).collect()
+    rules::check_files(&file_set)
+        .iter()
+        .filter(|found| found.id == id)
+        .map(|found| found.level)
+        .collect()
 }
 
 /// A Deployment behind a load balancer, with more fields of its container and of its pod.
@@ -109,7 +135,10 @@ fn a_volume_for_one_node_weighs_by_its_class_and_its_node() {
 fn a_retired_controller_is_one_warning() {
     let text =
         "apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: a}\nspec: {ingressClassName: nginx}\n";
-    assert_eq!(levels("K8031", &[("prod/a.yaml", text), ("prod/b.yaml", text)]), [Level::Warning, Level::Info]);
+    assert_eq!(
+        levels("K8031", &[("prod/a.yaml", text), ("prod/b.yaml", text)]),
+        [Level::Warning, Level::Info]
+    );
 }
 
 #[test]
@@ -143,17 +172,29 @@ fn a_removed_parameter_is_judged_by_the_version() {
     assert_eq!(of("12", "wal_keep_segments"), []);
     assert_eq!(of("data", "checkpoint_segments"), [Level::Warning]);
     assert_eq!(of("data", "old_snapshot_threshold"), []);
-    assert_eq!(levels("PG106", &[("a.yml", "scope: a\npostgresql: {parameters: {wal_keep_segments: 8}}\n")]), []);
+    assert_eq!(
+        levels(
+            "PG106",
+            &[("a.yml", "scope: a\npostgresql: {parameters: {wal_keep_segments: 8}}\n")]
+        ),
+        []
+    );
 }
 
 #[test]
 fn a_missing_archive_is_an_error_where_it_is_certain() {
     let off = "data_directory = /data\narchive_mode = off\n";
     let backups = "[main]\npg1-path=/data\n";
-    let files =
-        [("a/postgresql.conf", off), ("a/pgbackrest.conf", backups), ("b/postgresql.conf", "archive_mode = off\n")];
+    let files = [
+        ("a/postgresql.conf", off),
+        ("a/pgbackrest.conf", backups),
+        ("b/postgresql.conf", "archive_mode = off\n"),
+    ];
     assert_eq!(levels("PG014", &files), [Level::Error]);
-    assert_eq!(levels("PG014", &[("postgresql.conf", "archive_mode = on\n")]), [Level::Warning]);
+    assert_eq!(
+        levels("PG014", &[("postgresql.conf", "archive_mode = on\n")]),
+        [Level::Warning]
+    );
 }
 
 #[test]
@@ -161,14 +202,25 @@ fn of_a_condition_in_a_template_the_first_branch_is_read() {
     let text = "scope: a\npostgresql:\n  parameters:\n{% if fast %}\n    fsync: 'off'\n\
                 {% else %}\n    fsync: 'ä'\n{% endif %}\n";
     assert_eq!(levels("PG101", &[("patroni.yml.j2", text)]), [Level::Warning]);
-    assert!(FileSet::read([("patroni.yml.j2".to_owned(), text.replace("{% endif %}", ""))]).files.is_empty());
+    assert!(
+        FileSet::read([("patroni.yml.j2".to_owned(), text.replace("{% endif %}", ""))])
+            .files
+            .is_empty()
+    );
 }
 
 #[test]
 fn other_languages_and_recorded_terminals_are_no_configuration() {
-    let files =
-        [("haproxy.tf", "a = 1\n"), ("ports", "port = 1\nport = 2\n"), ("typed", "\u{1b}[m\nfrontend a\nfrontend b\n")];
-    assert!(FileSet::read(files.map(|(name, text)| (name.to_owned(), text.to_owned()))).files.is_empty());
+    let files = [
+        ("haproxy.tf", "a = 1\n"),
+        ("ports", "port = 1\nport = 2\n"),
+        ("typed", "\u{1b}[m\nfrontend a\nfrontend b\n"),
+    ];
+    assert!(
+        FileSet::read(files.map(|(name, text)| (name.to_owned(), text.to_owned())))
+            .files
+            .is_empty()
+    );
     let settings =
         "wal_level = replica\nmax_wal_senders = 5\nshared_buffers = 1GB\nhot_standby = on\nmax_connections = 9\n";
     let is_read = |name: &str| !FileSet::read([(name.to_owned(), settings.to_owned())]).files.is_empty();
@@ -178,8 +230,14 @@ fn other_languages_and_recorded_terminals_are_no_configuration() {
 #[test]
 fn backups_of_another_database_excuse_no_dump() {
     let script = ("backup.sh", "#!/bin/sh\npg_dump -h shop -f /backup/a.sql\n");
-    assert_eq!(levels("BK011", &[script, ("pgbackrest.conf", "[wiki]\npg1-path=/a\n")]).len(), 1);
-    assert_eq!(levels("BK011", &[script, ("pgbackrest.conf", "[shop]\npg1-path=/a\n")]), []);
+    assert_eq!(
+        levels("BK011", &[script, ("pgbackrest.conf", "[wiki]\npg1-path=/a\n")]).len(),
+        1
+    );
+    assert_eq!(
+        levels("BK011", &[script, ("pgbackrest.conf", "[shop]\npg1-path=/a\n")]),
+        []
+    );
 }
 
 #[test]
@@ -204,10 +262,17 @@ fn pods_may_share_a_volume_on_nfs() {
 #[test]
 fn one_image_is_one_warning_but_each_database_needs_requests() {
     let stores = |count: u32| {
-        let one = |at| web(1, "", "").replace("shop/web:1", "postgres").replace("web", &format!("db{at}"));
+        let one = |at| {
+            web(1, "", "")
+                .replace("shop/web:1", "postgres")
+                .replace("web", &format!("db{at}"))
+        };
         (0..count).map(one).collect::<Vec<_>>().join("---\n")
     };
-    assert_eq!(levels("K8002", &[("a.yaml", &stores(2))]), [Level::Warning, Level::Info]);
+    assert_eq!(
+        levels("K8002", &[("a.yaml", &stores(2))]),
+        [Level::Warning, Level::Info]
+    );
     assert_eq!(levels("K8104", &[("a.yaml", &stores(1))]), [Level::Warning]);
     assert_eq!(levels("K8104", &[("a.yaml", &stores(5))]), [Level::Warning; 5]);
 }
@@ -222,7 +287,10 @@ fn eviction_of_what_may_be_a_cache_is_a_warning() {
 fn a_redis_for_each_pod_may_be_meant() {
     let text = web(2, "args: ['localhost:6379']}, {name: cache, image: 'redis:7'", "");
     assert_eq!(levels("RD101", &[("a.yaml", &text)]), [Level::Info]);
-    assert_eq!(levels("RD101", &[("a.yaml", &text.replace("shop/web", "shop/exporter"))]), [Level::Error]);
+    assert_eq!(
+        levels("RD101", &[("a.yaml", &text.replace("shop/web", "shop/exporter"))]),
+        [Level::Error]
+    );
 }
 
 #[test]
@@ -240,7 +308,9 @@ fn velero_excuses_get_all_where_it_takes_everything() {
 #[test]
 fn a_quorum_needs_a_budget_more_than_a_crowd_of_workers() {
     for (pods, level) in [(3, Level::Warning), (50, Level::Info)] {
-        let text = web(pods, "", "").replace("Deployment", "StatefulSet").replace("LoadBalancer", "ClusterIP");
+        let text = web(pods, "", "")
+            .replace("Deployment", "StatefulSet")
+            .replace("LoadBalancer", "ClusterIP");
         for id in ["K8007", "K8103"] {
             assert_eq!(levels(id, &[("a.yaml", &text)]), [level], "{id}");
         }
@@ -265,7 +335,11 @@ fn an_image_is_judged_by_its_new_name() {
     let text = web(1, "", "").replace("shop/web", "changeme/web");
     for (name, count) in [("shop/web", 0), ("changeme/web", 1)] {
         let overlay = format!("resources: [a.yaml]\nimages: [{{name: changeme/web, newName: {name}}}]\n");
-        assert_eq!(levels("RD003", &[("a.yaml", &text), ("kustomization.yaml", &overlay)]).len(), count, "{name}");
+        assert_eq!(
+            levels("RD003", &[("a.yaml", &text), ("kustomization.yaml", &overlay)]).len(),
+            count,
+            "{name}"
+        );
     }
 }
 
@@ -293,16 +367,26 @@ fn who_may_call_nobody_needs_no_names() {
             "---\napiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {{name: a}}\n\
              spec: {{podSelector: {{}}, policyTypes: [Egress], egress: [{{ports: [{ports}]}}]}}\n"
         );
-        assert_eq!(levels("K8039", &[("a.yaml", &(web(1, "", "") + &policy))]).len(), count, "{ports}");
+        assert_eq!(
+            levels("K8039", &[("a.yaml", &(web(1, "", "") + &policy))]).len(),
+            count,
+            "{ports}"
+        );
     }
 }
 
 #[test]
 fn a_placeholder_counts_while_one_overlay_keeps_it() {
     let files = [
-        ("base/a.yaml", "apiVersion: v1\nkind: Secret\nmetadata: {name: a}\nstringData: {key: changeme}\n"),
+        (
+            "base/a.yaml",
+            "apiVersion: v1\nkind: Secret\nmetadata: {name: a}\nstringData: {key: changeme}\n",
+        ),
         ("base/kustomization.yaml", "resources: [a.yaml]\n"),
-        ("one/kustomization.yaml", "resources: [../base]\nsecretGenerator: [{name: a, behavior: replace}]\n"),
+        (
+            "one/kustomization.yaml",
+            "resources: [../base]\nsecretGenerator: [{name: a, behavior: replace}]\n",
+        ),
         ("two/kustomization.yaml", "resources: [../base]\n"),
     ];
     assert_eq!(levels("RD003", &files[..3]), []);
@@ -314,7 +398,11 @@ fn targets_that_are_written_down_stay_beside_discovered_ones() {
     let jobs = "scrape_configs:\n- job_name: 'a'\n  static_configs: []\n- job_name: b\n  dns_sd_configs: []\n";
     for (job, count) in [("a", 0), ("b", 1), ("c", 1)] {
         let text = format!("groups:\n- name: a\n  rules:\n  - alert: Down\n    expr: up{{job=\"{job}\"}} == 0\n");
-        assert_eq!(levels("AL001", &[("rules.yml", &text), ("prometheus.yml", jobs)]).len(), count, "{job}");
+        assert_eq!(
+            levels("AL001", &[("rules.yml", &text), ("prometheus.yml", jobs)]).len(),
+            count,
+            "{job}"
+        );
     }
 }
 
@@ -330,7 +418,9 @@ fn servers_that_are_filled_in_later_may_lead_to_the_leader() {
 #[test]
 fn an_assumption_is_no_error() {
     assert_eq!(
-        levels("K8033", &[("a.yaml", include_str!("../rules/K8033/fail.yaml"))]).iter().min(),
+        levels("K8033", &[("a.yaml", include_str!("../rules/K8033/fail.yaml"))])
+            .iter()
+            .min(),
         Some(&Level::Warning)
     );
     assert!(levels("K8033", &[("a.yaml", include_str!("../rules/K8033/fail-config.yaml"))]).contains(&Level::Warning));
@@ -343,33 +433,54 @@ pub const OLD: &str =
 #[test]
 fn saved_terminal_output_is_named_and_does_not_block() {
     for (first, last, status, printed) in [
-        ("me@host:~$ kubectl get pdb a -o yaml", "  resourceVersion: '7'\n", 0, "info[BP001]"),
+        (
+            "me@host:~$ kubectl get pdb a -o yaml",
+            "  resourceVersion: '7'\n",
+            0,
+            "info[BP001]",
+        ),
         ("$ cat a.yaml", "", 0, "saved terminal output"),
         ("a stray line", "", 1, "error[BP001]"),
     ] {
         let shell = Shell::new();
         shell.write("a.yaml", &format!("{first}\n{OLD}{last}"));
-        shell.run("check --files a.yaml --verbose").exits(status).prints(printed);
+        shell
+            .run("check --files a.yaml --verbose")
+            .exits(status)
+            .prints(printed);
     }
 }
 
 #[test]
 fn chart_values_with_the_sections_of_a_blueprint_are_none() {
     let shell = Shell::new();
-    for (name, text) in [("values-eu.yaml", "services: {a: {port: 80}}\n"), ("a.yaml", "redis: {enabled: true}\n")] {
+    for (name, text) in [
+        ("values-eu.yaml", "services: {a: {port: 80}}\n"),
+        ("a.yaml", "redis: {enabled: true}\n"),
+    ] {
         shell.write(name, text);
-        shell.run(&format!("check {name}")).exits(1).prints("check --files").lacks("BP008");
+        shell
+            .run(&format!("check {name}"))
+            .exits(1)
+            .prints("check --files")
+            .lacks("BP008");
     }
 }
 
 #[test]
 fn a_removed_version_blocks_unless_it_is_exported_or_replaced() {
-    assert_eq!(levels("K8109", &[("a.yaml", &OLD.replace("name: a", "name: a, uid: b"))]), [Level::Warning]);
+    assert_eq!(
+        levels("K8109", &[("a.yaml", &OLD.replace("name: a", "name: a, uid: b"))]),
+        [Level::Warning]
+    );
     for (path, level) in [("/apiVersion", Level::Warning), ("/spec", Level::Error)] {
         let overlay = format!(
             "resources: [a.yaml]\npatches: [{{target: {{name: a}}, patch: '[{{op: replace, path: {path}}}]'}}]\n"
         );
-        assert_eq!(levels("K8109", &[("a.yaml", OLD), ("kustomization.yaml", &overlay)]), [level]);
+        assert_eq!(
+            levels("K8109", &[("a.yaml", OLD), ("kustomization.yaml", &overlay)]),
+            [level]
+        );
     }
 }
 
@@ -386,8 +497,18 @@ fn a_budget_is_missed_where_pods_are_apart_but_not_in_a_listing() {
 #[test]
 fn a_missing_object_blocks_only_beside_one_of_a_similar_name() {
     for (id, version, kind, spec) in [
-        ("K8040", "networking.k8s.io/v1", "Ingress", "defaultBackend: {service: {name: NAME}}"),
-        ("K8038", "policy/v1", "PodDisruptionBudget", "selector: {matchLabels: {app: NAME}}"),
+        (
+            "K8040",
+            "networking.k8s.io/v1",
+            "Ingress",
+            "defaultBackend: {service: {name: NAME}}",
+        ),
+        (
+            "K8038",
+            "policy/v1",
+            "PodDisruptionBudget",
+            "selector: {matchLabels: {app: NAME}}",
+        ),
         (
             "K8038",
             "autoscaling/v2",
@@ -410,7 +531,11 @@ fn an_address_that_all_workloads_get_may_be_unused() {
     let rest = web(1, "", "")
         + "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: all}, data: {URL: 'http://web'}}\n---\n\
            {apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: a}, spec: {podSelector: {}}}\n";
-    let files = [("a.yaml", &*rest), ("b.yaml", &*caller("cart")), ("c.yaml", &*caller("mail"))];
+    let files = [
+        ("a.yaml", &*rest),
+        ("b.yaml", &*caller("cart")),
+        ("c.yaml", &*caller("mail")),
+    ];
     assert_eq!(levels("K8039", &files[..2]), [Level::Warning]);
     assert_eq!(levels("K8039", &files), [Level::Warning; 2]);
 }
@@ -432,7 +557,11 @@ fn advice_on_alerts_needs_evidence() {
         let text = format!(
             "groups: [{{name: a, rules: [{{alert: BrokerDown, expr: '{expression}', labels: {{severity: page}}}}]}}]"
         );
-        assert_eq!(levels(id, &[("a.yml", &text), ("b.yml", beside)]), [level], "{id} {expression} {beside}");
+        assert_eq!(
+            levels(id, &[("a.yml", &text), ("b.yml", beside)]),
+            [level],
+            "{id} {expression} {beside}"
+        );
     }
 }
 
@@ -440,7 +569,10 @@ fn advice_on_alerts_needs_evidence() {
 fn a_quorum_blocks_nothing_because_more_sentinels_may_run() {
     for quorum in [1, 3] {
         let text = format!("sentinel monitor a 10.0.0.1 6379 {quorum}\n");
-        assert_eq!(levels("RD025", &[("sentinel-1.conf", &text), ("sentinel-2.conf", &text)]), [Level::Warning; 2]);
+        assert_eq!(
+            levels("RD025", &[("sentinel-1.conf", &text), ("sentinel-2.conf", &text)]),
+            [Level::Warning; 2]
+        );
     }
 }
 
@@ -450,14 +582,23 @@ fn a_batch_that_creates_records_is_one_warning() {
         format!(r#"{{"Action": "CREATE", "ResourceRecordSet": {{"Name": "{name}", "SetIdentifier": "a"}}}}"#)
     });
     let text = format!(r#"{{"Changes": [{}]}}"#, changes.join(","));
-    assert_eq!(levels("DN002", &[("a.json", &text)]), [Level::Info, Level::Warning, Level::Info]);
-    assert_eq!(levels("DN002", &[("a.json", &text.replace("SetIdentifier", "Type"))]), [Level::Info; 3]);
+    assert_eq!(
+        levels("DN002", &[("a.json", &text)]),
+        [Level::Info, Level::Warning, Level::Info]
+    );
+    assert_eq!(
+        levels("DN002", &[("a.json", &text.replace("SetIdentifier", "Type"))]),
+        [Level::Info; 3]
+    );
 }
 
 #[test]
 fn an_ignored_parameter_is_a_warning_if_the_server_lacks_its_value() {
     for (own, level) in [
-        ("hot_standby: 'on', max_wal_senders: 5, max_connections: 200", Level::Info),
+        (
+            "hot_standby: 'on', max_wal_senders: 5, max_connections: 200",
+            Level::Info,
+        ),
         ("hot_standby: 'on', max_wal_senders: 20", Level::Warning),
         ("max_connections: 100", Level::Warning),
         ("wal_level: logical", Level::Warning),
@@ -507,7 +648,9 @@ fn a_client_is_no_database_and_a_server_template_is_a_server() {
     let patroni = "scope: main\nname: one\nrestapi: {listen: '10.0.0.1:8008'}\npostgresql: {data_dir: /data}\n";
     let routed = |check: &str| {
         let proxy = format!("listen main\n  bind :5000\n  option httpchk\n  server-template pg 3 db:5432 {check}\n");
-        ["PG024", "PG180"].iter().all(|id| levels(id, &[("patroni.yml", patroni), ("haproxy.cfg", &proxy)]).is_empty())
+        ["PG024", "PG180"]
+            .iter()
+            .all(|id| levels(id, &[("patroni.yml", patroni), ("haproxy.cfg", &proxy)]).is_empty())
     };
     assert!(routed("check port 8008") && !routed(""));
 }

@@ -9,8 +9,15 @@ use super::brownfield::{levels, web};
 fn objects_conflict_only_if_they_are_applied_together() {
     let scaler = "apiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: web}\n\
                   spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, maxReplicas: 9}\n";
-    for (list, expected) in [("resources: [a.yaml]", [[Warning]; 2]), ("resources: [a.yaml, b.yaml]", [[Error]; 2])] {
-        let files = [("a.yaml", &*web(3, "", "")), ("b.yaml", scaler), ("kustomization.yaml", list)];
+    for (list, expected) in [
+        ("resources: [a.yaml]", [[Warning]; 2]),
+        ("resources: [a.yaml, b.yaml]", [[Error]; 2]),
+    ] {
+        let files = [
+            ("a.yaml", &*web(3, "", "")),
+            ("b.yaml", scaler),
+            ("kustomization.yaml", list),
+        ];
         assert_eq!(["K8010", "K8011"].map(|id| levels(id, &files)), expected);
     }
 }
@@ -30,9 +37,22 @@ fn a_selector_may_match_pods_elsewhere() {
     assert_eq!(of("K8037", &service("web-svc"), ("c.tpl", template)), [Error]);
     assert_eq!(of("K8037", &service("next"), ("c.tpl", "")), [Warning]);
     assert_eq!(of("K8037", &service("next"), ("c.tpl", template)), []);
-    assert_eq!(of("K8037", &service("web-svc"), ("kustomization.yaml", patch)), [Warning]);
-    assert_eq!(of("K8037", &service("web-svc"), ("c.sh", "kubectl label pod $POD lane=b")), [Warning]);
-    assert_eq!(of("K8037", &service("web-svc"), ("c.sh", "kubectl label pod $POD app=parked")), [Error]);
+    assert_eq!(
+        of("K8037", &service("web-svc"), ("kustomization.yaml", patch)),
+        [Warning]
+    );
+    assert_eq!(
+        of("K8037", &service("web-svc"), ("c.sh", "kubectl label pod $POD lane=b")),
+        [Warning]
+    );
+    assert_eq!(
+        of(
+            "K8037",
+            &service("web-svc"),
+            ("c.sh", "kubectl label pod $POD app=parked")
+        ),
+        [Error]
+    );
     let policy =
         "apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nspec: {podSelector: {matchLabels: {app: ledger}}}\n";
     assert_eq!(of("K8039", policy, ("c.tpl", "")), [Warning]);
@@ -45,14 +65,20 @@ fn a_provider_issues_no_words() {
         ("opsgenie_api_key: TOKEN", Info),
         ("slack_api_url: 'https://chat.invalid/services/ask-the-team'", Info),
         ("slack_api_url: 'https://chat.invalid/services/q7Zk2m9Xw4'", Error),
-        ("slack_api_url: 'https://chat.invalid/services/T0/B0/ourChatToken77'", Info),
+        (
+            "slack_api_url: 'https://chat.invalid/services/T0/B0/ourChatToken77'",
+            Info,
+        ),
         ("smtp_auth_password: q7Zk2EXAMPLE", Info),
         ("smtp_auth_password: ask-the-team", Error),
     ] {
         let text = format!("global: {{{field}}}\nroute: {{receiver: a}}\nreceivers: [{{name: a}}]\n");
         assert_eq!(levels("PG022", &[("a.yml", &text)]), [level], "{field}");
     }
-    for (text, level) in [("port 1\nrequirepass otter123\n", Warning), ("port 1\nrequirepass q7Zk2m9Xw4\n", Error)] {
+    for (text, level) in [
+        ("port 1\nrequirepass otter123\n", Warning),
+        ("port 1\nrequirepass q7Zk2m9Xw4\n", Error),
+    ] {
         assert_eq!(levels("PG022", &[("redis.conf", text)]), [level]);
     }
 }
@@ -60,7 +86,10 @@ fn a_provider_issues_no_words() {
 #[test]
 fn a_command_that_discards_wal_is_reported_instead_of_the_timeout() {
     let files = [("postgresql.conf", "archive_mode = on\narchive_command = 'exit 0'\n")];
-    assert_eq!((levels("PG014", &files), levels("PG015", &files)), (vec![Warning], vec![]));
+    assert_eq!(
+        (levels("PG014", &files), levels("PG015", &files)),
+        (vec![Warning], vec![])
+    );
 }
 
 #[test]
@@ -82,7 +111,13 @@ fn a_long_timeout_matters_with_several_pods() {
                        spec: {defaultBackend: {service: {name: OTHER}}, rules: [{http: {paths: [{backend: {service: \
                        {name: web}}}]}}]}\n";
         assert_eq!(
-            levels("K8021", &[("a.yaml", &web(pods, "", "")), ("b.yaml", &ingress.replace("OTHER", other))]),
+            levels(
+                "K8021",
+                &[
+                    ("a.yaml", &web(pods, "", "")),
+                    ("b.yaml", &ingress.replace("OTHER", other))
+                ]
+            ),
             [level]
         );
     }
@@ -99,8 +134,18 @@ fn the_owner_of_an_exported_object_is_the_place_to_fix() {
 
 #[test]
 fn a_local_disk_may_be_encrypted() {
-    for (more, level) in [("", Warning), ("repo1-type=sftp", Warning), ("repo1-cipher-type=none", Warning)] {
-        assert_eq!(levels("BK017", &[("pgbackrest.conf", &format!("[global]\nrepo1-path=/a\n{more}\n"))]), [level]);
+    for (more, level) in [
+        ("", Warning),
+        ("repo1-type=sftp", Warning),
+        ("repo1-cipher-type=none", Warning),
+    ] {
+        assert_eq!(
+            levels(
+                "BK017",
+                &[("pgbackrest.conf", &format!("[global]\nrepo1-path=/a\n{more}\n"))]
+            ),
+            [level]
+        );
     }
 }
 
@@ -116,19 +161,34 @@ fn a_check_on_the_port_of_patroni_finds_the_leader() {
 #[test]
 fn a_spread_that_selects_nothing_blocks_for_several_pods() {
     let spread = "topologySpreadConstraints: [{topologyKey: zone, labelSelector: {matchLabels: {name: web}}}]";
-    for (pods, more, level) in [(3, "", &[Error][..]), (1, "", &[Info]), (3, "commonLabels: {name: web}", &[])] {
-        let files =
-            [("a.yaml", &*web(pods, "", spread)), ("kustomization.yaml", &format!("resources: [a.yaml]\n{more}"))];
+    for (pods, more, level) in [
+        (3, "", &[Error][..]),
+        (1, "", &[Info]),
+        (3, "commonLabels: {name: web}", &[]),
+    ] {
+        let files = [
+            ("a.yaml", &*web(pods, "", spread)),
+            ("kustomization.yaml", &format!("resources: [a.yaml]\n{more}")),
+        ];
         assert_eq!(levels("K8006", &files), level, "{pods} {more}");
     }
 }
 
 #[test]
 fn branches_of_a_template_and_alerts_without_jobs_are_no_faults() {
-    let branches =
-        web(2, "", "").replace("  replicas: 2\n", "  #@ if big:\n  replicas: 9\n  #@ else:\n  replicas: 2\n  #@ end\n");
+    let branches = web(2, "", "").replace(
+        "  replicas: 2\n",
+        "  #@ if big:\n  replicas: 9\n  #@ else:\n  replicas: 2\n  #@ end\n",
+    );
     let file_set = FileSet::read([("./a.yaml".to_owned(), branches)]);
-    assert_eq!(file_set.problems.iter().map(|problem| problem.level).collect::<Vec<_>>(), [Warning]);
+    assert_eq!(
+        file_set
+            .problems
+            .iter()
+            .map(|problem| problem.level)
+            .collect::<Vec<_>>(),
+        [Warning]
+    );
     for (operator, found) in [("!=", 0), ("=", 1)] {
         let query = format!(
             "kube_pod_status_ready{{condition=\"false\"}} * on (pod) \
@@ -152,15 +212,24 @@ fn the_title_names_the_parameter_that_is_lost() {
 #[test]
 fn alerts_in_the_values_of_a_chart_count() {
     let rules = ("a.yaml", "groups: [{name: a, rules: [{alert: A, expr: up == 0}]}]\n");
-    let certificate = ("b.yaml", "apiVersion: cert-manager.io/v1\nkind: Certificate\nmetadata: {name: a}\n");
-    for (rest, count) in
-        [("expr: |\n        cert_expiry < 9", 0), ("expr: up\n      note: cert_expiry", 1), ("# expr: cert_expiry", 1)]
-    {
+    let certificate = (
+        "b.yaml",
+        "apiVersion: cert-manager.io/v1\nkind: Certificate\nmetadata: {name: a}\n",
+    );
+    for (rest, count) in [
+        ("expr: |\n        cert_expiry < 9", 0),
+        ("expr: up\n      note: cert_expiry", 1),
+        ("# expr: cert_expiry", 1),
+    ] {
         let release = format!(
             "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nspec:\n  values:\n    rules:\n    \
              - alert: B\n      {rest}\n"
         );
-        assert_eq!(levels("AL011", &[rules, certificate, ("c.yaml", &release)]).len(), count, "{rest}");
+        assert_eq!(
+            levels("AL011", &[rules, certificate, ("c.yaml", &release)]).len(),
+            count,
+            "{rest}"
+        );
     }
 }
 
@@ -179,8 +248,17 @@ fn an_unrelated_script_excuses_no_open_redis() {
     let pods = web(2, "", "");
     let redis = "port 6379\nprotected-mode no\n";
     let start = ("start.sh", "redis-server --requirepass \"$1\"\n");
-    let files = [("a/w.yaml", &*pods), ("b/w.yaml", &*pods), ("a/redis.conf", redis), ("b/redis.conf", redis), start];
-    assert_eq!((levels("RD018", &files[..4]).len(), levels("RD018", &files).len()), (2, 2));
+    let files = [
+        ("a/w.yaml", &*pods),
+        ("b/w.yaml", &*pods),
+        ("a/redis.conf", redis),
+        ("b/redis.conf", redis),
+        start,
+    ];
+    assert_eq!(
+        (levels("RD018", &files[..4]).len(), levels("RD018", &files).len()),
+        (2, 2)
+    );
 }
 
 #[test]
@@ -188,7 +266,11 @@ fn a_variable_in_a_label_may_match_the_selector() {
     let service = "apiVersion: v1\nkind: Service\nmetadata: {name: web}\nspec: {selector: {app: web, lane: b}}\n";
     for (lane, count) in [("$LANE", 0), ("a", 1)] {
         let pods = web(2, "", "").replace("{labels: {", &format!("{{labels: {{lane: {lane}, "));
-        assert_eq!(levels("K8037", &[("a.yaml", &pods), ("b.yaml", service)]).len(), count, "{lane}");
+        assert_eq!(
+            levels("K8037", &[("a.yaml", &pods), ("b.yaml", service)]).len(),
+            count,
+            "{lane}"
+        );
     }
 }
 
@@ -205,7 +287,10 @@ fn critical_may_not_page_beside_a_severity_that_does() {
 fn a_vertical_autoscaler_keeps_its_kind() {
     let text = "apiVersion: autoscaling/v1\nkind: VerticalPodAutoscaler\n";
     let found = hagen::rules::check_files(&FileSet::read([("a.yaml".to_owned(), text.to_owned())]));
-    assert!(format!("{found:?}").contains("write `apiVersion: autoscaling.k8s.io/v1`"), "{found:?}");
+    assert!(
+        format!("{found:?}").contains("write `apiVersion: autoscaling.k8s.io/v1`"),
+        "{found:?}"
+    );
 }
 
 #[test]
@@ -220,7 +305,15 @@ fn every_patch_in_a_file_of_several_counts() {
         let list = format!("resources: [a.yaml]\n{key}\n");
         let found = |name| {
             let patches = patch("api") + &patch(name);
-            levels("K8008", &[("a.yaml", &text), ("kustomization.yaml", &list), ("more.yaml", &patches)]).len()
+            levels(
+                "K8008",
+                &[
+                    ("a.yaml", &text),
+                    ("kustomization.yaml", &list),
+                    ("more.yaml", &patches),
+                ],
+            )
+            .len()
         };
         assert_eq!(["web", "other"].map(found), [0, 1], "{key}");
     }
@@ -238,14 +331,35 @@ fn a_container_reads_only_the_entries_that_it_mounts() {
         );
         levels("RD015", &[("a.yaml", &text)]).len()
     };
-    assert_eq!([found("", ""), found("", "redis.conf"), found("{key: redis.conf, path: b}", "b")], [1; 3]);
-    assert_eq!([found("", "other.conf"), found("{key: other.conf, path: redis.conf}", "")], [0; 2]);
+    assert_eq!(
+        [
+            found("", ""),
+            found("", "redis.conf"),
+            found("{key: redis.conf, path: b}", "b")
+        ],
+        [1; 3]
+    );
+    assert_eq!(
+        [
+            found("", "other.conf"),
+            found("{key: other.conf, path: redis.conf}", "")
+        ],
+        [0; 2]
+    );
 }
 
 #[test]
 fn a_password_that_no_generator_makes_is_a_warning() {
-    let of = |password| levels("PG022", &[("redis.conf", &format!("port 6379\nrequirepass {password}\n"))]);
-    assert_eq!(["cmVwLXBhc3M=", "1111", "S3cureRedis!2025", "mySupeSecretPassword"].map(of), [[Warning]; 4]);
+    let of = |password| {
+        levels(
+            "PG022",
+            &[("redis.conf", &format!("port 6379\nrequirepass {password}\n"))],
+        )
+    };
+    assert_eq!(
+        ["cmVwLXBhc3M=", "1111", "S3cureRedis!2025", "mySupeSecretPassword"].map(of),
+        [[Warning]; 4]
+    );
     assert_eq!(["azdRMnhWOXBMbQ==", "Xk9fQ2mZ7vLp4Rt8-secret"].map(of), [[Error]; 2]);
 }
 
@@ -295,7 +409,12 @@ fn an_apply_resets_nothing_if_the_autoscaler_allows_one_count() {
 
 #[test]
 fn the_id_of_an_access_key_is_not_its_secret() {
-    let of = |key| levels("PG022", &[("pgbackrest.conf", &format!("[global]\n{key}=Xk9fQ2mZ7vLp4Rt8Wn3c\n"))]);
+    let of = |key| {
+        levels(
+            "PG022",
+            &[("pgbackrest.conf", &format!("[global]\n{key}=Xk9fQ2mZ7vLp4Rt8Wn3c\n"))],
+        )
+    };
     assert_eq!(["repo1-s3-key", "repo1-s3-key-secret"].map(of), [[Info], [Error]]);
 }
 
@@ -305,17 +424,32 @@ fn a_chart_does_not_hide_unselected_rules() {
                 spec: {ruleSelector: {matchLabels: {role: alerts}}}\n---\n\
                 apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nmetadata: {name: a}\nspec: {groups: []}\n";
     let of = |other| levels("AL105", &[("a.yaml", text), ("b.yaml", other)]);
-    assert_eq!(["chart: kube-prometheus-stack\n", "# not kube-prometheus-stack\n"].map(of), [[Warning], [Warning]]);
+    assert_eq!(
+        ["chart: kube-prometheus-stack\n", "# not kube-prometheus-stack\n"].map(of),
+        [[Warning], [Warning]]
+    );
 }
 
 #[test]
 fn a_probe_is_missed_less_where_no_request_can_fail() {
     let internal = web(2, "", "").replace("LoadBalancer", "ClusterIP");
     assert_eq!(levels("K8103", &[("a.yaml", &internal)]), [Warning]);
-    assert_eq!(levels("K8103", &[("a.yaml", &internal.replace("name: web", "name: mail-worker"))]), [Warning]);
+    assert_eq!(
+        levels(
+            "K8103",
+            &[("a.yaml", &internal.replace("name: web", "name: mail-worker"))]
+        ),
+        [Warning]
+    );
     let mounted = web(2, "volumeMounts: []", "");
-    assert_eq!(levels("K8103", &[("a.yaml", &mounted.replace("shop/web", "nginx"))]), [Info]);
-    assert_eq!(levels("K8103", &[("a.yaml", &mounted.replace("shop/web:1", "auto"))]), []);
+    assert_eq!(
+        levels("K8103", &[("a.yaml", &mounted.replace("shop/web", "nginx"))]),
+        [Info]
+    );
+    assert_eq!(
+        levels("K8103", &[("a.yaml", &mounted.replace("shop/web:1", "auto"))]),
+        []
+    );
 }
 
 #[test]
@@ -326,7 +460,11 @@ fn a_base_has_the_probe_of_an_overlay_that_repeats_one_of_its_objects() {
                  spec: {template: {spec: {containers: [{name: web, readinessProbe: {}}]}}}}";
     let files = |overlay| {
         let list = ("base/kustomization.yaml", "resources: [a.yaml]");
-        let own = [("live/kustomization.yaml", overlay), ("live/p.yaml", patch), ("live/s.yaml", service)];
+        let own = [
+            ("live/kustomization.yaml", overlay),
+            ("live/p.yaml", patch),
+            ("live/s.yaml", service),
+        ];
         levels("K8103", &[&[("base/a.yaml", &*base), list][..], &own].concat())
     };
     assert_eq!(files("resources: [../base]\npatches: [path: p.yaml]"), []);
@@ -339,7 +477,14 @@ fn a_release_makes_the_services_that_begin_with_its_name() {
                  spec: {defaultBackend: {service: {name: metrics-grafana}}}}";
     let release = "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: NAME, namespace: flux}}";
     let found = |name| {
-        levels("K8040", &[("a.yaml", &web(2, "", "")), ("b.yaml", route), ("c.yaml", &release.replace("NAME", name))])
+        levels(
+            "K8040",
+            &[
+                ("a.yaml", &web(2, "", "")),
+                ("b.yaml", route),
+                ("c.yaml", &release.replace("NAME", name)),
+            ],
+        )
     };
     assert_eq!([found("metrics"), found("logs")], [vec![], vec![Warning]]);
 }
@@ -364,14 +509,20 @@ fn advice_that_rests_on_a_release_or_a_default_is_an_info() {
     }
     let listed = "kind: ScrapeConfig\nspec:\n  staticConfigs: [labels: {job: JOB}]\n";
     for (job, count) in [("cache", 0), ("mail", 1)] {
-        let files = [("a.yml", &*rules("up{job=\"cache\"} == 0")), ("b.yaml", &listed.replace("JOB", job))];
+        let files = [
+            ("a.yml", &*rules("up{job=\"cache\"} == 0")),
+            ("b.yaml", &listed.replace("JOB", job)),
+        ];
         assert_eq!(levels("AL001", &files).len(), count);
     }
 }
 
 #[test]
 fn a_preference_that_selects_nothing_does_not_block() {
-    assert_eq!(levels("K8006", &[("a.yaml", include_str!("../rules/K8006/fail.yaml"))]), [Error, Warning, Error, Info]);
+    assert_eq!(
+        levels("K8006", &[("a.yaml", include_str!("../rules/K8006/fail.yaml"))]),
+        [Error, Warning, Error, Info]
+    );
 }
 
 #[test]
@@ -394,7 +545,13 @@ fn a_repeated_key_may_have_slipped_out_of_its_parent() {
     let text =
         "apiVersion: v1\nkind: Pod\nspec:\n  livenessProbe:\n  exec: {}\n  readinessProbe:\n  exec: {command: [a]}\n";
     let problems = FileSet::read([("a.yaml".to_owned(), text.to_owned())]).problems;
-    assert!(problems[0].fix.as_deref().unwrap().starts_with("if it belongs to `readinessProbe`, indent it"));
+    assert!(
+        problems[0]
+            .fix
+            .as_deref()
+            .unwrap()
+            .starts_with("if it belongs to `readinessProbe`, indent it")
+    );
 }
 
 #[test]
@@ -407,15 +564,24 @@ fn a_budget_without_pods_blocks_no_drain() {
 
 #[test]
 fn an_object_that_a_syntax_error_may_hide_is_not_missed() {
-    let pods = web(2, "", "").replace("type: LoadBalancer, selector: {app: web}", "selector: {app: web, tier: a}");
+    let pods = web(2, "", "").replace(
+        "type: LoadBalancer, selector: {app: web}",
+        "selector: {app: web, tier: a}",
+    );
     let of = |other: &str| {
         let file_set = FileSet::read(
             [("a.yaml", &*pods), ("b.yaml", other)].map(|(name, text)| (format!("./{name}"), text.to_owned())),
         );
-        hagen::rules::check_files(&file_set).iter().find(|found| found.id == "K8037").map(|found| found.level)
+        hagen::rules::check_files(&file_set)
+            .iter()
+            .find(|found| found.id == "K8037")
+            .map(|found| found.level)
     };
     assert_eq!(
-        [of(""), of("apiVersion: apps/v1\nkind: Deployment\nspec: {selector: {app: web, tier: a\n")],
+        [
+            of(""),
+            of("apiVersion: apps/v1\nkind: Deployment\nspec: {selector: {app: web, tier: a\n")
+        ],
         [Some(Error), Some(Warning)]
     );
 }

@@ -12,8 +12,9 @@ fn level(id: &str, name: &str, text: &str) -> Option<Level> {
 /// Puts each value in place of `VALUE` and compares the level.
 #[track_caller]
 fn assert_levels(id: &str, name: &str, form: &str, cases: &[(&str, Option<Level>)]) {
-    let wrong =
-        cases.iter().map(|(value, expected)| (value, *expected, level(id, name, &form.replace("VALUE", value))));
+    let wrong = cases
+        .iter()
+        .map(|(value, expected)| (value, *expected, level(id, name, &form.replace("VALUE", value))));
     let wrong: Vec<_> = wrong.filter(|(_, expected, found)| expected != found).collect();
     assert!(wrong.is_empty(), "{wrong:?}");
 }
@@ -23,7 +24,15 @@ const RECEIVER: &str = "route: {receiver: a}\nreceivers:\n- name: a\n  VALUE\n";
 #[test]
 fn references_and_public_addresses_are_no_secrets() {
     let form = RECEIVER.replace("VALUE", "email_configs: [{auth_password: 'VALUE'}]");
-    let references = ["ENC[PKCS7,Qm4Zx7]", "vault:kv/a#b", "op://a/b/c", "((a.b))", "#{MAIL}#", "?{a:b}", "SMTP_LOGIN"];
+    let references = [
+        "ENC[PKCS7,Qm4Zx7]",
+        "vault:kv/a#b",
+        "op://a/b/c",
+        "((a.b))",
+        "#{MAIL}#",
+        "?{a:b}",
+        "SMTP_LOGIN",
+    ];
     assert_levels("PG022", "alertmanager.yml", &form, &references.map(|text| (text, None)));
     assert_levels(
         "PG022",
@@ -32,10 +41,19 @@ fn references_and_public_addresses_are_no_secrets() {
         &[("#{k9Qm4Zx7Cv1B", Some(Error)), ("K9QM_4ZX7CV1B", Some(Error))],
     );
     let cases = [
-        ("slack_configs: [{api_url: 'https://slack.com/api/chat.postMessage'}]", None),
-        ("slack_configs: [{api_url: 'https://chat.corp.io/T0/0000000000000000'}]", None),
+        (
+            "slack_configs: [{api_url: 'https://slack.com/api/chat.postMessage'}]",
+            None,
+        ),
+        (
+            "slack_configs: [{api_url: 'https://chat.corp.io/T0/0000000000000000'}]",
+            None,
+        ),
         ("slack_configs: [{api_url: 'http://relay2chat:9094/'}]", None),
-        ("slack_configs: [{api_url: 'https://chat.corp.io/hooks/k9Qm4Zx7Cv1Bn5'}]", Some(Error)),
+        (
+            "slack_configs: [{api_url: 'https://chat.corp.io/hooks/k9Qm4Zx7Cv1Bn5'}]",
+            Some(Error),
+        ),
         ("victorops_configs: [{routing_key: k9Qm4Zx7Cv1Bn5}]", None),
         ("pagerduty_configs: [{routing_key: k9Qm4Zx7Cv1Bn5}]", Some(Error)),
     ];
@@ -45,14 +63,22 @@ fn references_and_public_addresses_are_no_secrets() {
 #[test]
 fn other_readers_of_routes_have_other_fields() {
     let cases = [("sops: {version: 3}", None), ("inhibit_rule: []", Some(Error))];
-    assert_levels("AL102", "alertmanager.yml", "route: {receiver: a}\nreceivers: []\nVALUE\n", &cases);
+    assert_levels(
+        "AL102",
+        "alertmanager.yml",
+        "route: {receiver: a}\nreceivers: []\nVALUE\n",
+        &cases,
+    );
     assert_levels(
         "AL102",
         "values.yaml",
         "route: {receiver: a}\nreceivers: []\nVALUE\n",
         &[("replicas: 2", Some(Warning))],
     );
-    let cases = [("grafana_managed_receiver_configs: []", None), ("slackConfigs: []", Some(Warning))];
+    let cases = [
+        ("grafana_managed_receiver_configs: []", None),
+        ("slackConfigs: []", Some(Warning)),
+    ];
     assert_levels("AL102", "alertmanager.yml", RECEIVER, &cases);
     assert_levels("AL102", "spec.yml", RECEIVER, &[("slack_config: []", Some(Error))]);
 }
@@ -69,7 +95,14 @@ fn other_languages_and_placeholders_are_no_broken_promql() {
         "x > #{limit}",
     ];
     assert_levels("AL101", "a.yml", form, &fine.map(|text| (text, None)));
-    let broken = [r#"x{a="b"} || y"#, r#"x{a="b"} + y{a="b"|"c"}"#, "x{a=~`(`}", r#"x{a=~"\."}"#, "rate(x)", "x{job}"];
+    let broken = [
+        r#"x{a="b"} || y"#,
+        r#"x{a="b"} + y{a="b"|"c"}"#,
+        "x{a=~`(`}",
+        r#"x{a=~"\."}"#,
+        "rate(x)",
+        "x{job}",
+    ];
     assert_levels("AL101", "a.yml", form, &broken.map(|text| (text, Some(Error))));
     assert_levels(
         "AL101",
@@ -77,17 +110,43 @@ fn other_languages_and_placeholders_are_no_broken_promql() {
         &format!("image: vmalert\n---\n{form}"),
         &[("rate(x)", Some(Warning)), ("rate(x[5m)", Some(Error))],
     );
-    let cases = [("  type: vlogs", None), ("sops: {a: b}", None), ("  tenant: a", Some(Warning)), ("", Some(Error))];
-    assert_levels("AL101", "a.yml", &(form.replace("VALUE", "rate(x)") + "VALUE\n"), &cases);
+    let cases = [
+        ("  type: vlogs", None),
+        ("sops: {a: b}", None),
+        ("  tenant: a", Some(Warning)),
+        ("", Some(Error)),
+    ];
+    assert_levels(
+        "AL101",
+        "a.yml",
+        &(form.replace("VALUE", "rate(x)") + "VALUE\n"),
+        &cases,
+    );
     let cases = [("hosts: [a]", None), ("rules: [{alert: A, expr: up}]", Some(Error))];
     assert_levels("AL101", "a.yml", "groups:\n- {name: a, interval: 60, VALUE}\n", &cases);
 }
 
 #[test]
 fn templates_and_other_programs_have_their_own_comments() {
-    let fine = ["hz 1 {# a #}", "{#\nsee issue #1\n#}", "<% a # b %>", "bind #IP#", "user a on #${HASH}"];
-    assert_levels("RD002", "redis.conf.j2", "port 1\nVALUE\n", &fine.map(|text| (text, None)));
-    assert_levels("RD002", "redis.conf.j2", "port 1\nVALUE\n", &[("hz {{ hz }} # a {{ b }}", Some(Error))]);
+    let fine = [
+        "hz 1 {# a #}",
+        "{#\nsee issue #1\n#}",
+        "<% a # b %>",
+        "bind #IP#",
+        "user a on #${HASH}",
+    ];
+    assert_levels(
+        "RD002",
+        "redis.conf.j2",
+        "port 1\nVALUE\n",
+        &fine.map(|text| (text, None)),
+    );
+    assert_levels(
+        "RD002",
+        "redis.conf.j2",
+        "port 1\nVALUE\n",
+        &[("hz {{ hz }} # a {{ b }}", Some(Error))],
+    );
     let cases = [
         ("redis soft nofile 9 # a", None),
         ("<match a>\n port 1 # a\n tag b\n path c\n</match>", None),
@@ -100,20 +159,32 @@ fn templates_and_other_programs_have_their_own_comments() {
 fn a_line_in_a_condition_is_in_doubt() {
     let cases = [
         ("{% if a %}\nfsync = off\n{% endif %}", Some(Warning)),
-        ("<% if @a -%>\n<% @b.each do |c| %>\n<% end %>\nfsync = off\n<% end -%>", Some(Warning)),
+        (
+            "<% if @a -%>\n<% @b.each do |c| %>\n<% end %>\nfsync = off\n<% end -%>",
+            Some(Warning),
+        ),
         ("{{- if .a }}\n{{ else }}\nfsync = off\n{{ end }}", Some(Warning)),
-        ("{% if a %}\n{% endif %}\nfsync = off\n{% if b %}\n{% endif %}", Some(Error)),
+        (
+            "{% if a %}\n{% endif %}\nfsync = off\n{% if b %}\n{% endif %}",
+            Some(Error),
+        ),
         ("{% for a in b %}\nfsync = off\n{% endfor %}", Some(Error)),
     ];
     assert_levels("PG101", "postgresql.conf.j2", "port = 1\nVALUE\n", &cases);
-    let cases = [("{% if a %}\ncluster-enabled yes\n{% endif %}", Some(Warning)), ("cluster-enabled yes", Some(Error))];
+    let cases = [
+        ("{% if a %}\ncluster-enabled yes\n{% endif %}", Some(Warning)),
+        ("cluster-enabled yes", Some(Error)),
+    ];
     assert_levels("RD001", "redis.conf.j2", "VALUE\nreplicaof a 1\n", &cases);
 }
 
 /// A batch of records for one name.
 fn batch(records: &[&str]) -> String {
     let change = |fields| format!("{{Action: UPSERT, ResourceRecordSet: {{Name: a.shop.io, Type: A, {fields}}}}}");
-    format!("Changes: [{}]\n", records.iter().map(change).collect::<Vec<_>>().join(", "))
+    format!(
+        "Changes: [{}]\n",
+        records.iter().map(change).collect::<Vec<_>>().join(", ")
+    )
 }
 
 #[test]
@@ -125,16 +196,29 @@ fn records_promise_only_what_they_say() {
         &batch(&[record]),
         &[("Weight: 1", Some(Warning)), ("Failover: PRIMARY", Some(Error))],
     );
-    assert_levels("DN007", "a.yaml", &batch(&[record, "Weight: 1, HealthCheckId: a"]), &[("Weight: 1", Some(Warning))]);
+    assert_levels(
+        "DN007",
+        "a.yaml",
+        &batch(&[record, "Weight: 1, HealthCheckId: a"]),
+        &[("Weight: 1", Some(Warning))],
+    );
     let cases = [("REPLACE_ME", None), ("x.x.x.x", None), ("lb.shop.io", Some(Error))];
-    assert_levels("DN101", "a.yaml", &batch(&["ResourceRecords: [{Value: VALUE}]"]), &cases);
+    assert_levels(
+        "DN101",
+        "a.yaml",
+        &batch(&["ResourceRecords: [{Value: VALUE}]"]),
+        &cases,
+    );
     let alias = batch(&["AliasTarget: {HostedZoneId: VALUE, DNSName: a.us-east-1.elb.amazonaws.com}"]);
     assert_levels("DN003", "a.yaml", &alias, &[("ZONE_ID", None), ("Z1OWN", Some(Error))]);
     let alias = batch(&["AliasTarget: {DNSName: VALUE.elb.amazonaws.com}"]);
     assert_levels("DN004", "a.yaml", &alias, &[("a.REGION", None), ("a", Some(Error))]);
     let plain = batch(&["TTL: 1"]);
     let both = batch(&["TTL: 1", "Weight: 1"]);
-    assert_eq!(levels("DN006", &[("a.yaml", &plain), ("b.yaml", &batch(&["Weight: 1"]))]), [Warning]);
+    assert_eq!(
+        levels("DN006", &[("a.yaml", &plain), ("b.yaml", &batch(&["Weight: 1"]))]),
+        [Warning]
+    );
     assert_eq!(levels("DN006", &[("a.yaml", &plain), ("b.yaml", &both)]), [Error]);
 }
 
@@ -172,7 +256,12 @@ fn only_what_the_shell_and_cron_read_can_stop_them() {
         &["# 9% b", "<%= b %>", "%HOME_DIR%/b"].map(|text| (text, None)),
     );
     let cut = ["$(date +%Y%m%d)", "-w %{http_code}", "' #' 9%", "<%= b %> +%F"];
-    assert_levels("BK103", "cron.d/a", "0 1 * * * root a VALUE\n", &cut.map(|text| (text, Some(Error))));
+    assert_levels(
+        "BK103",
+        "cron.d/a",
+        "0 1 * * * root a VALUE\n",
+        &cut.map(|text| (text, Some(Error))),
+    );
 }
 
 #[test]
@@ -186,7 +275,11 @@ fn settings_of_postgresql_count_in_their_context() {
     let zfs = "full_page_writes = off\nwal_init_zero = off\nwal_recycle = off";
     let cases = [(zfs, Some(Warning)), ("full_page_writes = off # ZFS", Some(Error))];
     assert_levels("PG101", "postgresql.conf", "VALUE\n", &cases);
-    let cases = [("max_conections", Some(Error)), ("io_max_workers", Some(Warning)), ("sort_mem", None)];
+    let cases = [
+        ("max_conections", Some(Error)),
+        ("io_max_workers", Some(Warning)),
+        ("sort_mem", None),
+    ];
     assert_levels("PG106", "postgresql.conf", "port = 1\nVALUE = 1\n", &cases);
     let cases = [
         ("all trust clientcert=verify-full", None),
@@ -199,7 +292,12 @@ fn settings_of_postgresql_count_in_their_context() {
     assert_levels("PG105", "pg_hba.conf", "hostssl all all VALUE\n", &cases);
     let form =
         "bootstrap:\n  dcs:\n    slots: {a: {type: logical}}\n    postgresql: {parameters: {wal_level: 'VALUE'}}\n";
-    assert_levels("PG027", "patroni.yml", form, &[("${LEVEL:-logical}", None), ("replica", Some(Error))]);
+    assert_levels(
+        "PG027",
+        "patroni.yml",
+        form,
+        &[("${LEVEL:-logical}", None), ("replica", Some(Error))],
+    );
 }
 
 #[test]
@@ -207,12 +305,24 @@ fn archiving_may_be_turned_on_later_or_be_another_servers_task() {
     let of = |text: &str, other: &str| {
         let on = "archive_mode = on\narchive_command = 'a'\n";
         let backups = ("prod/pgbackrest.conf", "[a]\npg1-path=/a\n");
-        levels("PG014", &[("prod/postgresql.conf", text), (&format!("prod/{other}"), on), backups])
+        levels(
+            "PG014",
+            &[("prod/postgresql.conf", text), (&format!("prod/{other}"), on), backups],
+        )
     };
-    assert_eq!(of("archive_mode = on\narchive_command = '''a b'' %p'\n", "../b/a.conf"), []);
+    assert_eq!(
+        of("archive_mode = on\narchive_command = '''a b'' %p'\n", "../b/a.conf"),
+        []
+    );
     assert_eq!(of("archive_mode = off\n", "postgresql.auto.conf"), []);
     assert_eq!(of("archive_mode = off\ninclude_dir 'conf.d'\n", "conf.d/a.conf"), []);
-    assert_eq!(of("data_directory = /a\ninclude_dir 'conf.d'\narchive_mode = off\n", "conf.d/a.conf"), [Error]);
+    assert_eq!(
+        of(
+            "data_directory = /a\ninclude_dir 'conf.d'\narchive_mode = off\n",
+            "conf.d/a.conf"
+        ),
+        [Error]
+    );
     assert_eq!(
         of(
             "data_directory = /a
@@ -237,7 +347,10 @@ fn a_redis_that_no_service_leads_to_may_be_a_cache_of_its_pod() {
 fn a_job_with_an_empty_directory_has_no_old_backups_to_lose() {
     let job = include_str!("../rules/BK005/fail-hidden.yaml");
     let fresh = job.replace("persistentVolumeClaim: {claimName: backups}", "emptyDir: {}");
-    assert_eq!([job, &fresh].map(|text| levels("BK005", &[("a.yaml", text)]).len()), [1, 0]);
+    assert_eq!(
+        [job, &fresh].map(|text| levels("BK005", &[("a.yaml", text)]).len()),
+        [1, 0]
+    );
 }
 
 #[test]
@@ -286,7 +399,14 @@ fn an_autoscaler_may_scale_the_kind_of_an_operator() {
 fn only_the_last_pool_of_a_name_opens_connections() {
     let of = |second| {
         let pools = format!("[databases]\na = host=db\n{second} = host=db\n[pgbouncer]\ndefault_pool_size = 60\n");
-        levels("PG032", &[("pgbouncer.ini", &pools), ("postgresql.conf", "max_connections = 100\n")]).len()
+        levels(
+            "PG032",
+            &[
+                ("pgbouncer.ini", &pools),
+                ("postgresql.conf", "max_connections = 100\n"),
+            ],
+        )
+        .len()
     };
     assert_eq!([of("b"), of("a")], [1, 0]);
 }

@@ -19,11 +19,17 @@ const NAMES: &str = "base blue broken canary demo deprecated dev docs e2e lab1 l
                      old patches prod production sandbox staging templates test tool-1.2 tutorial v1.2.0";
 
 const UNRELATED: [(&str, &str); 7] = [
-    ("README.md", "# Acme Labs Kubernetes course\n\nDeprecated, and not for production.\n"),
+    (
+        "README.md",
+        "# Acme Labs Kubernetes course\n\nDeprecated, and not for production.\n",
+    ),
     ("LICENSE", "All rights reserved.\n"),
     ("compose.yaml", "services:\n  wiki: {image: 'wiki:1'}\n"),
     ("wiki/Chart.yaml", "apiVersion: v2\nname: wiki\nversion: 1.0.0\n"),
-    ("kafka.yaml", "apiVersion: kafka.strimzi.io/v1beta2\nkind: Kafka\nmetadata: {name: wiki, namespace: parcel}\n"),
+    (
+        "kafka.yaml",
+        "apiVersion: kafka.strimzi.io/v1beta2\nkind: Kafka\nmetadata: {name: wiki, namespace: parcel}\n",
+    ),
     (
         "release.yaml",
         "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: wiki, namespace: wiki}\n\
@@ -55,12 +61,18 @@ impl Random {
         let mut chosen: Vec<usize> = (0..FAULTS_PER_ROUND).map(|_| self.below(faults.len())).collect();
         chosen.sort_unstable();
         chosen.dedup();
-        chosen.into_iter().fold(healthy_system(), |files, at| faults[at].plant(&files).unwrap_or(files))
+        chosen
+            .into_iter()
+            .fold(healthy_system(), |files, at| faults[at].plant(&files).unwrap_or(files))
     }
 
     /// Renames every directory but those that a Kustomization mentions.
     fn rename_directories(&mut self, files: &Files) -> Files {
-        let is_listed = |part: &str| files.iter().any(|(name, text)| is_kustomization(name) && text.contains(part));
+        let is_listed = |part: &str| {
+            files
+                .iter()
+                .any(|(name, text)| is_kustomization(name) && text.contains(part))
+        };
         let mut free: Vec<&str> = NAMES.split(' ').filter(|name| !is_listed(name)).collect();
         let mut names = BTreeMap::new();
         let mut renamed = Files::new();
@@ -68,7 +80,13 @@ impl Random {
             let mut parts: Vec<&str> = path.split('/').collect();
             for part in parts.iter_mut().rev().skip(1).filter(|part| !is_listed(part)) {
                 let old = *part;
-                let choose = || if free.is_empty() { old } else { free.swap_remove(self.below(free.len())) };
+                let choose = || {
+                    if free.is_empty() {
+                        old
+                    } else {
+                        free.swap_remove(self.below(free.len()))
+                    }
+                };
                 *part = *names.entry(old).or_insert_with(choose);
             }
             renamed.insert(parts.join("/"), text.clone());
@@ -81,7 +99,8 @@ impl Random {
         for (name, text) in UNRELATED {
             let neighbour = files.keys().nth(self.below(files.len())).unwrap();
             let directory = neighbour.trim_end_matches(|c| c != '/');
-            more.entry(format!("{directory}{name}")).or_insert_with(|| text.to_owned());
+            more.entry(format!("{directory}{name}"))
+                .or_insert_with(|| text.to_owned());
         }
         more
     }
@@ -99,7 +118,9 @@ impl Checkout {
 
     fn new(files: &Files) -> Self {
         let shell = Shell::new();
-        files.iter().for_each(|(name, text)| shell.write(&format!("{}/{name}", Self::TOP), text));
+        files
+            .iter()
+            .for_each(|(name, text)| shell.write(&format!("{}/{name}", Self::TOP), text));
         shell.git(&format!("init -q {}", Self::TOP)).exits(0);
         Self(shell)
     }
@@ -107,7 +128,11 @@ impl Checkout {
     /// The rule and level of each finding. A conflict is reported at the later of two files, so places may differ.
     fn findings(&self, flags: &str, input: Stdio) -> Vec<String> {
         let mut command = self.0.command(&format!("check --format json {flags}"));
-        let output = command.current_dir(self.0.path().join(Self::TOP)).stdin(input).output().unwrap();
+        let output = command
+            .current_dir(self.0.path().join(Self::TOP))
+            .stdin(input)
+            .output()
+            .unwrap();
         let result = RunResult::new(flags, output);
         if result.err.contains("no file of a supported kind") {
             return vec!["unsupported".to_owned()];
@@ -130,8 +155,12 @@ impl Checkout {
 /// Describes the findings that were gained and lost, if any.
 fn difference(way: &str, expected: &[String], found: &[String]) -> Option<String> {
     let mut counts: BTreeMap<&String, i32> = BTreeMap::new();
-    expected.iter().for_each(|finding| *counts.entry(finding).or_default() -= 1);
-    found.iter().for_each(|finding| *counts.entry(finding).or_default() += 1);
+    expected
+        .iter()
+        .for_each(|finding| *counts.entry(finding).or_default() -= 1);
+    found
+        .iter()
+        .for_each(|finding| *counts.entry(finding).or_default() += 1);
     counts.retain(|_, count| *count != 0);
     (!counts.is_empty()).then(|| format!("{counts:?} {way}"))
 }
@@ -150,9 +179,18 @@ fn a_system_gets_the_same_findings_in_every_way() {
         for (way, found) in [
             ("by name", checkout.check(&format!("--files {names}"))),
             ("by hook", checkout.check(&format!("--changed --files {names}"))),
-            ("by absolute path", checkout.check(&format!("--files {}", absolute.display()))),
-            ("renamed", Checkout::new(&random.rename_directories(&files)).check("--files .")),
-            ("with unrelated files", Checkout::new(&random.add_unrelated(&files)).check("--files .")),
+            (
+                "by absolute path",
+                checkout.check(&format!("--files {}", absolute.display())),
+            ),
+            (
+                "renamed",
+                Checkout::new(&random.rename_directories(&files)).check("--files ."),
+            ),
+            (
+                "with unrelated files",
+                Checkout::new(&random.add_unrelated(&files)).check("--files ."),
+            ),
         ] {
             differences.extend(difference(&format!("{way}, round {round}"), &expected, &found));
         }
@@ -164,22 +202,37 @@ fn a_system_gets_the_same_findings_in_every_way() {
 fn a_pipe_gets_the_findings_of_its_files() {
     let mut files = Random::from_environment().faulty_system();
     files.retain(|name, _| !is_kustomization(name));
-    let (manifests, mut others): (Files, Files) =
-        files.into_iter().partition(|(_, text)| text.lines().any(|line| line.starts_with("apiVersion:")));
+    let (manifests, mut others): (Files, Files) = files
+        .into_iter()
+        .partition(|(_, text)| text.lines().any(|line| line.starts_with("apiVersion:")));
     let short = [
         ("postgresql.conf", "fsync = off\n"),
-        ("haproxy.cfg", "backend primary\n  option httpchk OPTIONS/master\n  server a 10.0.1.1:5432 check port 8008\n"),
-        ("sentinel.conf", "port 26379\ndir /tmp\nsentinel monitor a 10.0.1.1 6379 1\nsentinel auth-pass a hunter2\n"),
+        (
+            "haproxy.cfg",
+            "backend primary\n  option httpchk OPTIONS/master\n  server a 10.0.1.1:5432 check port 8008\n",
+        ),
+        (
+            "sentinel.conf",
+            "port 26379\ndir /tmp\nsentinel monitor a 10.0.1.1 6379 1\nsentinel auth-pass a hunter2\n",
+        ),
     ];
     others.extend(short.map(|(name, text)| (name.to_owned(), text.to_owned())));
     let checkout = Checkout::new(&others);
     let compare = |(name, text): (&String, &String)| {
-        difference(name, &checkout.check(&format!("--files {name}")), &checkout.check_piped(text))
+        difference(
+            name,
+            &checkout.check(&format!("--files {name}")),
+            &checkout.check_piped(text),
+        )
     };
     let mut differences: Vec<String> = others.iter().filter_map(compare).collect();
     let checkout = Checkout::new(&manifests);
     let stream = manifests.into_values().collect::<Vec<_>>().join("---\n");
-    differences.extend(difference("manifests", &checkout.check("--files ."), &checkout.check_piped(&stream)));
+    differences.extend(difference(
+        "manifests",
+        &checkout.check("--files ."),
+        &checkout.check_piped(&stream),
+    ));
     assert!(differences.is_empty(), "{}", differences.join("\n"));
 }
 

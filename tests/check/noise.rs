@@ -13,13 +13,32 @@ fn deployment(metadata: &str) -> String {
 #[test]
 fn names_and_files_alone_give_no_warning() {
     let shell = Shell::new();
-    shell.write("other.yaml", &deployment("name: other").replace("app: web", "app: other"));
+    shell.write(
+        "other.yaml",
+        &deployment("name: other").replace("app: web", "app: other"),
+    );
     shell.write("web/pods.yaml", &deployment("name: web, namespace: shop"));
-    shell.write("web/svc.yaml", "apiVersion: v1\nkind: Service\nmetadata: {name: web}\nspec: {selector: {app: web}}\n");
-    shell.write("web/kustomization.yaml", "namespace: shop\nresources: [pods.yaml, svc.yaml]\n");
+    shell.write(
+        "web/svc.yaml",
+        "apiVersion: v1\nkind: Service\nmetadata: {name: web}\nspec: {selector: {app: web}}\n",
+    );
+    shell.write(
+        "web/kustomization.yaml",
+        "namespace: shop\nresources: [pods.yaml, svc.yaml]\n",
+    );
     shell.write("renovate.json", "{\"automerge\": true}");
-    let run = shell.run("check --files . --format concise").lacks("K8018").lacks("K8037").lacks("renovate.json");
-    assert_eq!(run.prints("2 unknown configuration files").out.matches("warning[K8002]").count(), 1);
+    let run = shell
+        .run("check --files . --format concise")
+        .lacks("K8018")
+        .lacks("K8037")
+        .lacks("renovate.json");
+    assert_eq!(
+        run.prints("2 unknown configuration files")
+            .out
+            .matches("warning[K8002]")
+            .count(),
+        1
+    );
     shell.run("check --files . --verbose").prints("- ./renovate.json");
 }
 
@@ -36,7 +55,10 @@ fn a_store_from_env_from_makes_the_path_count() {
         let settings = format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: web}}\ndata: {{{data}}}\n");
         shell.write("web.yaml", &format!("{pods}---\n{settings}"));
         assert_eq!(
-            shell.run("check --files web.yaml --format concise").out.contains("K8018"),
+            shell
+                .run("check --files web.yaml --format concise")
+                .out
+                .contains("K8018"),
             is_reported,
             "{source}, {data}"
         );
@@ -47,7 +69,10 @@ fn a_store_from_env_from_makes_the_path_count() {
 fn an_info_without_an_action_is_no_annotation() {
     let shell = Shell::with_blueprint(include_str!("../../examples/shop/blueprint.yaml"));
     let formats = ["json", "github", "gitlab", "sarif"];
-    shell.run(&format!("check b.yaml {}", formats.map(|name| format!("--format {name}={name}.txt")).join(" ")));
+    shell.run(&format!(
+        "check b.yaml {}",
+        formats.map(|name| format!("--format {name}={name}.txt")).join(" ")
+    ));
     assert_eq!(
         formats.map(|name| shell.read(&format!("{name}.txt")).contains("is not rendered")),
         [true, false, false, false]

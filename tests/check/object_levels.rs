@@ -9,7 +9,10 @@ fn a_moving_tag_is_a_warning_unless_a_tool_replaces_it() {
     let of = |pods| web(pods, "resources: {requests: {cpu: 1}}", "").replace("web:1", "web:latest");
     assert_eq!(levels("K8002", &[("a.yaml", &of(1))]), [Level::Warning]);
     assert_eq!(levels("K8002", &[("a.yaml", &of(2))]), [Level::Warning]);
-    assert_eq!(levels("K8002", &[("a.yaml", &of(1).replace("shop/", "images.shop.org/"))]), [Level::Warning]);
+    assert_eq!(
+        levels("K8002", &[("a.yaml", &of(1).replace("shop/", "images.shop.org/"))]),
+        [Level::Warning]
+    );
     let updater = "apiVersion: argoproj.io/v1alpha1\nkind: Application\n\
                    metadata: {annotations: {argocd-image-updater.argoproj.io/image-list: 'a=shop/a, \
                    b=shop/web:1.x'}}\n";
@@ -24,7 +27,13 @@ fn advice_on_idle_and_small_workloads_is_an_info() {
         web(pods, &format!("resources: {{requests: {{cpu: 1}}}}, {}", live(0)), "").replace("web:1", "web:latest")
     };
     let database = |delay, image| web(1, &(live(delay) + ", volumeMounts: [{name: a}]"), "").replace("shop/web", image);
-    let probed = |pods| web(pods, &(live(0) + ", readinessProbe: {exec: {command: [ok]}, periodSeconds: 60}"), "");
+    let probed = |pods| {
+        web(
+            pods,
+            &(live(0) + ", readinessProbe: {exec: {command: [ok]}, periodSeconds: 60}"),
+            "",
+        )
+    };
     let job = "apiVersion: batch/v1\nkind: CronJob\nspec:\n  suspend: true\n  \
                jobTemplate: {spec: {template: {spec: {containers: [{image: images.shop.org/job}]}}}}\n";
     for (id, name, text, level) in [
@@ -46,8 +55,14 @@ fn advice_on_idle_and_small_workloads_is_an_info() {
 fn deletion_protection_matters_with_fixed_records() {
     for (metadata, level) in [
         ("namespace: shop-prod", Level::Warning),
-        ("namespace: prod, annotations: {external-dns.alpha.kubernetes.io/hostname: a.example.com}", Level::Info),
-        ("namespace: prod, annotations: {external-dns.kubernetes.io/hostname: a.example.com}", Level::Info),
+        (
+            "namespace: prod, annotations: {external-dns.alpha.kubernetes.io/hostname: a.example.com}",
+            Level::Info,
+        ),
+        (
+            "namespace: prod, annotations: {external-dns.kubernetes.io/hostname: a.example.com}",
+            Level::Info,
+        ),
     ] {
         let text = format!(
             "apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {{{metadata}}}\n\
@@ -76,10 +91,19 @@ fn an_error_needs_more_than_a_small_risk() {
         ("PG105", "prod/pg_hba.conf", "host all all fd00::/32 trust\n", Error),
         ("PG105", "prod/pg_hba.conf", "host all all 10.0.0.7/32 trust\n", Warning),
         ("PG022", "redis.conf", "port 6379\nuser app on >admin321 +get\n", Info),
-        ("PG022", "redis.conf", "port 6379\nuser app on >admin321 >Zq81xKw0v +get\n", Error),
+        (
+            "PG022",
+            "redis.conf",
+            "port 6379\nuser app on >admin321 >Zq81xKw0v +get\n",
+            Error,
+        ),
         ("K8109", "archive/a.yaml", old, Error),
     ] {
-        assert_eq!(levels(id, &[(name, text), ("notes.yaml", "a: 1\n")]), [level], "{id} {name} {text}");
+        assert_eq!(
+            levels(id, &[(name, text), ("notes.yaml", "a: 1\n")]),
+            [level],
+            "{id} {name} {text}"
+        );
     }
 }
 
@@ -88,7 +112,11 @@ fn advice_on_staying_up_is_a_warning_where_somebody_tries_to() {
     let cared = "resources: {requests: {cpu: 1}}";
     for id in ["K8007", "K8020"] {
         assert_eq!(levels(id, &[("a.yaml", &web(2, cared, ""))]), [Level::Warning], "{id}");
-        assert_eq!(levels(id, &[("a.yaml", &web(2, "resources: {}", ""))]), [Level::Info], "{id}");
+        assert_eq!(
+            levels(id, &[("a.yaml", &web(2, "resources: {}", ""))]),
+            [Level::Info],
+            "{id}"
+        );
     }
     assert_eq!(levels("K8103", &[("a.yaml", &web(2, "", ""))]), [Level::Warning]);
     assert_eq!(levels("K8103", &[("a.yaml", &web(1, "", ""))]), [Level::Info]);
@@ -104,7 +132,11 @@ fn pods_that_an_affinity_keeps_together_may_share_a_volume() {
              {{requiredDuringSchedulingIgnoredDuringExecution: \
              [{{topologyKey: kubernetes.io/hostname, labelSelector: {{matchLabels: {{app: {app}}}}}}}]}}}}"
         );
-        assert_eq!(levels("K8102", &[("a.yaml", &web(2, "", &pod)), ("b.yaml", claim)]), expected, "{app}");
+        assert_eq!(
+            levels("K8102", &[("a.yaml", &web(2, "", &pod)), ("b.yaml", claim)]),
+            expected,
+            "{app}"
+        );
     }
 }
 
@@ -136,7 +168,12 @@ fn tuning_is_a_warning() {
         ("K8105", "a.yaml", web(2, "", "nodeName: a"), Warning),
         ("K8032", "a.yaml", ingress.to_owned(), Warning),
         ("LB008", "a.yaml", balancer(""), Warning),
-        ("LB008", "a.yaml", balancer("service.beta.kubernetes.io/aws-load-balancer-cross-zone: 'true'"), Warning),
+        (
+            "LB008",
+            "a.yaml",
+            balancer("service.beta.kubernetes.io/aws-load-balancer-cross-zone: 'true'"),
+            Warning,
+        ),
     ] {
         assert_eq!(levels(id, &[(name, &text)]), [level], "{id} {name} {text}");
     }
@@ -148,10 +185,16 @@ fn alerts_are_held_to_what_their_author_meant() {
     let rule = |name, above| {
         format!("groups: [{{name: a, rules: [{{alert: {name}, expr: 'rate(request_failures_total[5m]) > {above}'}}]}}]")
     };
-    for (name, above, level) in
-        [("WritesFail", "5", Info), ("WritesFail", "0.05", Warning), ("ErrorRate", "5", Warning)]
-    {
-        assert_eq!(levels("AL003", &[("a.yml", &rule(name, above))]), [level], "{name} {above}");
+    for (name, above, level) in [
+        ("WritesFail", "5", Info),
+        ("WritesFail", "0.05", Warning),
+        ("ErrorRate", "5", Warning),
+    ] {
+        assert_eq!(
+            levels("AL003", &[("a.yml", &rule(name, above))]),
+            [level],
+            "{name} {above}"
+        );
     }
 }
 
@@ -166,7 +209,11 @@ fn a_class_is_local_if_its_provisioner_is() {
                  spec: {chart: {spec: {chart: local-path-provisioner}}, values: {storageClass: {name: fast}}}}";
     let disk = class.replace("rancher.io/local-path", "ebs.csi.aws.com");
     for (other, level) in [(class, Level::Info), (chart, Level::Info), (&*disk, Level::Error)] {
-        assert_eq!(levels("K8102", &[("a.yaml", &text), ("b.yaml", other)]), [level], "{other}");
+        assert_eq!(
+            levels("K8102", &[("a.yaml", &text), ("b.yaml", other)]),
+            [level],
+            "{other}"
+        );
     }
 }
 
@@ -187,9 +234,11 @@ fn an_alert_on_targets_needs_evidence_of_what_they_are() {
             "{pattern}"
         );
     }
-    for (name, level) in
-        [("InstanceDown", Level::Info), ("ShopInstanceDown", Level::Info), ("KafkaBrokerDown", Level::Warning)]
-    {
+    for (name, level) in [
+        ("InstanceDown", Level::Info),
+        ("ShopInstanceDown", Level::Info),
+        ("KafkaBrokerDown", Level::Warning),
+    ] {
         assert_eq!(levels("AL002", &[("a.yml", &rule(name, "a"))]), [level], "{name}");
     }
 }
@@ -200,7 +249,13 @@ fn comments_and_log_jobs_do_not_make_a_static_job_dynamic() {
     let jobs = "scrape_configs:\n- job_name: api\n  static_configs: []\n  # dns_sd_configs: []\n- job_name: b\n  \
                 dns_sd_configs: []\n";
     let logs = "clients: []\nscrape_configs:\n- job_name: api\n  docker_sd_configs: []\n";
-    assert_eq!(levels("AL001", &[("a.yml", rule), ("prometheus.yml", jobs), ("promtail.yml", logs)]), []);
+    assert_eq!(
+        levels(
+            "AL001",
+            &[("a.yml", rule), ("prometheus.yml", jobs), ("promtail.yml", logs)]
+        ),
+        []
+    );
 }
 
 #[test]
@@ -215,7 +270,10 @@ fn the_text_of_a_stock_alert_is_fixed_upstream() {
             )],
         )
     };
-    assert_eq!([of("runbooks.prometheus-operator.dev"), of("wiki.example.org")], [[Level::Info], [Level::Warning]]);
+    assert_eq!(
+        [of("runbooks.prometheus-operator.dev"), of("wiki.example.org")],
+        [[Level::Info], [Level::Warning]]
+    );
 }
 
 #[test]
@@ -226,11 +284,20 @@ fn a_database_is_judged_by_where_its_image_keeps_the_data() {
         let text = web(1, container, "volumes: [{name: a, hostPath: {path: /a}}]").replace("shop/web", image);
         levels(id, &[("prod/a.yaml", &text)])
     };
-    assert_eq!(["linuxserver/mariadb", "mariadb"].map(|image| of("K8101", image, &mount).len()), [0, 1]);
-    assert_eq!([probe, &mount].map(|own| of("K8017", "linuxserver/mariadb", own)), [[Level::Info], [Level::Warning]]);
+    assert_eq!(
+        ["linuxserver/mariadb", "mariadb"].map(|image| of("K8101", image, &mount).len()),
+        [0, 1]
+    );
+    assert_eq!(
+        [probe, &mount].map(|own| of("K8017", "linuxserver/mariadb", own)),
+        [[Level::Info], [Level::Warning]]
+    );
 }
 
 #[test]
 fn a_note_in_capitals_behind_a_value_is_no_placeholder() {
-    assert_eq!(levels("RD002", &[("redis.conf", "port 1\nmaxmemory 2gb #TODO_RAISE later\n")]), [Level::Error]);
+    assert_eq!(
+        levels("RD002", &[("redis.conf", "port 1\nmaxmemory 2gb #TODO_RAISE later\n")]),
+        [Level::Error]
+    );
 }

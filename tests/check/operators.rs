@@ -9,10 +9,18 @@ const SCHEDULE: &str = include_str!("system/operators/schedule.yaml");
 
 /// The id, level and line of each finding about a store.
 fn findings(files: &[(&str, &str)]) -> Vec<String> {
-    let files = FileSet::read(files.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned())));
-    let found = rules::check_files(&files).into_iter().filter(|finding| !finding.id.starts_with("K8"));
+    let files = FileSet::read(
+        files
+            .iter()
+            .map(|(name, text)| ((*name).to_owned(), (*text).to_owned())),
+    );
+    let found = rules::check_files(&files)
+        .into_iter()
+        .filter(|finding| !finding.id.starts_with("K8"));
     let described = found.map(|finding| {
-        let Place::Span(span) = finding.primary.place else { panic!("{finding:?}") };
+        let Place::Span(span) = finding.primary.place else {
+            panic!("{finding:?}")
+        };
         let source = &files.sources[span.file as usize];
         let line = source.text.lines().nth(source.position(span.start).line - 1).unwrap();
         format!("{} {} {}", finding.id, finding.level.name(), line.trim())
@@ -28,11 +36,17 @@ fn a_parameter_has_one_verdict_under_every_operator() {
         .replace("PostgresCluster", "PerconaPGCluster");
     for (text, line) in [
         (&*format!("{CLUSTER}---\n{SCHEDULE}"), "shared_buffers: 2GB"),
-        (include_str!("system/operators/zalando.yaml"), "max_connections: \"150\""),
+        (
+            include_str!("system/operators/zalando.yaml"),
+            "max_connections: \"150\"",
+        ),
         (crunchy, "work_mem: 8MB"),
         (&percona, "work_mem: 8MB"),
     ] {
-        assert_eq!(findings(&[("a.yaml", &text.replace(line, "fsync: 'off'"))]), ["PG101 error fsync: 'off'"]);
+        assert_eq!(
+            findings(&[("a.yaml", &text.replace(line, "fsync: 'off'"))]),
+            ["PG101 error fsync: 'off'"]
+        );
     }
 }
 
@@ -40,7 +54,12 @@ fn a_parameter_has_one_verdict_under_every_operator() {
 fn a_patch_is_judged_only_by_what_it_writes() {
     let patch = "apiVersion: postgresql.cnpg.io/v1\nkind: Cluster\nmetadata: {name: orders}\nspec:\n  instances: 1\n";
     let overlay = "resources: [a.yaml, b.yaml]\npatches: [{path: c.yaml}]\n";
-    let files = [("a.yaml", CLUSTER), ("b.yaml", SCHEDULE), ("c.yaml", patch), ("kustomization.yaml", overlay)];
+    let files = [
+        ("a.yaml", CLUSTER),
+        ("b.yaml", SCHEDULE),
+        ("c.yaml", patch),
+        ("kustomization.yaml", overlay),
+    ];
     assert_eq!(findings(&files), ["PG130 warning instances: 1"]);
 }
 
@@ -61,8 +80,14 @@ fn archives_are_compared_across_kubernetes_clusters() {
     let service = "apiVersion: v1\nkind: Service\nmetadata: {name: web}\nspec: {ports: [{port: 80}]}\n";
     let west = [CLUSTER, SCHEDULE, service].join("---\n");
     let found = findings(&[("west/a.yaml", &west), ("east/a.yaml", &west.replace("30d", "20d"))]);
-    assert!(matches!(&found[..], [only] if only.starts_with("BK133 warning")), "{found:?}");
-    assert_eq!(findings(&[("west/a.yaml", &west), ("east/a.yaml", &west.replace("/pg", "/east"))]), [""; 0]);
+    assert!(
+        matches!(&found[..], [only] if only.starts_with("BK133 warning")),
+        "{found:?}"
+    );
+    assert_eq!(
+        findings(&[("west/a.yaml", &west), ("east/a.yaml", &west.replace("/pg", "/east"))]),
+        [""; 0]
+    );
 }
 
 #[test]

@@ -19,14 +19,28 @@ fn errors(id: &str, objects: &[&str], overlay: &str) -> Vec<String> {
         ("base/web.yaml", web(3, "", "")),
         ("base/more.yaml", objects.join("\n---\n")),
         ("base/kustomization.yaml", "resources: [web.yaml, more.yaml]".to_owned()),
-        ("prod/patch.yaml", if overlay.contains("patch.yaml") { PATCH.to_owned() } else { String::new() }),
-        ("prod/steps.yaml", "- {op: replace, path: /spec/replicas, value: 2}".to_owned()),
+        (
+            "prod/patch.yaml",
+            if overlay.contains("patch.yaml") {
+                PATCH.to_owned()
+            } else {
+                String::new()
+            },
+        ),
+        (
+            "prod/steps.yaml",
+            "- {op: replace, path: /spec/replicas, value: 2}".to_owned(),
+        ),
         ("prod/kustomization.yaml", format!("resources: [../base]\n{overlay}")),
     ];
     let file_set = FileSet::read(files.clone().map(|(name, text)| (name.to_owned(), text)));
-    let found = rules::check_files(&file_set).into_iter().filter(|found| found.id == id && found.level == Level::Error);
+    let found = rules::check_files(&file_set)
+        .into_iter()
+        .filter(|found| found.id == id && found.level == Level::Error);
     let place = |place| {
-        let Place::Span(span) = place else { panic!("no place in a file") };
+        let Place::Span(span) = place else {
+            panic!("no place in a file")
+        };
         let (name, text) = &files[span.file as usize];
         format!("{name}:{}", text[..span.start as usize].matches('\n').count() + 1)
     };
@@ -38,7 +52,10 @@ fn inline_patch(target: &str, operation: &str) -> String {
 }
 
 fn field_patch(kind: &str, key: &str, value: u32) -> String {
-    inline_patch(&format!("kind: {kind}"), &format!("replace\n      path: /spec/{key}\n      value: {value}"))
+    inline_patch(
+        &format!("kind: {kind}"),
+        &format!("replace\n      path: /spec/{key}\n      value: {value}"),
+    )
 }
 
 #[test]
@@ -46,9 +63,15 @@ fn every_way_to_set_the_count_is_reported_at_its_line() {
     for (overlay, place) in [
         (TWO.to_owned(), "prod/kustomization.yaml:4"),
         ("patches: [{path: patch.yaml}]".to_owned(), "prod/patch.yaml:5"),
-        ("patches: [{path: steps.yaml, target: {name: web, group: apps}}]".to_owned(), "prod/kustomization.yaml:2"),
+        (
+            "patches: [{path: steps.yaml, target: {name: web, group: apps}}]".to_owned(),
+            "prod/kustomization.yaml:2",
+        ),
         ("patchesStrategicMerge: [patch.yaml]".to_owned(), "prod/patch.yaml:5"),
-        (format!("patches:\n{}", field_patch("Deployment", "replicas", 2)), "prod/kustomization.yaml:6"),
+        (
+            format!("patches:\n{}", field_patch("Deployment", "replicas", 2)),
+            "prod/kustomization.yaml:6",
+        ),
     ] {
         assert_eq!(errors("K8008", &[BUDGET], &overlay), [place], "{overlay}");
         assert_eq!(errors("K8010", &[SCALER], &overlay), [place], "{overlay}");
@@ -59,7 +82,10 @@ fn every_way_to_set_the_count_is_reported_at_its_line() {
 fn a_count_that_the_files_do_not_settle_gives_no_error() {
     let two = "replace\n      path: /spec/replicas\n      value: 2";
     for overlay in [
-        format!("patches:\n{}", inline_patch("kind: Deployment", "remove\n      path: /spec/replicas")),
+        format!(
+            "patches:\n{}",
+            inline_patch("kind: Deployment", "remove\n      path: /spec/replicas")
+        ),
         format!("patches:\n{}", inline_patch("labelSelector: tier=batch", two)),
         format!("patches:\n{}", inline_patch("name: 'api-.*'", two)),
         format!("{TWO}patches:\n{}", field_patch("Deployment", "replicas", 5)),
@@ -82,14 +108,25 @@ fn the_overlay_may_adjust_the_autoscaler_or_the_budget() {
     assert!(errors("K8010", &[SCALER], &with(&[removed])).is_empty());
     assert_eq!(errors("K8010", &[SCALER], &with(&[least])).len(), 1);
     assert!(errors("K8008", &[BUDGET, SCALER], TWO).is_empty());
-    assert!(errors("K8008", &[BUDGET], &with(&[field_patch("PodDisruptionBudget", "minAvailable", 1)])).is_empty());
+    assert!(
+        errors(
+            "K8008",
+            &[BUDGET],
+            &with(&[field_patch("PodDisruptionBudget", "minAvailable", 1)])
+        )
+        .is_empty()
+    );
 }
 
 #[test]
 fn an_overlay_may_invert_the_range_of_an_autoscaler() {
     for (key, value) in [("minReplicas", 10), ("maxReplicas", 2)] {
         let overlay = format!("patches:\n{}", field_patch("HorizontalPodAutoscaler", key, value));
-        assert_eq!(errors("K8112", &[SCALER], &overlay), ["prod/kustomization.yaml:6"], "{key}");
+        assert_eq!(
+            errors("K8112", &[SCALER], &overlay),
+            ["prod/kustomization.yaml:6"],
+            "{key}"
+        );
     }
 }
 
@@ -100,7 +137,10 @@ fn a_higher_layer_may_use_the_name_that_a_lower_one_made() {
             ("base/a.yaml", &*format!("{}---\n{BUDGET}", web(3, "", ""))),
             ("base/kustomization.yaml", "resources: [a.yaml]"),
             ("eu/kustomization.yaml", &format!("resources: [../base]\n{rename}{TWO}")),
-            ("prod/kustomization.yaml", "resources: [../eu]\nreplicas: [{name: eu-web, count: 4}]"),
+            (
+                "prod/kustomization.yaml",
+                "resources: [../eu]\nreplicas: [{name: eu-web, count: 4}]",
+            ),
         ];
         levels("K8008", &files).len()
     };
@@ -115,7 +155,15 @@ fn an_overlay_may_put_several_pods_on_a_volume_for_one_node() {
     let of = |count| {
         let overlay = format!("resources: [../base]\nreplicas: [{{name: web, count: {count}}}]");
         let base = ("base/kustomization.yaml", "resources: [a.yaml, b.yaml]");
-        levels("K8102", &[("base/a.yaml", &pods), ("base/b.yaml", claim), base, ("prod/kustomization.yaml", &overlay)])
+        levels(
+            "K8102",
+            &[
+                ("base/a.yaml", &pods),
+                ("base/b.yaml", claim),
+                base,
+                ("prod/kustomization.yaml", &overlay),
+            ],
+        )
     };
     assert_eq!([of(3), of(1)], [vec![Level::Warning], vec![]]);
 }
@@ -123,7 +171,10 @@ fn an_overlay_may_put_several_pods_on_a_volume_for_one_node() {
 #[test]
 fn a_patched_count_hides_no_fault_of_the_base() {
     let base = web(3, "", "") + "\n---\n" + &BUDGET.replace("minAvailable: 2", "maxUnavailable: 100%");
-    let larger = format!("patches:\n{}", field_patch("HorizontalPodAutoscaler", "maxReplicas", 18));
+    let larger = format!(
+        "patches:\n{}",
+        field_patch("HorizontalPodAutoscaler", "maxReplicas", 18)
+    );
     for (scaler, overlay) in [("", ""), ("", TWO), (SCALER, &larger)] {
         let files = [
             ("base/web.yaml", &*format!("{base}\n---\n{scaler}")),

@@ -29,7 +29,11 @@ fn a_patch_of_a_budget_counts_if_it_writes_what_the_rule_reads() {
         (patch("/metadata/annotations/a"), Error),
     ] {
         let list = format!("resources: [a.yaml, b.yaml]\n{more}");
-        let files = [("a.yaml", &*web(2, "", "")), ("b.yaml", BUDGET), ("kustomization.yaml", &list)];
+        let files = [
+            ("a.yaml", &*web(2, "", "")),
+            ("b.yaml", BUDGET),
+            ("kustomization.yaml", &list),
+        ];
         assert_eq!(levels("K8008", &files), [level], "{more}");
     }
 }
@@ -58,7 +62,11 @@ fn something_else_may_run_the_pods_of_a_budget() {
     let of = |workload: &str, other| levels("K8008", &[("a.yaml", workload), ("b.yaml", &budget), ("c.yaml", other)]);
     let one = web(1, "", "");
     assert_eq!(
-        [of(&one, ""), of(&one.replace("  replicas: 1\n", ""), ""), of(&one, rollout)],
+        [
+            of(&one, ""),
+            of(&one.replace("  replicas: 1\n", ""), ""),
+            of(&one, rollout)
+        ],
         [vec![Error], vec![Warning], vec![]]
     );
 }
@@ -67,7 +75,10 @@ fn something_else_may_run_the_pods_of_a_budget() {
 fn a_listed_patch_need_not_repeat_the_volume() {
     let text = web(1, "", "").replace("shop/web", "postgres");
     for (list, level) in [("patches: [path: db.yaml]", Info), ("resources: [db.yaml]", Error)] {
-        assert_eq!(levels("K8101", &[("prod/db.yaml", &text), ("prod/kustomization.yaml", list)]), [level]);
+        assert_eq!(
+            levels("K8101", &[("prod/db.yaml", &text), ("prod/kustomization.yaml", list)]),
+            [level]
+        );
     }
 }
 
@@ -79,12 +90,27 @@ fn only_a_slip_in_a_name_proves_that_a_service_is_missing() {
         ("user-service", "", &[Warning]),
         ("order-service2", "", &[Warning]),
         ("eu-order-service", "namePrefix: eu-\nresources: [a.yaml, b.yaml]", &[]),
-        ("user-service", "resources: [a.yaml, b.yaml, 'https://example.com/install.yaml']", &[Warning]),
-        ("ordre-service", "resources: [a.yaml, b.yaml, 'https://example.com/install.yaml']", &[Warning]),
+        (
+            "user-service",
+            "resources: [a.yaml, b.yaml, 'https://example.com/install.yaml']",
+            &[Warning],
+        ),
+        (
+            "ordre-service",
+            "resources: [a.yaml, b.yaml, 'https://example.com/install.yaml']",
+            &[Warning],
+        ),
     ] {
-        let list = if list.is_empty() { ("notes", list) } else { ("kustomization.yaml", list) };
+        let list = if list.is_empty() {
+            ("notes", list)
+        } else {
+            ("kustomization.yaml", list)
+        };
         assert_eq!(
-            levels("K8040", &[("a.yaml", &service), ("b.yaml", &ingress("", name, 80)), list]),
+            levels(
+                "K8040",
+                &[("a.yaml", &service), ("b.yaml", &ingress("", name, 80)), list]
+            ),
             expected,
             "{name}"
         );
@@ -96,7 +122,13 @@ fn a_service_without_a_namespace_may_get_that_of_the_route() {
     let other = "{apiVersion: v1, kind: Service, metadata: {name: other, namespace: shop}}";
     for (name, expected) in [("web", &[][..]), ("mail", &[Warning])] {
         let route = ingress("", name, 80).replace("name: a", "name: a, namespace: shop");
-        assert_eq!(levels("K8040", &[("a.yaml", &web(2, "", "")), ("b.yaml", &route), ("c.yaml", other)]), expected);
+        assert_eq!(
+            levels(
+                "K8040",
+                &[("a.yaml", &web(2, "", "")), ("b.yaml", &route), ("c.yaml", other)]
+            ),
+            expected
+        );
     }
 }
 
@@ -110,7 +142,10 @@ fn the_controller_decides_whether_a_target_port_works() {
         ("", 81, Error),
     ] {
         assert_eq!(
-            levels("K8040", &[("a.yaml", &service), ("b.yaml", &ingress(class, "web", port))]),
+            levels(
+                "K8040",
+                &[("a.yaml", &service), ("b.yaml", &ingress(class, "web", port))]
+            ),
             [level],
             "{class}"
         );
@@ -119,30 +154,51 @@ fn the_controller_decides_whether_a_target_port_works() {
 
 #[test]
 fn another_image_may_keep_its_data_on_the_claim_that_it_mounts() {
-    let text =
-        web(1, "volumeMounts: [{name: a, mountPath: /config}]", "volumes: [{name: a, persistentVolumeClaim: {}}]");
-    assert_eq!(levels("K8101", &[("a.yaml", &text.replace("shop/web", "linuxserver/mariadb"))]), []);
+    let text = web(
+        1,
+        "volumeMounts: [{name: a, mountPath: /config}]",
+        "volumes: [{name: a, persistentVolumeClaim: {}}]",
+    );
+    assert_eq!(
+        levels("K8101", &[("a.yaml", &text.replace("shop/web", "linuxserver/mariadb"))]),
+        []
+    );
     for official in ["mariadb", "docker.io/mariadb"] {
-        assert_eq!(levels("K8101", &[("a.yaml", &text.replace("shop/web", official))]), [Error]);
+        assert_eq!(
+            levels("K8101", &[("a.yaml", &text.replace("shop/web", official))]),
+            [Error]
+        );
     }
 }
 
 #[test]
 fn pods_on_several_nodes_may_share_a_file_share() {
     let text = web(2, "", "volumes: [{name: a, persistentVolumeClaim: {claimName: a}}]");
-    for (class, level) in [("efs-sc", Info), ("azurefile-csi", Info), ("gp3", Error), ("profiles", Error)] {
+    for (class, level) in [
+        ("efs-sc", Info),
+        ("azurefile-csi", Info),
+        ("gp3", Error),
+        ("profiles", Error),
+    ] {
         let claim = format!(
             "{{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {{name: a}}, \
              spec: {{accessModes: [ReadWriteOnce], storageClassName: {class}}}}}"
         );
-        assert_eq!(levels("K8102", &[("a.yaml", &text), ("b.yaml", &claim)]), [level], "{class}");
+        assert_eq!(
+            levels("K8102", &[("a.yaml", &text), ("b.yaml", &claim)]),
+            [level],
+            "{class}"
+        );
     }
 }
 
 #[test]
 fn a_template_is_skipped_whole_and_a_typing_mistake_is_not() {
     let directory = tempfile::tempdir().unwrap();
-    let above = format!("{}\n---\napiVersion: v1\nkind: ConfigMap\ndata:\n  a: b\n", BUDGET.replace('2', "100%"));
+    let above = format!(
+        "{}\n---\napiVersion: v1\nkind: ConfigMap\ndata:\n  a: b\n",
+        BUDGET.replace('2', "100%")
+    );
     fs::write(directory.path().join("b.yaml"), web(2, "", "")).unwrap();
     for (lines, status) in [
         ("${MORE}\n  c: d", 0),
@@ -153,7 +209,10 @@ fn a_template_is_skipped_whole_and_a_typing_mistake_is_not() {
         ("  c: [\"psql \"${D}\"\"]", 1),
     ] {
         fs::write(directory.path().join("a.yaml"), format!("{above}{lines}\n")).unwrap();
-        let result = crate::support::hagen_command(["check", "--files"]).arg(directory.path()).output().unwrap();
+        let result = crate::support::hagen_command(["check", "--files"])
+            .arg(directory.path())
+            .output()
+            .unwrap();
         let printed = String::from_utf8([result.stdout, result.stderr].concat()).unwrap();
         assert_eq!(
             (result.status.code(), printed.contains("K8008")),
@@ -172,12 +231,27 @@ fn a_syntax_error_blocks_only_in_a_kind_that_hagen_checks() {
 
 #[test]
 fn an_empty_dir_loses_nothing_under_a_claim_template_or_a_router() {
-    let text = web(1, "volumeMounts: [{name: a, mountPath: /data/db}], MORE", "volumes: [{name: a, emptyDir: {}}]")
-        .replace("shop/web", "mongo")
-        .replace("Deployment", "StatefulSet");
-    let claimed = text.replace("  replicas:", "  volumeClaimTemplates: [metadata: {name: a}]\n  replicas:");
-    for (text, more, expected) in [(&text, "", &[Error][..]), (&text, "command: [mongos]", &[]), (&claimed, "", &[])] {
-        assert_eq!(levels("K8101", &[("a.yaml", &text.replace("MORE", more))]), expected, "{more}");
+    let text = web(
+        1,
+        "volumeMounts: [{name: a, mountPath: /data/db}], MORE",
+        "volumes: [{name: a, emptyDir: {}}]",
+    )
+    .replace("shop/web", "mongo")
+    .replace("Deployment", "StatefulSet");
+    let claimed = text.replace(
+        "  replicas:",
+        "  volumeClaimTemplates: [metadata: {name: a}]\n  replicas:",
+    );
+    for (text, more, expected) in [
+        (&text, "", &[Error][..]),
+        (&text, "command: [mongos]", &[]),
+        (&claimed, "", &[]),
+    ] {
+        assert_eq!(
+            levels("K8101", &[("a.yaml", &text.replace("MORE", more))]),
+            expected,
+            "{more}"
+        );
     }
 }
 
@@ -190,7 +264,11 @@ fn an_overlay_may_fix_the_range_of_an_autoscaler() {
             "resources: [a.yaml]\npatches: [{{target: {{name: web}}, patch: '[{{op: add, path: /spec/{key}, value: \
              9}}]'}}]"
         );
-        assert_eq!(levels("K8112", &[("a.yaml", scaler), ("kustomization.yaml", &list)]), level, "{key}");
+        assert_eq!(
+            levels("K8112", &[("a.yaml", scaler), ("kustomization.yaml", &list)]),
+            level,
+            "{key}"
+        );
     }
 }
 
@@ -208,7 +286,10 @@ fn a_patch_that_sets_an_image_keeps_the_labels_of_its_base() {
             ("base/kustomization.yaml", "resources: [a.yaml]"),
             ("live/a.yaml", patch),
             ("live/b.yaml", &service),
-            ("live/kustomization.yaml", "resources: [../base]\npatches: [{path: a.yaml}, {path: b.yaml}]"),
+            (
+                "live/kustomization.yaml",
+                "resources: [../base]\npatches: [{path: a.yaml}, {path: b.yaml}]",
+            ),
         ];
         levels("K8037", &files).len()
     };
@@ -256,7 +337,10 @@ fn an_environment_keeps_the_shared_files_that_flux_gives_it() {
         ("prod/kustomization.yaml", "resources: [a.yaml, b.yaml]"),
         ("flux.yaml", flux),
     ];
-    assert_eq!([levels("K8040", &files[..7]).len(), levels("K8040", &files).len()], [1, 0]);
+    assert_eq!(
+        [levels("K8040", &files[..7]).len(), levels("K8040", &files).len()],
+        [1, 0]
+    );
 }
 
 #[test]

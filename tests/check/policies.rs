@@ -40,9 +40,18 @@ fn policies_of_either_version_run_unchanged() {
     let named = format!("{}import rego.v1\n{}", &new[..13], &new[13..]);
     for policy in [old, imported, new, &named] {
         let printed = run_policy(policy, 1);
-        assert!(printed.contains("error[rego.main.deny]: api stands"), "{policy}\n{printed}");
-        assert!(printed.contains("base.yaml:28:3") && printed.contains("  api:\n"), "{printed}");
-        assert!(printed.contains("Deployment base/api in eu-west-1/kubernetes/api.yaml"), "{printed}");
+        assert!(
+            printed.contains("error[rego.main.deny]: api stands"),
+            "{policy}\n{printed}"
+        );
+        assert!(
+            printed.contains("base.yaml:28:3") && printed.contains("  api:\n"),
+            "{printed}"
+        );
+        assert!(
+            printed.contains("Deployment base/api in eu-west-1/kubernetes/api.yaml"),
+            "{printed}"
+        );
         assert!(
             printed.contains("this also applies to Deployment base/api in us-east-1/kubernetes/api.yaml"),
             "{printed}"
@@ -53,7 +62,10 @@ fn policies_of_either_version_run_unchanged() {
     // Both in one directory, in one package.
     let both = with_policies(&[("a.rego", old), ("b/c.rego", &new.replace("stands", "is there"))]);
     let printed = both.run(CHECK).exits(1).err;
-    assert!(printed.contains("api stands") && printed.contains("api is there"), "{printed}");
+    assert!(
+        printed.contains("api stands") && printed.contains("api is there"),
+        "{printed}"
+    );
 }
 
 #[test]
@@ -67,10 +79,20 @@ deny_two[msg] { service; msg := "second" }
 deny = [] { true }
 allow { service }
 "#;
-    let found = findings(&with_policies(&[("a.rego", policy)]).run(&format!("{CHECK} --format json")).exits(1));
+    let found = findings(
+        &with_policies(&[("a.rego", policy)])
+            .run(&format!("{CHECK} --format json"))
+            .exits(1),
+    );
     let seen: Vec<(&str, &str, &str)> = found
         .iter()
-        .map(|f| (f["id"].as_str().unwrap(), f["level"].as_str().unwrap(), f["title"].as_str().unwrap()))
+        .map(|f| {
+            (
+                f["id"].as_str().unwrap(),
+                f["level"].as_str().unwrap(),
+                f["title"].as_str().unwrap(),
+            )
+        })
         .collect();
     assert_eq!(
         seen,
@@ -83,7 +105,10 @@ allow { service }
     );
     let violation = &found[2];
     assert_eq!(violation["fix"], "write less");
-    assert!(violation["why"].as_str().unwrap().starts_with("with a second line\n"), "{violation}");
+    assert!(
+        violation["why"].as_str().unwrap().starts_with("with a second line\n"),
+        "{violation}"
+    );
 }
 
 #[test]
@@ -93,8 +118,14 @@ deny_name[msg] { input.kind == "Deployment"; msg := sprintf("name of %s", [input
 deny_other[msg] { input.kind == "Deployment"; msg := sprintf("other of %s", [input.metadata.name]) }
 exception[rules] { input.metadata.name == "api"; rules := ["name"] }
 "#;
-    let result = with_policies(&[("a.rego", policy)]).run(&format!("{CHECK} --verbose")).exits(1);
-    assert!(!result.err.contains("name of api") && result.err.contains("other of api"), "{}", result.err);
+    let result = with_policies(&[("a.rego", policy)])
+        .run(&format!("{CHECK} --verbose"))
+        .exits(1);
+    assert!(
+        !result.err.contains("name of api") && result.err.contains("other of api"),
+        "{}",
+        result.err
+    );
     assert!(result.err.contains("suppress 2 results"), "{}", result.err);
 }
 
@@ -107,11 +138,20 @@ fn namespaces_and_data_are_those_of_conftest() {
     shell.write("data/limits/deep.yaml", "deep: {pods: 2}\n");
     let all = shell.run(&format!("{CHECK} --data data")).exits(1).err;
     assert!(all.contains("error[rego.one.deny]: from one"), "{all}");
-    assert!(all.contains("error[rego.team.two.deny]: from two in 00-namespace.yaml"), "{all}");
-    let two = shell.run(&format!("{CHECK} --data data --namespace team.two")).exits(1).err;
+    assert!(
+        all.contains("error[rego.team.two.deny]: from two in 00-namespace.yaml"),
+        "{all}"
+    );
+    let two = shell
+        .run(&format!("{CHECK} --data data --namespace team.two"))
+        .exits(1)
+        .err;
     assert!(!two.contains("from one") && two.contains("from two"), "{two}");
     let wrong = shell.run(&format!("{CHECK} --namespace main")).exits(2).err;
-    assert!(wrong.contains("no policy has the package `main`") && wrong.contains("one, team.two"), "{wrong}");
+    assert!(
+        wrong.contains("no policy has the package `main`") && wrong.contains("one, team.two"),
+        "{wrong}"
+    );
     shell.run("check base.yaml --namespace one").exits(2);
 }
 
@@ -127,7 +167,10 @@ deny_warm contains {"msg": sprintf("%s has %d pods", [name, service.replicas.min
 #[test]
 fn a_policy_over_the_blueprint_points_at_the_line_that_it_names() {
     let printed = run_policy(MODEL, 1);
-    assert!(printed.contains("error[rego.hagen.services.deny_warm]: api has 3 pods"), "{printed}");
+    assert!(
+        printed.contains("error[rego.hagen.services.deny_warm]: api has 3 pods"),
+        "{printed}"
+    );
     let line = include_str!("../rules/base.yaml")
         .lines()
         .position(|line| line.contains("replicas: {min: 3, max: 9}"))
@@ -143,20 +186,34 @@ fn a_policy_over_the_blueprint_points_at_the_line_that_it_names() {
     );
     let as_text = run_policy(&text, 1);
     assert!(as_text.contains(&format!("base.yaml:{line}:21")), "{as_text}");
-    let wrong = run_policy(&MODEL.replace(r#"["services", name, "replicas", "min"]"#, "\"a..b\""), 2);
-    assert!(wrong.contains("error[BP177]") && wrong.contains("cannot be read"), "{wrong}");
+    let wrong = run_policy(
+        &MODEL.replace(r#"["services", name, "replicas", "min"]"#, "\"a..b\""),
+        2,
+    );
+    assert!(
+        wrong.contains("error[BP177]") && wrong.contains("cannot be read"),
+        "{wrong}"
+    );
 }
 
 #[test]
 fn levels_and_waivers_hold_for_rules_in_rego() {
     let shell = with_policies(&[("a.rego", MODEL)]);
-    let over =
-        |policy: &str| shell.write("over.yaml", &format!("apiVersion: hagen.dev/v1\nkind: Overlay\npolicy:\n{policy}"));
+    let over = |policy: &str| {
+        shell.write(
+            "over.yaml",
+            &format!("apiVersion: hagen.dev/v1\nkind: Overlay\npolicy:\n{policy}"),
+        )
+    };
     let check = CHECK.replace("base.yaml", "base.yaml over.yaml");
     for (policy, flags, status) in [
         ("  levels: {rego: warning}\n", "", 0),
         ("  levels: {rego: warning, rego.hagen.services: error}\n", "", 1),
-        ("  levels: {rego.hagen.services: error, rego.hagen.services.deny_warm: off}\n", "", 0),
+        (
+            "  levels: {rego.hagen.services: error, rego.hagen.services.deny_warm: off}\n",
+            "",
+            0,
+        ),
         ("  failOn: warning\n", "--level rego.hagen=warning", 1),
         ("  failOn: warning\n", "--level rego=off", 0),
         (
@@ -177,10 +234,16 @@ fn levels_and_waivers_hold_for_rules_in_rego() {
     }
     // Without the policies nobody knows whether the waiver is used.
     over("  waive: [{rule: rego.main.deny, at: services.api, reason: x, owner: web, until: 2027-02-01}]\n");
-    let without = shell.run("check base.yaml over.yaml --now 2027-01-15 --fail-on info").exits(0).err;
+    let without = shell
+        .run("check base.yaml over.yaml --now 2027-01-15 --fail-on info")
+        .exits(0)
+        .err;
     assert!(!without.contains("BP174"), "{without}");
     assert!(shell.run(&check).exits(1).err.contains("warning[BP174]"));
-    let wrong = shell.run(&format!("{CHECK} --level rego.hagen.service=off")).exits(2).err;
+    let wrong = shell
+        .run(&format!("{CHECK} --level rego.hagen.service=off"))
+        .exits(2)
+        .err;
     assert!(
         wrong.contains("the policies have no rule or package") && wrong.contains("rego.hagen.services.deny_warm"),
         "{wrong}"
@@ -198,7 +261,10 @@ fn every_format_reports_them() {
     let shell = with_policies(&[("a.rego", MODEL)]);
     for format in ["concise", "github", "gitlab", "junit", "markdown", "sarif"] {
         let out = shell.run(&format!("{CHECK} --format {format}")).exits(1).out;
-        assert!(out.contains("rego.hagen.services.deny_warm") && out.contains("api has 3 pods"), "{format}: {out}");
+        assert!(
+            out.contains("rego.hagen.services.deny_warm") && out.contains("api has 3 pods"),
+            "{format}: {out}"
+        );
     }
     let sarif: serde_json::Value =
         serde_json::from_str(&shell.run(&format!("{CHECK} --format sarif")).exits(1).out).unwrap();
@@ -212,7 +278,10 @@ fn every_format_reports_them() {
 #[test]
 fn what_asks_the_world_is_refused_at_its_place() {
     for (call, asks) in [
-        ("http.send({\"method\": \"get\", \"url\": \"http://127.0.0.1\"})", "network"),
+        (
+            "http.send({\"method\": \"get\", \"url\": \"http://127.0.0.1\"})",
+            "network",
+        ),
         ("net.lookup_ip_addr(\"localhost\")", "network"),
         ("time.now_ns()", "clock"),
         ("rand.intn(\"x\", 3)", "random"),
@@ -225,12 +294,20 @@ fn what_asks_the_world_is_refused_at_its_place() {
         let name = call.split('(').next().unwrap();
         let policy = format!("package main\n# {call}\ndeny[msg] {{\n  x := {call}\n  msg := \"{name}\"\n}}\n");
         let printed = run_policy(&policy, 2);
-        assert!(printed.contains(&format!("error[BP176]: `{name}` is refused")) && printed.contains(asks), "{printed}");
-        assert!(printed.contains("policy/a.rego:4:8") && printed.contains("help: "), "{printed}");
+        assert!(
+            printed.contains(&format!("error[BP176]: `{name}` is refused")) && printed.contains(asks),
+            "{printed}"
+        );
+        assert!(
+            printed.contains("policy/a.rego:4:8") && printed.contains("help: "),
+            "{printed}"
+        );
     }
     // A call that no reader of words sees.
-    let hidden =
-        run_policy("package main\nimport rego.v1\ndeny contains msg if {\n  msg := time [\"now_ns\"]()\n}\n", 2);
+    let hidden = run_policy(
+        "package main\nimport rego.v1\ndeny contains msg if {\n  msg := time [\"now_ns\"]()\n}\n",
+        2,
+    );
     assert!(hidden.contains("error[BP17"), "{hidden}");
 }
 
@@ -246,12 +323,26 @@ fn a_broken_policy_is_the_worlds_fault_and_named() {
         said_v0.contains("error[BP175]") && said_v0.contains("policy/a.rego:5:11") && said_v0.contains("Rego v0"),
         "{said_v0}"
     );
-    let unsafe_name = run_policy("package main\nimport rego.v1\ndeny contains msg if {\n  msg := nobody\n}\n", 2);
-    assert!(unsafe_name.contains("policy/a.rego:4:") && unsafe_name.contains("nobody"), "{unsafe_name}");
-    let absent =
-        run_policy("package main\nimport rego.v1\ndeny contains msg if {\n  msg := crypto.sha256(\"x\")\n}\n", 2);
-    assert!(absent.contains("the function `crypto.sha256` does not exist here"), "{absent}");
-    let never = run_policy("package main\nimport rego.v1\ndeny if {\n  input.kind == \"Deployment\"\n}\n", 2);
+    let unsafe_name = run_policy(
+        "package main\nimport rego.v1\ndeny contains msg if {\n  msg := nobody\n}\n",
+        2,
+    );
+    assert!(
+        unsafe_name.contains("policy/a.rego:4:") && unsafe_name.contains("nobody"),
+        "{unsafe_name}"
+    );
+    let absent = run_policy(
+        "package main\nimport rego.v1\ndeny contains msg if {\n  msg := crypto.sha256(\"x\")\n}\n",
+        2,
+    );
+    assert!(
+        absent.contains("the function `crypto.sha256` does not exist here"),
+        "{absent}"
+    );
+    let never = run_policy(
+        "package main\nimport rego.v1\ndeny if {\n  input.kind == \"Deployment\"\n}\n",
+        2,
+    );
     assert!(
         never.contains("error[BP177]") && never.contains("could never fail") && never.contains("contains msg"),
         "{never}"
@@ -260,8 +351,14 @@ fn a_broken_policy_is_the_worlds_fault_and_named() {
         ("deny", "package"),
         ("", "package"),
         ("package main\nallow { true }\n", "no rule that can report a finding"),
-        ("package main\ndeny[msg] { msg := {\"x\": 1} }\n", "without a string `msg`"),
-        ("package main\ndeny[msg] { msg := 1 }\n", "neither a string nor an object"),
+        (
+            "package main\ndeny[msg] { msg := {\"x\": 1} }\n",
+            "without a string `msg`",
+        ),
+        (
+            "package main\ndeny[msg] { msg := 1 }\n",
+            "neither a string nor an object",
+        ),
     ] {
         let printed = run_policy(policy, 2);
         assert!(printed.contains(why), "{policy}: {printed}");
@@ -279,8 +376,17 @@ fn a_broken_policy_is_the_worlds_fault_and_named() {
         "{printed}"
     );
     let empty = with_policies(&[("a_test.rego", "package a\n")]).run(CHECK).exits(2).err;
-    assert!(empty.contains("there is no policy") && empty.contains("hagen policy test"), "{empty}");
-    assert!(with_policies(&[]).run(CHECK).exits(2).err.contains("policy: it does not exist"));
+    assert!(
+        empty.contains("there is no policy") && empty.contains("hagen policy test"),
+        "{empty}"
+    );
+    assert!(
+        with_policies(&[])
+            .run(CHECK)
+            .exits(2)
+            .err
+            .contains("policy: it does not exist")
+    );
 }
 
 #[test]
@@ -290,20 +396,36 @@ fn a_policy_without_end_is_given_up() {
          some b in numbers.range(1, 100000)\n  a + b == 0\n}\n",
         2,
     );
-    assert!(endless.contains("error[BP177]: `deny` runs longer than 5 s"), "{endless}");
+    assert!(
+        endless.contains("error[BP177]: `deny` runs longer than 5 s"),
+        "{endless}"
+    );
     let range = run_policy(
         "package main\nimport rego.v1\ndeny contains \"x\" if {\n  count(numbers.range(1, 1000000000)) == 0\n}\n",
         2,
     );
-    assert!(range.contains("a range of more than 1000000 numbers") && range.contains("policy/a.rego:4:22"), "{range}");
-    let deep = format!("package main\ndeny[msg] {{ msg := {}1{} }}\n", "[".repeat(20_000), "]".repeat(20_000));
+    assert!(
+        range.contains("a range of more than 1000000 numbers") && range.contains("policy/a.rego:4:22"),
+        "{range}"
+    );
+    let deep = format!(
+        "package main\ndeny[msg] {{ msg := {}1{} }}\n",
+        "[".repeat(20_000),
+        "]".repeat(20_000)
+    );
     assert!(run_policy(&deep, 2).contains("brackets or operators are nested more than 20 deep"));
     let signs = format!("package main\ndeny[msg] {{ msg := {}1 }}\n", "- ".repeat(50_000));
     assert!(run_policy(&signs, 2).contains("brackets or operators are nested more than 20 deep"));
     let wide = format!("package main\ndeny[msg] {{ msg := {}1 }}\n", "1+".repeat(200_000));
     assert!(run_policy(&wide, 2).contains("error[BP175]"));
-    let circle = run_policy("package main\nimport rego.v1\nf(x) := g(x)\ng(x) := f(x)\ndeny contains f(1)\n", 2);
-    assert!(circle.contains("error[BP175]: `f` calls itself through `data.main.g`"), "{circle}");
+    let circle = run_policy(
+        "package main\nimport rego.v1\nf(x) := g(x)\ng(x) := f(x)\ndeny contains f(1)\n",
+        2,
+    );
+    assert!(
+        circle.contains("error[BP175]: `f` calls itself through `data.main.g`"),
+        "{circle}"
+    );
     // Several objects share the findings, so that none reaches the time limit on a busy machine.
     let many = run_policy(
         "package main\nimport rego.v1\ndeny contains msg if {\n  some n in numbers.range(1, 2001)\n  \
@@ -319,13 +441,18 @@ fn a_policy_that_takes_all_memory_is_given_up() {
         return;
     }
     // Forty times twice as long as before.
-    let doubled: Vec<String> = (0..40).map(|at| format!("  t{} := concat(\"\", [t{at}, t{at}])\n", at + 1)).collect();
+    let doubled: Vec<String> = (0..40)
+        .map(|at| format!("  t{} := concat(\"\", [t{at}, t{at}])\n", at + 1))
+        .collect();
     let policy = format!(
         "package main\nimport rego.v1\ndeny contains msg if {{\n  t0 := \"0123456789\"\n{}  msg := t40\n}}\n",
         doubled.concat()
     );
     let printed = run_policy(&policy, 2);
-    assert!(printed.contains("more than 1024 MiB") || printed.contains("longer than"), "{printed}");
+    assert!(
+        printed.contains("more than 1024 MiB") || printed.contains("longer than"),
+        "{printed}"
+    );
 }
 
 #[test]
@@ -340,8 +467,14 @@ fn a_function_that_hides_that_it_calls_itself_is_given_up() {
             "package main\nimport rego.v1\nf(x) := y if {{ y := {calls} }}\ndeny contains m if {{ m := f(\"a\") }}\n"
         );
         let printed = run_policy(&policy, 2);
-        assert!(printed.contains("1024 MiB of memory") || printed.contains("longer than"), "{calls}: {printed}");
-        assert!(printed.contains("policy/a.rego:") && !printed.contains("panicked"), "{calls}: {printed}");
+        assert!(
+            printed.contains("1024 MiB of memory") || printed.contains("longer than"),
+            "{calls}: {printed}"
+        );
+        assert!(
+            printed.contains("policy/a.rego:") && !printed.contains("panicked"),
+            "{calls}: {printed}"
+        );
     }
 }
 
@@ -351,10 +484,17 @@ fn a_panic_of_the_engine_is_no_panic_for_users() {
                   test_it if count(deny) > 0\n";
     let shell = with_policies(&[("a.rego", policy)]);
     let printed = shell.run(CHECK).exits(2).err;
-    assert!(printed.contains("error[BP177]: `deny` cannot be evaluated: the policy engine crashed"), "{printed}");
+    assert!(
+        printed.contains("error[BP177]: `deny` cannot be evaluated: the policy engine crashed"),
+        "{printed}"
+    );
     assert!(!printed.contains("panicked") && !printed.contains(".rs:"), "{printed}");
     let tested = shell.run("policy test policy").exits(1);
-    assert!(tested.out.contains("the policy engine crashed") && !tested.err.contains("panicked"), "{}", tested.err);
+    assert!(
+        tested.out.contains("the policy engine crashed") && !tested.err.contains("panicked"),
+        "{}",
+        tested.err
+    );
 }
 
 const LIMITED: &str = "package main\nimport rego.v1\ndeny contains msg if {\n  input.kind == \"Namespace\"\n  \
@@ -370,7 +510,10 @@ fn hostile_data_ends_soon_and_names_its_file() {
     }
     for (text, printed) in [
         (bomb.as_str(), "expand to more than 100,000 values"),
-        (&format!("a: &a {}\nb: [{}]\n", "x".repeat(1 << 19), vec!["*a"; 100].join(", ")), "or to long texts"),
+        (
+            &format!("a: &a {}\nb: [{}]\n", "x".repeat(1 << 19), vec!["*a"; 100].join(", ")),
+            "or to long texts",
+        ),
         (&"[".repeat(400_000), "invalid YAML data"),
         ("x: 1\nx: 2\n", "a.yaml:2: invalid YAML data: `x` appears twice"),
         ("x: 1\n---\nx: 2\n", "it holds 2 documents"),
@@ -382,7 +525,13 @@ fn hostile_data_ends_soon_and_names_its_file() {
         assert!(result.contains("a.yaml") && result.contains(printed), "{result}");
     }
     shell.write("a.json", &format!("{{\"x\": {}", "[".repeat(400_000)));
-    assert!(shell.run(&format!("{CHECK} --data a.json")).exits(2).err.contains("a.json: invalid JSON"));
+    assert!(
+        shell
+            .run(&format!("{CHECK} --data a.json"))
+            .exits(2)
+            .err
+            .contains("a.json: invalid JSON")
+    );
 }
 
 #[test]
@@ -390,9 +539,18 @@ fn data_that_is_not_there_is_reported() {
     let shell = with_policies(&[("a.rego", LIMITED)]);
     shell.write("data/a.txt", "x: 1\n");
     let result = shell.run(&format!("{CHECK} --data data")).exits(2).err;
-    assert!(result.contains("there is no data in data") && result.contains("*.yaml"), "{result}");
+    assert!(
+        result.contains("there is no data in data") && result.contains("*.yaml"),
+        "{result}"
+    );
     if Path::new("/dev/zero").exists() {
-        assert!(shell.run(&format!("{CHECK} --data /dev/zero")).exits(2).err.contains("/dev/zero: the size limit"));
+        assert!(
+            shell
+                .run(&format!("{CHECK} --data /dev/zero"))
+                .exits(2)
+                .err
+                .contains("/dev/zero: the size limit")
+        );
     }
 }
 
@@ -405,7 +563,10 @@ fn yaml_from_wherever_has_the_types_that_conftest_gives() {
     let result = shell.run(&format!("{CHECK} --data a.yaml")).exits(1).err;
     assert!(result.contains(&format!("error[rego.main.deny]: {values}")), "{result}");
     shell.write("policy/a.rego", &LIMITED.replace("data.x", "input.x"));
-    shell.write("k8s/a.yaml", &format!("apiVersion: v1\nkind: Namespace\nmetadata: {{name: n}}\nx: {yaml}\n"));
+    shell.write(
+        "k8s/a.yaml",
+        &format!("apiVersion: v1\nkind: Namespace\nmetadata: {{name: n}}\nx: {yaml}\n"),
+    );
     let result = shell.run("check --files k8s --policy policy").exits(1).err;
     assert!(result.contains(&format!("error[rego.main.deny]: {values}")), "{result}");
 }
@@ -426,20 +587,48 @@ fn the_tests_of_policies_pass_or_say_where_they_do_not() {
         "{}",
         result.out
     );
-    assert!(result.out.contains("policy/a_test.rego:14: main_test.test_false failed\n"), "{}", result.out);
-    assert!(result.out.ends_with("1 passed, 2 failed, 1 skipped\n"), "{}", result.out);
+    assert!(
+        result
+            .out
+            .contains("policy/a_test.rego:14: main_test.test_false failed\n"),
+        "{}",
+        result.out
+    );
+    assert!(
+        result.out.ends_with("1 passed, 2 failed, 1 skipped\n"),
+        "{}",
+        result.out
+    );
     let json: serde_json::Value =
         serde_json::from_str(&shell.run("policy test --policy policy --format json").exits(1).out).unwrap();
-    assert_eq!(json["summary"], serde_json::json!({"passed": 1, "failed": 2, "skipped": 1}));
+    assert_eq!(
+        json["summary"],
+        serde_json::json!({"passed": 1, "failed": 2, "skipped": 1})
+    );
     let junit = shell.run("policy test policy --format junit").exits(1).out;
-    assert!(junit.contains("tests=\"4\" failures=\"2\" skipped=\"1\"") && junit.contains("line=\"7\""), "{junit}");
+    assert!(
+        junit.contains("tests=\"4\" failures=\"2\" skipped=\"1\"") && junit.contains("line=\"7\""),
+        "{junit}"
+    );
     shell.write("policy/a_test.rego", &tests[..tests.find("test_other").unwrap()]);
     assert_eq!(shell.run("policy test policy").exits(0).out, "1 passed, 0 failed\n");
     shell.write("policy/a_test.rego", "package a\n");
-    assert!(shell.run("policy test policy").exits(2).err.contains("there is no test"));
-    shell.write("policy/a_test.rego", "package a\ntest_x { parse_config(\"yaml\", \"x\") }\n");
+    assert!(
+        shell
+            .run("policy test policy")
+            .exits(2)
+            .err
+            .contains("there is no test")
+    );
+    shell.write(
+        "policy/a_test.rego",
+        "package a\ntest_x { parse_config(\"yaml\", \"x\") }\n",
+    );
     let refused = shell.run("policy test policy").exits(2).err;
-    assert!(refused.contains("`parse_config` is refused") && refused.contains("a_test.rego:2:10"), "{refused}");
+    assert!(
+        refused.contains("`parse_config` is refused") && refused.contains("a_test.rego:2:10"),
+        "{refused}"
+    );
     shell.run("policy test").exits(2);
 }
 
@@ -456,7 +645,10 @@ fn hand_written_objects_are_judged_too() {
          metadata:\n  name: web\n  namespace: shop\nspec:\n  replicas: 1\n",
     );
     let printed = shell.run("check --files k8s --policy policy").exits(1).err;
-    assert!(printed.contains("error[rego.main.deny]: web is alone") && printed.contains("k8s/a.yaml:8:9"), "{printed}");
+    assert!(
+        printed.contains("error[rego.main.deny]: web is alone") && printed.contains("k8s/a.yaml:8:9"),
+        "{printed}"
+    );
     assert!(printed.contains("Deployment shop/web"), "{printed}");
 }
 
@@ -464,14 +656,20 @@ fn hand_written_objects_are_judged_too() {
 fn the_examples_do_what_their_page_says() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples");
     let shell = Shell::new();
-    for (from, to) in [("policies", "policies"), ("one-service/blueprint.yaml", "one-service/blueprint.yaml")] {
+    for (from, to) in [
+        ("policies", "policies"),
+        ("one-service/blueprint.yaml", "one-service/blueprint.yaml"),
+    ] {
         let from = root.join(from);
         for entry in walkdir::WalkDir::new(&from) {
             let entry = entry.unwrap();
             if entry.file_type().is_file() {
                 let inside = entry.path().strip_prefix(&from).unwrap();
-                let name =
-                    if inside.as_os_str().is_empty() { to.to_owned() } else { format!("{to}/{}", inside.display()) };
+                let name = if inside.as_os_str().is_empty() {
+                    to.to_owned()
+                } else {
+                    format!("{to}/{}", inside.display())
+                };
                 shell.write(&name, &std::fs::read_to_string(entry.path()).unwrap());
             }
         }
@@ -480,16 +678,32 @@ fn the_examples_do_what_their_page_says() {
         .run("check one-service/blueprint.yaml --policy policies/policy --data policies/data --now 2027-01-15")
         .exits(1)
         .err;
-    assert!(printed.contains("error[rego.hagen.services.deny_contact]: `web` is public"), "{printed}");
+    assert!(
+        printed.contains("error[rego.hagen.services.deny_contact]: `web` is public"),
+        "{printed}"
+    );
     assert!(printed.contains("one-service/blueprint.yaml:23:15"), "{printed}");
-    assert!(printed.contains("warning[rego.hagen.services.warn_replicas]: `web` may grow to 9 pods"), "{printed}");
-    assert!(!printed.contains("rego.main") && !printed.contains("rego.requests"), "{printed}");
-    assert_eq!(shell.run("policy test policies/policy").exits(0).out, "6 passed, 0 failed\n");
+    assert!(
+        printed.contains("warning[rego.hagen.services.warn_replicas]: `web` may grow to 9 pods"),
+        "{printed}"
+    );
+    assert!(
+        !printed.contains("rego.main") && !printed.contains("rego.requests"),
+        "{printed}"
+    );
+    assert_eq!(
+        shell.run("policy test policies/policy").exits(0).out,
+        "6 passed, 0 failed\n"
+    );
     // Another image is found by what conftest would find, too.
-    let blueprint = shell.read("one-service/blueprint.yaml").replace("registry.example.com", "docker.example.net");
+    let blueprint = shell
+        .read("one-service/blueprint.yaml")
+        .replace("registry.example.com", "docker.example.net");
     shell.write("one-service/blueprint.yaml", &blueprint);
-    let printed =
-        shell.run("check one-service/blueprint.yaml --policy policies/policy --data policies/data").exits(1).err;
+    let printed = shell
+        .run("check one-service/blueprint.yaml --policy policies/policy --data policies/data")
+        .exits(1)
+        .err;
     assert!(
         printed.contains("error[rego.main.deny_registry]") && printed.contains("one-service/blueprint.yaml:12:3"),
         "{printed}"
@@ -500,8 +714,9 @@ fn the_examples_do_what_their_page_says() {
 fn the_policy_of_the_page_finds_what_the_page_shows() {
     let page = include_str!("../../docs/policies.md");
     let block = |begins: &str| {
-        let at =
-            page.find(&format!("```rego\n{begins}")).unwrap_or_else(|| panic!("no block that begins with {begins}"));
+        let at = page
+            .find(&format!("```rego\n{begins}"))
+            .unwrap_or_else(|| panic!("no block that begins with {begins}"));
         page[at + 8..].split("```").next().unwrap()
     };
     let shell = with_policies(&[("a.rego", block("package main")), ("b.rego", block("package hagen"))]);

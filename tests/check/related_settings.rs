@@ -7,9 +7,17 @@ use crate::support::Shell;
 
 #[test]
 fn pgbackrest_still_takes_its_old_option_names() {
-    let of = |line| levels("BK018", &[("pgbackrest.conf", &format!("[global]\nrepo-path=/backup\n{line}\n"))]);
+    let of = |line| {
+        levels(
+            "BK018",
+            &[("pgbackrest.conf", &format!("[global]\nrepo-path=/backup\n{line}\n"))],
+        )
+    };
     assert_eq!([of("retention-full=2"), of("backup-host=vault")], [[]; 2]);
-    assert_eq!([of("retention-diff=2"), of("retention-full=4\nretention-archive=1")], [[Warning]; 2]);
+    assert_eq!(
+        [of("retention-diff=2"), of("retention-full=4\nretention-archive=1")],
+        [[Warning]; 2]
+    );
 }
 
 #[test]
@@ -33,7 +41,12 @@ fn a_route_below_the_critical_one_may_page() {
         levels("AL018", &[("alertmanager.yml", &text)]).len()
     };
     assert_eq!(
-        [of("team", "pager"), of("team", "chat"), of("alertname", "pager"), of("severity", "pager")],
+        [
+            of("team", "pager"),
+            of("team", "chat"),
+            of("alertname", "pager"),
+            of("severity", "pager")
+        ],
         [0, 2, 1, 1]
     );
 }
@@ -41,7 +54,10 @@ fn a_route_below_the_critical_one_may_page() {
 #[test]
 fn an_alert_on_an_unknown_job_is_not_told_to_add_absent() {
     let shell = Shell::new();
-    shell.write("prometheus.yml", "scrape_configs:\n  - job_name: api\n    dns_sd_configs: []\n");
+    shell.write(
+        "prometheus.yml",
+        "scrape_configs:\n  - job_name: api\n    dns_sd_configs: []\n",
+    );
     let of = |job| {
         let rule = format!("{{alert: Down, expr: 'up{{job=\"{job}\"}} == 0'}}");
         shell.write("rules.yml", &format!("groups: [{{name: a, rules: [{rule}]}}]\n"));
@@ -56,7 +72,10 @@ fn an_alert_on_an_unknown_job_is_not_told_to_add_absent() {
 fn a_duplicate_key_says_which_reader_refuses_it() {
     let shell = Shell::new();
     shell.write("app/kustomization.yaml", "resources: [a.yaml]\n");
-    shell.write("app/a.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  a: b\n  a: b\n");
+    shell.write(
+        "app/a.yaml",
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  a: b\n  a: b\n",
+    );
     shell.run("check --files app").exits(1).prints("Kustomize refuses");
 }
 
@@ -67,7 +86,10 @@ fn a_blocked_call_needs_a_caller_and_a_policy_in_one_cluster() {
     let of = |variable, list| {
         let caller = web(1, &format!("env: [{{name: {variable}, value: 'http://api'}}]"), "");
         let pods = format!("{caller}---\n{}", web(1, "", "").replace("web", "api"));
-        levels("K8039", &[("a.yaml", &pods), ("b.yaml", policy), ("kustomization.yaml", list)])
+        levels(
+            "K8039",
+            &[("a.yaml", &pods), ("b.yaml", policy), ("kustomization.yaml", list)],
+        )
     };
     assert_eq!(of("API_URL", "resources: [a.yaml, b.yaml]"), [Warning]);
     assert_eq!(of("API_URL", "resources: [b.yaml]"), [Warning]);
@@ -93,7 +115,10 @@ fn a_patch_may_show_an_autoscaler_that_the_files_lack() {
             "apiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {{name: {name}}}\n\
              spec: {{minReplicas: {least}}}\n"
         );
-        levels("K8008", &[("a.yaml", &web(2, "", "")), ("b.yaml", budget), ("c.yaml", &patch)])
+        levels(
+            "K8008",
+            &[("a.yaml", &web(2, "", "")), ("b.yaml", budget), ("c.yaml", &patch)],
+        )
     };
     assert_eq!([of("web", 3), of("web", 2), of("db", 3)], [[Warning], [Error], [Error]]);
 }
@@ -116,15 +141,34 @@ fn a_condition_of_ytt_decides_whether_an_object_is_there() {
 
 #[test]
 fn a_loop_writes_any_number_of_etcd_members() {
-    let of = |members| levels("PG005", &[("etcd.yml.j2", &format!("name: a\ninitial-cluster: '{members}'\n"))]).len();
-    assert_eq!([of("{% for h in all %}{{ h }},{% endfor %}"), of("a=http://a:2380,b=http://b:2380")], [0, 1]);
+    let of = |members| {
+        levels(
+            "PG005",
+            &[("etcd.yml.j2", &format!("name: a\ninitial-cluster: '{members}'\n"))],
+        )
+        .len()
+    };
+    assert_eq!(
+        [
+            of("{% for h in all %}{{ h }},{% endfor %}"),
+            of("a=http://a:2380,b=http://b:2380")
+        ],
+        [0, 1]
+    );
 }
 
 #[test]
 fn sed_may_pin_the_images_of_one_file() {
     let pods = web(2, "resources: {limits: {cpu: 1}}", "").replace("web:1", "web:latest");
-    let of =
-        |file| levels("K8002", &[("a.yaml", &pods), ("deploy.sh", &format!("sed -i \"s/latest/$TAG/\" {file}\n"))]);
+    let of = |file| {
+        levels(
+            "K8002",
+            &[
+                ("a.yaml", &pods),
+                ("deploy.sh", &format!("sed -i \"s/latest/$TAG/\" {file}\n")),
+            ],
+        )
+    };
     assert_eq!([of("./a.yaml"), of("data.yaml")], [[Info], [Warning]]);
 }
 
@@ -144,10 +188,19 @@ fn a_directory_with_a_new_backup_is_not_old() {
 #[test]
 fn a_backup_job_gets_advice_about_jobs_unless_a_chart_watches_it() {
     let shell = Shell::new();
-    shell.write("job.yaml", "apiVersion: batch/v1\nkind: CronJob\nmetadata: {name: backup, namespace: prod}\n");
-    shell.write("rules.yml", "groups: [{name: a, rules: [{alert: Slow, expr: 'latency_seconds > 1'}]}]\n");
+    shell.write(
+        "job.yaml",
+        "apiVersion: batch/v1\nkind: CronJob\nmetadata: {name: backup, namespace: prod}\n",
+    );
+    shell.write(
+        "rules.yml",
+        "groups: [{name: a, rules: [{alert: Slow, expr: 'latency_seconds > 1'}]}]\n",
+    );
     shell.write("prometheus.yml", "rule_files: [rules.yml]\n");
-    shell.run("check --files .").prints("warning[AL009]").prints("kube_cronjob_status_last_successful_time");
+    shell
+        .run("check --files .")
+        .prints("warning[AL009]")
+        .prints("kube_cronjob_status_last_successful_time");
     shell.write("chart.yaml", "chart: kube-prometheus-stack\n");
     shell.run("check --files .").prints("warning[AL009]");
 }
@@ -174,7 +227,10 @@ fn a_route_is_told_that_its_service_is_in_another_namespace() {
          apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: a}\n\
          spec: {defaultBackend: {service: {name: front}}}\n",
     );
-    shell.run("check --files k8s").prints("[K8040]").prints("the same `metadata.namespace`");
+    shell
+        .run("check --files k8s")
+        .prints("[K8040]")
+        .prints("the same `metadata.namespace`");
 }
 
 #[test]
@@ -195,5 +251,8 @@ fn a_sleep_before_the_stop_must_fit_into_the_grace_period() {
         let hook = "lifecycle: {preStop: {exec: {command: [sleep, '60']}}}";
         levels("K8021", &[("a.yaml", &web(2, hook, grace))])
     };
-    assert_eq!([of(""), of("terminationGracePeriodSeconds: 90")], [vec![Warning], vec![]]);
+    assert_eq!(
+        [of(""), of("terminationGracePeriodSeconds: 90")],
+        [vec![Warning], vec![]]
+    );
 }

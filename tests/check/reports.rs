@@ -27,7 +27,9 @@ fn with_faulty_overlay(name: &str) -> Shell {
 #[test]
 fn the_name_of_a_file_forges_no_line_and_controls_no_terminal() {
     let shell = with_faulty_overlay(NAME);
-    for format in ["human", "concise", "json", "sarif", "junit", "github", "gitlab", "markdown"] {
+    for format in [
+        "human", "concise", "json", "sarif", "junit", "github", "gitlab", "markdown",
+    ] {
         let result = shell.run(&format!("{CHECK} --format {format}")).exits(1);
         let all = result.out + &result.err;
         assert!(all.contains("forged"), "{format}: {all}");
@@ -43,7 +45,14 @@ fn the_name_of_a_file_forges_no_line_and_controls_no_terminal() {
         // For programs it is the same name.
         if format == "json" {
             let report: serde_json::Value = serde_json::from_str(&all).unwrap();
-            assert!(report["findings"].as_array().unwrap().iter().any(|finding| finding["file"] == NAME), "{all}");
+            assert!(
+                report["findings"]
+                    .as_array()
+                    .unwrap()
+                    .iter()
+                    .any(|finding| finding["file"] == NAME),
+                "{all}"
+            );
         }
     }
 }
@@ -75,18 +84,26 @@ fn a_report_is_written_over_nothing_that_is_checked_and_over_no_other_report() {
             "check b/base.yaml b/over.yaml --format concise --format json=k8s/../b/base.yaml",
             ["b/over.yaml", "b/base.yaml"],
         ),
-        ("check --files k8s --format junit=k8s/a.yaml", ["k8s/a.yaml", "b/base.yaml"]),
+        (
+            "check --files k8s --format junit=k8s/a.yaml",
+            ["k8s/a.yaml", "b/base.yaml"],
+        ),
     ] {
         let before = files.map(|file| shell.read(file));
         let printed = shell.run(line).exits(2).err;
         assert!(printed.contains("an input of the check"), "{line}: {printed}");
         assert_eq!(files.map(|file| shell.read(file)), before, "{line}");
     }
-    let printed = shell.run(&format!("{CHECK} --format json=out --format sarif=./b/../out")).exits(2).err;
+    let printed = shell
+        .run(&format!("{CHECK} --format json=out --format sarif=./b/../out"))
+        .exits(2)
+        .err;
     assert!(printed.contains("two reports"), "{printed}");
     // The report of an earlier run is not an input.
     for _ in 0..2 {
-        shell.run("check --files k8s --format sarif=k8s/out.sarif --format json=k8s/out.json").exits(0);
+        shell
+            .run("check --files k8s --format sarif=k8s/out.sarif --format json=k8s/out.json")
+            .exits(0);
         shell.run(&format!("{CHECK} --format json=b/out.json")).exits(1);
     }
 }
@@ -101,17 +118,26 @@ fn a_fix_replaces_only_its_own_file() {
     #[cfg(unix)]
     {
         let printed = shell.run("check b /dev/null --fix").exits(2).err;
-        assert!(printed.contains("/dev/null is not a regular file and cannot be edited in place"), "{printed}");
+        assert!(
+            printed.contains("/dev/null is not a regular file and cannot be edited in place"),
+            "{printed}"
+        );
     }
     let printed = shell.run("check - --fix").exits(2).err;
-    assert!(printed.contains("standard input cannot be edited in place"), "{printed}");
+    assert!(
+        printed.contains("standard input cannot be edited in place"),
+        "{printed}"
+    );
 }
 
 #[test]
 fn an_id_without_a_rule_is_explained_and_listed() {
     let shell = Shell::new();
     for (id, words) in [
-        ("PG031", ["language: hagen rejects a blueprint with this mistake", "R-PG-31"]),
+        (
+            "PG031",
+            ["language: hagen rejects a blueprint with this mistake", "R-PG-31"],
+        ),
         ("bk006", ["renderer: ", "One retention per tree"]),
         ("R-LB-02", ["assessment: ", "must detect a failed target"]),
     ] {
@@ -120,13 +146,24 @@ fn an_id_without_a_rule_is_explained_and_listed() {
     }
     let rules: serde_json::Value = serde_json::from_str(&shell.run("rules --format json").exits(0).out).unwrap();
     let listed = rules["elsewhere"].as_array().unwrap();
-    assert!(listed.iter().any(|entry| entry["id"] == "BK006" && entry["why"] == "renderer"), "{listed:?}");
+    assert!(
+        listed
+            .iter()
+            .any(|entry| entry["id"] == "BK006" && entry["why"] == "renderer"),
+        "{listed:?}"
+    );
 }
 
 #[test]
 fn an_excerpt_hides_the_token_of_a_heartbeat() {
     let shell = crate::support::Shell::new();
     let hook = "{url: 'https://hc-ping.com/5bf66975-d4c7-4bf5-bcc8-b8d8a82ea278', send_resolve: false}";
-    shell.write("a.yml", &format!("route: {{receiver: a}}\nreceivers: [{{name: a, webhook_configs: [{hook}]}}]\n"));
-    shell.run("check --files a.yml").prints("send_resolve: false").lacks("b8d8a82ea278");
+    shell.write(
+        "a.yml",
+        &format!("route: {{receiver: a}}\nreceivers: [{{name: a, webhook_configs: [{hook}]}}]\n"),
+    );
+    shell
+        .run("check --files a.yml")
+        .prints("send_resolve: false")
+        .lacks("b8d8a82ea278");
 }

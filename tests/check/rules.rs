@@ -31,21 +31,30 @@ fn load_fixture(path: &Path) -> Loaded {
     };
     let fixture = input(path);
     let overlay = fixture.text.contains("\nkind: Overlay") || fixture.text.starts_with("kind: Overlay");
-    let inputs = if overlay { vec![input(&root().join("base.yaml")), fixture] } else { vec![fixture] };
+    let inputs = if overlay {
+        vec![input(&root().join("base.yaml")), fixture]
+    } else {
+        vec![fixture]
+    };
     load(&parse(inputs), 0, None)
 }
 
 /// Whether a fixture is a blueprint; others are files that somebody wrote by hand.
 fn is_blueprint(path: &Path) -> bool {
-    path.is_file() && std::fs::read_to_string(path).unwrap().contains("apiVersion: hagen.dev/")
+    path.is_file()
+        && std::fs::read_to_string(path)
+            .unwrap()
+            .contains("apiVersion: hagen.dev/")
 }
 
 /// Returns the file name, the line, and the level and message of each finding of a rule.
 fn run_rule(path: &Path, id: &str) -> Vec<(String, usize, String)> {
     let (findings, document) = if is_blueprint(path) {
         let loaded = load_fixture(path);
-        let blueprint =
-            loaded.blueprint.as_ref().unwrap_or_else(|| panic!("{}: {:#?}", path.display(), loaded.problems));
+        let blueprint = loaded
+            .blueprint
+            .as_ref()
+            .unwrap_or_else(|| panic!("{}: {:#?}", path.display(), loaded.problems));
         let findings = rules::check(blueprint);
         assert_edits_remove_findings(path, &loaded.document, &findings, id);
         (findings, loaded.document)
@@ -59,22 +68,47 @@ fn run_rule(path: &Path, id: &str) -> Vec<(String, usize, String)> {
             file_set.problems
         );
         let findings = rules::check_files(&file_set);
-        let root = Node { span: Span::default(), kind: NodeKind::Map(Vec::new()) };
-        (findings, Document { sources: std::sync::Arc::unwrap_or_clone(file_set.sources), root })
+        let root = Node {
+            span: Span::default(),
+            kind: NodeKind::Map(Vec::new()),
+        };
+        (
+            findings,
+            Document {
+                sources: std::sync::Arc::unwrap_or_clone(file_set.sources),
+                root,
+            },
+        )
     };
     let place = |finding: Diagnostic| {
         let span = document.span(&finding.primary.place);
         let source = &document.sources[span.file as usize];
-        let file = Path::new(&source.name).file_name().unwrap().to_string_lossy().into_owned();
+        let file = Path::new(&source.name)
+            .file_name()
+            .unwrap()
+            .to_string_lossy()
+            .into_owned();
         let message = format!("{:?}: {}", finding.level, finding.title);
-        (file, source.position(span.start).line, message.replace(&format!("{}/", root().display()), ""))
+        (
+            file,
+            source.position(span.start).line,
+            message.replace(&format!("{}/", root().display()), ""),
+        )
     };
-    findings.into_iter().filter(|finding| finding.id == id).map(place).collect()
+    findings
+        .into_iter()
+        .filter(|finding| finding.id == id)
+        .map(place)
+        .collect()
 }
 
 /// Returns the file names and lines that a fixture marks for a rule.
 fn expected_locations(path: &Path, id: &str) -> BTreeSet<(String, usize)> {
-    marks(path).into_iter().filter(|(_, _, marked)| marked == id).map(|(file, line, _)| (file, line)).collect()
+    marks(path)
+        .into_iter()
+        .filter(|(_, _, marked)| marked == id)
+        .map(|(file, line, _)| (file, line))
+        .collect()
 }
 
 #[test]
@@ -97,7 +131,11 @@ fn every_rule_finds_what_its_fixtures_say_and_nothing_else() {
             let expected = expected_locations(&path, rule.id);
             found.sort();
             for (file, line, message) in &found {
-                let place = if *file == name { name.clone() } else { format!("{name}/{file}") };
+                let place = if *file == name {
+                    name.clone()
+                } else {
+                    format!("{name}/{file}")
+                };
                 messages += &format!("{}/{place}:{line}: {message}\n", rule.id);
             }
             let found: BTreeSet<_> = found.into_iter().map(|(file, line, _)| (file, line)).collect();
@@ -127,7 +165,10 @@ fn assert_edits_remove_findings(path: &Path, document: &Document, findings: &[Di
     if offered.is_empty() {
         return;
     }
-    let sets: Vec<_> = offered.iter().filter_map(|wanted| edit::set(document, &wanted.path, &wanted.value)).collect();
+    let sets: Vec<_> = offered
+        .iter()
+        .filter_map(|wanted| edit::set(document, &wanted.path, &wanted.value))
+        .collect();
     assert!(!sets.is_empty(), "{}: nothing of it can be written", path.display());
     let texts = document.sources.iter().enumerate().map(|(file, source)| Input {
         name: source.name.clone(),
@@ -135,15 +176,29 @@ fn assert_edits_remove_findings(path: &Path, document: &Document, findings: &[Di
         directory: None,
     });
     let after = load(&parse(texts.collect()), 0, None);
-    let blueprint = after.blueprint.as_ref().unwrap_or_else(|| panic!("{}: {:#?}", path.display(), after.problems));
-    assert_eq!(rules::check(blueprint).iter().filter_map(offers).count(), 0, "{}: still there", path.display());
+    let blueprint = after
+        .blueprint
+        .as_ref()
+        .unwrap_or_else(|| panic!("{}: {:#?}", path.display(), after.problems));
+    assert_eq!(
+        rules::check(blueprint).iter().filter_map(offers).count(),
+        0,
+        "{}: still there",
+        path.display()
+    );
 }
 
 #[test]
 fn no_rule_finds_anything_in_the_base_of_the_fixtures() {
     let loaded = load_fixture(&root().join("base.yaml"));
-    let blueprint = loaded.blueprint.as_ref().unwrap_or_else(|| panic!("{:#?}", loaded.problems));
-    let found: Vec<String> = rules::check(blueprint).into_iter().map(|f| format!("{}: {}", f.id, f.title)).collect();
+    let blueprint = loaded
+        .blueprint
+        .as_ref()
+        .unwrap_or_else(|| panic!("{:#?}", loaded.problems));
+    let found: Vec<String> = rules::check(blueprint)
+        .into_iter()
+        .map(|f| format!("{}: {}", f.id, f.title))
+        .collect();
     assert!(found.is_empty(), "{found:#?}");
 }
 
@@ -156,14 +211,34 @@ fn the_catalogue_is_whole() {
         let id = rule.id;
         let file = format!("{}/{}.rs", rule.group.name(), rule.name.replace('-', "_"));
         assert!(ids.insert(id), "{id} stands twice");
-        assert!(id.len() == 5 && id.starts_with(rule.group.prefix()), "{id} is in {}", rule.group.name());
+        assert!(
+            id.len() == 5 && id.starts_with(rule.group.prefix()),
+            "{id} is in {}",
+            rule.group.name()
+        );
         assert!(source.join(&file).is_file(), "{id}: no {file}");
-        assert!(rule.name.bytes().all(|b| b.is_ascii_lowercase() || b == b'-' || b.is_ascii_digit()), "{}", rule.name);
-        assert!(rule.summary().ends_with('.'), "{id}: the first line of its documentation is a sentence");
+        assert!(
+            rule.name
+                .bytes()
+                .all(|b| b.is_ascii_lowercase() || b == b'-' || b.is_ascii_digit()),
+            "{}",
+            rule.name
+        );
+        assert!(
+            rule.summary().ends_with('.'),
+            "{id}: the first line of its documentation is a sentence"
+        );
         for heading in HEADINGS {
-            assert!(!rule.section(heading).is_empty(), "{id}: `# {heading}` is missing in {file}");
+            assert!(
+                !rule.section(heading).is_empty(),
+                "{id}: `# {heading}` is missing in {file}"
+            );
         }
-        assert_eq!(rule.section("Example").matches("```").count() % 2, 0, "{id}: the example is cut off");
+        assert_eq!(
+            rule.section("Example").matches("```").count() % 2,
+            0,
+            "{id}: the example is cut off"
+        );
         for field in rule.fields {
             assert!(explain(field).is_ok(), "{id}: there is no field `{field}`");
         }
@@ -179,7 +254,11 @@ fn the_catalogue_is_whole() {
             }
         }
     }
-    for entry in std::fs::read_dir(root()).unwrap().map(|entry| entry.unwrap()).filter(|e| e.path().is_dir()) {
+    for entry in std::fs::read_dir(root())
+        .unwrap()
+        .map(|entry| entry.unwrap())
+        .filter(|e| e.path().is_dir())
+    {
         let name = entry.file_name().to_string_lossy().into_owned();
         assert!(ids.contains(name.as_str()), "tests/rules/{name} is for no rule");
     }
@@ -199,7 +278,9 @@ fn no_rule_finds_anything_in_what_is_rendered() {
     for (name, blueprint) in shipped() {
         let set = render(&blueprint, &engine, &Selection::default()).unwrap();
         // Tests of alerts are full of what must fire.
-        let read = set.into_values().filter(|artifact| artifact.kind != ArtifactKind::PrometheusTests);
+        let read = set
+            .into_values()
+            .filter(|artifact| artifact.kind != ArtifactKind::PrometheusTests);
         // A restore by hand makes a temporary copy, which rightly has neither a standby nor a backup.
         let read = read.filter(|artifact| artifact.template != "cloudnative-pg/by-hand/restore.yaml.tera");
         let file_set = FileSet::read(read.map(|artifact| (artifact.path, artifact.text)));
@@ -209,14 +290,33 @@ fn no_rule_finds_anything_in_what_is_rendered() {
             "{name}: {}",
             file_set.files.len()
         );
-        found.extend(file_set.problems.iter().map(|problem| format!("{name}: {}", problem.title)));
+        found.extend(
+            file_set
+                .problems
+                .iter()
+                .map(|problem| format!("{name}: {}", problem.title)),
+        );
         // The blueprint's waivers also cover its rendered files.
-        let waived: BTreeSet<&str> = blueprint.spec.policy.waive.iter().map(|waiver| waiver.rule.as_str()).collect();
-        for finding in rules::check_files(&file_set).into_iter().filter(|finding| !waived.contains(&*finding.id)) {
-            let Place::Span(span) = finding.primary.place else { panic!("{}: a place in a file", finding.id) };
+        let waived: BTreeSet<&str> = blueprint
+            .spec
+            .policy
+            .waive
+            .iter()
+            .map(|waiver| waiver.rule.as_str())
+            .collect();
+        for finding in rules::check_files(&file_set)
+            .into_iter()
+            .filter(|finding| !waived.contains(&*finding.id))
+        {
+            let Place::Span(span) = finding.primary.place else {
+                panic!("{}: a place in a file", finding.id)
+            };
             let source = &file_set.sources[span.file as usize];
             let line = source.position(span.start).line;
-            found.push(format!("{name}: {}:{line}: {}: {}", source.name, finding.id, finding.title));
+            found.push(format!(
+                "{name}: {}:{line}: {}: {}",
+                source.name, finding.id, finding.title
+            ));
         }
     }
     assert!(found.is_empty(), "{}", found.join("\n"));
@@ -247,17 +347,30 @@ fn what_an_example_shows_is_of_the_language_and_is_found() {
         let (language, text) = example(rule);
         if matches!(rule.check, Check::Files(_)) || OF_FILES.contains(&rule.id) {
             let file_set = FileSet::read([(format!("example.{language}"), text.to_owned())]);
-            let problems = file_set.problems.iter().map(|problem| format!("{}: {}", rule.id, problem.title));
+            let problems = file_set
+                .problems
+                .iter()
+                .map(|problem| format!("{}: {}", rule.id, problem.title));
             failures.extend(problems);
             continue;
         }
-        let input = |name: &str, text: String| Input { name: name.to_owned(), text, directory: None };
-        let example = input("example.yaml", format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{text}"));
+        let input = |name: &str, text: String| Input {
+            name: name.to_owned(),
+            text,
+            directory: None,
+        };
+        let example = input(
+            "example.yaml",
+            format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{text}"),
+        );
         let loaded = load(&parse(vec![input("base.yaml", base.clone()), example]), 0, None);
         match &loaded.blueprint {
             // A part of a blueprint that needs more to be one: its fields are the language's, at least.
             None => {
-                let unknown = loaded.problems.iter().filter(|problem| ["BP001", "BP007"].contains(&&*problem.id));
+                let unknown = loaded
+                    .problems
+                    .iter()
+                    .filter(|problem| ["BP001", "BP007"].contains(&&*problem.id));
                 failures.extend(unknown.map(|problem| format!("{}: {}", rule.id, problem.title)));
             }
             Some(blueprint) if rules::check(blueprint).iter().any(|finding| finding.id == rule.id) => held += 1,
@@ -273,7 +386,11 @@ fn what_an_example_shows_is_of_the_language_and_is_found() {
 
 #[test]
 fn a_risk_is_a_warning_unless_it_refutes_a_target() {
-    for (id, level) in [("K8021", Level::Warning), ("K8024", Level::Warning), ("PG015", Level::Error)] {
+    for (id, level) in [
+        ("K8021", Level::Warning),
+        ("K8024", Level::Warning),
+        ("PG015", Level::Error),
+    ] {
         assert_eq!(rules::find(id).unwrap().level, Level::Warning);
         let found = rules::check(&load_fixture(&root().join(id).join("fail.yaml")).blueprint.unwrap());
         assert_eq!(found.iter().find(|found| found.id == id).unwrap().level, level, "{id}");

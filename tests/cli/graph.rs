@@ -37,12 +37,20 @@ fn the_picture_in_the_docs_is_current() {
     if crate::support::is_blessing() {
         std::fs::write(path, shell.read("g.svg")).unwrap();
     }
-    assert_eq!(std::fs::read_to_string(path).unwrap(), shell.read("g.svg"), "HAGEN_BLESS=1 cargo test writes it anew");
+    assert_eq!(
+        std::fs::read_to_string(path).unwrap(),
+        shell.read("g.svg"),
+        "HAGEN_BLESS=1 cargo test writes it anew"
+    );
 }
 
 #[test]
 fn services_that_call_each_other_are_drawn() {
     let shell = with_shop();
-    shell.edit("b.yaml", "      storage.images: {timeout: 5s}\n", "      services.storefront: {timeout: 5s}\n");
+    shell.edit(
+        "b.yaml",
+        "      storage.images: {timeout: 5s}\n",
+        "      services.storefront: {timeout: 5s}\n",
+    );
     shell.run("graph b.yaml --format svg").exits(0).prints("marker-start");
 }

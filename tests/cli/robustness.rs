@@ -12,7 +12,10 @@ use hagen::render::{Engine, Selection, render};
 use hagen::verify::verify;
 
 fn hagen(at: &Path, arguments: &str) -> Output {
-    crate::support::hagen_command(arguments.split_whitespace()).current_dir(at).output().unwrap()
+    crate::support::hagen_command(arguments.split_whitespace())
+        .current_dir(at)
+        .output()
+        .unwrap()
 }
 
 fn stderr_text(output: &Output) -> String {
@@ -26,7 +29,11 @@ fn value(text: &str) -> Value {
 /// Loads, renders and verifies a blueprint, and returns its files.
 #[track_caller]
 fn render_and_verify(value: &Value) -> hagen::render::ArtifactSet {
-    let input = Input { name: "attack".to_owned(), text: value.to_string(), directory: None };
+    let input = Input {
+        name: "attack".to_owned(),
+        text: value.to_string(),
+        directory: None,
+    };
     let loaded = parse(vec![input]).load(0, None);
     let blueprint = loaded.blueprint.unwrap_or_else(|| panic!("{:#?}", loaded.problems));
     let set = render(&blueprint, &Engine::embedded().unwrap(), &Selection::default()).unwrap();
@@ -39,12 +46,27 @@ fn render_and_verify(value: &Value) -> hagen::render::ArtifactSet {
 fn a_byte_that_is_no_utf8_has_its_place() {
     let at = TempDir::new().unwrap();
     let text = include_str!("../../blueprints/minimal.yaml").replace("name: minimal", "name: m\u{fc}nimal");
-    let line = text.lines().position(|line| line.contains("name: m\u{fc}nimal")).unwrap() + 1;
-    let latin1: Vec<u8> = text.chars().map(|c| u8::try_from(u32::from(c)).unwrap_or(b'?')).collect();
+    let line = text
+        .lines()
+        .position(|line| line.contains("name: m\u{fc}nimal"))
+        .unwrap()
+        + 1;
+    let latin1: Vec<u8> = text
+        .chars()
+        .map(|c| u8::try_from(u32::from(c)).unwrap_or(b'?'))
+        .collect();
     std::fs::write(at.path().join("latin1.yaml"), latin1).unwrap();
     // Half of a sign that has two halves.
-    let units = [0xfeff].into_iter().chain("a: ".encode_utf16()).chain([0xd800]).chain(text.encode_utf16());
-    std::fs::write(at.path().join("wide.yaml"), units.flat_map(u16::to_le_bytes).collect::<Vec<u8>>()).unwrap();
+    let units = [0xfeff]
+        .into_iter()
+        .chain("a: ".encode_utf16())
+        .chain([0xd800])
+        .chain(text.encode_utf16());
+    std::fs::write(
+        at.path().join("wide.yaml"),
+        units.flat_map(u16::to_le_bytes).collect::<Vec<u8>>(),
+    )
+    .unwrap();
     for (file, place, cause) in [
         ("latin1.yaml", format!("latin1.yaml:{line}:19"), "another encoding"),
         ("wide.yaml", "wide.yaml:1:4".into(), "UTF-16"),
@@ -67,26 +89,45 @@ fn a_byte_that_is_no_utf8_has_its_place() {
 fn what_has_no_end_is_too_large() {
     let output = hagen(Path::new("/"), "validate /dev/zero");
     assert_eq!(output.status.code(), Some(1), "{}", stderr_text(&output));
-    assert!(stderr_text(&output).contains("larger than 4 MiB"), "{}", stderr_text(&output));
+    assert!(
+        stderr_text(&output).contains("larger than 4 MiB"),
+        "{}",
+        stderr_text(&output)
+    );
 }
 
 #[test]
 fn a_part_of_the_output_can_be_applied_as_it_is() {
     let at = TempDir::new().unwrap();
-    std::fs::write(at.path().join("b.yaml"), include_str!("../../blueprints/agentic-platform.yaml")).unwrap();
+    std::fs::write(
+        at.path().join("b.yaml"),
+        include_str!("../../blueprints/agentic-platform.yaml"),
+    )
+    .unwrap();
     let kubernetes = at.path().join("out/us-east-1/kubernetes");
     let agree = || {
         let file = value(&std::fs::read_to_string(kubernetes.join("kustomization.yaml")).unwrap());
-        let listed = file["resources"].as_array().unwrap().iter().map(|name| name.as_str().unwrap().to_owned());
+        let listed = file["resources"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|name| name.as_str().unwrap().to_owned());
         let listed: BTreeSet<String> = listed.collect();
-        let there =
-            std::fs::read_dir(&kubernetes).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
+        let there = std::fs::read_dir(&kubernetes)
+            .unwrap()
+            .map(|entry| entry.unwrap().file_name().into_string().unwrap());
         let there: BTreeSet<String> = there.filter(|name| name != "kustomization.yaml").collect();
         assert_eq!(listed, there);
         there.len()
     };
     let mut before = 0;
-    for run in ["--only kubernetes", "--only redis", "--only postgres --region us-east-1", "--skip dns", ""] {
+    for run in [
+        "--only kubernetes",
+        "--only redis",
+        "--only postgres --region us-east-1",
+        "--skip dns",
+        "",
+    ] {
         for check in ["", "--check"] {
             let output = hagen(at.path(), &format!("render b.yaml -o out {run} {check}"));
             assert_eq!(output.status.code(), Some(0), "{run} {check}: {}", stderr_text(&output));
@@ -99,17 +140,29 @@ fn a_part_of_the_output_can_be_applied_as_it_is() {
     let path = kubernetes.join("kustomization.yaml");
     let changed = std::fs::read_to_string(&path).unwrap() + "# by hand\n";
     std::fs::write(&path, &changed).unwrap();
-    assert_eq!(hagen(at.path(), "render b.yaml -o out --only dns").status.code(), Some(0));
-    assert_eq!(hagen(at.path(), "render b.yaml -o out --only redis").status.code(), Some(2));
+    assert_eq!(
+        hagen(at.path(), "render b.yaml -o out --only dns").status.code(),
+        Some(0)
+    );
+    assert_eq!(
+        hagen(at.path(), "render b.yaml -o out --only redis").status.code(),
+        Some(2)
+    );
     assert_eq!(std::fs::read_to_string(&path).unwrap(), changed);
     // Files that are removed with their component also leave the list.
     std::fs::write(&path, changed.replace("# by hand\n", "")).unwrap();
     let fewer = include_str!("../../blueprints/agentic-platform.yaml").replace("l10-interface", "l11-interface");
     std::fs::write(at.path().join("b.yaml"), fewer).unwrap();
-    assert_eq!(hagen(at.path(), "render b.yaml -o out --only kubernetes").status.code(), Some(0));
+    assert_eq!(
+        hagen(at.path(), "render b.yaml -o out --only kubernetes").status.code(),
+        Some(0)
+    );
     agree();
     // Nothing for a cluster: no kustomization.
-    assert_eq!(hagen(at.path(), "render b.yaml -o other --only dns").status.code(), Some(0));
+    assert_eq!(
+        hagen(at.path(), "render b.yaml -o other --only dns").status.code(),
+        Some(0)
+    );
     assert!(!at.path().join("other/us-east-1").exists());
 }
 
@@ -133,7 +186,10 @@ fn a_template_that_nothing_reads_is_refused() {
     );
     let text = text.unwrap();
     std::fs::write(kubernetes.join("kustomisation.yaml.tera"), &text).unwrap();
-    refused(&["kubernetes/kustomisation.yaml.tera", "did you mean `kubernetes/kustomization.yaml.tera`?"]);
+    refused(&[
+        "kubernetes/kustomisation.yaml.tera",
+        "did you mean `kubernetes/kustomization.yaml.tera`?",
+    ]);
     std::fs::remove_file(kubernetes.join("kustomisation.yaml.tera")).unwrap();
     std::fs::write(kubernetes.join("kustomization.yaml"), &text).unwrap();
     refused(&["call it `kubernetes/kustomization.yaml.tera`"]);
@@ -168,7 +224,14 @@ fn clusters_with_certificates_of_their_own_are_scraped_side_by_side() {
     let mut blueprint = value(include_str!("../blueprints/hostile/texts.yaml"));
     let mut other = blueprint["postgres"]["main"].clone();
     for (at, part) in ["/hosts", "/consensus/hosts"].iter().enumerate() {
-        for (host, facts) in other.pointer_mut(part).unwrap().as_object_mut().unwrap().values_mut().enumerate() {
+        for (host, facts) in other
+            .pointer_mut(part)
+            .unwrap()
+            .as_object_mut()
+            .unwrap()
+            .values_mut()
+            .enumerate()
+        {
             facts["address"] = json!(format!("127.0.{}.{}", at + 1, host + 1));
         }
     }
@@ -178,7 +241,11 @@ fn clusters_with_certificates_of_their_own_are_scraped_side_by_side() {
     let files = render_and_verify(&blueprint);
     let config = value(&files["home/alerts/prometheus.yaml"].text);
     let jobs = config["scrape_configs"].as_array().unwrap();
-    let job = |name: &str| jobs.iter().find(|job| job["job_name"] == name).unwrap_or_else(|| panic!("no job {name}"));
+    let job = |name: &str| {
+        jobs.iter()
+            .find(|job| job["job_name"] == name)
+            .unwrap_or_else(|| panic!("no job {name}"))
+    };
     // The rules go by the label: it stays, whatever the job is called.
     assert_eq!(job("patroni-2")["static_configs"][0]["labels"]["job"], "patroni");
     assert_eq!(job("patroni-2")["tls_config"]["ca_file"], "/etc/tls/other/ca.crt");
@@ -194,8 +261,14 @@ fn a_password_in_the_wrong_field_is_not_repeated() {
     let text = include_str!("../rules/base.yaml");
     for (field, written) in [
         ("redis: {sessions: {password: hunter2hunter2}}", "hunter2hunter2"),
-        ("external: {mail: {url: \"smtp://app:hunter2@mail.example.org\"}}", "hunter2"),
-        ("operations: {contacts: {on-call: {pagerduty: {secret: pager, key: \"https://u:hunter2@x y\"}}}}", "hunter2"),
+        (
+            "external: {mail: {url: \"smtp://app:hunter2@mail.example.org\"}}",
+            "hunter2",
+        ),
+        (
+            "operations: {contacts: {on-call: {pagerduty: {secret: pager, key: \"https://u:hunter2@x y\"}}}}",
+            "hunter2",
+        ),
         ("backup: {store: {region: \"postgres://app:hunter2@db/x\"}}", "hunter2"),
         ("postgres: {main: {password: \"hunter2 hunter2\"}}", "hunter2"),
     ] {
@@ -215,7 +288,10 @@ fn the_name_of_a_file_gives_no_command_to_who_runs_hagen() {
     let at = TempDir::new().unwrap();
     let name = "x\n::error::owned\n##vso[task.setvariable]a\u{1b}[2J.yaml";
     let run = |arguments: &[&str]| {
-        let output = crate::support::hagen_command(arguments.iter().copied()).current_dir(at.path()).output().unwrap();
+        let output = crate::support::hagen_command(arguments.iter().copied())
+            .current_dir(at.path())
+            .output()
+            .unwrap();
         stderr_text(&output)
     };
     let mut all = run(&["check", name]);

@@ -18,15 +18,24 @@ fn the_exit_status_says_whether_it_was_the_blueprint_or_the_world() {
         ("good.yaml good.yaml", 0, 2),
     ] {
         for format in ["human", "json"] {
-            shell.run(&format!("validate --format {format} {input}")).exits(validate);
+            shell
+                .run(&format!("validate --format {format} {input}"))
+                .exits(validate);
             let out = format!("{}-{format}", input.replace(' ', "-"));
-            shell.run(&format!("render --format {format} {input} -o {out}")).exits(render);
+            shell
+                .run(&format!("render --format {format} {input} -o {out}"))
+                .exits(render);
             assert_eq!(shell.exists(&format!("{out}/README.md")), render == 0, "{input}");
         }
     }
-    for usage in
-        ["", "no-such-command", "render good.yaml", "render good.yaml -o x --stdout", "validate", "render --frobnicate"]
-    {
+    for usage in [
+        "",
+        "no-such-command",
+        "render good.yaml",
+        "render good.yaml -o x --stdout",
+        "validate",
+        "render --frobnicate",
+    ] {
         let result = shell.run(usage).exits(2);
         assert!(result.out.is_empty() && !result.err.is_empty(), "`{usage}`");
     }
@@ -54,10 +63,17 @@ fn the_exit_status_says_whether_it_was_the_blueprint_or_the_world() {
 fn the_connections_of_a_cluster_are_added_up_with_their_fields() {
     let shell = Shell::new();
     let root = env!("CARGO_MANIFEST_DIR");
-    let printed =
-        shell.run(&format!("explain postgres.main.pool {root}/blueprints/agentic-platform.yaml")).exits(0).out;
+    let printed = shell
+        .run(&format!(
+            "explain postgres.main.pool {root}/blueprints/agentic-platform.yaml"
+        ))
+        .exits(0)
+        .out;
     let line = |start: &str| {
-        printed.lines().find(|line| line.trim_start().starts_with(start)).unwrap_or_else(|| panic!("{printed}"))
+        printed
+            .lines()
+            .find(|line| line.trim_start().starts_with(start))
+            .unwrap_or_else(|| panic!("{printed}"))
     };
     assert!(
         line("6 pools × 15").contains(" 90 ") && line("6 pools × 15").contains("postgres.main.pool.size ("),
@@ -69,11 +85,18 @@ fn the_connections_of_a_cluster_are_added_up_with_their_fields() {
     );
     assert!(line("l01-data-layer: 20 pods × 10").contains(" 200 "), "{printed}");
     // `check` reports the excess, with the same sum.
-    let broken =
-        shell.run(&format!("explain postgres.main.pool {root}/tests/broken/70-connection-budget.yaml")).exits(1);
+    let broken = shell
+        .run(&format!(
+            "explain postgres.main.pool {root}/tests/broken/70-connection-budget.yaml"
+        ))
+        .exits(1);
     assert!(broken.err.contains("BP190"), "{}", broken.err);
-    shell.run(&format!("explain postgres.none.pool {root}/blueprints/minimal.yaml")).exits(2);
-    shell.run(&format!("explain services.api.port {root}/blueprints/minimal.yaml")).exits(2);
+    shell
+        .run(&format!("explain postgres.none.pool {root}/blueprints/minimal.yaml"))
+        .exits(2);
+    shell
+        .run(&format!("explain services.api.port {root}/blueprints/minimal.yaml"))
+        .exits(2);
 }
 
 #[test]
@@ -89,7 +112,10 @@ fn pools_without_a_size_share_the_connections_of_the_server() {
             hosts.join(", ")
         )
     };
-    for (hosts, size) in [(3, "size: 25  # default"), (5, "size: 18  # derived: 5 pools share `max_connections` 100")] {
+    for (hosts, size) in [
+        (3, "size: 25  # default"),
+        (5, "size: 18  # derived: 5 pools share `max_connections` 100"),
+    ] {
         shell.write("pools.yaml", &blueprint(hosts));
         let printed = shell.run("validate pools.yaml --resolved").exits(0).out;
         assert!(printed.contains(size), "{printed}");
@@ -114,7 +140,10 @@ fn results_go_to_stdout_and_findings_to_stderr() {
     assert!(json.err.is_empty());
     assert_eq!(report["summary"]["errors"], 1);
     let finding = &report["findings"][0];
-    assert_eq!((finding["file"].as_str(), finding["line"].as_u64()), (Some("bad.yaml"), Some(shell.line() as u64)));
+    assert_eq!(
+        (finding["file"].as_str(), finding["line"].as_u64()),
+        (Some("bad.yaml"), Some(shell.line() as u64))
+    );
     assert!(finding["fix"].is_string(), "{finding}");
     let warned = shell.run("render warns.yaml --stdout --format json").exits(0);
     assert!(warned.out.starts_with("---\n"), "objects only: {}", &warned.out[..80]);
@@ -125,13 +154,27 @@ fn results_go_to_stdout_and_findings_to_stderr() {
 #[test]
 fn quiet_leaves_what_a_command_fails_because_of() {
     let shell = Shell::new();
-    for command in ["validate", "render -o out", "render -o out --check", "check --fail-on off"] {
+    for command in [
+        "validate",
+        "render -o out",
+        "render -o out --check",
+        "check --fail-on off",
+    ] {
         let loud = shell.run(&format!("{command} warns.yaml"));
         assert!(loud.err.contains("BP026"), "{command}: {}", loud.err);
         let quiet = shell.run(&format!("{command} -q warns.yaml")).exits(0);
-        assert!(quiet.out.is_empty() && quiet.err.is_empty(), "{command}: {}{}", quiet.out, quiet.err);
+        assert!(
+            quiet.out.is_empty() && quiet.err.is_empty(),
+            "{command}: {}{}",
+            quiet.out,
+            quiet.err
+        );
         let failed = shell.run(&format!("{command} -q bad.yaml")).exits(1);
-        assert!(failed.err.contains(&format!("bad.yaml:{}:", shell.line())), "{command}: {}", failed.err);
+        assert!(
+            failed.err.contains(&format!("bad.yaml:{}:", shell.line())),
+            "{command}: {}",
+            failed.err
+        );
     }
     let failed = shell.run("check --fail-on warning -q warns.yaml").exits(1);
     assert!(failed.err.contains("BP026"), "{}", failed.err);
@@ -150,22 +193,36 @@ fn what_environments_share_fails_the_check_until_somebody_answers_for_it() {
     let checked = |file: &str| {
         let result = shell.run(&format!("check {file} --format json"));
         let report: serde_json::Value = serde_json::from_str(&result.out).unwrap();
-        let all = report["findings"].as_array().unwrap().iter().filter(|finding| finding["id"] == "BP285");
+        let all = report["findings"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter(|finding| finding["id"] == "BP285");
         all.cloned().collect::<Vec<_>>()
     };
     let found = checked("shared.yaml");
-    assert!(found.len() == 3 && found.iter().all(|finding| finding["level"] == "error"), "{found:#?}");
+    assert!(
+        found.len() == 3 && found.iter().all(|finding| finding["level"] == "error"),
+        "{found:#?}"
+    );
     let waiver = "# hagen: waive BP285 reason=\"one zone\" owner=platform until=2999-12-31";
     shell.write("waived.yaml", &text.replace("# expect: BP285", waiver));
     let waived = checked("waived.yaml");
-    assert!(waived.len() == 3 && waived.iter().all(|finding| finding["waived"].is_object()), "{waived:#?}");
+    assert!(
+        waived.len() == 3 && waived.iter().all(|finding| finding["waived"].is_object()),
+        "{waived:#?}"
+    );
 }
 
 #[test]
 fn the_resolved_blueprint_says_where_each_value_comes_from() {
     let shell = Shell::new();
     let human = shell.run("validate --resolved good.yaml").exits(0);
-    assert!(human.out.contains("# default") && human.out.contains("# derived: "), "{}", human.out);
+    assert!(
+        human.out.contains("# default") && human.out.contains("# derived: "),
+        "{}",
+        human.out
+    );
     let json = shell.run("validate --resolved --format json good.yaml").exits(0);
     let resolved: serde_json::Value = serde_json::from_str(&json.out).unwrap();
     assert_eq!(resolved[0]["blueprint"]["services"]["api"]["port"], 8080);
@@ -184,8 +241,15 @@ fn a_directory_is_written_compared_and_guarded() {
     let stale = shell.run("render good.yaml -o out --check").exits(1);
     assert!(stale.out.contains("home/kubernetes/api.yaml"), "{}", stale.out);
     let refused = shell.run("render good.yaml -o out").exits(2);
-    assert!(refused.err.contains("by hand") && refused.err.contains("--force"), "{}", refused.err);
-    assert!(shell.read("out/home/kubernetes/api.yaml").ends_with("# by hand\n"), "nothing is lost");
+    assert!(
+        refused.err.contains("by hand") && refused.err.contains("--force"),
+        "{}",
+        refused.err
+    );
+    assert!(
+        shell.read("out/home/kubernetes/api.yaml").ends_with("# by hand\n"),
+        "nothing is lost"
+    );
     shell.run("render good.yaml -o out --force").exits(0);
     assert_eq!(shell.read("out/home/kubernetes/api.yaml"), before);
     shell.run("render warns.yaml -o out").exits(2);
@@ -226,11 +290,19 @@ fn neither_locale_nor_zone_nor_place_changes_a_byte() {
         .env("RAYON_NUM_THREADS", "1")
         .env("HOME", "/nowhere");
     assert_eq!(elsewhere.status().unwrap().code(), Some(0));
-    for file in walkdir::WalkDir::new(shell.path().join("here")).into_iter().filter_map(Result::ok) {
+    for file in walkdir::WalkDir::new(shell.path().join("here"))
+        .into_iter()
+        .filter_map(Result::ok)
+    {
         if file.file_type().is_file() {
             let name = file.path().strip_prefix(shell.path().join("here")).unwrap();
             let other = shell.path().join("there").join(name);
-            assert_eq!(std::fs::read(file.path()).unwrap(), std::fs::read(other).unwrap(), "{}", name.display());
+            assert_eq!(
+                std::fs::read(file.path()).unwrap(),
+                std::fs::read(other).unwrap(),
+                "{}",
+                name.display()
+            );
         }
     }
 }
@@ -239,16 +311,27 @@ fn neither_locale_nor_zone_nor_place_changes_a_byte() {
 fn several_bases_each_have_their_own_environments() {
     let shell = Shell::new();
     let two = shell.read("good.yaml").replace("name: minimal", "name: two");
-    shell.write("two.yaml", &format!("{two}environments: {{dev: {{objectives: {{rto: 1h}}}}}}\n"));
+    shell.write(
+        "two.yaml",
+        &format!("{two}environments: {{dev: {{objectives: {{rto: 1h}}}}}}\n"),
+    );
     let result = shell.run("validate good.yaml two.yaml").exits(0);
-    assert!(result.err.contains("minimal: valid") && result.err.contains("two: valid"), "{}", result.err);
+    assert!(
+        result.err.contains("minimal: valid") && result.err.contains("two: valid"),
+        "{}",
+        result.err
+    );
 }
 
 #[test]
 fn what_the_system_refuses_is_reported_in_words() {
     let shell = Shell::new();
     let first = shell.run("init fresh").exits(0);
-    assert!(first.err.contains("fresh/blueprint.yaml and fresh/hagen.schema.json"), "{}", first.err);
+    assert!(
+        first.err.contains("fresh/blueprint.yaml and fresh/hagen.schema.json"),
+        "{}",
+        first.err
+    );
     shell.write("file", "");
     for (command, words) in [
         ("init fresh", "it already exists"),
@@ -257,7 +340,11 @@ fn what_the_system_refuses_is_reported_in_words() {
         ("validate file/below.yaml", "a part of the path is a file"),
     ] {
         let refused = shell.run(command).exits(2);
-        assert!(refused.err.contains(words) && refused.err.contains("help: "), "{command}: {}", refused.err);
+        assert!(
+            refused.err.contains(words) && refused.err.contains("help: "),
+            "{command}: {}",
+            refused.err
+        );
         assert!(!refused.err.contains("os error"), "{command}: {}", refused.err);
     }
 }
@@ -272,12 +359,24 @@ fn what_is_stale_is_shown_when_it_is_asked_for() {
     assert!(!short.out.contains("8090"), "{}", short.out);
     let long = shell.run("render good.yaml -o out --check --diff").exits(1);
     let api = "home/kubernetes/api.yaml";
-    assert!(long.out.contains(&format!("--- {api} (there)\n+++ {api} (rendered)\n@@")), "{}", long.out);
+    assert!(
+        long.out
+            .contains(&format!("--- {api} (there)\n+++ {api} (rendered)\n@@")),
+        "{}",
+        long.out
+    );
     assert!(long.out.contains("\n-") && long.out.contains("8090"), "{}", long.out);
-    let json = shell.run("render good.yaml -o out --check --diff --format json").exits(1);
+    let json = shell
+        .run("render good.yaml -o out --check --diff --format json")
+        .exits(1);
     let report: serde_json::Value = serde_json::from_str(&json.out).unwrap();
     let stale = report["stale"].as_array().unwrap();
-    assert!(stale.iter().any(|file| file["diff"].as_str().is_some_and(|diff| diff.contains("8090"))), "{stale:?}");
+    assert!(
+        stale
+            .iter()
+            .any(|file| file["diff"].as_str().is_some_and(|diff| diff.contains("8090"))),
+        "{stale:?}"
+    );
     shell.run("render good.yaml -o out --diff").exits(2);
 }
 
@@ -300,7 +399,10 @@ fn every_command_has_examples_that_parse() {
     let root = hagen::cli::Cli::command();
     for command in root.get_subcommands() {
         for nested in command.get_subcommands().map(clap::Command::get_name).chain([""]) {
-            let help = shell.run(format!("help {} {nested}", command.get_name()).trim()).exits(0).out;
+            let help = shell
+                .run(format!("help {} {nested}", command.get_name()).trim())
+                .exits(0)
+                .out;
             let (_, examples) = help.split_once("Examples:\n  ").expect(&help);
             assert!(examples.starts_with("hagen "), "{help}");
             for example in examples.lines() {

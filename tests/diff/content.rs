@@ -40,13 +40,24 @@ const REDIS_BACKUP: &str = "out/home/redis/queue/backup.sh";
 
 /// Each change as `SUBJECT AT RISK`.
 fn ratings(shell: &Shell, arguments: &str) -> Vec<String> {
-    let printed = shell.run(&format!("diff {arguments} --format json --exit-zero")).exits(0).out;
+    let printed = shell
+        .run(&format!("diff {arguments} --format json --exit-zero"))
+        .exits(0)
+        .out;
     let report: Value = serde_json::from_str(&printed).unwrap();
     let mut all = Vec::new();
     for difference in report["differences"].as_array().unwrap() {
         for change in difference["changes"].as_array().unwrap() {
-            let risk = if change["rated"] == false { "unrated" } else { change["risk"].as_str().unwrap() };
-            all.push(format!("{} {} {risk}", difference["subject"].as_str().unwrap(), change["at"].as_str().unwrap()));
+            let risk = if change["rated"] == false {
+                "unrated"
+            } else {
+                change["risk"].as_str().unwrap()
+            };
+            all.push(format!(
+                "{} {} {risk}",
+                difference["subject"].as_str().unwrap(),
+                change["at"].as_str().unwrap()
+            ));
         }
     }
     all
@@ -54,7 +65,10 @@ fn ratings(shell: &Shell, arguments: &str) -> Vec<String> {
 
 fn assert_rating(shell: &Shell, source: &str, expected: &str) {
     let all = ratings(shell, &format!("b.yaml --against {source}"));
-    assert!(all.iter().any(|rating| rating.ends_with(expected)), "{expected}: {all:#?}");
+    assert!(
+        all.iter().any(|rating| rating.ends_with(expected)),
+        "{expected}: {all:#?}"
+    );
 }
 
 fn edit_blueprint(shell: &Shell, old: &str, new: &str) {
@@ -66,7 +80,11 @@ fn edit_blueprint(shell: &Shell, old: &str, new: &str) {
 fn a_destructive_edit_names_its_setting() {
     let shell = Shell::with_blueprint(HOSTS).render();
     for (old, new, expected) in [
-        ("version: 16", "version: 17", "patroni.yml postgresql.data_dir data-loss"),
+        (
+            "version: 16",
+            "version: 17",
+            "patroni.yml postgresql.data_dir data-loss",
+        ),
         ("name: shop", "name: mall", "patroni.yml namespace data-loss"),
         ("  main:", "  orders:", "patroni.yml  data-loss"),
         ("30d", "2d", "global.repo1-retention-full data-loss"),
@@ -98,10 +116,16 @@ fn ordinary_edits_pass_the_gate() {
         ("0 2 * * *", "0 3 * * *"),
         ("20d, to: [backup.store", "20d, to: [backup.store, backup.other"),
         ("30d, to: [backup.store", "30d, to: [backup.store, backup.other"),
-        ("10.0.3.11, zone: c}", "10.0.3.11, zone: c}\n      pg-4: {address: 10.0.1.12, zone: a}"),
+        (
+            "10.0.3.11, zone: c}",
+            "10.0.3.11, zone: c}\n      pg-4: {address: 10.0.1.12, zone: a}",
+        ),
     ] {
         edit_blueprint(&shell, old, new);
-        shell.run("diff b.yaml --against out --max-risk reload").exits(0).prints("@@ ");
+        shell
+            .run("diff b.yaml --against out --max-risk reload")
+            .exits(0)
+            .prints("@@ ");
     }
 }
 
@@ -118,7 +142,10 @@ fn comments_are_harmless_and_foreign_commands_hide_no_known_risk() {
     for file in shell.files("out/home").iter().filter(|file| !file.ends_with(".json")) {
         shell.write(file, &(shell.read(file) + "# it's a note\n"));
     }
-    shell.run("diff b.yaml --against out --max-risk metadata").exits(0).prints("only comments");
+    shell
+        .run("diff b.yaml --against out --max-risk metadata")
+        .exits(0)
+        .prints("only comments");
     shell.write(REDIS_BACKUP, &(shell.read(REDIS_BACKUP) + "sync\n"));
     edit_blueprint(&shell, "20d", "2d");
     assert_rating(&shell, "out", "backup.sh commands unrated");
@@ -132,7 +159,11 @@ fn unknown_settings_and_unreadable_files_are_unrated() {
         ("patroni/main/pg-1/patroni.yml", "citus: {group: 1}", "citus.group"),
         ("patroni/main/pg-1/etcd.yml", "a: [", ""),
         ("patroni/main/pg-1/pgbouncer.ini", "%include other.ini", ""),
-        ("patroni/main/pg-1/haproxy.cfg", "    disabled", "frontend.metrics.disabled"),
+        (
+            "patroni/main/pg-1/haproxy.cfg",
+            "    disabled",
+            "frontend.metrics.disabled",
+        ),
         ("redis/queue/redis-1/redis.conf", "loadmodule a.so", "loadmodule"),
     ] {
         let path = format!("out/home/{file}");
@@ -145,12 +176,21 @@ fn unknown_settings_and_unreadable_files_are_unrated() {
 fn a_setting_shows_no_credential() {
     let shell = Shell::with_blueprint(HOSTS).render();
     for (file, lines) in [
-        ("out/home/patroni/main/pg-1/pgbackrest.conf", "repo1-azure-key=c4nary\nrepo1-cipher-pass=c4nary\n"),
-        ("out/home/redis/queue/redis-1/sentinel.conf", "user a on >c4nary\nsentinel auth-pass queue c4nary\n"),
+        (
+            "out/home/patroni/main/pg-1/pgbackrest.conf",
+            "repo1-azure-key=c4nary\nrepo1-cipher-pass=c4nary\n",
+        ),
+        (
+            "out/home/redis/queue/redis-1/sentinel.conf",
+            "user a on >c4nary\nsentinel auth-pass queue c4nary\n",
+        ),
     ] {
         shell.write(file, &(shell.read(file) + lines));
     }
-    shell.run("diff b.yaml --against out --format json").exits(1).lacks("c4nary");
+    shell
+        .run("diff b.yaml --against out --format json")
+        .exits(1)
+        .lacks("c4nary");
 }
 
 #[test]
@@ -165,7 +205,12 @@ fn protection_that_is_off_shows_alike_in_a_dump_and_a_tree() {
     dcs["postgresql"]["parameters"]["archive_command"] = json!("/bin/true");
     shell.write("live.json", &dcs.to_string());
     shell.write(FILE, &config.to_string());
-    for expected in ["pause outage", "synchronous_mode brief-outage", "fsync data-loss", "archive_command data-loss"] {
+    for expected in [
+        "pause outage",
+        "synchronous_mode brief-outage",
+        "fsync data-loss",
+        "archive_command data-loss",
+    ] {
         assert_rating(&shell, "out", expected);
         assert_rating(&shell, "live.json", expected);
     }
@@ -175,8 +220,13 @@ fn protection_that_is_off_shows_alike_in_a_dump_and_a_tree() {
 fn a_redis_node_shows_protection_that_is_not_rendered() {
     let shell = Shell::with_blueprint(HOSTS).render();
     let config = shell.read("out/home/redis/queue/redis-1/redis.conf") + "replica-priority 0\nhz 10\n";
-    let pairs = config.lines().filter(|line| !line.starts_with('#')).filter_map(|line| line.split_once(' '));
-    let dump: String = pairs.flat_map(|(name, value)| [name, "\n", value.trim_matches('"'), "\n"]).collect();
+    let pairs = config
+        .lines()
+        .filter(|line| !line.starts_with('#'))
+        .filter_map(|line| line.split_once(' '));
+    let dump: String = pairs
+        .flat_map(|(name, value)| [name, "\n", value.trim_matches('"'), "\n"])
+        .collect();
     shell.write("node.txt", &dump);
     assert_rating(&shell, "node.txt", "replica-priority outage");
     shell.run("diff b.yaml --against node.txt").lacks("hz");
@@ -194,16 +244,27 @@ fn every_shipped_file_has_a_rule() {
         let tree = hagen::state::Tree {
             source: "out".to_owned(),
             blueprint: blueprint.name.clone(),
-            files: [("a.md".to_owned(), (serde_json::from_value(page).unwrap(), String::new()))].into(),
+            files: [(
+                "a.md".to_owned(),
+                (serde_json::from_value(page).unwrap(), String::new()),
+            )]
+            .into(),
             written: hagen::state::Written::Nowhere,
         };
         let mut state = hagen::state::State::default();
         state.deployed.push(hagen::state::Deployed::Tree(tree));
-        let options = hagen::diff::Options { unmanaged: false, budget: 30 };
+        let options = hagen::diff::Options {
+            unmanaged: false,
+            budget: 30,
+        };
         for difference in
             hagen::diff::compare(&blueprint, &set, &Selection::default(), &state, None, options).differences
         {
-            assert!(difference.risk() <= hagen::diff::Risk::Reload, "{name}: {}", difference.subject);
+            assert!(
+                difference.risk() <= hagen::diff::Risk::Reload,
+                "{name}: {}",
+                difference.subject
+            );
         }
     }
 }

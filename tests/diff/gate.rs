@@ -27,13 +27,22 @@ fn a_target_may_not_break_loosen_or_go() {
         ("min: 6", "min: 2", json!(["fails", "rto", 3600.0, 3600.0])),
         ("services:", weak, json!(["fails", "rto", null, 3600.0])),
         ("members: 3", "members: 1", json!(["unknown", "rto", 3600.0, 3600.0])),
-        ("port: 8080", "port: 8080\n    objectives: {rto: 2h}", json!(["loosened", "rto", 3600.0, 7200.0])),
+        (
+            "port: 8080",
+            "port: 8080\n    objectives: {rto: 2h}",
+            json!(["loosened", "rto", 3600.0, 7200.0]),
+        ),
         ("99.9%", "99.5%", json!(["loosened", "availability", 99.9, 99.5])),
         (", rpo: 5m", "", json!(["removed", "rpo", 300.0, null])),
     ] {
-        let report = diff(&shell, old, new, "--fail-on-regression --format json").exits(1).out;
+        let report = diff(&shell, old, new, "--fail-on-regression --format json")
+            .exits(1)
+            .out;
         let report: Value = serde_json::from_str(&report).unwrap();
-        assert_eq!(json!(["what", "objective", "before", "after"].map(|key| &report["regressions"][0][key])), expected);
+        assert_eq!(
+            json!(["what", "objective", "before", "after"].map(|key| &report["regressions"][0][key])),
+            expected
+        );
     }
     diff(&shell, "rto: 1h", "rto: 50m", "--fail-on-regression").exits(0);
     diff(&shell, "min: 6", "min: 2", "--max-risk reload").exits(0);
@@ -43,15 +52,30 @@ fn a_target_may_not_break_loosen_or_go() {
 fn an_old_miss_or_unknown_hides_no_new_miss() {
     let shell = rendered("services: {web: {image: 'web:1', port: 80, load: {base: 900/s, perPod: 1/s}}}");
     diff(&shell, "min: 6", "min: 9", GATE).exits(0);
-    diff(&shell, "min: 6", "min: 2", GATE).exits(1).prints("now fails for `services.api`");
+    diff(&shell, "min: 6", "min: 2", GATE)
+        .exits(1)
+        .prints("now fails for `services.api`");
     let shell = rendered("");
-    diff(&shell, "restore: 10m", "restore: 2h", GATE).exits(1).prints("`data-corruption`").prints("UNKNOWN → FAILS");
+    diff(&shell, "restore: 10m", "restore: 2h", GATE)
+        .exits(1)
+        .prints("`data-corruption`")
+        .prints("UNKNOWN → FAILS");
     let contact = "{pagerduty: {secret: pager, key: key}, respondWithin: 5m}";
-    let shell = rendered(&format!("operations: {{contacts: {{first: {contact}}}, escalation: [first]}}"));
-    shell.run(&format!("diff b.yaml --against out {GATE}")).exits(1).prints("can no longer be judged");
-    let shell =
-        rendered(&format!("operations: {{contacts: {{first: {contact}}}, escalation: [first], decision: null}}"));
-    assert!(shell.read("out/recovery-targets.json").contains(r#""conditional":["postgres.main"]"#));
+    let shell = rendered(&format!(
+        "operations: {{contacts: {{first: {contact}}}, escalation: [first]}}"
+    ));
+    shell
+        .run(&format!("diff b.yaml --against out {GATE}"))
+        .exits(1)
+        .prints("can no longer be judged");
+    let shell = rendered(&format!(
+        "operations: {{contacts: {{first: {contact}}}, escalation: [first], decision: null}}"
+    ));
+    assert!(
+        shell
+            .read("out/recovery-targets.json")
+            .contains(r#""conditional":["postgres.main"]"#)
+    );
     diff(&shell, "min: 6", "min: 9", GATE).exits(0);
     diff(&shell, "100MiB/s", "1MiB/s", GATE).exits(1).prints("now fails");
 }
@@ -60,10 +84,17 @@ fn an_old_miss_or_unknown_hides_no_new_miss() {
 fn a_tree_of_0_3_0_is_compared_by_tier_and_one_without_times_fails() {
     let shell = rendered("");
     std::fs::remove_file(shell.path().join("out/recovery-targets.json")).unwrap();
-    diff(&shell, "min: 6", "min: 9", GATE).exits(0).prints("only the worst verdict");
-    diff(&shell, "min: 6", "min: 2", GATE).exits(1).prints("now fails for `services`");
+    diff(&shell, "min: 6", "min: 9", GATE)
+        .exits(0)
+        .prints("only the worst verdict");
+    diff(&shell, "min: 6", "min: 2", GATE)
+        .exits(1)
+        .prints("now fails for `services`");
     shell.write("out/recovery-times.json", "{");
-    diff(&shell, "min: 6", "min: 9", GATE).exits(2).prints("do not merge").prints("has no readable");
+    diff(&shell, "min: 6", "min: 9", GATE)
+        .exits(2)
+        .prints("do not merge")
+        .prints("has no readable");
 }
 
 #[test]
@@ -72,7 +103,11 @@ fn lasting_effects_do_not_pass_as_a_release() {
     for (old, new, answer) in [
         ("mysql-live", "mysql-staging", "another store"),
         ("/reports", "/scratch", "another store"),
-        ("REPORTS_URL: \"mysql://mysql-live", "STATS_URL: \"mysql://stats", "another store"),
+        (
+            "REPORTS_URL: \"mysql://mysql-live",
+            "STATS_URL: \"mysql://stats",
+            "another store",
+        ),
         ("LOG_LEVEL: info", "MAIN_HOST: pg.example.com", "another store"),
         ("api:1.0.0", "api:2.0.0", "major version 1 to 2"),
         ("monitoring: {", "# {", "no alert is left"),
@@ -88,12 +123,21 @@ fn lasting_effects_do_not_pass_as_a_release() {
 
 #[test]
 fn latency_objectives_and_alerts_at_google_are_guarded_too() {
-    let shell = Shell::with_overlay(include_str!("../../blueprints/websocket-relay.yaml"), "monitoring: null");
+    let shell = Shell::with_overlay(
+        include_str!("../../blueprints/websocket-relay.yaml"),
+        "monitoring: null",
+    );
     shell.run("render b.yaml -o out").exits(0);
-    shell.run(&format!("diff b.yaml o.yaml --against out {GATE}")).exits(1).prints("no alert is left");
+    shell
+        .run(&format!("diff b.yaml o.yaml --against out {GATE}"))
+        .exits(1)
+        .prints("no alert is left");
     let shell = rendered("services: {api: {latency: {within: 500ms, share: 99%}, metrics: {durations: http_seconds}}}");
     shell.edit("o.yaml", "500ms", "5s");
-    shell.run(&format!("diff b.yaml o.yaml --against out {GATE}")).exits(1).prints("loosened from 0.5 s to 5 s");
+    shell
+        .run(&format!("diff b.yaml o.yaml --against out {GATE}"))
+        .exits(1)
+        .prints("loosened from 0.5 s to 5 s");
 }
 
 #[test]
@@ -101,16 +145,25 @@ fn a_comment_says_each_edit_once() {
     let shell = rendered("");
     for (old, new, said) in [("team-a", "team-b", "team: team-b"), ("min: 6", "min: 9", "6 -> 9")] {
         let comment = diff(&shell, old, new, GATE).exits(0).out;
-        assert!(comment.lines().count() < 50 && comment.matches(said).count() == 1, "{comment}");
+        assert!(
+            comment.lines().count() < 50 && comment.matches(said).count() == 1,
+            "{comment}"
+        );
     }
 }
 
 #[test]
 fn tg001_as_an_error_fails_a_miss_that_another_rule_explains() {
-    let shell = Shell::with_overlay(BASE, "services: {api: {toleration: 2h, replicas: {min: 1}, load: null}}");
+    let shell = Shell::with_overlay(
+        BASE,
+        "services: {api: {toleration: 2h, replicas: {min: 1}, load: null}}",
+    );
     shell.run("check b.yaml --level TG001=error").exits(0);
     shell.run("check b.yaml o.yaml").exits(0).prints("K8022").lacks("TG001");
-    shell.run("check b.yaml o.yaml --level TG001=error").exits(1).prints("error[TG001]");
+    shell
+        .run("check b.yaml o.yaml --level TG001=error")
+        .exits(1)
+        .prints("error[TG001]");
 }
 
 #[test]
@@ -126,26 +179,73 @@ fn a_new_resource_passes_unless_it_governs_one_that_exists() {
         ("aws_instance", json!({"subnet_id": "subnet-1"}), json!({}), 0),
         ("random_pet", json!({}), json!({}), 0),
         ("aws_route", json!({}), json!({"route_table_id": true}), 0),
-        ("aws_route", json!({"route_table_id": "rtb-1"}), json!({"instance_id": true}), 1),
-        ("aws_iam_role_policies_exclusive", json!({"role_name": "old"}), json!({}), 1),
-        ("aws_iam_role_policy_attachment", json!({"role": "new", "policy_arn": "arn:a"}), json!({}), 0),
+        (
+            "aws_route",
+            json!({"route_table_id": "rtb-1"}),
+            json!({"instance_id": true}),
+            1,
+        ),
+        (
+            "aws_iam_role_policies_exclusive",
+            json!({"role_name": "old"}),
+            json!({}),
+            1,
+        ),
+        (
+            "aws_iam_role_policy_attachment",
+            json!({"role": "new", "policy_arn": "arn:a"}),
+            json!({}),
+            0,
+        ),
         ("aws_ecr_lifecycle_policy", json!({"repository": "new"}), json!({}), 1),
-        ("aws_s3_bucket_public_access_block", json!({"bucket": "old"}), json!({}), 1),
+        (
+            "aws_s3_bucket_public_access_block",
+            json!({"bucket": "old"}),
+            json!({}),
+            1,
+        ),
         ("aws_default_security_group", json!({}), json!({}), 1),
         ("aws_db_snapshot", json!({"shared_accounts": []}), json!({}), 0),
         ("aws_db_snapshot", json!({"shared_accounts": ["all"]}), json!({}), 1),
-        ("aws_route53_zone", json!({"name": "example.com", "vpc": []}), json!({}), 0),
-        ("aws_route53_zone", json!({"name": "example.com", "vpc": [{}]}), json!({"vpc": [{"vpc_id": true}]}), 0),
-        ("aws_route53_zone", json!({"name": "example.com", "vpc": [{"vpc_id": "vpc-1"}]}), json!({}), 1),
-        ("aws_route53_zone", json!({"vpc": [{"vpc_id": "vpc-1"}, {"vpc_id": "vpc-2"}]}), json!({}), 1),
-        ("google_dns_managed_zone", json!({"private_visibility_config": [networks]}), json!({}), 1),
+        (
+            "aws_route53_zone",
+            json!({"name": "example.com", "vpc": []}),
+            json!({}),
+            0,
+        ),
+        (
+            "aws_route53_zone",
+            json!({"name": "example.com", "vpc": [{}]}),
+            json!({"vpc": [{"vpc_id": true}]}),
+            0,
+        ),
+        (
+            "aws_route53_zone",
+            json!({"name": "example.com", "vpc": [{"vpc_id": "vpc-1"}]}),
+            json!({}),
+            1,
+        ),
+        (
+            "aws_route53_zone",
+            json!({"vpc": [{"vpc_id": "vpc-1"}, {"vpc_id": "vpc-2"}]}),
+            json!({}),
+            1,
+        ),
+        (
+            "google_dns_managed_zone",
+            json!({"private_visibility_config": [networks]}),
+            json!({}),
+            1,
+        ),
         ("null_resource", json!({}), json!({}), 1),
     ] {
         let changes = json!([role, create(kind, after, unknown)]);
         let mut plan = json!({"format_version": "1.2", "terraform_version": "1.11.0", "planned_values": {}});
         plan["resource_changes"] = changes;
         shell.write("plan.json", &plan.to_string());
-        shell.run("diff b.yaml --against plan.json --max-risk none").exits(status);
+        shell
+            .run("diff b.yaml --against plan.json --max-risk none")
+            .exits(status);
     }
 }
 
@@ -153,17 +253,33 @@ fn a_new_resource_passes_unless_it_governs_one_that_exists() {
 fn the_slots_of_redis_cli_are_no_failover() {
     let shell = Shell::with_blueprint(include_str!("../../examples/data-on-hosts/blueprint.yaml"));
     shell.run("render b.yaml -o out --only redis").exits(0);
-    let roles = shell.files("out").into_iter().find(|path| path.ends_with("roles.json")).unwrap();
+    let roles = shell
+        .files("out")
+        .into_iter()
+        .find(|path| path.ends_with("roles.json"))
+        .unwrap();
     let roles: Value = serde_json::from_str(&shell.read(&roles)).unwrap();
     let mut lines = Vec::new();
     for (at, slots) in ["0-5460", "5461-10922", "10923-16383"].iter().enumerate() {
         let mut nodes = roles["nodes"].as_array().unwrap().iter();
-        let node = nodes.find(|node| node["name"] == roles["shards"][at]["primary"]).unwrap();
+        let node = nodes
+            .find(|node| node["name"] == roles["shards"][at]["primary"])
+            .unwrap();
         let host = node["host"].as_str().unwrap();
-        lines.push(format!("{at:040} {host}:{}@16379 master - 0 1 1 connected {slots}\n", node["port"]));
+        lines.push(format!(
+            "{at:040} {host}:{}@16379 master - 0 1 1 connected {slots}\n",
+            node["port"]
+        ));
     }
     shell.write("nodes.txt", &lines.concat());
-    shell.run("diff b.yaml --against nodes.txt").exits(1).prints("].slots").lacks("].primary");
+    shell
+        .run("diff b.yaml --against nodes.txt")
+        .exits(1)
+        .prints("].slots")
+        .lacks("].primary");
     shell.write("nodes.txt", &lines[..2].concat());
-    shell.run("diff b.yaml --against nodes.txt").prints("no node serves").lacks("a failover made");
+    shell
+        .run("diff b.yaml --against nodes.txt")
+        .prints("no node serves")
+        .lacks("a failover made");
 }

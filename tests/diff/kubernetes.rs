@@ -17,7 +17,11 @@ type Ratings = BTreeSet<[String; 3]>;
 
 fn rendered_objects(shell: &Shell) -> Vec<Value> {
     let mut objects = Vec::new();
-    for file in shell.files("out").iter().filter(|file| file.contains("east/kubernetes/")) {
+    for file in shell
+        .files("out")
+        .iter()
+        .filter(|file| file.contains("east/kubernetes/"))
+    {
         let text = shell.read(file);
         objects.extend(serde_yaml::Deserializer::from_str(&text).map(|it| Value::deserialize(it).unwrap()));
     }
@@ -30,9 +34,18 @@ fn rate(shell: &Shell, source: &str) -> Ratings {
     let line = format!("diff b.yaml{overlay} --region east --against {source} --format json --exit-zero");
     let report: Value = serde_json::from_str(&shell.run(&line).exits(0).out).unwrap();
     let mut found = Ratings::new();
-    for difference in report["differences"].as_array().unwrap().iter().filter(|it| it["subject"] != it["artifact"]) {
+    for difference in report["differences"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|it| it["subject"] != it["artifact"])
+    {
         for change in difference["changes"].as_array().unwrap() {
-            let risk = if change["rated"] == false { &json!("unrated") } else { &change["risk"] };
+            let risk = if change["rated"] == false {
+                &json!("unrated")
+            } else {
+                &change["risk"]
+            };
             found.insert([&difference["subject"], &change["at"], risk].map(|it| it.as_str().unwrap().to_owned()));
         }
     }
@@ -40,7 +53,10 @@ fn rate(shell: &Shell, source: &str) -> Ratings {
 }
 
 fn rate_dump(shell: &Shell, objects: &[Value]) -> Ratings {
-    shell.write("dump.json", &json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string());
+    shell.write(
+        "dump.json",
+        &json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string(),
+    );
     rate(shell, "east=dump.json")
 }
 
@@ -56,8 +72,14 @@ fn check_edits(blueprint: &str, edits: &[(&str, &str, &str)]) {
         shell.write("o.yaml", &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{edit}\n"));
         let tree = rate(&shell, "out");
         assert_eq!(tree, rate_dump(&shell, &objects), "{edit}");
-        assert!(tree.iter().any(|it| it[..2].join(" ").contains(place) && it[2] == *risk), "{edit}: {tree:#?}");
-        let is_harmless = risks(&tree).iter().all(|risk| ["none", "metadata", "reload"].contains(risk));
+        assert!(
+            tree.iter()
+                .any(|it| it[..2].join(" ").contains(place) && it[2] == *risk),
+            "{edit}: {tree:#?}"
+        );
+        let is_harmless = risks(&tree)
+            .iter()
+            .all(|risk| ["none", "metadata", "reload"].contains(risk));
         assert_eq!(is_harmless, *risk == "reload", "{edit}: {tree:#?}");
     }
 }
@@ -74,12 +96,32 @@ fn a_tree_and_a_dump_agree_under_the_operator() {
             ("postgres: {main: {storage: {size: 50Gi}}}", "storage.size", "reload"),
             ("postgres: {main: {version: 16}}", "imageName", "data-loss"),
             ("postgres: {main: {members: 3}}", "instances", "reload"),
-            ("postgres: {main: {members: 1, replication: asynchronous}}", "instances", "data-loss"),
-            ("postgres: {main: {replication: asynchronous}}", "synchronous", "data-loss"),
+            (
+                "postgres: {main: {members: 1, replication: asynchronous}}",
+                "instances",
+                "data-loss",
+            ),
+            (
+                "postgres: {main: {replication: asynchronous}}",
+                "synchronous",
+                "data-loss",
+            ),
             ("postgres: {main: {backup: null}}", "plugins", "data-loss"),
-            ("postgres: {main: {backup: {retention: 90d}}}", "retentionPolicy", "reload"),
-            ("metadata: {epoch: 1}\npostgres: {main: {backup: {retention: 2d}}}", "retentionPolicy", "data-loss"),
-            ("metadata: {epoch: 1}\nbackup: {store: {bucket: other}}", "destinationPath", "data-loss"),
+            (
+                "postgres: {main: {backup: {retention: 90d}}}",
+                "retentionPolicy",
+                "reload",
+            ),
+            (
+                "metadata: {epoch: 1}\npostgres: {main: {backup: {retention: 2d}}}",
+                "retentionPolicy",
+                "data-loss",
+            ),
+            (
+                "metadata: {epoch: 1}\nbackup: {store: {bucket: other}}",
+                "destinationPath",
+                "data-loss",
+            ),
             ("backup: {store: {accessKey: {key: other}}}", "s3Credentials", "unrated"),
             (SWAP, "replica.primary", "data-loss"),
             (AUTOSCALED, "spec.replicas", "brief-outage"),
@@ -93,10 +135,22 @@ fn a_tree_and_a_dump_agree_under_patroni() {
     check_edits(
         PATRONI,
         &[
-            ("metadata: {epoch: 1}\npostgres: {main: {version: 17}}", "data_dir", "data-loss"),
-            ("postgres: {main: {backup: null}}", "CronJob recover/postgres-main-full", "data-loss"),
+            (
+                "metadata: {epoch: 1}\npostgres: {main: {version: 17}}",
+                "data_dir",
+                "data-loss",
+            ),
+            (
+                "postgres: {main: {backup: null}}",
+                "CronJob recover/postgres-main-full",
+                "data-loss",
+            ),
             ("postgres: {main: {backup: {retention: 90d}}}", "retention", "reload"),
-            ("postgres: {main: {storage: {class: other}}}", "storageClassName", "recreate"),
+            (
+                "postgres: {main: {storage: {class: other}}}",
+                "storageClassName",
+                "recreate",
+            ),
             (SWAP, "standby_cluster", "data-loss"),
         ],
     );
@@ -114,25 +168,58 @@ fn an_object_may_move_to_another_file() {
 
 fn set_field(objects: &mut [Value], kind: &str, path: &str, value: Value) {
     let object = objects.iter_mut().find(|object| object["kind"] == kind).unwrap();
-    *path.split(' ').fold(object, |here, key| if here.is_array() { &mut here[0] } else { &mut here[key] }) = value;
+    *path.split(' ').fold(
+        object,
+        |here, key| if here.is_array() { &mut here[0] } else { &mut here[key] },
+    ) = value;
 }
 
 #[test]
 fn switched_off_protection_shows_with_and_without_managed_fields() {
     let shell = Shell::with_blueprint(OPERATOR).render();
     for (kind, path, value, risk) in [
-        ("Cluster", "metadata annotations cnpg.io/skipWalArchiving", json!("enabled"), "data-loss"),
-        ("Cluster", "metadata annotations cnpg.io/hibernation", json!("on"), "outage"),
-        ("Cluster", "metadata annotations cnpg.io/fencedInstances", json!("[\"*\"]"), "outage"),
-        ("Cluster", "metadata annotations cnpg.io/reconciliationLoop", json!("disabled"), "outage"),
-        ("Cluster", "metadata annotations kustomize.toolkit.fluxcd.io/prune", json!("enabled"), "data-loss"),
+        (
+            "Cluster",
+            "metadata annotations cnpg.io/skipWalArchiving",
+            json!("enabled"),
+            "data-loss",
+        ),
+        (
+            "Cluster",
+            "metadata annotations cnpg.io/hibernation",
+            json!("on"),
+            "outage",
+        ),
+        (
+            "Cluster",
+            "metadata annotations cnpg.io/fencedInstances",
+            json!("[\"*\"]"),
+            "outage",
+        ),
+        (
+            "Cluster",
+            "metadata annotations cnpg.io/reconciliationLoop",
+            json!("disabled"),
+            "outage",
+        ),
+        (
+            "Cluster",
+            "metadata annotations kustomize.toolkit.fluxcd.io/prune",
+            json!("enabled"),
+            "data-loss",
+        ),
         ("Cluster", "spec postgresql parameters fsync", json!("off"), "data-loss"),
         ("Cluster", "spec plugins 0 enabled", json!(false), "data-loss"),
         ("ScheduledBackup", "spec suspend", json!(true), "data-loss"),
         ("ScheduledBackup", "spec schedule", json!("0 0 0 31 2 *"), "data-loss"),
         ("Pooler", "spec pgbouncer paused", json!(true), "outage"),
         ("Deployment", "spec paused", json!(true), "outage"),
-        ("Deployment", "metadata annotations kustomize.toolkit.fluxcd.io/reconcile", json!("disabled"), "outage"),
+        (
+            "Deployment",
+            "metadata annotations kustomize.toolkit.fluxcd.io/reconcile",
+            json!("disabled"),
+            "outage",
+        ),
     ] {
         let mut objects = rendered_objects(&shell);
         set_field(&mut objects, kind, path, value);
@@ -148,7 +235,12 @@ fn the_reason_for_a_field_of_others_is_not_given_as_the_effect_of_an_apply() {
     let shell = Shell::with_blueprint(OPERATOR).render();
     let diff = "diff b.yaml --region east --against east=dump.json";
     let mut objects = rendered_objects(&shell);
-    set_field(&mut objects, "Deployment", "spec template spec hostname", json!("other"));
+    set_field(
+        &mut objects,
+        "Deployment",
+        "spec template spec hostname",
+        json!("other"),
+    );
     rate_dump(&shell, &objects);
     shell
         .run(diff)
@@ -158,7 +250,10 @@ fn the_reason_for_a_field_of_others_is_not_given_as_the_effect_of_an_apply() {
     let mut objects = rendered_objects(&shell);
     set_field(&mut objects, "Deployment", "spec paused", json!(true));
     rate_dump(&shell, &objects);
-    shell.run(diff).prints("= no change rolls out").lacks("if this field is removed");
+    shell
+        .run(diff)
+        .prints("= no change rolls out")
+        .lacks("if this field is removed");
 }
 
 #[test]
@@ -166,13 +261,21 @@ fn defaults_and_zeros_are_no_change_but_unknown_fields_of_a_store_are() {
     let shell = Shell::with_blueprint(OPERATOR).render();
     let mut objects = rendered_objects(&shell);
     for (kind, path, value) in [
-        ("Deployment", "spec template spec containers 0 readinessProbe initialDelaySeconds", json!(0)),
+        (
+            "Deployment",
+            "spec template spec containers 0 readinessProbe initialDelaySeconds",
+            json!(0),
+        ),
         ("Deployment", "spec template spec hostNetwork", json!(false)),
         ("Cluster", "metadata annotations cnpg.io/hibernation", json!("off")),
         ("Cluster", "metadata annotations cnpg.io/fencedInstances", json!("[]")),
         ("Cluster", "spec failoverDelay", json!(0)),
         ("Cluster", "spec enableSuperuserAccess", json!(false)),
-        ("Cluster", "spec replicationSlots synchronizeReplicas enabled", json!(true)),
+        (
+            "Cluster",
+            "spec replicationSlots synchronizeReplicas enabled",
+            json!(true),
+        ),
         ("Cluster", "spec postgresql parameters archive_mode", json!("on")),
         ("Pooler", "spec pgbouncer paused", json!(false)),
     ] {
@@ -180,7 +283,10 @@ fn defaults_and_zeros_are_no_change_but_unknown_fields_of_a_store_are() {
     }
     assert_eq!(rate_dump(&shell, &objects), Ratings::new());
     set_field(&mut objects, "Cluster", "spec postgresUID", json!(999));
-    assert_eq!(rate_dump(&shell, &objects), [[CLUSTER, "spec.postgresUID", "unrated"].map(str::to_owned)].into());
+    assert_eq!(
+        rate_dump(&shell, &objects),
+        [[CLUSTER, "spec.postgresUID", "unrated"].map(str::to_owned)].into()
+    );
 }
 
 #[test]
@@ -189,10 +295,20 @@ fn a_second_autoscaler_and_a_suspended_sync_are_outages() {
     let shell = Shell::with_overlay(OPERATOR, &format!("{AUTOSCALED}\n{gitops}")).render();
     let scales = |name: &str| json!({"scaleTargetRef": {"name": name}});
     for (version, kind, spec, expected) in [
-        ("autoscaling/v2", "HorizontalPodAutoscaler", scales("shop"), &["outage"][..]),
+        (
+            "autoscaling/v2",
+            "HorizontalPodAutoscaler",
+            scales("shop"),
+            &["outage"][..],
+        ),
         ("keda.sh/v1alpha1", "ScaledObject", scales("shop"), &["outage"]),
         ("keda.sh/v1alpha1", "ScaledObject", scales("other"), &[]),
-        ("kustomize.toolkit.fluxcd.io/v1", "Kustomization", json!({"suspend": true}), &["outage"]),
+        (
+            "kustomize.toolkit.fluxcd.io/v1",
+            "Kustomization",
+            json!({"suspend": true}),
+            &["outage"],
+        ),
     ] {
         let mut objects = rendered_objects(&shell);
         let metadata = json!({"name": "shop-east", "namespace": "recover"});
@@ -205,9 +321,15 @@ fn a_second_autoscaler_and_a_suspended_sync_are_outages() {
 fn a_new_cluster_is_harmless_only_without_an_old_archive() {
     let shell = Shell::with_blueprint(OPERATOR).render();
     let mut objects = rendered_objects(&shell);
-    for (gone, risk) in [(&["Cluster", "Pooler", "ScheduledBackup"][..], "data-loss"), (&["ObjectStore"], "none")] {
+    for (gone, risk) in [
+        (&["Cluster", "Pooler", "ScheduledBackup"][..], "data-loss"),
+        (&["ObjectStore"], "none"),
+    ] {
         objects.retain(|object| gone.iter().all(|kind| object["kind"] != *kind));
-        assert!(rate_dump(&shell, &objects).contains(&[CLUSTER, "", risk].map(str::to_owned)), "{risk}");
+        assert!(
+            rate_dump(&shell, &objects).contains(&[CLUSTER, "", risk].map(str::to_owned)),
+            "{risk}"
+        );
     }
 }
 
@@ -216,11 +338,17 @@ fn pruning_spares_a_store_that_leaves_the_blueprint() {
     for blueprint in [OPERATOR, PATRONI] {
         let objects = rendered_objects(&Shell::with_blueprint(blueprint).render());
         let kinds = ["Namespace", "Cluster", "ObjectStore", "StatefulSet"];
-        let stores: Vec<_> = objects.iter().filter(|object| kinds.iter().any(|kind| object["kind"] == *kind)).collect();
+        let stores: Vec<_> = objects
+            .iter()
+            .filter(|object| kinds.iter().any(|kind| object["kind"] == *kind))
+            .collect();
         assert_eq!(stores.len(), 3);
         for annotations in stores.iter().map(|store| &store["metadata"]["annotations"]) {
             assert_eq!(annotations["kustomize.toolkit.fluxcd.io/prune"], "disabled");
-            assert_eq!(annotations["argocd.argoproj.io/sync-options"], "Prune=false,Delete=false");
+            assert_eq!(
+                annotations["argocd.argoproj.io/sync-options"],
+                "Prune=false,Delete=false"
+            );
         }
     }
 }

@@ -24,7 +24,10 @@ struct RecordingServer {
 impl RecordingServer {
     fn start(tls: Option<Arc<ServerConfig>>) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let server = Self { address: listener.local_addr().unwrap().to_string(), log: Arc::default() };
+        let server = Self {
+            address: listener.local_addr().unwrap().to_string(),
+            log: Arc::default(),
+        };
         let log = server.log.clone();
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
@@ -44,7 +47,10 @@ impl RecordingServer {
     #[track_caller]
     fn assert_received(&self, parts: &[&str]) {
         let requests = self.take_requests();
-        assert!(parts.iter().all(|part| requests.contains(part)), "{parts:?} in {requests}");
+        assert!(
+            parts.iter().all(|part| requests.contains(part)),
+            "{parts:?} in {requests}"
+        );
     }
 }
 
@@ -74,13 +80,20 @@ fn serve_connection(mut stream: TcpStream, tls: Option<Arc<ServerConfig>>, log: 
 }
 
 fn answer_request(stream: &mut (impl Read + Write), log: &Mutex<String>) -> std::io::Result<()> {
-    let lines = BufReader::new(&mut *stream).lines().map_while(Result::ok).take_while(|line| !line.is_empty());
+    let lines = BufReader::new(&mut *stream)
+        .lines()
+        .map_while(Result::ok)
+        .take_while(|line| !line.is_empty());
     let head: String = lines.map(|line| line + "\n").collect();
     if head.is_empty() {
         return Err(std::io::ErrorKind::UnexpectedEof.into());
     }
     *log.lock().unwrap() += &head;
-    let status = if head.starts_with("CONNECT") { "200 OK" } else { "404 Not Found\r\nContent-Length: 0" };
+    let status = if head.starts_with("CONNECT") {
+        "200 OK"
+    } else {
+        "404 Not Found\r\nContent-Length: 0"
+    };
     stream.write_all(format!("HTTP/1.1 {status}\r\n\r\n").as_bytes())
 }
 
@@ -88,25 +101,39 @@ fn answer_request(stream: &mut (impl Read + Write), log: &Mutex<String>) -> std:
 fn start_tls_server(shell: &Shell) -> RecordingServer {
     let arguments = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -out ca.pem \
         -subj /CN=test -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:127.0.0.1,DNS:api.invalid";
-    let made = Command::new("openssl").args(arguments.split(' ')).current_dir(shell.path()).output().unwrap();
+    let made = Command::new("openssl")
+        .args(arguments.split(' '))
+        .current_dir(shell.path())
+        .output()
+        .unwrap();
     RunResult::new("openssl", made).exits(0);
     let certificate = CertificateDer::from_pem_slice(shell.read("ca.pem").as_bytes()).unwrap();
     let key = PrivateKeyDer::from_pem_slice(shell.read("key.pem").as_bytes()).unwrap();
-    let config = ServerConfig::builder().with_no_client_auth().with_single_cert(vec![certificate], key);
+    let config = ServerConfig::builder()
+        .with_no_client_auth()
+        .with_single_cert(vec![certificate], key);
     RecordingServer::start(Some(config.unwrap().into()))
 }
 
 fn with_platform() -> Shell {
     let shell = Shell::with_blueprint(include_str!("../../blueprints/agentic-platform.yaml"));
-    shell.write(".aws/config", "[default]\naws_access_key_id = a\naws_secret_access_key = b\n");
+    shell.write(
+        ".aws/config",
+        "[default]\naws_access_key_id = a\naws_secret_access_key = b\n",
+    );
     shell
 }
 
 /// Runs hagen with only these variables, given as `NAME=VALUE` words.
 fn run_with(shell: &Shell, variables: &str, line: &str) -> RunResult {
     let mut command = shell.command(line);
-    command.env_clear().env("PATH", std::env::var_os("PATH").unwrap()).env("HOME", shell.path());
-    command.env("AWS_EC2_METADATA_DISABLED", "true").env("AWS_MAX_ATTEMPTS", "1");
+    command
+        .env_clear()
+        .env("PATH", std::env::var_os("PATH").unwrap())
+        .env("HOME", shell.path());
+    command
+        .env("AWS_EC2_METADATA_DISABLED", "true")
+        .env("AWS_MAX_ATTEMPTS", "1");
     command.envs(variables.split(' ').filter_map(|word| word.split_once('=')));
     RunResult::new(line, command.stdin(Stdio::null()).output().unwrap())
 }
@@ -124,10 +151,21 @@ fn a_cluster_is_reached_through_each_kind_of_proxy() {
     let shell = Shell::new();
     let server = start_tls_server(&shell);
     let at = &server.address;
-    write_kubeconfig(&shell, "server: 'https://api.invalid', certificate-authority: ../ca.pem", "");
-    run_with(&shell, &format!("https_proxy=me:c4nary@{at} NO_PROXY=127.0.0.1,10.0.0.0/8,"), IMPORT).lacks("c4nary");
+    write_kubeconfig(
+        &shell,
+        "server: 'https://api.invalid', certificate-authority: ../ca.pem",
+        "",
+    );
+    run_with(
+        &shell,
+        &format!("https_proxy=me:c4nary@{at} NO_PROXY=127.0.0.1,10.0.0.0/8,"),
+        IMPORT,
+    )
+    .lacks("c4nary");
     server.assert_received(&["connect api.invalid:443", "proxy-authorization: basic", "get /api"]);
-    run_with(&shell, &format!("HTTPS_PROXY=ftp://me:c4nary@{at}"), IMPORT).prints("HTTPS_PROXY has").lacks("c4nary");
+    run_with(&shell, &format!("HTTPS_PROXY=ftp://me:c4nary@{at}"), IMPORT)
+        .prints("HTTPS_PROXY has")
+        .lacks("c4nary");
     for (scheme, greeting) in [("http", "connect"), ("https", "connect"), ("socks5", "socks")] {
         let cluster = format!("server: 'http://{at}', certificate-authority: ../ca.pem, proxy-url: '{scheme}://{at}'");
         write_kubeconfig(&shell, &cluster, "");
@@ -144,9 +182,14 @@ fn a_kubeconfig_list_may_have_missing_files() {
     shell.write("blank", "current-context: ''\n");
     run_with(&shell, "KUBECONFIG=missing::blank:.kube/config", IMPORT);
     server.assert_received(&["get /api"]);
-    run_with(&shell, "KUBECONFIG=missing", IMPORT).exits(2).prints("no file of KUBECONFIG exists");
+    run_with(&shell, "KUBECONFIG=missing", IMPORT)
+        .exits(2)
+        .prints("no file of KUBECONFIG exists");
     shell.write("torn", "users: [{client-key-data: c4nary\n");
-    run_with(&shell, "KUBECONFIG=torn:.kube/config", IMPORT).exits(2).prints("torn is not a valid").lacks("c4nary");
+    run_with(&shell, "KUBECONFIG=torn:.kube/config", IMPORT)
+        .exits(2)
+        .prints("torn is not a valid")
+        .lacks("c4nary");
     assert_eq!(server.take_requests(), "");
 }
 
@@ -161,14 +204,23 @@ fn a_login_runs_once_and_within_the_timeout() {
     server.assert_received(&["authorization: bearer c4nary"]);
     assert_eq!(shell.read("runs"), "run\n");
     shell.write("login", "echo $WORD; echo session expired >&2; exit 3");
-    run_with(&shell, "", IMPORT).exits(2).prints("session expired").lacks("c4nary");
+    run_with(&shell, "", IMPORT)
+        .exits(2)
+        .prints("session expired")
+        .lacks("c4nary");
     // The closed pipe ends this loop once hagen is gone.
     shell.write("login", "for second in $(seq 120); do echo; sleep 1; done");
     shell.write(".aws/config", "[default]\ncredential_process = sh login\n");
     let endpoint = format!("AWS_ENDPOINT_URL=http://{}", server.address);
-    for line in [IMPORT, ROUTE_53, "diff b.yaml --live kubernetes --endpoint kubernetes=a"] {
+    for line in [
+        IMPORT,
+        ROUTE_53,
+        "diff b.yaml --live kubernetes --endpoint kubernetes=a",
+    ] {
         let began = Instant::now();
-        run_with(&shell, &endpoint, &format!("{line} --timeout 1s")).exits(2).prints("did not finish within 1s");
+        run_with(&shell, &endpoint, &format!("{line} --timeout 1s"))
+            .exits(2)
+            .prints("did not finish within 1s");
         assert!(began.elapsed().as_secs() < 100, "{line}");
     }
 }

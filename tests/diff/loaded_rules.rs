@@ -11,7 +11,11 @@ fn rendered_shop() -> Shell {
 /// Compares with two replicas that have loaded every rule. `change` gets each rule and its replica.
 fn compare_loaded(shell: &Shell, flags: &str, change: impl Fn(&mut Value, &str)) -> RunResult {
     let mut groups = Vec::new();
-    for file in shell.files("out/eu-central-1/alerts").iter().filter(|file| file.ends_with(".rules.yaml")) {
+    for file in shell
+        .files("out/eu-central-1/alerts")
+        .iter()
+        .filter(|file| file.ends_with(".rules.yaml"))
+    {
         for replica in ["a", "b"] {
             let mut rendered: Value = serde_yaml::from_str(&shell.read(file)).unwrap();
             for group in rendered["groups"].as_array_mut().unwrap() {
@@ -41,7 +45,9 @@ fn add_external_labels(rule: &mut Value, replica: &str) {
 #[test]
 fn external_labels_are_no_drift_and_hide_none() {
     let shell = rendered_shop();
-    compare_loaded(&shell, "", add_external_labels).exits(0).prints("as external labels: cluster, replica");
+    compare_loaded(&shell, "", add_external_labels)
+        .exits(0)
+        .prints("as external labels: cluster, replica");
     compare_loaded(&shell, "--ready", add_external_labels).exits(0);
     let spoil = |rule: &mut Value, replica: &str| {
         add_external_labels(rule, replica);
@@ -65,14 +71,21 @@ fn external_labels_are_no_drift_and_hide_none() {
 fn only_a_recent_evaluation_opens_the_gate() {
     let shell = rendered_shop();
     for (field, value, status, message) in [
-        ("lastEvaluation", json!("2999-01-01T00:00:00.5Z"), 0, "ready: postgres.main"),
+        (
+            "lastEvaluation",
+            json!("2999-01-01T00:00:00.5Z"),
+            0,
+            "ready: postgres.main",
+        ),
         ("lastEvaluation", json!("0001-01-01T00:00:00Z"), 1, "has not evaluated"),
         ("lastEvaluation", json!("2020-01-01T00:00:00Z"), 1, "was last evaluated"),
         ("health", json!("unknown"), 1, "has not evaluated"),
         ("state", json!("unknown"), 1, "has not evaluated"),
         ("health", Value::Null, 1, "shows no `health`"),
     ] {
-        compare_loaded(&shell, "--ready", |rule, _| rule[field] = value.clone()).exits(status).prints(message);
+        compare_loaded(&shell, "--ready", |rule, _| rule[field] = value.clone())
+            .exits(status)
+            .prints(message);
     }
     compare_loaded(&shell, "--ready", |rule, _| rule["labels"]["system"] = json!("other"))
         .prints("no source shows its");

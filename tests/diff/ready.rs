@@ -29,9 +29,15 @@ const GATE: &str = "diff b.yaml --against dump.json --region us-east-1 --ready";
 fn a_whole_system_is_ready_whatever_will_change() {
     let shell = with_deployed_state(|object| object["metadata"]["labels"]["hagen.dev/region"] = "us-east-1".into());
     shell.run(GATE).exits(0).prints("ready: postgres.main in us-east-1");
-    shell.write("o.yaml", "apiVersion: hagen.dev/v1\nkind: Overlay\nmetadata: {labels: {release: next}}\n");
+    shell.write(
+        "o.yaml",
+        "apiVersion: hagen.dev/v1\nkind: Overlay\nmetadata: {labels: {release: next}}\n",
+    );
     shell.run(&GATE.replace("b.yaml", "b.yaml o.yaml")).exits(0);
-    shell.run(&GATE.replace("b.yaml", "b.yaml o.yaml --max-risk none")).exits(1).lacks("not ready");
+    shell
+        .run(&GATE.replace("b.yaml", "b.yaml o.yaml --max-risk none"))
+        .exits(1)
+        .lacks("not ready");
 }
 
 #[test]
@@ -41,16 +47,25 @@ fn a_missing_member_and_an_old_backup_close_the_gate() {
             object["status"]["readyReplicas"] = 2.into();
         }
     });
-    lacking.run(GATE).exits(1).prints("postgres-main has 2 of 3 members ready");
+    lacking
+        .run(GATE)
+        .exits(1)
+        .prints("postgres-main has 2 of 3 members ready");
     let shrunk = with_deployed_state(|object| {
         if object["metadata"]["name"] == "postgres-main" && object["kind"] == "StatefulSet" {
             object["spec"]["replicas"] = 1.into();
             object["status"]["readyReplicas"] = 1.into();
         }
     });
-    shrunk.run(GATE).exits(1).prints("postgres-main has 1 of 2 members ready");
+    shrunk
+        .run(GATE)
+        .exits(1)
+        .prints("postgres-main has 1 of 2 members ready");
     let stale = with_deployed_state(|object| object["status"]["lastSuccessfulTime"] = "2020-01-01T00:00:00Z".into());
-    stale.run(GATE).exits(1).prints("not ready: postgres.main in us-east-1: its newest backup is");
+    stale
+        .run(GATE)
+        .exits(1)
+        .prints("not ready: postgres.main in us-east-1: its newest backup is");
 }
 
 #[test]
@@ -68,7 +83,11 @@ fn the_alerts_speak_for_a_store_that_a_provider_runs() {
     let rendered: Value = serde_yaml::from_str(&shell.read("out/eu-central-1/alerts/providers.rules.yaml")).unwrap();
     // `change` spoils the rule of one alert.
     let gate = |alert: &str, change: Value| {
-        let rules = rendered["groups"].as_array().unwrap().iter().flat_map(|group| group["rules"].as_array().unwrap());
+        let rules = rendered["groups"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .flat_map(|group| group["rules"].as_array().unwrap());
         let loaded = rules.filter(|rule| rule["alert"].is_string()).map(|rule| {
             let mut loaded = json!({
                 "name": rule["alert"],
@@ -79,7 +98,10 @@ fn the_alerts_speak_for_a_store_that_a_provider_runs() {
                 "labels": rule["labels"]
             });
             if rule["alert"] == alert {
-                loaded.as_object_mut().unwrap().extend(change.as_object().unwrap().clone());
+                loaded
+                    .as_object_mut()
+                    .unwrap()
+                    .extend(change.as_object().unwrap().clone());
             }
             loaded
         });

@@ -14,11 +14,19 @@ fn assert_risks(blueprint: &str, family: &str, rows: &str) {
     let shell = Shell::with_blueprint(blueprint).render();
     let mut wrong = Vec::new();
     for (risk, overlay) in rows.lines().filter_map(|row| row.trim().split_once(' ')) {
-        shell.write("o.yaml", &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{overlay}\n"));
-        let ran = shell.run(&format!("diff b.yaml o.yaml --against out --only {family} --format json"));
+        shell.write(
+            "o.yaml",
+            &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{overlay}\n"),
+        );
+        let ran = shell.run(&format!(
+            "diff b.yaml o.yaml --against out --only {family} --format json"
+        ));
         let report: Value = serde_json::from_str(&ran.out).unwrap_or_default();
         if report["risk"] != risk || report["rated"] == false {
-            wrong.push(format!("{overlay}: {}, rated: {}\n{}", report["risk"], report["rated"], ran.err));
+            wrong.push(format!(
+                "{overlay}: {}, rated: {}\n{}",
+                report["risk"], report["rated"], ran.err
+            ));
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
@@ -50,7 +58,10 @@ fn another_primary_region_demotes_the_stores() {
         .replace("backupsTo: eu-west-1", "backupsTo: us-east-1")
         .replace("to: [eu-west-1]", "to: [us-east-1]");
     shell.write("b.yaml", &swapped);
-    shell.run("diff b.yaml --against out --only terraform --max-risk recreate").exits(1).prints("takes the writes");
+    shell
+        .run("diff b.yaml --against out --only terraform --max-risk recreate")
+        .exits(1)
+        .prints("takes the writes");
 }
 
 #[test]
@@ -104,7 +115,10 @@ fn edits_at_supabase_and_vercel() {
 fn the_first_versions_of_a_bucket_expire_nothing() {
     let rows = "reload storage: {images: {versions: 7d}}";
     assert_risks(&GOOGLE.replace(", versions: 30d", ""), "terraform", rows);
-    let plain = AWS.replace("\nstorage:\n", "\nstorage:\n  logs: {kind: s3, bucket: shop-logs, region: eu-west-1}\n");
+    let plain = AWS.replace(
+        "\nstorage:\n",
+        "\nstorage:\n  logs: {kind: s3, bucket: shop-logs, region: eu-west-1}\n",
+    );
     assert_risks(&plain, "terraform", "reload storage: {logs: {versions: 7d}}");
 }
 
@@ -141,7 +155,9 @@ fn no_stage_of_a_recovery_drops_a_guard() {
         let shell = Shell::with_blueprint(blueprint).render();
         shell.run(&format!("recover plan b.yaml {flags} -o dr")).exits(0);
         let guards = |tree: &str| shell.read(&format!("{tree}/eu-west-1/terraform/guards.tf"));
-        let stages = ["dr/alone", "dr/joining", "dr/serving", "dr/moved"].into_iter().filter(|it| shell.exists(it));
+        let stages = ["dr/alone", "dr/joining", "dr/serving", "dr/moved"]
+            .into_iter()
+            .filter(|it| shell.exists(it));
         let texts: Vec<String> = stages.map(guards).collect();
         assert!(!texts.is_empty());
         for store in guards("out").split('"').filter(|word| word.starts_with("aws_")) {

@@ -16,7 +16,11 @@ fn import_manifests(manifests: &str) -> Shell {
 #[test]
 fn the_first_diff_has_only_labels() {
     let shell = import_manifests(LEDGER);
-    shell.run("diff b.yaml --against k8s --max-risk metadata").exits(0).prints("only hagen's labels: 9").lacks("spec.");
+    shell
+        .run("diff b.yaml --against k8s --max-risk metadata")
+        .exits(0)
+        .prints("only hagen's labels: 9")
+        .lacks("spec.");
     let text = shell.read("b.yaml");
     for part in [
         "servicePort: 80",
@@ -45,13 +49,28 @@ fn a_field_changes_what_it_names_and_nothing_else() {
 #[test]
 fn no_credential_reaches_the_blueprint() {
     let secrets = LEDGER
-        .replace("{name: java.opts, value: -Xmx1g}", "{name: DB_PASSWORD, value: hunter22}")
-        .replace("args: [close]", "args: [--password, hunter22, --token=hunter22, 'postgres://a:hunter22@db/x']")
-        .replace("tcpSocket: {port: 8080}", "exec: {command: [psql, 'postgres://a:hunter22@db/x']}");
+        .replace(
+            "{name: java.opts, value: -Xmx1g}",
+            "{name: DB_PASSWORD, value: hunter22}",
+        )
+        .replace(
+            "args: [close]",
+            "args: [--password, hunter22, --token=hunter22, 'postgres://a:hunter22@db/x']",
+        )
+        .replace(
+            "tcpSocket: {port: 8080}",
+            "exec: {command: [psql, 'postgres://a:hunter22@db/x']}",
+        );
     let shell = import_manifests(&secrets);
     let text = shell.read("b.yaml");
-    assert!(!text.contains("hunter22") && text.contains("create the Secret web-imported with: DB_PASSWORD"), "{text}");
-    assert!(text.contains("postgres://a:$(IMPORTED_3)@db/x") && text.contains("`liveness` is left out"), "{text}");
+    assert!(
+        !text.contains("hunter22") && text.contains("create the Secret web-imported with: DB_PASSWORD"),
+        "{text}"
+    );
+    assert!(
+        text.contains("postgres://a:$(IMPORTED_3)@db/x") && text.contains("`liveness` is left out"),
+        "{text}"
+    );
     shell.run("diff b.yaml --against k8s").lacks("hunter22");
 }
 
@@ -71,10 +90,16 @@ fn credentials_are_found_in_the_forms_that_applications_use() {
     ] {
         let shell = import_manifests(&LEDGER.replace("java.opts, value: -Xmx1g", variable));
         assert!(!shell.read("b.yaml").contains("Hunter22"), "{variable}");
-        shell.run("diff b.yaml --against k8s").prints("web-imported").lacks("Hunter22");
+        shell
+            .run("diff b.yaml --against k8s")
+            .prints("web-imported")
+            .lacks("Hunter22");
     }
     let server = import_manifests(&LEDGER.replace("args: [close]", "args: [--requirepass, Hunter22]"));
-    server.run("diff b.yaml --against k8s").prints("--requirepass").lacks("Hunter22");
+    server
+        .run("diff b.yaml --against k8s")
+        .prints("--requirepass")
+        .lacks("Hunter22");
     let names_one = import_manifests(&LEDGER.replace("args: [close]", "args: [--tls-secret=web-tls]"));
     assert!(names_one.read("b.yaml").contains("--tls-secret=web-tls"));
 }
@@ -130,7 +155,10 @@ fn with_script(script: &str) -> Shell {
 }
 
 fn has_only_labels(shell: &Shell) {
-    shell.run("diff b.yaml --against k8s --max-risk metadata").exits(0).lacks("spec.");
+    shell
+        .run("diff b.yaml --against k8s --max-risk metadata")
+        .exits(0)
+        .lacks("spec.");
 }
 
 #[test]
@@ -153,7 +181,10 @@ fn code_that_fetches_a_credential_is_kept() {
 
 #[test]
 fn the_digest_of_an_image_is_no_credential() {
-    let image = format!("example.com/kube-webhook-certgen:v1.6.9@sha256:{}", "01038e7de14b78d7".repeat(4));
+    let image = format!(
+        "example.com/kube-webhook-certgen:v1.6.9@sha256:{}",
+        "01038e7de14b78d7".repeat(4)
+    );
     assert!(render_service(&import_manifests(&LEDGER.replace("rabbitmq:4", &image)), "queue").contains(&image));
 }
 
@@ -187,25 +218,45 @@ fn of_two_definitions_import_and_diff_take_the_last() {
         .prints("StatefulSet queue differs between k8s/a.yaml and k8s/b.yaml")
         .prints("6 of 6");
     assert!(shell.read("b.yaml").contains("rabbitmq:5"));
-    shell.run("diff b.yaml --against k8s").exits(2).prints("compares the last one").lacks("rolling-restart");
+    shell
+        .run("diff b.yaml --against k8s")
+        .exits(2)
+        .prints("compares the last one")
+        .lacks("rolling-restart");
 }
 
 #[test]
 fn what_kubernetes_would_refuse_is_reported_by_import() {
     let shell = import_manifests(&LEDGER.replace("containerPort: 8080", "containerPort: PORT"));
-    assert!(shell.read("b.yaml").contains("Deployment web, but does not render it: its port is the text `PORT`"));
+    assert!(
+        shell
+            .read("b.yaml")
+            .contains("Deployment web, but does not render it: its port is the text `PORT`")
+    );
     shell.run("render b.yaml -o out").exits(0);
-    shell.write("odd.yaml", &LEDGER.replace("serviceName: queue", "serviceName: queue\n  minReadySeconds: soon"));
-    shell.run("import odd.yaml -o odd-b.yaml").exits(1).prints("minReadySeconds").prints("is not valid yet");
+    shell.write(
+        "odd.yaml",
+        &LEDGER.replace("serviceName: queue", "serviceName: queue\n  minReadySeconds: soon"),
+    );
+    shell
+        .run("import odd.yaml -o odd-b.yaml")
+        .exits(1)
+        .prints("minReadySeconds")
+        .prints("is not valid yet");
 }
 
 #[test]
 fn a_full_disk_is_named() {
     let shell = import_manifests(LEDGER);
     for line in ["import k8s", "graph b.yaml"] {
-        let Ok(full) = std::fs::File::options().write(true).open("/dev/full") else { return };
+        let Ok(full) = std::fs::File::options().write(true).open("/dev/full") else {
+            return;
+        };
         let output = shell.command(line).stdout(full).output().unwrap();
-        RunResult::new(line, output).exits(2).prints("cannot write standard output").lacks("Imported ");
+        RunResult::new(line, output)
+            .exits(2)
+            .prints("cannot write standard output")
+            .lacks("Imported ");
     }
 }
 
@@ -213,14 +264,37 @@ fn a_full_disk_is_named() {
 fn the_label_part_of_is_kept() {
     let labelled =
         |name: &str, system: &str| format!("{{name: {name}, labels: {{app.kubernetes.io/part-of: {system}}}}}");
-    let one = LEDGER.replace("metadata: {name: mailer}", &format!("metadata: {}", labelled("mailer", "books")));
-    assert!(import_manifests(&one).read("b.yaml").contains("metadata: {name: ledger}"));
-    let mailer = one.split("---\n").find(|object| object.contains("part-of: books")).unwrap();
-    assert!(import_manifests(mailer).read("b.yaml").contains("metadata: {name: books}"));
+    let one = LEDGER.replace(
+        "metadata: {name: mailer}",
+        &format!("metadata: {}", labelled("mailer", "books")),
+    );
+    assert!(
+        import_manifests(&one)
+            .read("b.yaml")
+            .contains("metadata: {name: ledger}")
+    );
+    let mailer = one
+        .split("---\n")
+        .find(|object| object.contains("part-of: books"))
+        .unwrap();
+    assert!(
+        import_manifests(mailer)
+            .read("b.yaml")
+            .contains("metadata: {name: books}")
+    );
     let several = one
-        .replace("metadata: {name: logs}", &format!("metadata: {}", labelled("logs", "platform")))
-        .replace("metadata: {name: web-hpa}", &format!("metadata: {}", labelled("web-hpa", "books")));
-    import_manifests(&several).run("diff b.yaml --against k8s").prints("only hagen's labels: 9").lacks("part-of\"]");
+        .replace(
+            "metadata: {name: logs}",
+            &format!("metadata: {}", labelled("logs", "platform")),
+        )
+        .replace(
+            "metadata: {name: web-hpa}",
+            &format!("metadata: {}", labelled("web-hpa", "books")),
+        );
+    import_manifests(&several)
+        .run("diff b.yaml --against k8s")
+        .prints("only hagen's labels: 9")
+        .lacks("part-of\"]");
 }
 
 fn render_service(shell: &Shell, service: &str) -> String {
@@ -270,7 +344,9 @@ fn an_anti_affinity_counts_as_a_spread_if_it_selects_the_own_pods() {
 
 #[test]
 fn a_word_that_looks_like_a_placeholder_is_kept_and_named() {
-    let odd = LEDGER.replace("java.opts, value: -Xmx1g", "MODE, value: TODO").replace("[close]", "[close, <month>]");
+    let odd = LEDGER
+        .replace("java.opts, value: -Xmx1g", "MODE, value: TODO")
+        .replace("[close]", "[close, <month>]");
     let shell = import_manifests(&odd);
     has_only_labels(&shell);
     assert!(shell.read("b.yaml").contains("`TODO` looks like a placeholder"));

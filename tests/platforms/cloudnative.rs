@@ -10,12 +10,17 @@ pub(super) const REGIONS: &str = include_str!("../conformance/blueprints/cloudna
 const BACKUP: &str = "backup: {full: \"0 2 * * 7\", to: [backup.store]";
 
 pub(super) fn objects(shell: &Shell, path: &str) -> Vec<Value> {
-    serde_yaml::Deserializer::from_str(&shell.read(path)).map(|it| Value::deserialize(it).unwrap()).collect()
+    serde_yaml::Deserializer::from_str(&shell.read(path))
+        .map(|it| Value::deserialize(it).unwrap())
+        .collect()
 }
 
 pub(super) fn spec(shell: &Shell, region: &str, kind: &str) -> Value {
     let all = objects(shell, &format!("out/{region}/kubernetes/postgres-main.yaml"));
-    all.into_iter().find(|object| object["kind"] == kind).unwrap_or_else(|| panic!("no {kind}"))["spec"].take()
+    all.into_iter()
+        .find(|object| object["kind"] == kind)
+        .unwrap_or_else(|| panic!("no {kind}"))["spec"]
+        .take()
 }
 
 fn host(shell: &Shell, region: &str) -> Value {
@@ -31,7 +36,12 @@ fn a_new_blueprint_gets_one_short_file_with_the_projects_images() {
     let text = shell.read("out/home/kubernetes/postgres-main.yaml");
     assert!(text.lines().count() < 250 && !text.contains("example.com"), "{text}");
     let cluster = spec(&shell, "home", "Cluster");
-    assert!(cluster["imageName"].as_str().unwrap().starts_with("ghcr.io/cloudnative-pg/postgresql:16."));
+    assert!(
+        cluster["imageName"]
+            .as_str()
+            .unwrap()
+            .starts_with("ghcr.io/cloudnative-pg/postgresql:16.")
+    );
     assert_eq!(cluster["affinity"]["topologyKey"], "topology.kubernetes.io/zone");
     assert_eq!(host(&shell, "home"), "postgres-main-pool");
     assert!(shell.read("out/README.md").contains("tolerationSeconds"));
@@ -49,16 +59,28 @@ fn a_standby_region_follows_and_its_services_write_through_the_primarys_pool() {
     let shell = Shell::with_blueprint(REGIONS).render();
     let primary = spec(&shell, "us-east-1", "Cluster");
     let standby = spec(&shell, "eu-west-1", "Cluster");
-    assert_eq!(standby["replica"], json!({"self": "eu-west-1", "primary": "us-east-1", "source": "us-east-1"}));
+    assert_eq!(
+        standby["replica"],
+        json!({"self": "eu-west-1", "primary": "us-east-1", "source": "us-east-1"})
+    );
     assert!(primary["bootstrap"]["initdb"].is_object() && standby["bootstrap"]["pg_basebackup"].is_object());
     assert_eq!(standby["plugins"][0]["parameters"]["serverName"], "eu-west-1");
-    assert_eq!(primary["postgresql"]["shared_preload_libraries"], json!(["pg_stat_statements", "auto_explain"]));
+    assert_eq!(
+        primary["postgresql"]["shared_preload_libraries"],
+        json!(["pg_stat_statements", "auto_explain"])
+    );
     assert_eq!(spec(&shell, "us-east-1", "ScheduledBackup")["schedule"], "0 0 2 * * 0");
     let archive = spec(&shell, "eu-west-1", "ObjectStore");
-    assert_eq!(archive["configuration"]["destinationPath"], "s3://shop-backups-eu/shop/cloudnative-pg/postgres-main");
+    assert_eq!(
+        archive["configuration"]["destinationPath"],
+        "s3://shop-backups-eu/shop/cloudnative-pg/postgres-main"
+    );
     assert_eq!(host(&shell, "eu-west-1"), "pool.us-east-1.example.com");
     assert_eq!(
-        host(&Shell::with_blueprint(&REGIONS.replace("{timeout: 5s}", "{read: local}")).render(), "eu-west-1"),
+        host(
+            &Shell::with_blueprint(&REGIONS.replace("{timeout: 5s}", "{read: local}")).render(),
+            "eu-west-1"
+        ),
         "postgres-main-pool"
     );
     for file in shell.files("out").iter().filter(|file| file.ends_with(".md")) {
@@ -78,11 +100,18 @@ fn after_the_loss_of_a_region_the_other_writes_and_restores_from_the_lost_ones_a
         );
     let shell = Shell::with_blueprint(&lost).render();
     let cluster = spec(&shell, "eu-west-1", "Cluster");
-    assert_eq!(cluster["replica"], json!({"self": "eu-west-1", "primary": "eu-west-1", "source": "eu-west-1"}));
+    assert_eq!(
+        cluster["replica"],
+        json!({"self": "eu-west-1", "primary": "eu-west-1", "source": "eu-west-1"})
+    );
     assert_eq!(cluster["plugins"][0]["parameters"]["serverName"], "eu-west-1-g1");
     let recovery = &cluster["bootstrap"]["recovery"];
     assert_eq!(recovery["recoveryTarget"]["targetTime"], "2026-01-31T14:05:00Z");
-    let source = cluster["externalClusters"].as_array().unwrap().iter().find(|it| it["name"] == recovery["source"]);
+    let source = cluster["externalClusters"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|it| it["name"] == recovery["source"]);
     assert_eq!(source.unwrap()["plugin"]["parameters"]["serverName"], "us-east-1");
     assert_eq!(host(&shell, "eu-west-1"), "postgres-main-pool");
 }
@@ -91,7 +120,10 @@ fn after_the_loss_of_a_region_the_other_writes_and_restores_from_the_lost_ones_a
 fn a_replaced_template_with_a_schedule_of_five_fields_is_not_written() {
     let shell = Shell::with_blueprint(REGIONS).render();
     let template = include_str!("../../templates/cloudnative-pg/objects.yaml.tera");
-    shell.write("own/cloudnative-pg/objects.yaml.tera", &template.replace("{{ archive.schedule }}", "0 2 * * *"));
+    shell.write(
+        "own/cloudnative-pg/objects.yaml.tera",
+        &template.replace("{{ archive.schedule }}", "0 2 * * *"),
+    );
     shell.run("render b.yaml -o other --templates own").prints("six fields");
     assert!(!shell.exists("other/README.md"));
 }
@@ -99,20 +131,36 @@ fn a_replaced_template_with_a_schedule_of_five_fields_is_not_written() {
 #[test]
 fn the_rendered_objects_raise_no_alarm_and_the_rules_know_the_cluster() {
     let shell = Shell::with_blueprint(REGIONS).render();
-    shell.run("check --files out/us-east-1/kubernetes").exits(0).lacks("postgres-main.yaml");
+    shell
+        .run("check --files out/us-east-1/kubernetes")
+        .exits(0)
+        .lacks("postgres-main.yaml");
     shell.run("check b.yaml").lacks("BK013").lacks("Patroni");
     shell.write(
         "b.yaml",
-        &MINIMAL.replace("rpo: 5m", "rpo: 0s").replace("    storage:", "    replication: asynchronous\n    storage:"),
+        &MINIMAL
+            .replace("rpo: 5m", "rpo: 0s")
+            .replace("    storage:", "    replication: asynchronous\n    storage:"),
     );
-    shell.run("check b.yaml").prints("however much it lags").lacks("maximumLag");
+    shell
+        .run("check b.yaml")
+        .prints("however much it lags")
+        .lacks("maximumLag");
 }
 
 /// The best and the worst outage of the database in the first case of a scenario, in seconds.
 fn outage(assessment: &Value, id: &str) -> (f64, f64) {
-    let scenario = assessment["scenarios"].as_array().unwrap().iter().find(|it| it["id"] == id).unwrap();
+    let scenario = assessment["scenarios"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|it| it["id"] == id)
+        .unwrap();
     let rows = scenario["rows"].as_array().unwrap();
-    let time = &rows.iter().find(|row| row["items"] == json!(["postgres.main"])).unwrap()["outage"];
+    let time = &rows
+        .iter()
+        .find(|row| row["items"] == json!(["postgres.main"]))
+        .unwrap()["outage"];
     (time["best"].as_f64().unwrap(), time["worst"].as_f64().unwrap())
 }
 
@@ -122,18 +170,29 @@ fn the_measured_failovers_lie_inside_the_stated_times() {
     let assessment: Value = serde_json::from_str(&shell.run("assess b.yaml --format json").out).unwrap();
     for (id, shortest, longest) in [("postgres-process", 22.0, 25.0), ("zone-loss", 79.0, 193.0)] {
         let (best, worst) = outage(&assessment, id);
-        assert!(best <= shortest && longest <= worst && worst < 2.0 * longest, "{id}: {best} to {worst}");
+        assert!(
+            best <= shortest && longest <= worst && worst < 2.0 * longest,
+            "{id}: {best} to {worst}"
+        );
     }
 }
 
 /// Runs `diff` on a region after changing its deployed Cluster.
 fn diff(shell: &Shell, region: &str, change: impl Fn(&mut Value)) -> crate::support::RunResult {
-    let files = shell.files("out").into_iter().filter(|it| it.contains(&format!("{region}/kubernetes/")));
-    let mut items: Vec<Value> =
-        files.filter(|it| !it.ends_with("kustomization.yaml")).flat_map(|it| objects(shell, &it)).collect();
+    let files = shell
+        .files("out")
+        .into_iter()
+        .filter(|it| it.contains(&format!("{region}/kubernetes/")));
+    let mut items: Vec<Value> = files
+        .filter(|it| !it.ends_with("kustomization.yaml"))
+        .flat_map(|it| objects(shell, &it))
+        .collect();
     items.retain(Value::is_object);
     items.iter_mut().filter(|it| it["kind"] == "Cluster").for_each(change);
-    shell.write("live.json", &json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string());
+    shell.write(
+        "live.json",
+        &json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string(),
+    );
     shell.run(&format!("diff b.yaml --region {region} --against {region}=live.json"))
 }
 
@@ -152,7 +211,14 @@ fn diff_ignores_what_the_operator_writes_and_rates_what_people_change() {
     of(&|it| it["spec"]["storage"]["size"] = json!("200Gi")).prints("cannot shrink");
     of(&|it| it["spec"]["imageName"] = json!("ghcr.io/cloudnative-pg/postgresql:15.2")).prints("pg_upgrade");
     of(&|it| it["spec"]["imageName"] = json!("ghcr.io/cloudnative-pg/postgresql:16.2")).prints("brief-outage");
-    of(&|it| it["spec"]["bootstrap"] = json!({"recovery": {"source": "a"}})).lacks("data-loss").lacks("recreate");
-    of(&|it| it["metadata"]["labels"] = json!({})).prints("data-loss").prints("hagen did not write this Cluster");
-    diff(&shell, "eu-west-1", |it| it["spec"]["replica"]["primary"] = json!("eu-west-1")).prints("data-loss");
+    of(&|it| it["spec"]["bootstrap"] = json!({"recovery": {"source": "a"}}))
+        .lacks("data-loss")
+        .lacks("recreate");
+    of(&|it| it["metadata"]["labels"] = json!({}))
+        .prints("data-loss")
+        .prints("hagen did not write this Cluster");
+    diff(&shell, "eu-west-1", |it| {
+        it["spec"]["replica"]["primary"] = json!("eu-west-1")
+    })
+    .prints("data-loss");
 }

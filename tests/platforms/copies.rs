@@ -10,9 +10,17 @@ const AWS: &str = include_str!("../conformance/blueprints/own/aws.yaml");
 
 /// The rows of `runbooks/copies.md`: item, failure and alert.
 fn rows(shell: &Shell) -> Vec<Vec<String>> {
-    let page =
-        if shell.exists("out/runbooks/copies.md") { shell.read("out/runbooks/copies.md") } else { String::new() };
-    let cells = |line: &str| line.split('|').skip(1).map(|it| it.trim_matches([' ', '`', '*']).to_owned()).collect();
+    let page = if shell.exists("out/runbooks/copies.md") {
+        shell.read("out/runbooks/copies.md")
+    } else {
+        String::new()
+    };
+    let cells = |line: &str| {
+        line.split('|')
+            .skip(1)
+            .map(|it| it.trim_matches([' ', '`', '*']).to_owned())
+            .collect()
+    };
     page.lines().filter(|line| line.starts_with("| `")).map(cells).collect()
 }
 
@@ -42,7 +50,9 @@ fn list(value: &Value) -> impl Iterator<Item = &Value> {
 #[test]
 fn every_copy_that_assess_counts_is_listed_and_its_alert_exists() {
     let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
-    let shipped = std::fs::read_dir(root.join("blueprints")).unwrap().map(|entry| entry.unwrap().path());
+    let shipped = std::fs::read_dir(root.join("blueprints"))
+        .unwrap()
+        .map(|entry| entry.unwrap().path());
     let more = ["providers", "cloudnative-regions", "google-standby", "own/aws"];
     let mut counted = 0;
     let mut missing = BTreeSet::new();
@@ -55,10 +65,14 @@ fn every_copy_that_assess_counts_is_listed_and_its_alert_exists() {
         }
         let report: Value = serde_json::from_str(&shell.run("assess b.yaml --format json").out).unwrap();
         for case in list(&report["scenarios"]).flat_map(|it| list(&it["rows"]).chain(list(&it["second"]))) {
-            let stores = list(&case["items"]).filter_map(Value::as_str).filter(|it| !it.starts_with("services."));
+            let stores = list(&case["items"])
+                .filter_map(Value::as_str)
+                .filter(|it| !it.starts_with("services."));
             for (item, step) in stores.flat_map(|item| list(&case["loss"]["steps"]).map(move |step| (item, step))) {
                 let step = step["id"].as_str().unwrap();
-                let mut own = rows.iter().filter(|row| row[0] == item || row[0].starts_with("backup."));
+                let mut own = rows
+                    .iter()
+                    .filter(|row| row[0] == item || row[0].starts_with("backup."));
                 let words = failures(step);
                 counted += usize::from(!words.is_empty());
                 if !words.is_empty() && !own.any(|row| words.iter().any(|word| row[1].contains(word))) {
@@ -83,9 +97,23 @@ fn only_an_alert_that_can_notify_somebody_counts() {
     let exporter = "exporters: {cloudwatch: 'cloudwatch.monitoring:9106'}";
     let (both, shell) = alerts(AWS, exporter);
     assert_eq!(both, ["BucketReplicationLag", "BucketReplicationFailed"]);
-    assert!(shell.read("out/eu-west-1/alerts/cloudwatch.yml").contains("ReplicationLatency"));
-    assert!(shell.read("out/eu-central-1/alerts/cloudwatch.yml").contains("OperationsFailedReplication"));
-    assert_eq!(shell.read("out/eu-central-1/terraform/s3.tf").matches("metrics {").count(), 2);
+    assert!(
+        shell
+            .read("out/eu-west-1/alerts/cloudwatch.yml")
+            .contains("ReplicationLatency")
+    );
+    assert!(
+        shell
+            .read("out/eu-central-1/alerts/cloudwatch.yml")
+            .contains("OperationsFailedReplication")
+    );
+    assert_eq!(
+        shell
+            .read("out/eu-central-1/terraform/s3.tf")
+            .matches("metrics {")
+            .count(),
+        2
+    );
     assert_eq!(alerts(AWS, "").0, ["no alert"; 2]);
     let muted = "alerts: {BucketReplicationLag: {enabled: false}, BucketReplicationFailed: {severity: info}}";
     assert_eq!(alerts(AWS, &format!("{exporter}, {muted}")).0, ["no alert"; 2]);

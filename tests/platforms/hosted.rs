@@ -6,14 +6,20 @@ const FASTAPI: &str = include_str!("../../blueprints/fastapi-supabase.yaml");
 const VERCEL: &str = include_str!("../../blueprints/vercel-supabase.yaml");
 
 fn paths(shell: &Shell) -> Vec<String> {
-    shell.files("out").iter().map(|path| path.trim_start_matches("out/").to_owned()).collect()
+    shell
+        .files("out")
+        .iter()
+        .map(|path| path.trim_start_matches("out/").to_owned())
+        .collect()
 }
 
 /// The worst outage and loss of the database in a scenario.
 fn worst_case(shell: &Shell, scenario: &str) -> (serde_json::Value, serde_json::Value) {
     let times: serde_json::Value = serde_json::from_str(&shell.read("out/recovery-times.json")).unwrap();
     let mut entries = times["times"].as_array().unwrap().iter();
-    let entry = entries.find(|it| it["scenario"] == scenario && it["hits"] == "postgres.main").unwrap();
+    let entry = entries
+        .find(|it| it["scenario"] == scenario && it["hits"] == "postgres.main")
+        .unwrap();
     (entry["outage"].clone(), entry["loss"].clone())
 }
 
@@ -33,7 +39,10 @@ fn pods_reach_the_pooler_with_the_user_and_port_that_it_wants() {
     );
     let unpooled =
         Shell::with_overlay(FASTAPI, &format!("{direct}\nplatform: {{supabase: {{pooler: null}}}}")).render();
-    unpooled.assert_contains(&format!("out/{file}"), &[&url("postgres", "db.abcdefghijklmnopqrst.supabase.co:5432")]);
+    unpooled.assert_contains(
+        &format!("out/{file}"),
+        &[&url("postgres", "db.abcdefghijklmnopqrst.supabase.co:5432")],
+    );
 }
 
 #[test]
@@ -43,13 +52,19 @@ fn terraform_adopts_the_projects_and_cannot_destroy_them() {
         "out/us-east-1/terraform/supabase.tf",
         &["id = \"abcdefghijklmnopqrst\"", "prevent_destroy = true"],
     );
-    let function =
-        ["/supabase/functions/auth-gateway/index.ts", "\"FASTAPI_ORIGIN_URL\" value = \"https://api.example.com\""];
+    let function = [
+        "/supabase/functions/auth-gateway/index.ts",
+        "\"FASTAPI_ORIGIN_URL\" value = \"https://api.example.com\"",
+    ];
     shell.assert_contains("out/us-east-1/terraform/functions.tf", &function);
     let shell = Shell::with_overlay(VERCEL, "platform: {supabase: {region: eu-west-1}}").render();
     shell.assert_contains(
         "out/global/terraform/vercel.tf",
-        &["prevent_destroy = true", "value_wo = var.postgres_main_url", "function_default_regions, \"dub1\")"],
+        &[
+            "prevent_destroy = true",
+            "value_wo = var.postgres_main_url",
+            "function_default_regions, \"dub1\")",
+        ],
     );
     shell.assert_contains("out/global/terraform/switches.tf", &["key = \"EDGE_CONFIG\""]);
 }
@@ -61,15 +76,25 @@ fn jobs_are_cronjobs_with_kubernetes_and_workflows_without() {
         "out/us-east-1/kubernetes/50-postgres-main.yaml",
         &["name: dump-main", "name: test-dump-main", "port: 5432"],
     );
-    shell.assert_contains("out/us-east-1/kubernetes/50-secrets-keys.yaml", &["name: BACKEND_OPENAI_API_KEY"]);
+    shell.assert_contains(
+        "out/us-east-1/kubernetes/50-secrets-keys.yaml",
+        &["name: BACKEND_OPENAI_API_KEY"],
+    );
     assert!(!paths(&shell).iter().any(|path| path.contains("workflows")));
     let shell = Shell::with_overlay(VERCEL, "").render();
     shell.assert_contains(
         "out/global/backups/workflows/dump-main.yaml",
         &["17 */6 * * *", "secrets.POSTGRES_MAIN_DUMP_URL"],
     );
-    shell.assert_contains("out/global/backups/workflows/copy-files.yaml", &["secrets.SUPABASE_S3_SECRET_KEY"]);
-    assert!(!shell.read("out/global/backups/workflows/test-dump-main.yaml").contains("DUMP_URL"));
+    shell.assert_contains(
+        "out/global/backups/workflows/copy-files.yaml",
+        &["secrets.SUPABASE_S3_SECRET_KEY"],
+    );
+    assert!(
+        !shell
+            .read("out/global/backups/workflows/test-dump-main.yaml")
+            .contains("DUMP_URL")
+    );
     shell.assert_contains(
         "out/us-east-1/alerts/own-backups.rules.yaml",
         &["type=\"dump\"", "type=\"objects\"", "type=\"secrets\""],
@@ -81,9 +106,16 @@ fn no_page_names_a_program_that_the_system_lacks() {
     let stores = ["patronictl", "pgBackRest", "redis-cli"];
     for (blueprint, more) in [(FASTAPI, &["vercel "][..]), (VERCEL, &["kubectl", "run.sh"])] {
         let shell = Shell::with_overlay(blueprint, "").render();
-        for path in paths(&shell).iter().filter(|path| path.starts_with("runbooks/") || *path == "README.md") {
+        for path in paths(&shell)
+            .iter()
+            .filter(|path| path.starts_with("runbooks/") || *path == "README.md")
+        {
             let text = shell.read(&format!("out/{path}"));
-            assert_eq!(stores.iter().chain(more).find(|word| text.contains(**word)), None, "{path}");
+            assert_eq!(
+                stores.iter().chain(more).find(|word| text.contains(**word)),
+                None,
+                "{path}"
+            );
         }
     }
 }
@@ -91,8 +123,14 @@ fn no_page_names_a_program_that_the_system_lacks() {
 #[test]
 fn only_a_dump_in_another_region_survives_the_project() {
     let (outage, loss) = worst_case(&Shell::with_overlay(VERCEL, "").render(), "region-loss");
-    assert_eq!((&loss["seconds"], &outage["verdict"]), (&(6 * 3600 + 600).into(), &"holds".into()));
-    for overlay in ["postgres: {main: {backup: null}}", "backup: {offsite: {region: us-east-1}}"] {
+    assert_eq!(
+        (&loss["seconds"], &outage["verdict"]),
+        (&(6 * 3600 + 600).into(), &"holds".into())
+    );
+    for overlay in [
+        "postgres: {main: {backup: null}}",
+        "backup: {offsite: {region: us-east-1}}",
+    ] {
         assert_eq!(
             worst_case(&Shell::with_overlay(VERCEL, overlay).render(), "region-loss").1["bound"],
             "unbounded",
@@ -108,7 +146,10 @@ fn the_plan_decides_what_a_restore_loses() {
     let loss = |overlay| worst_case(&Shell::with_overlay(VERCEL, overlay).render(), "data-corruption").1;
     assert_eq!(loss("")["seconds"], 120);
     assert_eq!(loss("postgres: {main: {pointInTime: null}}")["seconds"], 6 * 3600 + 600);
-    assert_eq!(loss("postgres: {main: {pointInTime: null, backup: null}}")["seconds"], 86_400);
+    assert_eq!(
+        loss("postgres: {main: {pointInTime: null, backup: null}}")["seconds"],
+        86_400
+    );
     let free = "postgres: {main: {pointInTime: null, backup: null}}\nplatform: {supabase: {plan: free}}";
     assert_eq!(loss(free)["bound"], "unbounded");
 }
@@ -122,8 +163,12 @@ fn the_providers_failures_are_assessed() {
         worst_case(&Shell::with_overlay(VERCEL, "assessment: null").render(), "zone-loss").0["bound"],
         "unknown"
     );
-    shell.run("assess b.yaml --explain bad-deployment").prints("Vercel points the domains");
-    shell.run("assess b.yaml --explain dependency-loss").prints("Vercel ends its outage");
+    shell
+        .run("assess b.yaml --explain bad-deployment")
+        .prints("Vercel points the domains");
+    shell
+        .run("assess b.yaml --explain dependency-loss")
+        .prints("Vercel ends its outage");
 }
 
 #[test]
@@ -132,9 +177,16 @@ fn a_recovery_leads_to_the_pages_of_the_providers() {
     shell.run("recover plan b.yaml --lost us-east-1 -o dr").exits(0);
     assert!(shell.read("dr/README.md").contains("runbooks/supabase-lost.md"));
     // The project does not move with the services.
-    assert!(shell.read("dr/joining/us-east-1/terraform/supabase.tf").contains("\"us-east-1\""));
+    assert!(
+        shell
+            .read("dr/joining/us-east-1/terraform/supabase.tf")
+            .contains("\"us-east-1\"")
+    );
     let shell = Shell::with_overlay(VERCEL, "").render();
-    shell.assert_contains("out/runbooks/region-us-east-1.md", &["(supabase-lost.md)", "| project.load |"]);
+    shell.assert_contains(
+        "out/runbooks/region-us-east-1.md",
+        &["(supabase-lost.md)", "| project.load |"],
+    );
 }
 
 #[test]
@@ -143,9 +195,9 @@ fn without_the_projects_nothing_new_is_rendered() {
                      regions: {home: {role: primary}}\nservices: {web: {platform: vercel, port: 80}, hook: {platform: \
                      edge-function}}\npostgres: {main: {manager: supabase}}\n";
     let paths = paths(&Shell::with_overlay(blueprint, "").render());
-    assert!(
-        !paths
+    assert!(!paths.iter().any(|path| {
+        ["terraform", "supabase", "vercel", "global/backups"]
             .iter()
-            .any(|path| ["terraform", "supabase", "vercel", "global/backups"].iter().any(|it| path.contains(it)))
-    );
+            .any(|it| path.contains(it))
+    }));
 }

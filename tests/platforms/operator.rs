@@ -24,8 +24,10 @@ fn only_the_primary_region_follows_and_both_policies_open_the_way() {
     assert!(new.contains("app.kubernetes.io/component: router"), "{new}");
     let mentions = |region: &str| {
         let files = shell.files(&format!("out/{region}/kubernetes"));
-        let old =
-            files.iter().filter_map(|file| file.rsplit('/').next()).filter(|file| file.starts_with("postgres-main"));
+        let old = files
+            .iter()
+            .filter_map(|file| file.rsplit('/').next())
+            .filter(|file| file.starts_with("postgres-main"));
         old.map(|file| shell.read(&format!("out/{region}/kubernetes/{file}")))
             .any(|text| text.contains("postgres-next"))
     };
@@ -42,8 +44,16 @@ fn clusters_that_do_not_fit_are_refused_with_the_value_to_write() {
     for (old, new, fix) in [
         ("version: 17", "version: 14", "write `version: 15` or higher"),
         ("version: 17", "user: other", "write `user: recover`"),
-        ("wal_level: logical", "wal_level: replica", "write `parameters: {wal_level: logical}` in `postgres.main`"),
-        ("follows: postgres.main", "follows: postgres.mein", "did you mean `postgres.main`?"),
+        (
+            "wal_level: logical",
+            "wal_level: replica",
+            "write `parameters: {wal_level: logical}` in `postgres.main`",
+        ),
+        (
+            "follows: postgres.main",
+            "follows: postgres.mein",
+            "did you mean `postgres.main`?",
+        ),
     ] {
         let shell = with_migration();
         shell.edit("next.yaml", old, new);

@@ -22,30 +22,47 @@ fn the_test_restore_cannot_archive_and_may_change_only_its_copy() {
         assert!(copy["spec"][field].is_null(), "{field}");
     }
     for rule in find("us-east-1", "Role")["rules"].as_array().unwrap() {
-        assert!(rule["verbs"] == json!(["get"]) || rule["resourceNames"] == json!(["verified-main"]), "{rule}");
+        assert!(
+            rule["verbs"] == json!(["get"]) || rule["resourceNames"] == json!(["verified-main"]),
+            "{rule}"
+        );
     }
     assert!(find("us-east-1", "CronJob")["spec"]["suspend"].is_null());
     assert_eq!(find("eu-west-1", "CronJob")["spec"]["suspend"], true);
     assert!(shell.exists("out/runbooks/RestoreVerificationOverdue/README.md"));
-    shell.run("check --files out/us-east-1/kubernetes").lacks("postgres-main.verify.yaml");
+    shell
+        .run("check --files out/us-east-1/kubernetes")
+        .lacks("postgres-main.verify.yaml");
 }
 
 #[test]
 fn checks_without_a_schedule_are_reported() {
     let shell =
         Shell::with_blueprint(&REGIONS.replace("verify: \"0 4 * * 7\"", "checks: {any: {sql: SELECT true}}")).render();
-    shell.run("check b.yaml").prints("these data checks never run").prints("write `verify: ");
+    shell
+        .run("check b.yaml")
+        .prints("these data checks never run")
+        .prints("write `verify: ");
 }
 
 #[test]
 fn the_operators_cluster_has_panels_and_experiments() {
     let shell = Shell::with_blueprint(REGIONS).render();
     let board = shell.read("out/us-east-1/dashboards/failover.json");
-    for title in ["Leaders", "Replay lag", "Lag of eu-west-1", "Last good backup", "Last good restore"] {
+    for title in [
+        "Leaders",
+        "Replay lag",
+        "Lag of eu-west-1",
+        "Last good backup",
+        "Last good restore",
+    ] {
         assert!(board.contains(title), "{title}");
     }
     for drill in ["primary-loss", "network-partition", "consensus-loss"] {
-        assert!(shell.exists(&format!("out/us-east-1/chaos/{drill}-postgres-main.yaml")), "{drill}");
+        assert!(
+            shell.exists(&format!("out/us-east-1/chaos/{drill}-postgres-main.yaml")),
+            "{drill}"
+        );
     }
     assert!(!shell.read("out/us-east-1/chaos/run.sh").contains("patroni"));
 }
@@ -55,8 +72,16 @@ fn barman_omits_checksums_only_for_an_unlocked_store_of_another_vendor() {
     for (fields, url, omits) in [
         ("endpoint: minio:9000", "https://minio:9000", true),
         ("endpoint: 'fd00::1'", "https://[fd00::1]", true),
-        ("endpoint: '[fd00::1]:9000'\n    immutable: 7d", "https://[fd00::1]:9000", false),
-        ("endpoint: s3-fips.us-east-1.amazonaws.com", "https://s3-fips.us-east-1.amazonaws.com", false),
+        (
+            "endpoint: '[fd00::1]:9000'\n    immutable: 7d",
+            "https://[fd00::1]:9000",
+            false,
+        ),
+        (
+            "endpoint: s3-fips.us-east-1.amazonaws.com",
+            "https://s3-fips.us-east-1.amazonaws.com",
+            false,
+        ),
     ] {
         let shell = Shell::with_blueprint(&REGIONS.replace("kind: s3", &format!("kind: s3\n    {fields}"))).render();
         let store = spec(&shell, "us-east-1", "ObjectStore");
@@ -68,8 +93,19 @@ fn barman_omits_checksums_only_for_an_unlocked_store_of_another_vendor() {
 #[test]
 fn a_malformed_endpoint_is_refused() {
     let shell = crate::support::Shell::new();
-    for endpoint in ["minio:0", "minio:65536", "db:99999", ":9000", "10.0.0.256:9000", "https://minio", "minio:1/a"] {
-        shell.write("b.yaml", &REGIONS.replace("kind: s3", &format!("kind: s3\n    endpoint: '{endpoint}'")));
+    for endpoint in [
+        "minio:0",
+        "minio:65536",
+        "db:99999",
+        ":9000",
+        "10.0.0.256:9000",
+        "https://minio",
+        "minio:1/a",
+    ] {
+        shell.write(
+            "b.yaml",
+            &REGIONS.replace("kind: s3", &format!("kind: s3\n    endpoint: '{endpoint}'")),
+        );
         shell.run("validate b.yaml").prints("error[BP").prints(endpoint);
     }
 }
@@ -84,7 +120,11 @@ fn pgbackrest_asks_the_regional_sts_where_the_global_one_is_refused() {
         let fields = format!("{region}, workloadIdentity: 'arn:aws:iam::204817395516:role/backup'");
         let shell = Shell::with_blueprint(&PATRONI.replace("eu-central-1", &fields)).render();
         let jobs = shell.read("out/home/kubernetes/postgres-main-backup.yaml");
-        assert_eq!(jobs.lines().find_map(|line| line.trim().strip_prefix("repo1-s3-sts-host=")), host);
+        assert_eq!(
+            jobs.lines()
+                .find_map(|line| line.trim().strip_prefix("repo1-s3-sts-host=")),
+            host
+        );
         assert_eq!(jobs.contains("at_least 2.59"), host.is_some());
         assert_eq!(shell.read("out/README.md").contains("pgBackRest 2.59"), host.is_some());
     }

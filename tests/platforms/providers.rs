@@ -10,8 +10,18 @@ const BLUEPRINT: &str = include_str!("../conformance/blueprints/providers.yaml")
 fn figures(overlay: &str, scenario: &str, which: &str, item: &str) -> [String; 2] {
     let result = Shell::with_overlay(BLUEPRINT, overlay).run("assess b.yaml o.yaml --format json");
     let all: Value = serde_json::from_str(&result.out).unwrap_or_else(|_| panic!("{}", result.err));
-    let found = all["scenarios"].as_array().unwrap().iter().find(|it| it["id"] == scenario).unwrap();
-    let row = found[which].as_array().unwrap().iter().find(|row| row["items"][0] == item).unwrap();
+    let found = all["scenarios"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|it| it["id"] == scenario)
+        .unwrap();
+    let row = found[which]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|row| row["items"][0] == item)
+        .unwrap();
     ["outage", "loss"].map(|name| match row[name]["bound"].as_str().unwrap() {
         "known" => row[name]["worst"].to_string(),
         open => open.to_owned(),
@@ -57,9 +67,23 @@ fn without_an_address_the_whole_url_is_the_only_secret() {
 #[test]
 fn the_assessment_uses_what_each_provider_states() {
     assert_eq!(figures("", "zone-loss", "rows", "postgres.orders"), ["120", "0"]);
-    assert_eq!(figures("", "zone-loss", "second", "postgres.orders"), ["unknown", "300"]);
-    assert_eq!(figures("postgres: {catalog: {members: 1}}", "postgres-host", "rows", "postgres.catalog"), ["600", "0"]);
-    assert_eq!(figures("", "postgres-host", "rows", "postgres.legacy"), ["unknown", "unknown"]);
+    assert_eq!(
+        figures("", "zone-loss", "second", "postgres.orders"),
+        ["unknown", "300"]
+    );
+    assert_eq!(
+        figures(
+            "postgres: {catalog: {members: 1}}",
+            "postgres-host",
+            "rows",
+            "postgres.catalog"
+        ),
+        ["600", "0"]
+    );
+    assert_eq!(
+        figures("", "postgres-host", "rows", "postgres.legacy"),
+        ["unknown", "unknown"]
+    );
     let own = "assessment: {constants: {provider-failover: {worst: 45s, basis: measured, date: 2026-11-30}}}";
     assert_eq!(figures(own, "postgres-host", "rows", "postgres.legacy")[0], "45");
 }
@@ -68,7 +92,10 @@ fn the_assessment_uses_what_each_provider_states() {
 fn backups_count_only_where_the_blueprint_has_them() {
     assert_eq!(figures("", "data-corruption", "rows", "postgres.reports")[1], "300");
     let without = "postgres: {reports: {pointInTime: null}}";
-    assert_eq!(figures(without, "data-corruption", "rows", "postgres.reports")[1], "unknown");
+    assert_eq!(
+        figures(without, "data-corruption", "rows", "postgres.reports")[1],
+        "unknown"
+    );
 }
 
 #[test]
@@ -80,7 +107,9 @@ fn a_broker_loses_what_its_mirror_lacks() {
 #[test]
 fn a_failover_promotes_each_copy_and_keeps_its_name() {
     let shell = Shell::with_overlay(BLUEPRINT, "");
-    shell.run("recover plan b.yaml --lost us-east-1 --as us-west-2 -o dr").exits(0);
+    shell
+        .run("recover plan b.yaml --lost us-east-1 --as us-west-2 -o dr")
+        .exits(0);
     let steps = [
         "aws rds promote-read-replica --region eu-west-1 --db-instance-identifier shop-orders-eu-west-1",
         "aws rds failover-global-cluster --allow-data-loss --region eu-west-1",
@@ -92,8 +121,15 @@ fn a_failover_promotes_each_copy_and_keeps_its_name() {
         "!redis.promote.tasks",
     ];
     shell.assert_contains("dr/README.md", &steps);
-    shell.assert_contains("dr/alone/eu-west-1/kubernetes/api.yaml", &["@shop-orders-eu-west-1.def456.", "!us-east-1"]);
-    let kept = ["identifier = \"shop-orders-eu-west-1\"", "prevent_destroy = true", "!replicate_source_db ="];
+    shell.assert_contains(
+        "dr/alone/eu-west-1/kubernetes/api.yaml",
+        &["@shop-orders-eu-west-1.def456.", "!us-east-1"],
+    );
+    let kept = [
+        "identifier = \"shop-orders-eu-west-1\"",
+        "prevent_destroy = true",
+        "!replicate_source_db =",
+    ];
     shell.assert_contains("dr/alone/eu-west-1/terraform/postgres-orders.tf", &kept);
     shell.assert_contains(
         "dr/joining/us-west-2/terraform/postgres-orders.tf",
@@ -118,9 +154,16 @@ fn a_planned_move_forces_nothing_and_drops_no_resource() {
     for file in shell.files("out").iter().filter(|file| file.ends_with(".tf")) {
         let file = file.trim_start_matches("out/");
         let after = shell.read(&format!("dr/moved/{file}"));
-        for line in shell.read(&format!("out/{file}")).lines().filter(|line| line.starts_with("resource ")) {
+        for line in shell
+            .read(&format!("out/{file}"))
+            .lines()
+            .filter(|line| line.starts_with("resource "))
+        {
             let address: Vec<&str> = line.split('"').skip(1).step_by(2).collect();
-            assert!(after.contains(line) || after.contains(&format!("from = {}", address.join("."))), "{file}: {line}");
+            assert!(
+                after.contains(line) || after.contains(&format!("from = {}", address.join("."))),
+                "{file}: {line}"
+            );
         }
     }
 }
@@ -130,23 +173,32 @@ fn alerts_name_what_the_exporter_is_told_to_fetch() {
     let shell = Shell::with_overlay(BLUEPRINT, "").render();
     let rules = ["aws_rds_aurora_global_dbreplication_lag_maximum{dbcluster_identifier=~\"shop-catalog-eu-west-1\"}"];
     shell.assert_contains("out/eu-west-1/alerts/providers.rules.yaml", &rules);
-    shell
-        .assert_contains("out/eu-west-1/alerts/cloudwatch.yml", &["AuroraGlobalDBReplicationLag", "region: eu-west-1"]);
-    shell.assert_contains("out/us-east-1/alerts/providers.rules.yaml", &["ProviderStoreDown", "!ProviderCopyLag"]);
+    shell.assert_contains(
+        "out/eu-west-1/alerts/cloudwatch.yml",
+        &["AuroraGlobalDBReplicationLag", "region: eu-west-1"],
+    );
+    shell.assert_contains(
+        "out/us-east-1/alerts/providers.rules.yaml",
+        &["ProviderStoreDown", "!ProviderCopyLag"],
+    );
     let shell = Shell::with_overlay(BLUEPRINT, "monitoring: {exporters: null}").render();
     shell.assert_contains("out/global/alerts/README.md", &["postgres.orders: no alerts"]);
 }
 
 #[test]
 fn an_address_in_another_region_is_reported() {
-    Shell::with_overlay(BLUEPRINT, "").run("validate b.yaml o.yaml").lacks("BP434");
+    Shell::with_overlay(BLUEPRINT, "")
+        .run("validate b.yaml o.yaml")
+        .lacks("BP434");
     let copied = "postgres: {orders: {crossRegion: {endpoints: {eu-west-1: copy.abc.us-east-1.rds.amazonaws.com}}}}";
     Shell::with_overlay(BLUEPRINT, copied)
         .run("validate b.yaml o.yaml")
         .exits(0)
         .prints("this address lies in us-east-1, but stands for eu-west-1");
     let copied = "brokers: {mails: {endpoints: {eu-west-1: 'https://sqs.us-east-1.amazonaws.com/123456789012/other'}}}";
-    Shell::with_overlay(BLUEPRINT, copied).run("validate b.yaml o.yaml").prints("BP434");
+    Shell::with_overlay(BLUEPRINT, copied)
+        .run("validate b.yaml o.yaml")
+        .prints("BP434");
 }
 
 #[test]
@@ -162,13 +214,18 @@ fn a_store_without_a_standby_takes_the_time_of_its_replacement() {
     let lone = "postgres: {orders: {members: 1}}";
     assert_eq!(figures(lone, "postgres-host", "rows", "postgres.orders")[0], "unknown");
     let own = "assessment: {constants: {provider-replacement: {worst: 9m, basis: measured, date: 2026-11-30}}}";
-    assert_eq!(figures(&format!("{lone}\n{own}"), "postgres-host", "rows", "postgres.orders")[0], "540");
+    assert_eq!(
+        figures(&format!("{lone}\n{own}"), "postgres-host", "rows", "postgres.orders")[0],
+        "540"
+    );
 }
 
 #[test]
 fn two_regions_cannot_share_a_fixed_address_nor_two_stores_an_identifier() {
     let same = "postgres: {reports: {crossRegion: {endpoints: {eu-west-1: 10.20.0.3}}}}";
-    Shell::with_overlay(BLUEPRINT, same).run("validate b.yaml o.yaml").prints("has the address of");
+    Shell::with_overlay(BLUEPRINT, same)
+        .run("validate b.yaml o.yaml")
+        .prints("has the address of");
     let same = "redis: {cache: {instance: {id: shop-sessions}}}";
     Shell::with_overlay(BLUEPRINT, same)
         .run("validate b.yaml o.yaml")
@@ -183,9 +240,17 @@ fn a_database_that_leaves_terraform_is_a_loss_of_data() {
         "o.yaml",
         "apiVersion: hagen.dev/v1\nkind: Overlay\npostgres: {catalog: {instance: {class: db.r7g.xlarge}}}\n",
     );
-    shell.run("diff b.yaml o.yaml --against out --max-risk brief-outage").exits(0);
-    shell.write("o.yaml", "apiVersion: hagen.dev/v1\nkind: Overlay\npostgres: {catalog: {instance: null}}\n");
-    shell.run("diff b.yaml o.yaml --against out --max-risk recreate").exits(1).prints("data-loss");
+    shell
+        .run("diff b.yaml o.yaml --against out --max-risk brief-outage")
+        .exits(0);
+    shell.write(
+        "o.yaml",
+        "apiVersion: hagen.dev/v1\nkind: Overlay\npostgres: {catalog: {instance: null}}\n",
+    );
+    shell
+        .run("diff b.yaml o.yaml --against out --max-risk recreate")
+        .exits(1)
+        .prints("data-loss");
 }
 
 #[test]
@@ -209,5 +274,8 @@ fn services_on_cloud_run_are_led_to_the_promoted_database() {
     );
     shell.run("recover plan b.yaml --lost us-central1 -o dr").exits(0);
     shell.assert_contains("dr/README.md", &["run.clients", "alone/europe-west1/terraform"]);
-    shell.assert_contains("dr/alone/europe-west1/terraform/service-api.tf", &["10.1.0.3", "!10.0.0.3"]);
+    shell.assert_contains(
+        "dr/alone/europe-west1/terraform/service-api.tf",
+        &["10.1.0.3", "!10.0.0.3"],
+    );
 }

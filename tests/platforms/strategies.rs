@@ -5,8 +5,15 @@ use crate::support::Shell;
 /// Two regions with a public service and PostgreSQL, changed by an overlay.
 fn with_strategy(overlay: &str) -> Shell {
     let shell = Shell::with_blueprint(include_str!("../conformance/blueprints/own/recover.yaml"));
-    shell.edit("b.yaml", "      routing: geolocation\n", "      routing: geolocation\n      failover: none\n");
-    shell.write("o.yaml", &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{overlay}\n"));
+    shell.edit(
+        "b.yaml",
+        "      routing: geolocation\n",
+        "      routing: geolocation\n      failover: none\n",
+    );
+    shell.write(
+        "o.yaml",
+        &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{overlay}\n"),
+    );
     shell
 }
 
@@ -24,9 +31,17 @@ fn a_pilot_light_runs_its_stores_and_wakes_its_services_in_a_failover() {
         is_scaled_to_zero(&shell, "out/west/kubernetes/shop.yaml")
             && !is_scaled_to_zero(&shell, "out/east/kubernetes/shop.yaml")
     );
-    assert!(shell.read("out/west/kubernetes/postgres-main.yaml").contains("standby_cluster:"));
+    assert!(
+        shell
+            .read("out/west/kubernetes/postgres-main.yaml")
+            .contains("standby_cluster:")
+    );
     shell.run("recover plan b.yaml o.yaml --lost east -o dr").exits(0);
-    assert!(shell.read("dr/alone/west/kubernetes/shop.yaml").contains("minReplicas: 3"));
+    assert!(
+        shell
+            .read("dr/alone/west/kubernetes/shop.yaml")
+            .contains("minReplicas: 3")
+    );
 }
 
 #[test]
@@ -62,13 +77,27 @@ fn backup_and_restore_runs_nothing_and_restores_in_a_failover() {
 
 #[test]
 fn a_reserve_has_a_page_and_no_files_until_it_is_built() {
-    let shell = with_strategy(&format!("{NO_STANDBY}\nregions: {{west: {{role: reserve, geo: null}}}}")).render();
+    let shell = with_strategy(&format!(
+        "{NO_STANDBY}\nregions: {{west: {{role: reserve, geo: null}}}}"
+    ))
+    .render();
     assert!(!shell.exists("out/west"));
-    assert!(shell.read("out/runbooks/reserve-west.md").contains("--lost east --as west -o"));
-    shell.run("recover plan b.yaml o.yaml --lost west -o dr").exits(2).prints("west is a reserve");
+    assert!(
+        shell
+            .read("out/runbooks/reserve-west.md")
+            .contains("--lost east --as west -o")
+    );
+    shell
+        .run("recover plan b.yaml o.yaml --lost west -o dr")
+        .exits(2)
+        .prints("west is a reserve");
     shell.run("recover plan b.yaml o.yaml --lost east -o dr").exits(0);
     assert!(shell.read("dr/README.md").contains("--context lab-west"));
-    assert!(shell.read("dr/joining/west/kubernetes/postgres-main.yaml").contains("method: former_backups"));
+    assert!(
+        shell
+            .read("dr/joining/west/kubernetes/postgres-main.yaml")
+            .contains("method: former_backups")
+    );
 }
 
 #[test]
@@ -77,9 +106,19 @@ fn a_colder_strategy_has_a_longer_outage() {
         let notice = "assessment: {constants: {notice: {worst: 1m, basis: guess, date: 2026-11-30}}}";
         let result = with_strategy(&format!("{overlay}\n{notice}")).run("assess b.yaml o.yaml --format json");
         let all: serde_json::Value = serde_json::from_str(&result.out).unwrap_or_else(|_| panic!("{}", result.err));
-        let lost = all["scenarios"].as_array().unwrap().iter().find(|it| it["id"] == "region-loss").unwrap();
-        let rows = lost["rows"].as_array().unwrap().iter().filter(|row| row["of"] == "east");
-        rows.map(|row| row["outage"]["worst"].as_f64().unwrap()).fold(0.0, f64::max)
+        let lost = all["scenarios"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .find(|it| it["id"] == "region-loss")
+            .unwrap();
+        let rows = lost["rows"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter(|row| row["of"] == "east");
+        rows.map(|row| row["outage"]["worst"].as_f64().unwrap())
+            .fold(0.0, f64::max)
     };
     let times = ["strategy: active-passive", "strategy: pilot-light", NO_STANDBY].map(worst);
     assert!(times[0] < times[1] && times[1] < times[2], "{times:?}");

@@ -41,18 +41,32 @@ operations:
 fn without_search(shell: &Shell) -> Value {
     let result = shell.run("assess b.yaml --format json");
     let all: Value = serde_json::from_str(&result.out).unwrap_or_else(|_| panic!("{}", result.err));
-    let mut rows = all["scenarios"].as_array().unwrap().iter().flat_map(|it| it["rows"].as_array().unwrap());
-    rows.find(|row| row["of"] == "external.search" && row["items"][0] == "services.api").unwrap().clone()
+    let mut rows = all["scenarios"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .flat_map(|it| it["rows"].as_array().unwrap());
+    rows.find(|row| row["of"] == "external.search" && row["items"][0] == "services.api")
+        .unwrap()
+        .clone()
 }
 
 #[test]
 fn the_page_of_a_dependency_leads_to_the_commands_of_its_switch() {
     let shell = Shell::with_blueprint(BLUEPRINT);
     shell.run("render b.yaml -o out").exits(0);
-    assert!(shell.read("out/runbooks/external-search.md").contains("(switch-no-search.md)"));
+    assert!(
+        shell
+            .read("out/runbooks/external-search.md")
+            .contains("(switch-no-search.md)")
+    );
     let page = shell.read("out/runbooks/switch-no-search.md");
-    for text in ["search fails for 5 minutes", "\nflags set search \"off\"\n", "\nflags is search off\n", "search on\n"]
-    {
+    for text in [
+        "search fails for 5 minutes",
+        "\nflags set search \"off\"\n",
+        "\nflags is search off\n",
+        "search on\n",
+    ] {
         assert!(page.contains(text), "{text}\n{page}");
     }
 }
@@ -62,8 +76,17 @@ fn alerts_say_when_a_switch_or_a_fallback_is_in_use() {
     let shell = Shell::with_blueprint(BLUEPRINT);
     shell.run("render b.yaml -o out").exits(0);
     let files = shell.files("out");
-    let rules: String = files.iter().filter(|name| name.contains("degraded")).map(|name| shell.read(name)).collect();
-    for text in ["alert: DegradedModeOn", "search_hidden", "alert: FallbackInUse", "fallback_calls_total"] {
+    let rules: String = files
+        .iter()
+        .filter(|name| name.contains("degraded"))
+        .map(|name| shell.read(name))
+        .collect();
+    for text in [
+        "alert: DegradedModeOn",
+        "search_hidden",
+        "alert: FallbackInUse",
+        "fallback_calls_total",
+    ] {
         assert!(rules.contains(text), "{text}\n{files:?}");
     }
 }
@@ -72,9 +95,17 @@ fn alerts_say_when_a_switch_or_a_fallback_is_in_use() {
 fn a_switch_ends_the_outage_and_leaves_the_service_degraded() {
     let shell = Shell::with_blueprint(BLUEPRINT);
     let row = without_search(&shell);
-    assert_eq!((&row["outage"]["bound"], &row["degraded"]), (&"known".into(), &true.into()), "{row:#}");
+    assert_eq!(
+        (&row["outage"]["bound"], &row["degraded"]),
+        (&"known".into(), &true.into()),
+        "{row:#}"
+    );
     // A switch that fails with the dependency does not help.
-    shell.edit("b.yaml", "    takes: 30s\n", "    takes: 30s\n    livesIn: external.search\n");
+    shell.edit(
+        "b.yaml",
+        "    takes: 30s\n",
+        "    takes: 30s\n    livesIn: external.search\n",
+    );
     assert_ne!(without_search(&shell)["outage"]["bound"], "known");
     shell.run("check b.yaml").exits(1).prints("RT101");
 }

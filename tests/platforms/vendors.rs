@@ -9,12 +9,27 @@ const EXPORTS: &str = include_str!("../conformance/blueprints/own/exports.yaml")
 #[test]
 fn no_store_at_aws_waits_for_its_maintenance_window() {
     let shell = Shell::with_blueprint(include_str!("../conformance/blueprints/providers.yaml")).render();
-    let files = shell.files("out").into_iter().filter(|path| path.contains("/terraform/"));
-    let text: String = files.map(|path| shell.read(&format!("out/{}", path.trim_start_matches("out/")))).collect();
-    for kind in ["db_instance", "rds_cluster", "rds_cluster_instance", "elasticache_replication_group"] {
-        let blocks: Vec<_> =
-            text.split("\n}\n").filter(|it| it.contains(&format!("resource \"aws_{kind}\""))).collect();
-        assert!(!blocks.is_empty() && blocks.iter().all(|it| it.contains("= var.apply_immediately")), "{kind}");
+    let files = shell
+        .files("out")
+        .into_iter()
+        .filter(|path| path.contains("/terraform/"));
+    let text: String = files
+        .map(|path| shell.read(&format!("out/{}", path.trim_start_matches("out/"))))
+        .collect();
+    for kind in [
+        "db_instance",
+        "rds_cluster",
+        "rds_cluster_instance",
+        "elasticache_replication_group",
+    ] {
+        let blocks: Vec<_> = text
+            .split("\n}\n")
+            .filter(|it| it.contains(&format!("resource \"aws_{kind}\"")))
+            .collect();
+        assert!(
+            !blocks.is_empty() && blocks.iter().all(|it| it.contains("= var.apply_immediately")),
+            "{kind}"
+        );
     }
 }
 
@@ -39,12 +54,22 @@ fn an_object_store_may_have_a_port() {
         ("10.0.0.1:9000", "10.0.0.1:9000"),
         ("fd00::9000", "[fd00::9000]"),
     ] {
-        let script = Shell::with_blueprint(&with(endpoint)).render().read("out/global/backups/secrets-keys.sh");
+        let script = Shell::with_blueprint(&with(endpoint))
+            .render()
+            .read("out/global/backups/secrets-keys.sh");
         assert!(script.contains(&format!("ENDPOINT=https://{host}")), "{endpoint}");
     }
-    for wrong in ["s3.example.com:0", "s3.example.com:65536", "https://s3.example.com", "10.0.0:9000", ":9000"] {
+    for wrong in [
+        "s3.example.com:0",
+        "s3.example.com:65536",
+        "https://s3.example.com",
+        "10.0.0:9000",
+        ":9000",
+    ] {
         let shell = Shell::with_blueprint(&with(wrong));
-        shell.run("validate b.yaml").prints("has the wrong format for `backup.sealed.endpoint`");
+        shell
+            .run("validate b.yaml")
+            .prints("has the wrong format for `backup.sealed.endpoint`");
     }
 }
 
@@ -64,6 +89,10 @@ fn versions_are_compared_as_numbers() {
     ] {
         let script = format!("set -eu\n{function}\nrequire_version {arguments}");
         let done = Command::new("/bin/sh").args(["-c", &script]).output().unwrap();
-        assert_eq!((done.status.success(), done.stderr.is_empty()), (passes, passes), "{arguments}");
+        assert_eq!(
+            (done.status.success(), done.stderr.is_empty()),
+            (passes, passes),
+            "{arguments}"
+        );
     }
 }

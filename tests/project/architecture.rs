@@ -9,7 +9,9 @@ const LIB: &str = include_str!("../../src/lib.rs");
 
 /// The modules of the table, each with those that it may use; `None` is all.
 fn allowed_imports() -> BTreeMap<&'static str, Option<BTreeSet<&'static str>>> {
-    let rows = LIB.lines().filter_map(|line| line.strip_prefix("//! | [`").or(line.strip_prefix("//! | `")));
+    let rows = LIB
+        .lines()
+        .filter_map(|line| line.strip_prefix("//! | [`").or(line.strip_prefix("//! | `")));
     rows.map(|row| {
         let name = row.split('`').next().unwrap().trim_start_matches("mod@");
         let cell = row.trim_end_matches([' ', '|']).rsplit('|').next().unwrap();
@@ -55,7 +57,10 @@ fn every_module_uses_what_the_table_allows() {
         };
         let Some(uses) = uses else { continue };
         for used in code.split("crate::").skip(1) {
-            let name: String = used.chars().take_while(|c| c.is_ascii_lowercase() || *c == '_').collect();
+            let name: String = used
+                .chars()
+                .take_while(|c| c.is_ascii_lowercase() || *c == '_')
+                .collect();
             // The macro of paths is `document`'s.
             let name = if name == "path" { "document".to_owned() } else { name };
             if name != module && allowed.contains_key(name.as_str()) && !uses.contains(name.as_str()) {
@@ -75,17 +80,25 @@ fn the_table_names_no_use_that_nobody_makes() {
                 let of = |end: &str| code.contains(&format!("crate::{used}{end}"));
                 of("::") || of(";") || (used == "document" && code.contains("use crate::path;"))
             };
-            assert!(sources.iter().any(|(of, _, code)| of == module && uses(code)), "`{module}` does not use `{used}`");
+            assert!(
+                sources.iter().any(|(of, _, code)| of == module && uses(code)),
+                "`{module}` does not use `{used}`"
+            );
         }
     }
 }
 
 #[test]
 fn files_are_touched_by_env_state_and_the_command_line_only() {
-    let touching = |code: &str| ["std::fs", "std::process", "walkdir::"].iter().any(|way| code.contains(way));
+    let touching = |code: &str| {
+        ["std::fs", "std::process", "walkdir::"]
+            .iter()
+            .any(|way| code.contains(way))
+    };
     let all = sources();
-    let others =
-        all.iter().filter(|(module, _, code)| !matches!(module.as_str(), "env" | "state" | "cli") && touching(code));
+    let others = all
+        .iter()
+        .filter(|(module, _, code)| !matches!(module.as_str(), "env" | "state" | "cli") && touching(code));
     let others: Vec<&str> = others.map(|(_, path, _)| path.as_str()).collect();
     assert!(others.is_empty(), "{others:?}");
 }
@@ -106,6 +119,9 @@ fn a_circle_is_found_through_groups_reexports_and_subdirectories() {
         ("room/c.rs", "use super::Thing;"),
         ("room/d.rs", ""),
     ];
-    assert_eq!(imports::find_cycles(files), ["room/a uses room/b", "room/b uses room/c", "room/c uses room/a"]);
+    assert_eq!(
+        imports::find_cycles(files),
+        ["room/a uses room/b", "room/b uses room/c", "room/c uses room/a"]
+    );
     assert!(imports::find_cycles(files.into_iter().filter(|(path, _)| *path != "room/b/deep.rs")).is_empty());
 }

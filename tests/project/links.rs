@@ -23,7 +23,10 @@ fn root() -> &'static Path {
 
 /// The anchor that GitHub and GitLab give a heading.
 pub(super) fn anchor(heading: &str) -> String {
-    let kept = heading.trim().chars().filter(|c| c.is_alphanumeric() || matches!(c, ' ' | '-' | '_'));
+    let kept = heading
+        .trim()
+        .chars()
+        .filter(|c| c.is_alphanumeric() || matches!(c, ' ' | '-' | '_'));
     kept.collect::<String>().to_lowercase().replace(' ', "-")
 }
 
@@ -37,7 +40,11 @@ fn prose(page: &Path) -> Vec<String> {
 
 fn leads_somewhere(page: &Path, link: &str) -> bool {
     let (file, fragment) = link.split_once('#').unwrap_or((link, ""));
-    let target = if file.is_empty() { page.to_owned() } else { page.with_file_name(file) };
+    let target = if file.is_empty() {
+        page.to_owned()
+    } else {
+        page.with_file_name(file)
+    };
     let is_heading = |line: &String| line.starts_with('#') && anchor(line.trim_start_matches('#')) == fragment;
     target.exists() && (fragment.is_empty() || prose(&target).iter().any(is_heading))
 }
@@ -52,7 +59,10 @@ fn the_links_of_the_manual_lead_somewhere() {
     for page in &pages {
         for line in prose(page) {
             let outside_code: String = line.split('`').step_by(2).collect();
-            let links = outside_code.split("](").skip(1).filter_map(|rest| rest.split([')', ' ']).next());
+            let links = outside_code
+                .split("](")
+                .skip(1)
+                .filter_map(|rest| rest.split([')', ' ']).next());
             for link in links.filter(|link| !link.contains("://")) {
                 count += 1;
                 if !leads_somewhere(page, link) {

@@ -6,7 +6,10 @@ use std::path::Path;
 fn ruff_lists_every_python_script_without_an_extension() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut walk = ignore::WalkBuilder::new(root);
-    walk.hidden(false).parents(false).require_git(false).filter_entry(|entry| entry.file_name() != ".git");
+    walk.hidden(false)
+        .parents(false)
+        .require_git(false)
+        .filter_entry(|entry| entry.file_name() != ".git");
     let is_python = |line: &str| line.starts_with("#!") && line.contains("python");
     let mut scripts: Vec<String> = walk
         .build()
@@ -17,5 +20,8 @@ fn ruff_lists_every_python_script_without_an_extension() {
         .collect();
     assert!(scripts.iter().any(|script| script == "tests/run"), "{scripts:?}");
     scripts.retain(|script| !include_str!("../../ruff.toml").contains(&format!("\"{script}\"")));
-    assert!(scripts.is_empty(), "add these to `extend-include` in ruff.toml: {scripts:?}");
+    assert!(
+        scripts.is_empty(),
+        "add these to `extend-include` in ruff.toml: {scripts:?}"
+    );
 }

@@ -39,7 +39,9 @@ fn keyword<'a>(field: &'a Value, name: &str) -> Option<&'a Value> {
 }
 
 fn properties(field: &Value) -> Option<&Map<String, Value>> {
-    keyword(field, "properties")?.as_object().filter(|properties| !properties.is_empty())
+    keyword(field, "properties")?
+        .as_object()
+        .filter(|properties| !properties.is_empty())
 }
 
 /// Descends through lists and maps of names. Returns the path and schema of what they hold.
@@ -59,8 +61,18 @@ fn innermost<'a>(path: &str, field: &'a Value) -> (String, &'a Value) {
 
 /// Fits text into a table cell. Outside of code, `<` would open an HTML tag.
 fn cell(text: &str) -> String {
-    let line = text.split_whitespace().collect::<Vec<_>>().join(" ").replace('|', "\\|");
-    let escape = |(index, part): (usize, &str)| if index % 2 == 0 { part.replace('<', "&lt;") } else { part.into() };
+    let line = text
+        .split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ")
+        .replace('|', "\\|");
+    let escape = |(index, part): (usize, &str)| {
+        if index % 2 == 0 {
+            part.replace('<', "&lt;")
+        } else {
+            part.into()
+        }
+    };
     line.split('`').enumerate().map(escape).collect::<Vec<_>>().join("`")
 }
 
@@ -71,13 +83,22 @@ fn code(value: &Value) -> String {
 fn type_name(path: &str) -> String {
     let explanation = explain(path).unwrap_or_else(|unknown| panic!("{path}: {}", unknown.message));
     let name = explanation.lines().find_map(|line| line.strip_prefix("type:")).unwrap();
-    let short = [("one of the values below", "choice"), ("to map of names to anything", "to patch")];
-    short.iter().fold(name.trim().to_owned(), |name, (long, short)| name.replace(long, short))
+    let short = [
+        ("one of the values below", "choice"),
+        ("to map of names to anything", "to patch"),
+    ];
+    short
+        .iter()
+        .fold(name.trim().to_owned(), |name, (long, short)| name.replace(long, short))
 }
 
 fn default_value(field: &Value) -> String {
     let is_shown = |value: &&Value| !value.is_object() && value.as_array().is_none_or(|items| !items.is_empty());
-    keyword(field, "default").filter(is_shown).filter(|value| *value != "").map(code).unwrap_or_default()
+    keyword(field, "default")
+        .filter(is_shown)
+        .filter(|value| *value != "")
+        .map(code)
+        .unwrap_or_default()
 }
 
 /// The description of a field, followed by the values that it may have.
@@ -86,7 +107,9 @@ fn meaning(path: &str, field: &Value) -> String {
     let mut text = cell(description.unwrap_or_else(|| panic!("{path} has no description")));
     let (_, inner) = innermost(path, field);
     for value in keyword(inner, "enum").and_then(Value::as_array).into_iter().flatten() {
-        let described = value.as_str().and_then(|name| keyword(inner, "x-hagen-values")?.get(name)?.as_str());
+        let described = value
+            .as_str()
+            .and_then(|name| keyword(inner, "x-hagen-values")?.get(name)?.as_str());
         let described = described.map(|it| format!(": {}", cell(it))).unwrap_or_default();
         write!(text, "<br>{}{described}", code(value)).unwrap();
     }
@@ -103,18 +126,28 @@ struct FieldsPage {
 impl FieldsPage {
     /// Writes the table of one map, then those of the maps in it that have none yet.
     fn write_map(&mut self, path: &str, map: &Value) {
-        let required = keyword(map, "required").and_then(Value::as_array).cloned().unwrap_or_default();
+        let required = keyword(map, "required")
+            .and_then(Value::as_array)
+            .cloned()
+            .unwrap_or_default();
         let mut nested = Vec::new();
         self.text += "\n| Field | Type | Default | Meaning |\n|---|---|---|---|\n";
         for (name, field) in properties(map).unwrap() {
-            let path = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
+            let path = if path.is_empty() {
+                name.clone()
+            } else {
+                format!("{path}.{name}")
+            };
             let (inner_path, inner) = innermost(&path, field);
             let mut kind = type_name(&path);
             if let Some(fields) = properties(inner) {
-                let anchor = self.anchors.entry(serde_json::to_string(fields).unwrap()).or_insert_with(|| {
-                    nested.push((inner_path.clone(), inner));
-                    super::links::anchor(&inner_path)
-                });
+                let anchor = self
+                    .anchors
+                    .entry(serde_json::to_string(fields).unwrap())
+                    .or_insert_with(|| {
+                        nested.push((inner_path.clone(), inner));
+                        super::links::anchor(&inner_path)
+                    });
                 kind = format!("[{kind}](#{anchor})");
             }
             let default = if required.contains(&Value::from(name.as_str())) {
@@ -122,7 +155,12 @@ impl FieldsPage {
             } else {
                 cell(&default_value(field))
             };
-            writeln!(self.text, "| `{name}` | {kind} | {default} | {} |", meaning(&path, field)).unwrap();
+            writeln!(
+                self.text,
+                "| `{name}` | {kind} | {default} | {} |",
+                meaning(&path, field)
+            )
+            .unwrap();
         }
         for (inner_path, inner) in nested {
             let level = if path.is_empty() { "##" } else { "###" };
@@ -134,15 +172,29 @@ impl FieldsPage {
 
 #[test]
 fn the_field_reference_matches_the_schema() {
-    let mut page = FieldsPage { text: FIELDS_INTRODUCTION.to_owned(), ..FieldsPage::default() };
+    let mut page = FieldsPage {
+        text: FIELDS_INTRODUCTION.to_owned(),
+        ..FieldsPage::default()
+    };
     page.write_map("", &SCHEMA);
-    assert_snapshot(&Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/fields.md"), &page.text);
+    assert_snapshot(
+        &Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/fields.md"),
+        &page.text,
+    );
 
     // A field in a kind of schema that the walk does not enter would be missing without notice.
     let mut schemas = vec![&*SCHEMA];
     while let Some(schema) = schemas.pop() {
-        for name in schema.get("properties").and_then(Value::as_object).into_iter().flat_map(Map::keys) {
-            assert!(page.text.contains(&format!("\n| `{name}` |")), "docs/fields.md lacks `{name}`");
+        for name in schema
+            .get("properties")
+            .and_then(Value::as_object)
+            .into_iter()
+            .flat_map(Map::keys)
+        {
+            assert!(
+                page.text.contains(&format!("\n| `{name}` |")),
+                "docs/fields.md lacks `{name}`"
+            );
         }
         let children = schema.as_object().into_iter().flat_map(Map::values);
         schemas.extend(children.chain(schema.as_array().into_iter().flatten()));

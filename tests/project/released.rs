@@ -27,7 +27,9 @@ fn blueprint_name(line: &str) -> &str {
 fn changed_paths<'a>(one: &'a str, other: &'a str) -> BTreeSet<&'a str> {
     let one: BTreeSet<&str> = one.lines().collect();
     let other: BTreeSet<&str> = other.lines().collect();
-    one.symmetric_difference(&other).map(|line| line.split_once('/').unwrap().1).collect()
+    one.symmetric_difference(&other)
+        .map(|line| line.split_once('/').unwrap().1)
+        .collect()
 }
 
 #[test]
@@ -35,7 +37,11 @@ fn one_version_gives_the_same_bytes_and_the_changelog_names_what_a_new_one_chang
     let mut now = String::new();
     for blueprint in fixture(&data_path("blueprints")) {
         for (path, artifact) in render_file(&blueprint, None) {
-            now += &format!("{} {}/{path}\n", &digest(artifact.text.as_bytes())[..12], stem(&blueprint));
+            now += &format!(
+                "{} {}/{path}\n",
+                &digest(artifact.text.as_bytes())[..12],
+                stem(&blueprint)
+            );
         }
     }
     let record = data_path(&format!("digests/{VERSION}.txt"));
@@ -52,8 +58,14 @@ fn one_version_gives_the_same_bytes_and_the_changelog_names_what_a_new_one_chang
     let mut sections = include_str!("../../CHANGELOG.md").split("\n## ").skip(1);
     let current = sections.next().unwrap();
     let former = sections.next().unwrap().split_whitespace().next().unwrap();
-    assert!(current.starts_with(&format!("{VERSION} ")), "CHANGELOG.md does not begin with {VERSION}");
-    let list = current.split("\n### ").find(|part| part.starts_with("Files that change")).unwrap_or_default();
+    assert!(
+        current.starts_with(&format!("{VERSION} ")),
+        "CHANGELOG.md does not begin with {VERSION}"
+    );
+    let list = current
+        .split("\n### ")
+        .find(|part| part.starts_with("Files that change"))
+        .unwrap_or_default();
     let mut named = GitignoreBuilder::new("");
     for pattern in list.split('`').skip(1).step_by(2) {
         named.add_line(None, pattern).unwrap();
@@ -62,10 +74,16 @@ fn one_version_gives_the_same_bytes_and_the_changelog_names_what_a_new_one_chang
     let before = std::fs::read_to_string(data_path(&format!("digests/{former}.txt"))).unwrap();
     // A blueprint that was added since has nothing to differ from.
     let known: BTreeSet<&str> = before.lines().map(blueprint_name).collect();
-    let comparable: String = now.split_inclusive('\n').filter(|line| known.contains(blueprint_name(line))).collect();
+    let comparable: String = now
+        .split_inclusive('\n')
+        .filter(|line| known.contains(blueprint_name(line)))
+        .collect();
     let mut unnamed = changed_paths(&before, &comparable);
     unnamed.retain(|path| named.matched(path, false).is_none());
-    assert!(unnamed.is_empty(), "name these under \"Files that change\" in CHANGELOG.md: {unnamed:#?}");
+    assert!(
+        unnamed.is_empty(),
+        "name these under \"Files that change\" in CHANGELOG.md: {unnamed:#?}"
+    );
 }
 
 #[test]
@@ -76,9 +94,16 @@ fn a_tree_of_an_earlier_version_is_named_as_that_and_upgraded_without_force() {
         let lock = Lock::parse(text.as_bytes()).unwrap();
         shell.write("out/hagen.lock.json", &text);
         for file in &lock.files {
-            shell.write(&format!("out/{}", file.path), &std::fs::read_to_string(tree.join(&file.path)).unwrap());
+            shell.write(
+                &format!("out/{}", file.path),
+                &std::fs::read_to_string(tree.join(&file.path)).unwrap(),
+            );
         }
-        std::fs::copy(data_path(&format!("blueprints/{}.yaml", stem(&tree))), shell.path().join("b.yaml")).unwrap();
+        std::fs::copy(
+            data_path(&format!("blueprints/{}.yaml", stem(&tree))),
+            shell.path().join("b.yaml"),
+        )
+        .unwrap();
         let wrote = format!("another version wrote out: hagen {}", lock.hagen);
         shell
             .run("render b.yaml -o out --check")
@@ -87,16 +112,28 @@ fn a_tree_of_an_earlier_version_is_named_as_that_and_upgraded_without_force() {
             .lacks("does not match the blueprint")
             .lacks("edited");
         let rendered = format!("hagen {} rendered out, and this is hagen {VERSION}", lock.hagen);
-        shell.run("diff b.yaml --against out --exit-zero").exits(0).prints(&rendered);
+        shell
+            .run("diff b.yaml --against out --exit-zero")
+            .exits(0)
+            .prints(&rendered);
         shell.run("render b.yaml -o out --only docs").exits(0);
         shell.run("render b.yaml -o out --check").exits(1).prints(&wrote);
         let page = shell.read("out/README.md");
         shell.write("out/README.md", "mine\n");
-        shell.run("render b.yaml -o out").exits(2).prints("README.md was changed by hand");
+        shell
+            .run("render b.yaml -o out")
+            .exits(2)
+            .prints("README.md was changed by hand");
         shell.write("out/README.md", &page);
         shell.run("render b.yaml -o out").exits(0);
         shell.run("render b.yaml -o new").exits(0);
-        let texts = |tree: &str| shell.files(tree).iter().map(|file| shell.read(file)).collect::<Vec<_>>();
+        let texts = |tree: &str| {
+            shell
+                .files(tree)
+                .iter()
+                .map(|file| shell.read(file))
+                .collect::<Vec<_>>()
+        };
         assert_eq!(texts("out"), texts("new"));
     }
 }
@@ -106,16 +143,25 @@ fn another_version_that_renders_the_same_fails_no_check() {
     let shell = Shell::new();
     shell.run("render good.yaml -o out").exits(0);
     shell.edit("out/hagen.lock.json", &format!("\"{VERSION}\""), "\"9.0.0\"");
-    shell.run("render good.yaml -o out --check").exits(0).prints("hagen 9.0.0");
+    shell
+        .run("render good.yaml -o out --check")
+        .exits(0)
+        .prints("hagen 9.0.0");
     shell.edit("out/hagen.lock.json", "\"format\": ", "\"format\": 9");
-    shell.run("render good.yaml -o out --force").exits(2).prints("install hagen 9.0.0");
+    shell
+        .run("render good.yaml -o out --force")
+        .exits(2)
+        .prints("install hagen 9.0.0");
 }
 
 #[test]
 fn the_check_of_paths_keeps_its_first_name() {
     let mut files = render_file(&data_path("blueprints/one-service.yaml"), None);
     assert!(hagen::write::paths::check(&files).is_ok());
-    let outside = hagen::render::Artifact { path: "../README.md".to_owned(), ..files["README.md"].clone() };
+    let outside = hagen::render::Artifact {
+        path: "../README.md".to_owned(),
+        ..files["README.md"].clone()
+    };
     files.insert(outside.path.clone(), outside);
     assert!(hagen::write::paths::check(&files).is_err());
 }
@@ -124,7 +170,10 @@ fn the_check_of_paths_keeps_its_first_name() {
 #[test]
 fn a_catalog_of_an_earlier_version_is_read() {
     let shell = Shell::new();
-    shell.write("cluster.yaml", include_str!("../../examples/running-cluster/cluster.yaml"));
+    shell.write(
+        "cluster.yaml",
+        include_str!("../../examples/running-cluster/cluster.yaml"),
+    );
     for catalog in fixture(&data_path("catalogs")) {
         shell.write("catalog.yaml", &std::fs::read_to_string(catalog).unwrap());
         let assess = "assess --from cluster.yaml --rto 30m --rpo 5m --catalog catalog.yaml";

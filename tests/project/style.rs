@@ -40,7 +40,9 @@ fn starts_tuple_binding(previous: Option<&TokenTree>, tokens: &[TokenTree]) -> b
         [pattern, rest @ ..] => (pattern, rest),
         [] => return false,
     };
-    let [equals, value, after_value @ ..] = after_pattern else { return false };
+    let [equals, value, after_value @ ..] = after_pattern else {
+        return false;
+    };
 
     // `(x, y).max(other)` computes its result from the whole tuple.
     let calls_method = after_value.first().is_some_and(|token| is_punctuation(token, '.'));
@@ -49,7 +51,9 @@ fn starts_tuple_binding(previous: Option<&TokenTree>, tokens: &[TokenTree]) -> b
 
 /// Whether `tokens` begin a match arm for `true` or `false`. Clippy's `match_bool` only finds matches with two arms.
 fn starts_boolean_arm(previous: Option<&TokenTree>, tokens: &[TokenTree]) -> bool {
-    let [pattern, second, third, ..] = tokens else { return false };
+    let [pattern, second, third, ..] = tokens else {
+        return false;
+    };
     if !is_word(pattern, "true") && !is_word(pattern, "false") {
         return false;
     }

@@ -23,26 +23,44 @@ fn root() -> &'static Path {
 fn transcript(shell: &Shell, command: &str, quoted: &str) -> String {
     let binaries = Path::new(env!("CARGO_BIN_EXE_hagen")).parent().unwrap();
     let mut process = Command::new("sh");
-    process.args(["-c", &format!("exec 2>&1; {command}")]).current_dir(shell.path()).stdin(Stdio::null());
-    process.env("PATH", format!("{}:{}", binaries.display(), std::env::var("PATH").unwrap()));
+    process
+        .args(["-c", &format!("exec 2>&1; {command}")])
+        .current_dir(shell.path())
+        .stdin(Stdio::null());
+    process.env(
+        "PATH",
+        format!("{}:{}", binaries.display(), std::env::var("PATH").unwrap()),
+    );
     // No command of a tutorial may reach the cluster of whoever runs the tests.
-    process.env("KUBECONFIG", "/dev/null").env("NO_COLOR", "1").env_remove("COLUMNS");
+    process
+        .env("KUBECONFIG", "/dev/null")
+        .env("NO_COLOR", "1")
+        .env_remove("COLUMNS");
     let result = RunResult::new(command, process.output().unwrap());
 
     let mut lines: Vec<String> = result.out.lines().map(|line| line.trim_end().to_owned()).collect();
-    if let Some(shown) = quoted.lines().position(|line| line == OMISSION).filter(|shown| *shown < lines.len()) {
+    if let Some(shown) = quoted
+        .lines()
+        .position(|line| line == OMISSION)
+        .filter(|shown| *shown < lines.len())
+    {
         lines.truncate(shown);
         lines.push(OMISSION.to_owned());
     }
     if result.status != 0 {
         lines.push(format!("[exit status {}]", result.status));
     }
-    lines.iter().fold(format!("$ {command}\n"), |text, line| text + line + "\n")
+    lines
+        .iter()
+        .fold(format!("$ {command}\n"), |text, line| text + line + "\n")
 }
 
 fn apply_diff(shell: &Shell, diff: &str) {
     let without = |sign: char| -> String {
-        diff.lines().filter(|line| !line.starts_with(sign)).flat_map(|line| [&line[1..], "\n"]).collect()
+        diff.lines()
+            .filter(|line| !line.starts_with(sign))
+            .flat_map(|line| [&line[1..], "\n"])
+            .collect()
     };
     shell.edit("blueprint.yaml", &without('+'), &without('-'));
 }
@@ -52,8 +70,13 @@ fn follow_block(shell: &Shell, language: &str, content: &str) -> String {
     match language {
         "console" => {
             let content = format!("\n{content}");
-            let sessions = content.split("\n$ ").skip(1).map(|text| text.split_once('\n').unwrap_or((text, "")));
-            return sessions.map(|(command, quoted)| transcript(shell, command, quoted)).collect();
+            let sessions = content
+                .split("\n$ ")
+                .skip(1)
+                .map(|text| text.split_once('\n').unwrap_or((text, "")));
+            return sessions
+                .map(|(command, quoted)| transcript(shell, command, quoted))
+                .collect();
         }
         "diff" => apply_diff(shell, content),
         "yaml" => shell.write(content.lines().next().unwrap().strip_prefix("# ").unwrap(), content),
@@ -77,7 +100,10 @@ fn follow_page(shell: &Shell, page: &str) {
 #[test]
 fn the_readme_shows_the_real_output_of_its_three_jobs() {
     let shell = Shell::new();
-    shell.write("examples/running-cluster/cluster.yaml", include_str!("../../examples/running-cluster/cluster.yaml"));
+    shell.write(
+        "examples/running-cluster/cluster.yaml",
+        include_str!("../../examples/running-cluster/cluster.yaml"),
+    );
     follow_page(&shell, "README.md");
     assert!(shell.exists("deploy/hagen.lock.json") && shell.exists("dr/plan.json"));
 }
@@ -92,7 +118,10 @@ fn the_tutorial_leads_from_init_to_a_recovery_plan() {
 #[test]
 fn the_cluster_tutorial_leads_from_a_dump_to_a_blueprint() {
     let shell = Shell::new();
-    shell.write("examples/running-cluster/cluster.yaml", include_str!("../../examples/running-cluster/cluster.yaml"));
+    shell.write(
+        "examples/running-cluster/cluster.yaml",
+        include_str!("../../examples/running-cluster/cluster.yaml"),
+    );
     follow_page(&shell, "docs/tutorial-cluster.md");
     shell.run("validate blueprint.yaml").exits(0);
 }
@@ -101,19 +130,41 @@ fn the_cluster_tutorial_leads_from_a_dump_to_a_blueprint() {
 fn the_starter_has_a_backup_and_passes_without_a_waiver() {
     let shell = Shell::new();
     shell.run("init").exits(0);
-    shell.run("check blueprint.yaml --now 2036-01-01 --fail-on info").exits(0).lacks("waived");
-    shell.run("assess blueprint.yaml").exits(0).prints("scenarios and hold\n").lacks("lost for good");
+    shell
+        .run("check blueprint.yaml --now 2036-01-01 --fail-on info")
+        .exits(0)
+        .lacks("waived");
+    shell
+        .run("assess blueprint.yaml")
+        .exits(0)
+        .prints("scenarios and hold\n")
+        .lacks("lost for good");
     shell.run("render blueprint.yaml -o out").exits(0);
-    assert!(shell.read("out/home/kubernetes/postgres-main.yaml").contains("kind: ScheduledBackup"));
+    assert!(
+        shell
+            .read("out/home/kubernetes/postgres-main.yaml")
+            .contains("kind: ScheduledBackup")
+    );
 }
 
 #[test]
 fn render_ends_with_the_next_steps_if_it_changed_a_file() {
     let shell = Shell::new();
-    shell.run("render good.yaml -o out").exits(0).prints("`hagen check`").prints("Read out/README.md");
+    shell
+        .run("render good.yaml -o out")
+        .exits(0)
+        .prints("`hagen check`")
+        .prints("Read out/README.md");
     shell.run("render good.yaml -o out").exits(0).lacks("Next:");
     shell.edit("good.yaml", "port: 8080", "port: 8081");
-    shell.run("render good.yaml -o out").exits(0).prints("`hagen diff`").prints("Read out/README.md");
-    shell.run("render good.yaml -o part --only kubernetes").exits(0).lacks("part/README.md");
+    shell
+        .run("render good.yaml -o out")
+        .exits(0)
+        .prints("`hagen diff`")
+        .prints("Read out/README.md");
+    shell
+        .run("render good.yaml -o part --only kubernetes")
+        .exits(0)
+        .lacks("part/README.md");
     assert_eq!(shell.run("render good.yaml -o quiet --quiet").exits(0).err, "");
 }

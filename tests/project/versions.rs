@@ -27,19 +27,31 @@ const PINS: [(&str, &str, &str); 20] = [
     ("blackbox-exporter", "blackbox/go.mod", "/blackbox_exporter v"),
     ("postgres-exporter", "exporters/go.mod", "/postgres_exporter v"),
     ("pgbouncer-exporter", "exporters/go.mod", "/pgbouncer_exporter v"),
-    ("terraform-supabase", "terraform/supabase.json", "\"provider_version\": \""),
+    (
+        "terraform-supabase",
+        "terraform/supabase.json",
+        "\"provider_version\": \"",
+    ),
     ("terraform-vercel", "terraform/vercel.json", "\"provider_version\": \""),
     ("cloudnative-pg", "../../../schemas/README.md", "/cloudnative-pg | v"),
 ];
 
 fn rows() -> impl Iterator<Item = Vec<&'static str>> {
-    TABLE.lines().filter(|line| !line.starts_with('#')).map(|line| line.split('\t').collect())
+    TABLE
+        .lines()
+        .filter(|line| !line.starts_with('#'))
+        .map(|line| line.split('\t').collect())
 }
 
 fn markdown_table() -> String {
     let mut table = HEADER.to_owned();
     for row in rows() {
-        let oldest = row[2].split('.').take(2).collect::<Vec<_>>().join(".").replace('-', "unknown");
+        let oldest = row[2]
+            .split('.')
+            .take(2)
+            .collect::<Vec<_>>()
+            .join(".")
+            .replace('-', "unknown");
         let tested = row[3].replace('-', "none");
         let depth = if row[4] == "schema" { " (schemas only)" } else { "" };
         let note = row.get(5).unwrap_or(&"");
@@ -63,19 +75,31 @@ fn the_lab_pins_the_tested_versions() {
         let tested = rows().find(|row| row[0] == id).unwrap()[3];
         let text = std::fs::read_to_string(lab.join(file)).unwrap();
         let pins: Vec<&str> = text.split(prefix).skip(1).collect();
-        assert!(!pins.is_empty() && pins.iter().all(|pin| pin.starts_with(tested)), "{file} must pin {id} {tested}");
+        assert!(
+            !pins.is_empty() && pins.iter().all(|pin| pin.starts_with(tested)),
+            "{file} must pin {id} {tested}"
+        );
     }
 }
 
 #[test]
 fn a_rendered_readme_lists_the_programs_that_its_system_uses() {
     let table = markdown_table();
-    let row = |name: &str| table.lines().find(|line| line.starts_with(&format!("| {name} |"))).unwrap();
+    let row = |name: &str| {
+        table
+            .lines()
+            .find(|line| line.starts_with(&format!("| {name} |")))
+            .unwrap()
+    };
     let on_kubernetes = ["Kubernetes", "CloudNativePG", "Barman Cloud plugin"];
     let on_hosts = ["Patroni", "etcd", "Redis"];
     for (blueprint, used, unused) in [
         (include_str!("../../blueprints/minimal.yaml"), on_kubernetes, on_hosts),
-        (include_str!("../../blueprints/loopback-hosts.yaml"), on_hosts, on_kubernetes),
+        (
+            include_str!("../../blueprints/loopback-hosts.yaml"),
+            on_hosts,
+            on_kubernetes,
+        ),
     ] {
         let shell = Shell::with_blueprint(blueprint);
         shell.run("render b.yaml -o out").exits(0);

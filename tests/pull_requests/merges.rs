@@ -22,9 +22,17 @@ fn is_as_new(shell: &Shell) {
 fn changes_of_neighbouring_files_merge_without_a_conflict() {
     let shell = repository();
     branch(&shell, "one", "api:1.0.0", "api:1.0.1");
-    assert_eq!(shell.git(&format!("diff --numstat main -- {LOCK}")).exits(0).out, format!("1\t1\t{LOCK}\n"));
+    assert_eq!(
+        shell.git(&format!("diff --numstat main -- {LOCK}")).exits(0).out,
+        format!("1\t1\t{LOCK}\n")
+    );
     branch(&shell, "two", "cart:1.0.0", "cart:2.0.0");
-    branch(&shell, "three", "services:\n", &format!("services:\n{}", service("billing")));
+    branch(
+        &shell,
+        "three",
+        "services:\n",
+        &format!("services:\n{}", service("billing")),
+    );
     for other in ["one", "two"] {
         shell.git(&format!("merge --no-edit {other}")).exits(0);
         shell.run(CHECK).exits(0);
@@ -33,14 +41,24 @@ fn changes_of_neighbouring_files_merge_without_a_conflict() {
 
 #[test]
 fn render_resolves_the_conflicts_of_every_way_to_merge() {
-    for way in
-        ["merge one", "-c merge.conflictStyle=diff3 merge one", "rebase one", "cherry-pick one", "merge --squash one"]
-    {
+    for way in [
+        "merge one",
+        "-c merge.conflictStyle=diff3 merge one",
+        "rebase one",
+        "cherry-pick one",
+        "merge --squash one",
+    ] {
         let shell = conflicting_branches();
         shell.git(way).exits(1);
-        assert!(shell.read(LOCK).contains("<<<<<<<") && shell.read(API).contains("<<<<<<<"), "{way}");
+        assert!(
+            shell.read(LOCK).contains("<<<<<<<") && shell.read(API).contains("<<<<<<<"),
+            "{way}"
+        );
         shell.run(CHECK).exits(1).prints("merge conflicts").lacks("edited");
-        shell.run_in("ha", "render blueprint.yaml -o out").exits(0).prints("git add out");
+        shell
+            .run_in("ha", "render blueprint.yaml -o out")
+            .exits(0)
+            .prints("git add out");
         is_as_new(&shell);
     }
 }
@@ -67,7 +85,11 @@ fn a_conflict_in_the_blueprint_is_named_and_what_loses_it_leaves_the_tree() {
         branch(&shell, name, "services:\n", &format!("services:\n{}", service(name)));
     }
     shell.git("merge billing").exits(1);
-    shell.run(RENDER).exits(1).prints("a merge left a conflict here").prints("blueprint.yaml:10");
+    shell
+        .run(RENDER)
+        .exits(1)
+        .prints("a merge left a conflict here")
+        .prints("blueprint.yaml:10");
     shell.git(&format!("checkout --ours {BLUEPRINT}")).exits(0);
     shell.run(RENDER).exits(0).prints("1 removed");
     is_as_new(&shell);
@@ -134,7 +156,10 @@ fn force_gets_past_a_damaged_lock() {
 fn line_ends_of_windows_make_no_difference() {
     for has_attributes in [true, false] {
         let shell = repository();
-        shell.write("ha/templates/docs/readme.md.tera", include_str!("../../templates/docs/readme.md.tera"));
+        shell.write(
+            "ha/templates/docs/readme.md.tera",
+            include_str!("../../templates/docs/readme.md.tera"),
+        );
         if !has_attributes {
             shell.git("rm -q ha/out/.gitattributes").exits(0);
         }
@@ -142,7 +167,11 @@ fn line_ends_of_windows_make_no_difference() {
         shell.git("clone -q -c core.autocrlf=true . windows").exits(0);
         assert!(shell.read(&format!("windows/{BLUEPRINT}")).contains('\r'));
         assert_eq!(shell.read(&format!("windows/{API}")).contains('\r'), !has_attributes);
-        let run = |line: &str| shell.run_in("windows", &format!("{line} --templates ha/templates")).exits(0);
+        let run = |line: &str| {
+            shell
+                .run_in("windows", &format!("{line} --templates ha/templates"))
+                .exits(0)
+        };
         run(CHECK);
         run("diff ha/blueprint.yaml --against ha/out git:HEAD").prints("no difference");
         shell.edit(&format!("windows/{BLUEPRINT}"), "cart-a", "other");

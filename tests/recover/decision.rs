@@ -15,13 +15,23 @@ fn automatic() -> Outage {
 
 /// Gives the standby a position and a last commit, in seconds from now.
 fn set_standby(night: &Outage, position: u64, commit: i64, is_paused: bool) {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs().saturating_add_signed(commit);
-    night.0.write("world/replay", &format!(r#""position":{position},"committed":{now},"paused":{is_paused}"#));
+    let now = SystemTime::now()
+        .duration_since(UNIX_EPOCH)
+        .unwrap()
+        .as_secs()
+        .saturating_add_signed(commit);
+    night.0.write(
+        "world/replay",
+        &format!(r#""position":{position},"committed":{now},"paused":{is_paused}"#),
+    );
 }
 
 /// The approval that a run printed last.
 fn printed_approval(result: &RunResult) -> String {
-    let (_, rest) = result.out.rsplit_once("hagen recover approve ").expect("an approval is offered");
+    let (_, rest) = result
+        .out
+        .rsplit_once("hagen recover approve ")
+        .expect("an approval is offered");
     format!("approve {} --confirm east", rest.lines().next().unwrap())
 }
 
@@ -51,7 +61,10 @@ fn a_commit_from_inside_the_silence_needs_an_approval_and_a_fence_also_in_a_plan
         overrule(&night, "your approval states that you have fenced it");
         night.run(RUN).exits(0);
         let report = json(&night.run("report dr --format json").out);
-        assert!(report["losses"][0]["atMost"].is_null() && report["losses"][0]["atMostIfDown"].is_null(), "{report}");
+        assert!(
+            report["losses"][0]["atMost"].is_null() && report["losses"][0]["atMostIfDown"].is_null(),
+            "{report}"
+        );
         assert_eq!(report["signsOfLife"].as_array().unwrap().len(), 1);
     }
 }
@@ -70,12 +83,18 @@ fn a_backlog_and_a_clock_that_is_ahead_are_no_signs_of_life() {
 #[test]
 fn an_approval_covers_only_what_was_shown() {
     let night = automatic();
-    night.0.write("world/east.error", "error: You must be logged in to the server (Unauthorized)");
+    night.0.write(
+        "world/east.error",
+        "error: You must be logged in to the server (Unauthorized)",
+    );
     let approval = printed_approval(&night.run(RUN).exits(1));
     night.run(&approval).exits(0);
     night.remove("world/east.error");
     night.run(RUN).exits(1).prints("it answers");
-    night.run(&approval).exits(2).prints("the evidence for see.lost has changed");
+    night
+        .run(&approval)
+        .exits(2)
+        .prints("the evidence for see.lost has changed");
     overrule(&night, "it answers");
     night.0.write("world/source", "main.east.recover.example.com");
     overrule(&night, "west still receives WAL");
@@ -99,7 +118,10 @@ fn a_region_that_has_answered_is_not_fenced_by_falling_silent() {
 
 #[test]
 fn lag_and_a_paused_replay_need_a_person_who_sees_them_with_the_decision() {
-    for (commit, is_paused, text) in [(-3 * 86_400, false, "may lack the last"), (-5, true, "replay is paused")] {
+    for (commit, is_paused, text) in [
+        (-3 * 86_400, false, "may lack the last"),
+        (-5, true, "replay is paused"),
+    ] {
         for night in [automatic(), Outage::new()] {
             set_standby(&night, 100, commit, is_paused);
             overrule(&night, text);
@@ -126,6 +148,10 @@ fn a_dead_proxy_is_not_silence() {
     night.0.write("world/kubeconfig", &config.to_string());
     night.run("run dr --until see.lost").exits(0);
     drop(proxy);
-    night.run(RUN).exits(1).prints(&format!("the proxy {address} does not answer")).lacks("secret");
+    night
+        .run(RUN)
+        .exits(1)
+        .prints(&format!("the proxy {address} does not answer"))
+        .lacks("secret");
     assert_eq!(night.changes(), "");
 }

@@ -7,17 +7,28 @@ const OVERLAY: &str = "apiVersion: hagen.dev/v1\nkind: Overlay\npostgres: {main:
 #[test]
 fn the_survivor_still_answers_the_lost_region_and_asks_only_the_new_one() {
     for (blueprint, pool) in [
-        (include_str!("../conformance/blueprints/own/recover.yaml"), "postgres-main-pool"),
-        (include_str!("../conformance/blueprints/own/cloudnative-pg.yaml"), "postgres-main"),
+        (
+            include_str!("../conformance/blueprints/own/recover.yaml"),
+            "postgres-main-pool",
+        ),
+        (
+            include_str!("../conformance/blueprints/own/cloudnative-pg.yaml"),
+            "postgres-main",
+        ),
     ] {
         let shell = Shell::with_blueprint(blueprint);
         shell.write("own.yaml", OVERLAY);
-        shell.run("recover plan b.yaml own.yaml --lost east --as south -o dr").exits(0);
+        shell
+            .run("recover plan b.yaml own.yaml --lost east --as south -o dr")
+            .exits(0);
         for stage in ["alone", "joining", "serving"] {
             let members = shell.read(&format!("dr/{stage}/west/kubernetes/postgres-main.yaml"));
             assert!(members.contains("recover/-/recover/main/west") && members.contains("type: LoadBalancer"));
             let pool = shell.read(&format!("dr/{stage}/west/kubernetes/{pool}.yaml"));
-            assert!(pool.contains("name: fence-gate") && !pool.contains("\n    east main."), "{stage}");
+            assert!(
+                pool.contains("name: fence-gate") && !pool.contains("\n    east main."),
+                "{stage}"
+            );
             assert_eq!(pool.contains("\n    south main."), stage != "alone", "{stage}");
         }
     }

@@ -14,7 +14,11 @@ fn a_hold_that_has_gone_stops_the_promotion() {
     let night = under("flux");
     night.run("run dr --until gitops.hold").exits(0);
     night.remove("world/west.held");
-    night.run(RUN).exits(1).prints("wanted: the GitOps tool is suspended").prints("suspend it once more");
+    night
+        .run(RUN)
+        .exits(1)
+        .prints("wanted: the GitOps tool is suspended")
+        .prints("suspend it once more");
     assert_eq!(night.changes(), "");
 }
 
@@ -32,7 +36,9 @@ fn a_dry_run_finds_an_application_set_that_removes_the_hold() {
     let night = under("argocd");
     let advice = "to spec.preservedFields.annotations of the ApplicationSet all";
     night.0.write("world/owner", "all");
-    night.0.write("world/sets", "all a\nother argocd.argoproj.io/skip-reconcile\n");
+    night
+        .0
+        .write("world/sets", "all a\nother argocd.argoproj.io/skip-reconcile\n");
     night.run("run dr --dry-run").exits(1).prints(advice);
     night.0.write("world/sets", "all a argocd.argoproj.io/skip-reconcile\n");
     night.run("run dr --dry-run").lacks(advice);
@@ -47,5 +53,8 @@ fn an_abort_resumes_the_tool_in_both_regions_after_all_else() {
     night.run("run dr --until fence.try").exits(0);
     let undo = night.run("abort dr").out;
     let lines: Vec<&str> = undo.lines().collect();
-    assert!(lines[0].contains("scale") && lines[1].contains("shop-east") && lines[2].contains("shop-west"), "{undo}");
+    assert!(
+        lines[0].contains("scale") && lines[1].contains("shop-east") && lines[2].contains("shop-west"),
+        "{undo}"
+    );
 }

@@ -23,9 +23,20 @@ fn with_overlay(overlay: &str) -> Shell {
 fn landmarks(shell: &Shell, flags: &str) -> String {
     shell.run(&format!("recover plan b.yaml o.yaml {flags} -o dr")).exits(0);
     assert_sound(shell, "dr");
-    let built_in = ["tell", "decide.lost", "pg.promote", "stores.stop", "svc.size", "dns.move", "svc.start"];
+    let built_in = [
+        "tell",
+        "decide.lost",
+        "pg.promote",
+        "stores.stop",
+        "svc.size",
+        "dns.move",
+        "svc.start",
+    ];
     let all = ids(shell, "dr");
-    all.split(' ').filter(|id| id.contains("own.") || built_in.contains(id)).collect::<Vec<_>>().join(" ")
+    all.split(' ')
+        .filter(|id| id.contains("own.") || built_in.contains(id))
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 #[test]
@@ -37,11 +48,19 @@ fn own_steps_stand_where_their_phase_belongs() {
         format!("tell decide.lost fence.own.cut {takeover} own.copy svc.start")
     );
     assert!(shell.read("dr/README.md").contains("\ncopy west south #"));
-    assert_eq!(landmarks(&shell, "--planned --to west"), format!("own.drain {takeover}"));
-    assert_eq!(landmarks(&shell, "--lost west"), "tell decide.lost fence.own.cut svc.size own.cdn own.last");
+    assert_eq!(
+        landmarks(&shell, "--planned --to west"),
+        format!("own.drain {takeover}")
+    );
+    assert_eq!(
+        landmarks(&shell, "--lost west"),
+        "tell decide.lost fence.own.cut svc.size own.cdn own.last"
+    );
     assert!(shell.read("out/runbooks/region-west.md").contains("\ncut west #"));
     assert!(shell.read("out/runbooks/region-east.md").contains("\nkafka lab-west #"));
-    shell.run("assess b.yaml o.yaml --explain region-loss").prints("Your step cdn");
+    shell
+        .run("assess b.yaml o.yaml --explain region-loss")
+        .prints("Your step cdn");
 }
 
 #[test]
@@ -67,7 +86,17 @@ fn a_plan_opens_with_what_is_missing() {
     landmarks(&shell, "--lost east");
     let page = shell.read("dr/README.md");
     let line = |text: &str| page.lines().position(|line| line.contains(text)).expect(text);
-    let order = ["## Known to be missing", "platform.secrets.store", "## Decisions", "Give up east?", "| git.merge |"];
+    let order = [
+        "## Known to be missing",
+        "platform.secrets.store",
+        "## Decisions",
+        "Give up east?",
+        "| git.merge |",
+    ];
     assert!(order.map(line).is_sorted() && line("| git.merge |") < 50, "{page}");
-    assert!(json(&shell.read("dr/plan.json"))["procedure"]["missing"].to_string().contains("platform.secrets.store"));
+    assert!(
+        json(&shell.read("dr/plan.json"))["procedure"]["missing"]
+            .to_string()
+            .contains("platform.secrets.store")
+    );
 }

@@ -9,11 +9,18 @@ use crate::support;
 use crate::support::Shell;
 
 fn steps(shell: &Shell, directory: &str) -> Vec<Value> {
-    json(&shell.read(&format!("{directory}/plan.json")))["procedure"]["steps"].as_array().unwrap().clone()
+    json(&shell.read(&format!("{directory}/plan.json")))["procedure"]["steps"]
+        .as_array()
+        .unwrap()
+        .clone()
 }
 
 pub fn ids(shell: &Shell, directory: &str) -> String {
-    steps(shell, directory).iter().map(|step| step["id"].as_str().unwrap()).collect::<Vec<_>>().join(" ")
+    steps(shell, directory)
+        .iter()
+        .map(|step| step["id"].as_str().unwrap())
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 /// Each step can end, has a sourced time, and names only files that the plan has.
@@ -23,19 +30,36 @@ pub fn assert_sound(shell: &Shell, directory: &str) {
         // In a rebuilt region, the step restores a backup, and there may be nothing left to fence.
         if step["id"].as_str().unwrap().starts_with("pg.promote") && step["phase"] != "rebuild" {
             assert!(
-                earlier.iter().any(|id: &String| id.contains("fence.") || id.contains("pg.demote")),
+                earlier
+                    .iter()
+                    .any(|id: &String| id.contains("fence.") || id.contains("pg.demote")),
                 "{directory}: no fence"
             );
         }
         let list = |key: &str| step[key].as_array().unwrap().clone();
-        assert!(list("needs").iter().all(|id| earlier.contains(&id.to_string())), "{step}");
-        assert!(list("until").iter().all(|id| !earlier.contains(&id.to_string())), "{step}");
+        assert!(
+            list("needs").iter().all(|id| earlier.contains(&id.to_string())),
+            "{step}"
+        );
+        assert!(
+            list("until").iter().all(|id| !earlier.contains(&id.to_string())),
+            "{step}"
+        );
         assert!(earlier.insert(step["id"].to_string()), "{step}");
         assert!(!step["expected"]["source"].as_str().unwrap().is_empty(), "{step}");
         let only_records = !list("do").is_empty()
-            && list("do").iter().all(|action| ["note", "push", "warn"].iter().any(|kind| action.get(kind).is_some()));
-        assert!(!list("after").is_empty() || step["approval"] == true || only_records, "{step}");
-        for word in step.to_string().split(['"', '\\', ' ', '=']).map(|word| word.trim_end_matches(['.', ','])) {
+            && list("do")
+                .iter()
+                .all(|action| ["note", "push", "warn"].iter().any(|kind| action.get(kind).is_some()));
+        assert!(
+            !list("after").is_empty() || step["approval"] == true || only_records,
+            "{step}"
+        );
+        for word in step
+            .to_string()
+            .split(['"', '\\', ' ', '='])
+            .map(|word| word.trim_end_matches(['.', ',']))
+        {
             let is_file = ["alone/", "joining/", "serving/", "serving-", "moved/", "overlays/"]
                 .iter()
                 .any(|top| word.starts_with(top));
@@ -52,8 +76,11 @@ pub fn assert_sound(shell: &Shell, directory: &str) {
 fn the_loss_of_each_region_of_each_blueprint_has_a_plan() {
     let shell = Shell::new();
     let root = env!("CARGO_MANIFEST_DIR");
-    let below =
-        |directory: &str| std::fs::read_dir(format!("{root}/{directory}")).unwrap().map(|entry| entry.unwrap().path());
+    let below = |directory: &str| {
+        std::fs::read_dir(format!("{root}/{directory}"))
+            .unwrap()
+            .map(|entry| entry.unwrap().path())
+    };
     let examples = below("examples").map(|directory| directory.join("blueprint.yaml"));
     let files: Vec<_> = below("blueprints")
         .chain(examples)
@@ -66,7 +93,12 @@ fn the_loss_of_each_region_of_each_blueprint_has_a_plan() {
         let blueprint = support::load_blueprint(file.to_str().unwrap(), None);
         for region in &blueprint.regions {
             let directory = format!("{number}-{}", region.name);
-            shell.run(&format!("recover plan b.yaml --lost {} --as ap-south-1 -o {directory}", region.name)).exits(0);
+            shell
+                .run(&format!(
+                    "recover plan b.yaml --lost {} --as ap-south-1 -o {directory}",
+                    region.name
+                ))
+                .exits(0);
             assert_sound(&shell, &directory);
         }
     }
@@ -89,10 +121,17 @@ fn the_steps_have_their_order_and_the_runbook_has_the_same() {
     );
     shell.run("render b.yaml -o out").exits(0);
     let failover = |page: &str| {
-        shell.read(page).split("## Phase ").nth(1).unwrap().replace("blueprint/input-1.yaml", "/PATH/TO/BLUEPRINT")
+        shell
+            .read(page)
+            .split("## Phase ")
+            .nth(1)
+            .unwrap()
+            .replace("blueprint/input-1.yaml", "/PATH/TO/BLUEPRINT")
     };
     assert_eq!(failover("dr/README.md"), failover("out/runbooks/region-east.md"));
-    shell.run("render b.yaml dr/overlays/joining.yaml -o dr/joining --check").exits(0);
+    shell
+        .run("render b.yaml dr/overlays/joining.yaml -o dr/joining --check")
+        .exits(0);
 
     shell.run("recover plan b.yaml --lost west -o secondary").exits(0);
     assert!(ids(&shell, "secondary").contains("fence.try fence.work pg.release pg.clients"));
@@ -118,7 +157,11 @@ fn the_same_input_gives_the_same_plan_and_a_measured_time_counts() {
     let first = shell.read("dr/plan.json");
     shell.run("recover plan --again -o dr").exits(0);
     assert_eq!(first, shell.read("dr/plan.json"));
-    assert!(shell.read("dr/README.md").contains("| Promote PostgreSQL main in west | hagen | 7 min |"));
+    assert!(
+        shell
+            .read("dr/README.md")
+            .contains("| Promote PostgreSQL main in west | hagen | 7 min |")
+    );
 }
 
 #[test]
@@ -129,24 +172,44 @@ fn a_wrong_request_says_what_to_change_and_writes_nothing() {
         ("--lost east --to east", 2, "cannot take over"),
         ("--lost east --as west", 2, "--to names the one that takes over"),
         ("--planned --to east", 2, "primary already"),
-        ("--lost east --balancer a.example.com", 2, "name the new region with --as"),
+        (
+            "--lost east --balancer a.example.com",
+            2,
+            "name the new region with --as",
+        ),
         ("--lost east --as south --zones west-a,b,c", 1, "listed twice"),
         ("--lost east --as south --zones east-a,b,c", 2, "is in the lost region"),
         ("--lost east --as ../up", 1, "nothing was written"),
     ] {
-        shell.run(&format!("recover plan b.yaml {flags} -o dr")).exits(status).prints(message);
+        shell
+            .run(&format!("recover plan b.yaml {flags} -o dr"))
+            .exits(status)
+            .prints(message);
         assert!(!shell.exists("dr"), "{flags}");
     }
-    shell.run("recover plan b.yaml --lost east -o .").exits(2).prints("is not empty and holds no plan");
-    shell.run("recover status dr").exits(2).prints("`hagen recover plan` writes it");
+    shell
+        .run("recover plan b.yaml --lost east -o .")
+        .exits(2)
+        .prints("is not empty and holds no plan");
+    shell
+        .run("recover status dr")
+        .exits(2)
+        .prints("`hagen recover plan` writes it");
 }
 
 #[test]
 fn replacing_the_plan_of_another_recovery_warns() {
     let shell = two_regions();
     for (lost, warns) in [("east", false), ("east", false), ("west", true)] {
-        let notes = shell.run(&format!("recover plan b.yaml --lost {lost} -o dr")).exits(0).err;
-        assert_eq!(notes.contains("replaced the plan of another recovery"), warns, "{notes}");
+        let notes = shell
+            .run(&format!("recover plan b.yaml --lost {lost} -o dr"))
+            .exits(0)
+            .err;
+        assert_eq!(
+            notes.contains("replaced the plan of another recovery"),
+            warns,
+            "{notes}"
+        );
     }
 }
 
@@ -159,7 +222,11 @@ fn a_third_region_gets_its_slot_before_the_promotion_and_follows_afterwards() {
         "  yonder: {role: secondary, zones: [a, b, c], traffic: 0%}\nplatform: {namespace",
     );
     shell.edit("b.yaml", "to: [west]", "to: [west, yonder]");
-    shell.edit("b.yaml", "endpoints: {", "endpoints: {yonder: main.yonder.example.com, ");
+    shell.edit(
+        "b.yaml",
+        "endpoints: {",
+        "endpoints: {yonder: main.yonder.example.com, ",
+    );
     shell.run("recover plan b.yaml --lost east -o dr").exits(0);
     assert_sound(&shell, "dr");
     let page = shell.read("dr/README.md");

@@ -17,7 +17,10 @@ impl QuietDay {
             shell.write(&program, include_str!("quiet-day"));
             std::fs::set_permissions(shell.path().join(program), std::fs::Permissions::from_mode(0o755)).unwrap();
         }
-        shell.write("world/east", "{\"writes\": true, \"system\": \"7\", \"position\": 100}\n");
+        shell.write(
+            "world/east",
+            "{\"writes\": true, \"system\": \"7\", \"position\": 100}\n",
+        );
         shell.run(&format!("recover plan b.yaml --lost {lost} -o dr")).exits(0);
         let day = Self(shell);
         day.set_standby(&json!({}));
@@ -29,14 +32,22 @@ impl QuietDay {
         let host = "main.east.recover.example.com";
         let mut member =
             json!({"writes": false, "system": "7", "position": 100, "source": host, "upstream": host, "committed": 1});
-        member.as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());
+        member
+            .as_object_mut()
+            .unwrap()
+            .extend(changes.as_object().unwrap().clone());
         self.0.write("world/west", &format!("{member}\n"));
     }
 
     fn start(&self, command: &mut Command) -> RunResult {
         let root = self.0.path();
-        command.env("PATH", format!("{}/bin:{}", root.display(), std::env::var("PATH").unwrap()));
-        command.env("WORLD", root.join("world")).env("KUBECONFIG", root.join("none"));
+        command.env(
+            "PATH",
+            format!("{}/bin:{}", root.display(), std::env::var("PATH").unwrap()),
+        );
+        command
+            .env("WORLD", root.join("world"))
+            .env("KUBECONFIG", root.join("none"));
         let output = command.env_remove("KUBERNETES_SERVICE_HOST").output().unwrap();
         RunResult::new(&format!("{command:?}"), output)
     }
@@ -49,7 +60,11 @@ impl QuietDay {
     #[track_caller]
     fn expect(&self, topic: &str, state: &str, words: &str) {
         let answer = super::json(&self.run("ready dr --format json").out);
-        let rank = |it: &&Value| ["ok", "unknown", "problem"].iter().position(|state| it["state"] == *state);
+        let rank = |it: &&Value| {
+            ["ok", "unknown", "problem"]
+                .iter()
+                .position(|state| it["state"] == *state)
+        };
         let results = answer["results"].as_array().unwrap().iter();
         let worst = results.filter(|it| it["topic"] == topic).max_by_key(rank).unwrap();
         assert!(worst["state"] == state && worst.to_string().contains(words), "{worst}");
@@ -74,7 +89,9 @@ fn a_standby_must_stream_and_replay_within_its_rpo() {
         day.set_standby(&changes);
         day.expect("standby", state, words);
     }
-    day.run("run dr --dry-run").exits(1).prints("PROBLEM  wanted: postgres.main in west follows its primary");
+    day.run("run dr --dry-run")
+        .exits(1)
+        .prints("PROBLEM  wanted: postgres.main in west follows its primary");
 }
 
 #[test]
@@ -95,8 +112,13 @@ postgres:
     crossRegion: {to: [us-west-2], endpoints: {us-east-1: a.example.com, us-west-2: b.example.com}}
 ";
     let day = QuietDay::new(Shell::with_blueprint(blueprint), "us-east-1");
-    for (lag, state) in [("None", "unknown"), ("2.0", "ok"), ("200", "unknown"), ("900", "problem"), ("-1", "problem")]
-    {
+    for (lag, state) in [
+        ("None", "unknown"),
+        ("2.0", "ok"),
+        ("200", "unknown"),
+        ("900", "problem"),
+        ("-1", "problem"),
+    ] {
         day.0.write("world/lag", lag);
         day.expect("standby", state, "");
     }
@@ -112,11 +134,20 @@ fn what_was_not_judged_is_not_ready_and_nothing_changes() {
     let metrics = day.run("ready dr --format prometheus --metrics ready.prom").exits(1);
     assert_eq!(metrics.out, day.0.read("ready.prom"));
     let metrics = metrics.prints(r#"hagen_recover_ready{blueprint="recover",environment="",lost="east",to="west"} 0"#);
-    let metrics = metrics.prints(r#"topic="witness",state="ok"} 2"#).prints(r#"topic="archive",state="ok"} 1"#);
+    let metrics = metrics
+        .prints(r#"topic="witness",state="ok"} 2"#)
+        .prints(r#"topic="archive",state="ok"} 1"#);
     let rules = include_str!("../../examples/ready/rules.yaml").split(['(', ')', '{']);
-    rules.filter(|word| word.starts_with("hagen_")).for_each(|name| assert!(metrics.out.contains(name), "{name}"));
+    rules
+        .filter(|word| word.starts_with("hagen_"))
+        .for_each(|name| assert!(metrics.out.contains(name), "{name}"));
     assert_eq!(day.0.files("dr"), before);
-    for call in day.0.read("world/calls").lines().filter(|call| call.starts_with("kubectl --context")) {
+    for call in day
+        .0
+        .read("world/calls")
+        .lines()
+        .filter(|call| call.starts_with("kubectl --context"))
+    {
         let reads = ["get", "auth", "exec", "version", "config"].contains(&call.split(' ').nth(5).unwrap());
         assert!(reads || call.contains("--dry-run="), "{call}");
     }
@@ -128,7 +159,12 @@ fn silent_witnesses_old_tools_and_stale_plans_are_problems() {
     for (file, text, topic, words) in [
         ("world/dark", "", "witness", "load balancer"),
         ("world/version", "v1.20.3", "tools", "it is 1.20"),
-        ("world/config", "restore_command: cp x/in/%f %p", "archive", "switched an archive off"),
+        (
+            "world/config",
+            "restore_command: cp x/in/%f %p",
+            "archive",
+            "switched an archive off",
+        ),
         ("world/repo=1", "103", "archive", "backup.store cannot be read"),
         ("b.yaml", "", "plan", "b.yaml has changed"),
     ] {
@@ -155,7 +191,8 @@ fn added_pods_need_free_nodes_and_quota() {
     day.0.write("world/pods", "n|7 950m|1Gi|1\n");
     day.expect("room", "problem", "× shop");
     let quota = json!({"metadata": {"name": "team"}, "status": {"hard": {"pods": "10"}, "used": {"pods": "9"}}});
-    day.0.write("world/resourcequotas", &json!({"items": [quota]}).to_string());
+    day.0
+        .write("world/resourcequotas", &json!({"items": [quota]}).to_string());
     day.expect("room", "problem", "ResourceQuota team");
 }
 
@@ -168,22 +205,42 @@ fn only_a_silent_archive_is_left_out_and_the_others_get_no_time_limit() {
     shell.edit("b.yaml", "\nbackup:\n", &format!("\nbackup:\n  far: {far}\n"));
     let day = QuietDay::new(shell, "east");
     let plan = super::json(&day.0.read("dr/plan.json"));
-    let step = plan["procedure"]["steps"].as_array().unwrap().iter().find(|step| step["id"] == "pg.replay").unwrap();
+    let step = plan["procedure"]["steps"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|step| step["id"] == "pg.replay")
+        .unwrap();
     let words: Vec<String> = serde_json::from_value(step["do"][0]["warn"]["words"].clone()).unwrap();
     let choose = |status: &str| {
         day.0.write("world/calls", "");
         day.0.write("world/repo=1", status);
-        let said = day.start(Command::new(day.0.path().join("bin/kubectl")).args(&words[1..])).exits(0).out;
+        let said = day
+            .start(Command::new(day.0.path().join("bin/kubectl")).args(&words[1..]))
+            .exits(0)
+            .out;
         let calls = day.0.read("world/calls");
-        (said, calls.lines().filter(|call| call.starts_with("patronictl edit-config")).collect::<String>())
+        (
+            said,
+            calls
+                .lines()
+                .filter(|call| call.starts_with("patronictl edit-config"))
+                .collect::<String>(),
+        )
     };
     assert_eq!(choose("1"), (String::new(), String::new()));
     let (said, edit) = choose("103");
-    assert!(said.contains("backup.store cannot be read") && edit.is_empty(), "{said} {edit}");
+    assert!(
+        said.contains("backup.store cannot be read") && edit.is_empty(),
+        "{said} {edit}"
+    );
     // The status with which `timeout` ends.
     let (said, edit) = choose("124");
     assert!(said.contains("only in backup.store is NOT replayed"), "{said}");
-    assert!(edit.contains("--repo=2") && !edit.contains("--repo=1") && !edit.contains("timeout"), "{edit}");
+    assert!(
+        edit.contains("--repo=2") && !edit.contains("--repo=1") && !edit.contains("timeout"),
+        "{edit}"
+    );
     day.0.write("world/config", &edit);
     assert!(choose("1").1.ends_with("restore_command=null"));
 }
@@ -202,17 +259,27 @@ fn a_declared_store_is_never_taken_for_ready() {
 fn an_accepted_unknown_stays_visible_and_a_problem_is_never_accepted() {
     let day = QuietDay::new(two_regions(), "east");
     day.set_standby(&json!({"paused": true}));
-    let answer = super::json(&day.run("ready dr --format json --accept-unknown standby --accept-unknown tree").out);
+    let answer = super::json(
+        &day.run("ready dr --format json --accept-unknown standby --accept-unknown tree")
+            .out,
+    );
     let results = answer["results"].as_array().unwrap();
     let accepted: Vec<&Value> = results.iter().filter(|result| result["accepted"] == true).collect();
-    assert!(!accepted.is_empty() && accepted.iter().all(|result| result["state"] == "unknown"), "{answer:#}");
+    assert!(
+        !accepted.is_empty() && accepted.iter().all(|result| result["state"] == "unknown"),
+        "{answer:#}"
+    );
     assert_eq!(answer["verdict"], "not-ready");
 }
 
 #[test]
 fn a_smoke_test_without_its_interpreter_is_a_problem() {
     let shell = two_regions();
-    shell.edit("b.yaml", "operations:\n", "operations:\n  checks: {login: {run: [./smoke]}}\n");
+    shell.edit(
+        "b.yaml",
+        "operations:\n",
+        "operations:\n  checks: {login: {run: [./smoke]}}\n",
+    );
     shell.write("smoke", "#!/usr/bin/env no-such-shell\n");
     std::fs::set_permissions(shell.path().join("smoke"), std::fs::Permissions::from_mode(0o755)).unwrap();
     QuietDay::new(shell, "east").expect("access", "problem", "its interpreter no-such-shell is missing");
@@ -222,9 +289,18 @@ fn a_smoke_test_without_its_interpreter_is_a_problem() {
 fn an_operator_outside_the_tested_versions_is_reported() {
     let blueprint = include_str!("../conformance/blueprints/own/cloudnative-pg.yaml");
     let day = QuietDay::new(Shell::with_blueprint(blueprint), "east");
-    day.0.write("world/operators-east", "mirror.example.com:5000/cloudnative-pg:1.100.0@sha256:ab other:9.9");
-    day.0.write("world/injected-east", "a/cloudnative-pg:1.30.2 a/plugin-barman-cloud-sidecar:v0.15.7");
-    day.0.write("world/injected-west", "a/cloudnative-pg:1.30.0-ubi9 a/plugin-barman-cloud-sidecar@sha256:ab");
+    day.0.write(
+        "world/operators-east",
+        "mirror.example.com:5000/cloudnative-pg:1.100.0@sha256:ab other:9.9",
+    );
+    day.0.write(
+        "world/injected-east",
+        "a/cloudnative-pg:1.30.2 a/plugin-barman-cloud-sidecar:v0.15.7",
+    );
+    day.0.write(
+        "world/injected-west",
+        "a/cloudnative-pg:1.30.0-ubi9 a/plugin-barman-cloud-sidecar@sha256:ab",
+    );
     day.run("ready dr")
         .prints("WARNING  tools    CloudNativePG 1.100.0 in east is newer than the newest tested version")
         .prints("ok       tools    Barman Cloud plugin v0.15.7 in east")

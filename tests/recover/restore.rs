@@ -10,7 +10,12 @@ const PLAN: &str = "recover plan b.yaml --restore postgres.main -o dr --at";
 
 fn step_ids(shell: &Shell) -> Vec<String> {
     let plan = json(&shell.read("dr/plan.json"));
-    plan["procedure"]["steps"].as_array().unwrap().iter().map(|step| step["id"].as_str().unwrap().to_owned()).collect()
+    plan["procedure"]["steps"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|step| step["id"].as_str().unwrap().to_owned())
+        .collect()
 }
 
 #[test]
@@ -21,8 +26,15 @@ fn a_time_is_read_in_the_forms_that_people_copy() {
         ("2026-03-02 09:05:00.25-05", "2026-03-02T14:05:00.250Z"),
         ("2026-03-02 14:05:00.123 UTC", "2026-03-02T14:05:00.123Z"),
     ] {
-        assert!(shell.command(PLAN).arg(typed).output().unwrap().status.success(), "{typed}");
-        assert!(shell.read("dr/steps/restore.sh").contains(&format!("target={wanted} target_seconds=1772460300")));
+        assert!(
+            shell.command(PLAN).arg(typed).output().unwrap().status.success(),
+            "{typed}"
+        );
+        assert!(
+            shell
+                .read("dr/steps/restore.sh")
+                .contains(&format!("target={wanted} target_seconds=1772460300"))
+        );
     }
 }
 
@@ -36,7 +48,10 @@ fn a_wrong_target_writes_nothing() {
     ] {
         shell.run(&format!("{PLAN} {typed}")).exits(2).prints(says);
     }
-    shell.run("recover plan b.yaml --restore redis.main --at latest -o dr").exits(2).prints("name postgres.main");
+    shell
+        .run("recover plan b.yaml --restore redis.main --at latest -o dr")
+        .exits(2)
+        .prints("name postgres.main");
     assert!(!shell.exists("dr"));
 }
 
@@ -56,7 +71,9 @@ fn the_copy_and_the_decision_come_before_any_change() {
     let mut ids = step_ids(&shell);
     ids.retain(|id| wanted.contains(&id.as_str()));
     assert_eq!(ids, wanted);
-    shell.run("check b.yaml dr/overlays/settled.yaml --fail-on warning").exits(0);
+    shell
+        .run("check b.yaml dr/overlays/settled.yaml --fail-on warning")
+        .exits(0);
 }
 
 #[test]
@@ -66,12 +83,20 @@ fn the_outage_lasts_until_every_dependent_service_has_pods() {
   front: {image: 'registry.example.com/front:1.0.0', port: 8080, replicas: {min: 2}, needs: {services.api: {}}}
   other: {image: 'registry.example.com/other:1.0.0', port: 8080}
 ";
-    shell.write("more.yaml", &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{services}"));
-    shell.run("recover plan b.yaml more.yaml --restore postgres.main -o dr --at latest").exits(0);
+    shell.write(
+        "more.yaml",
+        &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{services}"),
+    );
+    shell
+        .run("recover plan b.yaml more.yaml --restore postgres.main -o dr --at latest")
+        .exits(0);
     let plan = json(&shell.read("dr/plan.json"));
     let steps = plan["procedure"]["steps"].as_array().unwrap();
     let open = steps.iter().find(|step| step["id"] == "restore.open").unwrap();
-    assert_eq!(open["after"][1]["expect"]["serving"], json(r#"{"deployment/api": 3, "deployment/front": 2}"#));
+    assert_eq!(
+        open["after"][1]["expect"]["serving"],
+        json(r#"{"deployment/api": 3, "deployment/front": 2}"#)
+    );
 }
 
 #[test]
@@ -104,11 +129,14 @@ fn a_database_with_a_standby_region_is_only_copied() {
 
 #[test]
 fn other_environments_keep_their_archive() {
-    let shell =
-        Shell::with_blueprint(&format!("{STARTER}\nenvironments:\n  test: {{backup: {{store: {{path: /test}}}}}}\n"));
+    let shell = Shell::with_blueprint(&format!(
+        "{STARTER}\nenvironments:\n  test: {{backup: {{store: {{path: /test}}}}}}\n"
+    ));
     shell.run(&format!("{PLAN} latest")).exits(0);
     let archive = |tree: &str, flags: &str| -> Value {
-        shell.run(&format!("render b.yaml dr/overlays/settled.yaml -o {tree} {flags}")).exits(0);
+        shell
+            .run(&format!("render b.yaml dr/overlays/settled.yaml -o {tree} {flags}"))
+            .exits(0);
         let cluster = shell.object(&format!("{tree}/home"), "Cluster", "postgres-main");
         cluster["spec"]["plugins"][0]["parameters"]["serverName"].clone()
     };

@@ -6,7 +6,9 @@ use crate::support::{RunResult, Shell};
 
 /// Plans a restore to the second 1772460300.
 fn plan(shell: Shell) -> Shell {
-    shell.run("recover plan b.yaml --restore postgres.main -o dr --at 2026-03-02T14:05:00Z").exits(0);
+    shell
+        .run("recover plan b.yaml --restore postgres.main -o dr --at 2026-03-02T14:05:00Z")
+        .exits(0);
     shell
 }
 
@@ -15,7 +17,11 @@ fn run_with_functions(shell: &Shell, commands: &str) -> RunResult {
     let script = shell.read("dr/steps/restore.sh");
     let (functions, _) = script.rsplit_once("\ncase $#:$1 in").unwrap();
     shell.write("dr/steps/test.sh", &format!("{functions}\nwork=.\n{commands}\n"));
-    let output = Command::new("bash").arg(shell.path().join("dr/steps/test.sh")).arg("test").output().unwrap();
+    let output = Command::new("bash")
+        .arg(shell.path().join("dr/steps/test.sh"))
+        .arg("test")
+        .output()
+        .unwrap();
     RunResult::new(commands, output)
 }
 
@@ -29,7 +35,12 @@ fn a_restore_in_an_init_container_fails_at_the_end_of_the_archive_or_after_three
         ("0///", "", "redo in progress", "goes on"),
         ("0/CrashLoopBackOff//1", "", END, "the archive does not reach"),
         ("2///1", "", "timeout", "goes on"),
-        ("2/CrashLoopBackOff//1", "", "timeout", "the restore into copy failed: timeout"),
+        (
+            "2/CrashLoopBackOff//1",
+            "",
+            "timeout",
+            "the restore into copy failed: timeout",
+        ),
         ("5//0/1", "", END, "goes on"),
         ("5///0", "", "the node has restarted", "goes on"),
         ("5/CrashLoopBackOff//1", "copy-2", "cannot clone the primary", "goes on"),

@@ -26,7 +26,10 @@ impl Outage {
             std::fs::set_permissions(shell.path().join(program), std::fs::Permissions::from_mode(0o755)).unwrap();
         }
         shell.write("world/changes", "");
-        shell.write("world/east.error", "Unable to connect to the server: dial tcp: i/o timeout");
+        shell.write(
+            "world/east.error",
+            "Unable to connect to the server: dial tcp: i/o timeout",
+        );
         shell.run("recover plan b.yaml --lost east -o dr").exits(0);
         Self(shell)
     }
@@ -34,8 +37,13 @@ impl Outage {
     pub(super) fn run(&self, line: &str) -> RunResult {
         let mut command = self.0.command(&format!("recover {line}"));
         let root = self.0.path();
-        command.env("PATH", format!("{}/bin:{}", root.display(), std::env::var("PATH").unwrap()));
-        command.env("WORLD", root.join("world")).env("KUBECONFIG", root.join("none"));
+        command.env(
+            "PATH",
+            format!("{}/bin:{}", root.display(), std::env::var("PATH").unwrap()),
+        );
+        command
+            .env("WORLD", root.join("world"))
+            .env("KUBECONFIG", root.join("none"));
         RunResult::new(line, command.stdin(Stdio::null()).output().unwrap())
     }
 
@@ -63,17 +71,32 @@ impl Outage {
 fn people_decide_and_the_promotion_happens_once_wherever_the_journal_ends() {
     let night = Outage::new();
     night.run(RUN).exits(1).prints("hagen recover approve dr decide.lost");
-    night.run("status dr").exits(1).prints(" NOW  decide.lost  Give up east? (waits for on-call)");
-    night.run("approve dr decide.lost --because gone").exits(2).prints("nothing was approved");
-    night.run("skip dr decide.lost --because hurry").exits(2).prints("cannot be skipped");
-    night.run("approve dr pg.promot --because hurry").exits(2).prints("did you mean `pg.promote`?");
+    night
+        .run("status dr")
+        .exits(1)
+        .prints(" NOW  decide.lost  Give up east? (waits for on-call)");
+    night
+        .run("approve dr decide.lost --because gone")
+        .exits(2)
+        .prints("nothing was approved");
+    night
+        .run("skip dr decide.lost --because hurry")
+        .exits(2)
+        .prints("cannot be skipped");
+    night
+        .run("approve dr pg.promot --because hurry")
+        .exits(2)
+        .prints("did you mean `pg.promote`?");
     assert_eq!(night.changes(), "");
     night.run(DECIDE).exits(0);
     night.run(RUN).exits(0);
     let report = json(&night.run("report dr --format json").out);
     assert_eq!(report["from"], "the last commit that reached the standby");
     let loss = &report["losses"][0];
-    assert!(loss["atMost"].is_null() && loss["atMostIfDown"].is_u64() && loss["bytesAtLeast"].is_null(), "{report}");
+    assert!(
+        loss["atMost"].is_null() && loss["atMostIfDown"].is_u64() && loss["bytesAtLeast"].is_null(),
+        "{report}"
+    );
 
     let journal = night.0.read("dr/journal.jsonl");
     for end in (journal.find("gitops.hold").unwrap()..journal.len()).step_by(397) {
@@ -91,9 +114,15 @@ fn a_region_that_answers_is_given_up_only_against_the_witnesses_and_is_fenced_fi
     let night = Outage::new();
     night.remove("world/east.error");
     night.run(DECIDE).exits(0);
-    night.run(RUN).exits(1).prints("the API server of east does not answer; seen: it answers");
+    night
+        .run(RUN)
+        .exits(1)
+        .prints("the API server of east does not answer; seen: it answers");
     assert_eq!(night.changes(), "");
-    night.run("approve dr see.lost --because disks --confirm east").exits(0).prints("You overrule");
+    night
+        .run("approve dr see.lost --because disks --confirm east")
+        .exits(0)
+        .prints("You overrule");
     night.run(RUN).exits(0);
     assert_eq!(night.changes(), "scale east\npromote west\n");
 }
@@ -101,10 +130,15 @@ fn a_region_that_answers_is_given_up_only_against_the_witnesses_and_is_fenced_fi
 #[test]
 fn refused_credentials_are_no_sign_of_death() {
     let night = Outage::with("regionFailover: 5m", "regionFailover: automatic");
-    night.0.write("world/east.error", "error: You must be logged in to the server (Unauthorized)");
+    night.0.write(
+        "world/east.error",
+        "error: You must be logged in to the server (Unauthorized)",
+    );
     night.run(RUN).exits(1).prints("Unauthorized");
     assert_eq!(night.changes(), "");
-    night.0.write("world/east.error", "The connection to the server east:443 was refused");
+    night
+        .0
+        .write("world/east.error", "The connection to the server east:443 was refused");
     night.run(RUN).exits(0);
     assert_eq!(night.changes(), "promote west\n");
 }
@@ -116,7 +150,10 @@ fn the_fence_never_hits_the_survivor() {
     night.run(RUN).exits(1);
     night.run("approve dr see.lost --because sure --confirm east").exits(0);
     night.run(DECIDE).exits(0);
-    night.run(RUN).exits(1).prints("lab-east leads to the wrong cluster: that is the cluster of west");
+    night
+        .run(RUN)
+        .exits(1)
+        .prints("lab-east leads to the wrong cluster: that is the cluster of west");
     assert_eq!(night.changes(), "");
 }
 
@@ -141,17 +178,32 @@ fn a_run_does_not_begin_on_wrong_ground() {
     night.run(DECIDE).exits(0);
     night.run("run dr --drill").exits(1).prints("allowDrills");
     night.0.write("world/epoch", "4");
-    night.run(RUN).exits(1).prints("the plan is stale: it starts from epoch 0");
-    night.0.write("world/west.error", "Unable to connect to the server: i/o timeout");
-    night.run(RUN).exits(2).prints("context lab-west: Unable to connect").prints("manual steps");
-    night.run("abort dr").exits(2).prints("context lab-west: Unable to connect");
+    night
+        .run(RUN)
+        .exits(1)
+        .prints("the plan is stale: it starts from epoch 0");
+    night
+        .0
+        .write("world/west.error", "Unable to connect to the server: i/o timeout");
+    night
+        .run(RUN)
+        .exits(2)
+        .prints("context lab-west: Unable to connect")
+        .prints("manual steps");
+    night
+        .run("abort dr")
+        .exits(2)
+        .prints("context lab-west: Unable to connect");
     night.run("status dr").exits(1).prints("local journal only");
     night.0.write("b.yaml", &night.0.read("b.yaml").replace('\n', "\r\n"));
     night.run(RUN).lacks("stale");
     night.0.edit("b.yaml", "max: 6", "max: 7");
     night.run(RUN).exits(1).prints("b.yaml has changed");
     night.0.edit("dr/alone/west/kubernetes/shop.yaml", "8080", "8081");
-    night.run("run dr --keep-plan").exits(1).prints("alone/ has changed since the plan was made");
+    night
+        .run("run dr --keep-plan")
+        .exits(1)
+        .prints("alone/ has changed since the plan was made");
     assert_eq!(night.changes(), "");
 }
 
@@ -177,7 +229,11 @@ fn the_report_keeps_the_time_of_people_and_witnesses_apart() {
         (2950, "edge.answers", "done"),
     ];
     let line = |(at, step, event): (u64, &str, &str)| {
-        let values = if event == "noted" { values.clone() } else { serde_json::json!({}) };
+        let values = if event == "noted" {
+            values.clone()
+        } else {
+            serde_json::json!({})
+        };
         serde_json::json!({
             "at": at * 1000,
             "step": step,
@@ -217,7 +273,10 @@ fn a_drill_stops_the_living_primary_itself_and_its_decisions_count_for_no_incide
     night.run("run dr --drill --until pg.promote").exits(0);
     assert_eq!(night.changes(), "scale east\npromote west\n");
     night.run("abort dr").exits(2).prints("too late");
-    night.run("report dr").prints("This drill").prints("the old primary was stopped");
+    night
+        .run("report dr")
+        .prints("This drill")
+        .prints("the old primary was stopped");
 }
 
 #[test]
@@ -226,7 +285,11 @@ fn nothing_is_promoted_beside_a_primary_that_sends_wal_or_that_another_recovery_
     night.run("approve dr drill.announce --because told").exits(0);
     night.run(DECIDE).exits(0);
     night.0.write("world/source", "main.east.recover.example.com");
-    night.run("run dr --drill").exits(1).prints("FAILED  fence.try").prints("cannot reach the database");
+    night
+        .run("run dr --drill")
+        .exits(1)
+        .prints("FAILED  fence.try")
+        .prints("cannot reach the database");
     night.run("approve dr pg.promote --because hurry").exits(2);
     night.remove("world/east.error");
     night.0.write("world/east.epoch", "1");
@@ -242,7 +305,10 @@ fn an_aborted_attempt_names_the_way_back_and_leaves_no_decision_behind() {
     night.run("approve dr see.lost --because disks --confirm east").exits(0);
     night.run(DECIDE).exits(0);
     night.run("run dr --until fence.try").exits(0);
-    night.run("abort dr").exits(0).prints("scale statefulset/postgres-main --replicas=2");
+    night
+        .run("abort dr")
+        .exits(0)
+        .prints("scale statefulset/postgres-main --replicas=2");
     night.run(RUN).exits(1).prints("FAILED  see.lost");
     assert_eq!(night.changes(), "scale east\n");
 }

@@ -9,7 +9,10 @@ fn without_standby() -> Outage {
     let night = Outage::new();
     let overlay = "strategy: backup-and-restore\npostgres: {main: {crossRegion: null}}\n\
                    dns: {records: {shop: {failover: none}}}\n";
-    night.0.write("own.yaml", &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{overlay}"));
+    night.0.write(
+        "own.yaml",
+        &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{overlay}"),
+    );
     night.run("plan b.yaml own.yaml --lost east -o dr").exits(0);
     night
 }
@@ -18,7 +21,11 @@ fn without_standby() -> Outage {
 fn an_epoch_that_another_recovery_has_raised_stops_a_plan_that_restores() {
     let night = without_standby();
     night.0.write("world/epoch", "1");
-    night.run(START).exits(1).prints("refused: the plan is stale").prints("with the overlay of the last restore");
+    night
+        .run(START)
+        .exits(1)
+        .prints("refused: the plan is stale")
+        .prints("with the overlay of the last restore");
     night.run("status dr").prints("not started");
 }
 
@@ -45,7 +52,16 @@ fn a_database_that_takes_writes_already_is_not_restored_again() {
 #[test]
 fn a_region_that_lacks_the_last_overlay_is_told_to_apply_it() {
     let night = without_standby();
-    night.0.write("restored.yaml", "apiVersion: hagen.dev/v1\nkind: Overlay\nmetadata: {epoch: 1}\n");
-    night.run("plan b.yaml own.yaml restored.yaml --lost east -o dr").exits(0);
-    night.run(START).exits(1).prints("west is behind the plan").prints("apply its rendered output in west");
+    night.0.write(
+        "restored.yaml",
+        "apiVersion: hagen.dev/v1\nkind: Overlay\nmetadata: {epoch: 1}\n",
+    );
+    night
+        .run("plan b.yaml own.yaml restored.yaml --lost east -o dr")
+        .exits(0);
+    night
+        .run(START)
+        .exits(1)
+        .prints("west is behind the plan")
+        .prints("apply its rendered output in west");
 }

@@ -49,13 +49,18 @@ fn plan_steps(blueprint: &str, flags: &str) -> String {
 fn expected_outage(blueprint: &str) -> u64 {
     let shell = Shell::with_blueprint(blueprint);
     shell.run("recover plan b.yaml --lost east -o dr").exits(0);
-    json(&shell.read("dr/plan.json"))["procedure"]["forecast"]["outage"]["seconds"].as_u64().unwrap()
+    json(&shell.read("dr/plan.json"))["procedure"]["forecast"]["outage"]["seconds"]
+        .as_u64()
+        .unwrap()
 }
 
 #[test]
 fn each_pvc_with_a_surviving_backup_is_restored_before_the_services_start() {
     let steps = plan_steps(GALLERY, "--lost east");
-    assert!(steps.contains("volume.restore.index volume.restore.originals pg.clients"), "{steps}");
+    assert!(
+        steps.contains("volume.restore.index volume.restore.originals pg.clients"),
+        "{steps}"
+    );
     assert_eq!(steps.matches("volume.restore").count(), 2, "{steps}");
 
     let backed_up_in_east = GALLERY.replace("maxAge: 1h, region: west", "maxAge: 1h");
@@ -71,19 +76,31 @@ fn a_region_that_is_built_anew_gets_its_pvcs_too() {
             .replace("active-passive", "backup-and-restore"),
         "--lost east",
     );
-    assert!(steps.contains("volume.restore.index volume.restore.originals svc.start"), "{steps}");
+    assert!(
+        steps.contains("volume.restore.index volume.restore.originals svc.start"),
+        "{steps}"
+    );
 }
 
 #[test]
 fn a_planned_move_copies_the_pvcs_that_would_stay_behind() {
-    let steps = plan_steps(&GALLERY.replace(", backup: {maxAge: 1h, region: west}", ""), "--planned --to west");
-    assert!(steps.contains("volume.restore.index volume.restore.originals pg.clients"), "{steps}");
+    let steps = plan_steps(
+        &GALLERY.replace(", backup: {maxAge: 1h, region: west}", ""),
+        "--planned --to west",
+    );
+    assert!(
+        steps.contains("volume.restore.index volume.restore.originals pg.clients"),
+        "{steps}"
+    );
     assert_eq!(steps.matches("volume.restore").count(), 2, "{steps}");
 }
 
 #[test]
 fn the_outage_counts_the_restore_of_the_pvcs_once() {
-    assert_eq!(expected_outage(&GALLERY.replace("worst: 20m", "worst: 30m")) - expected_outage(GALLERY), 600);
+    assert_eq!(
+        expected_outage(&GALLERY.replace("worst: 20m", "worst: 30m")) - expected_outage(GALLERY),
+        600
+    );
 }
 
 #[cfg(unix)]
@@ -107,7 +124,12 @@ esac
         shell.write("bin/kubectl", KUBECTL);
         shell.write("calls", "");
         let line = format!("chmod +x bin/kubectl; PATH=$PWD/bin:$PATH\n{script}");
-        Command::new("bash").args(["-c", &line]).env("DENIED", denied).current_dir(shell.path()).output().unwrap();
+        Command::new("bash")
+            .args(["-c", &line])
+            .env("DENIED", denied)
+            .current_dir(shell.path())
+            .output()
+            .unwrap();
         shell.read("calls")
     }
 

@@ -40,7 +40,13 @@ services:
     );
     for (region, last) in [(HOME, "service"), ("out/away", "away")] {
         let pod = shell.pod(region, "web");
-        let values = Vec::from_iter(pod["containers"][0]["env"].as_array().unwrap().iter().map(|it| &it["value"]));
+        let values = Vec::from_iter(
+            pod["containers"][0]["env"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .map(|it| &it["value"]),
+        );
         assert_eq!(values, ["platform", "service", last]);
     }
 }
@@ -77,7 +83,9 @@ fn added_containers_get_the_protections_of_the_main_one() {
 #[test]
 fn a_changed_block_runs_the_job_again() {
     let name = |directory: &str| {
-        let shell = render(&format!("platform: {{workloads: {{container: {{workingDir: {directory}}}}}}}"));
+        let shell = render(&format!(
+            "platform: {{workloads: {{container: {{workingDir: {directory}}}}}}}"
+        ));
         shell.objects(HOME, "Job")[0]["metadata"]["name"].clone()
     };
     assert_ne!(name("/a"), name("/b"));
@@ -86,9 +94,13 @@ fn a_changed_block_runs_the_job_again() {
 #[test]
 fn a_mounted_token_opens_the_api_server() {
     for is_mounted in [true, false] {
-        let shell =
-            render(&format!("platform: {{workloads: {{pod: {{automountServiceAccountToken: {is_mounted}}}}}}}"));
-        assert_eq!(shell.object(HOME, "NetworkPolicy", "web").to_string().contains("6443"), is_mounted);
+        let shell = render(&format!(
+            "platform: {{workloads: {{pod: {{automountServiceAccountToken: {is_mounted}}}}}}}"
+        ));
+        assert_eq!(
+            shell.object(HOME, "NetworkPolicy", "web").to_string().contains("6443"),
+            is_mounted
+        );
     }
 }
 
@@ -101,7 +113,10 @@ fn referenced_objects_are_prerequisites() {
 #[test]
 fn a_literal_credential_is_refused_and_not_shown() {
     let overlay = "platform: {workloads: {container: {env: [{name: DB_PASSWORD, value: k7Qw2xLp9z}]}}}";
-    Shell::with_overlay(SYSTEM, overlay).run("validate b.yaml o.yaml").exits(1).lacks("k7Qw2xLp9z");
+    Shell::with_overlay(SYSTEM, overlay)
+        .run("validate b.yaml o.yaml")
+        .exits(1)
+        .lacks("k7Qw2xLp9z");
 }
 
 #[test]
@@ -140,12 +155,19 @@ fn the_node_affinities_of_all_layers_apply() {
     };
     let shared = json!({"pod": {"affinity": affinity(&[has("disk", "ssd"), has("pool", "apps")])}});
     let own = json!({"pod": {"affinity": affinity(&[has("pool", "gpu")])}});
-    let shell = render(&format!("platform: {{workloads: {shared}}}\nservices: {{web: {{kubernetes: {own}}}}}"));
-    assert_eq!(shell.pod(HOME, "web")["affinity"], affinity(&[has("pool", "gpu"), has("disk", "ssd")]));
+    let shell = render(&format!(
+        "platform: {{workloads: {shared}}}\nservices: {{web: {{kubernetes: {own}}}}}"
+    ));
+    assert_eq!(
+        shell.pod(HOME, "web")["affinity"],
+        affinity(&[has("pool", "gpu"), has("disk", "ssd")])
+    );
 }
 
 #[test]
 fn the_nodes_with_a_gpu_must_be_counted() {
     let overlay = "objectives: {rto: 1h}\nplatform: {workloads: {container: {resources: {limits: {a.com/gpu: 1}}}}}";
-    Shell::with_overlay(SYSTEM, overlay).run("assess b.yaml o.yaml").prints("eligibleNodes");
+    Shell::with_overlay(SYSTEM, overlay)
+        .run("assess b.yaml o.yaml")
+        .prints("eligibleNodes");
 }

@@ -39,11 +39,19 @@ fn values(outer: &Value) -> Vec<Value> {
 fn collect_changes(value: &Value, outer: &Value, at: &[String], all: &mut Vec<Change>) {
     let Some(fields) = value.as_object() else { return };
     let here = |name: &str| [at, &[name.to_owned()]].concat();
-    let properties = get(outer, "properties").and_then(Value::as_object).filter(|properties| !properties.is_empty());
+    let properties = get(outer, "properties")
+        .and_then(Value::as_object)
+        .filter(|properties| !properties.is_empty());
     let Some(properties) = properties else {
-        let inner = get(outer, "patternProperties").and_then(Value::as_object).and_then(|all| all.values().next());
-        let Some(inner) = inner.or_else(|| get(outer, "additionalProperties")) else { return };
-        fields.iter().for_each(|(name, value)| collect_changes(value, inner, &here(name), all));
+        let inner = get(outer, "patternProperties")
+            .and_then(Value::as_object)
+            .and_then(|all| all.values().next());
+        let Some(inner) = inner.or_else(|| get(outer, "additionalProperties")) else {
+            return;
+        };
+        fields
+            .iter()
+            .for_each(|(name, value)| collect_changes(value, inner, &here(name), all));
         return;
     };
     let own = |name: &&String| !(at.is_empty() && ["environments", "policy", "metadata"].contains(&name.as_str()));
@@ -59,13 +67,19 @@ fn collect_changes(value: &Value, outer: &Value, at: &[String], all: &mut Vec<Ch
 }
 
 fn load(document: &Value) -> Option<Blueprint> {
-    let input = Input { name: "combined".to_owned(), text: document.to_string(), directory: None };
+    let input = Input {
+        name: "combined".to_owned(),
+        text: document.to_string(),
+        directory: None,
+    };
     parse(vec![input]).load(0, None).blueprint
 }
 
 /// The next number of a sequence that is the same in every run.
 fn next_random(state: &mut u64) -> usize {
-    *state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+    *state = state
+        .wrapping_mul(6_364_136_223_846_793_005)
+        .wrapping_add(1_442_695_040_888_963_407);
     (*state >> 33) as usize
 }
 
@@ -101,23 +115,36 @@ fn what_is_valid_can_be_rendered() {
         assert!(load(&base).is_some());
         base
     });
-    let all: Vec<(&Value, u64)> = bases.iter().flat_map(|base| (0..ROUNDS).map(move |round| (base, round))).collect();
+    let all: Vec<(&Value, u64)> = bases
+        .iter()
+        .flat_map(|base| (0..ROUNDS).map(move |round| (base, round)))
+        .collect();
     let refused = |(base, round): (&Value, u64)| {
         let document = mutate_blueprint(base, round);
         let blueprint = load(&document)?;
         // `validate` also refuses what only the plan shows.
-        if hagen::plan::problems(&blueprint).iter().any(|problem| problem.level == hagen::diagnostics::Level::Error) {
+        if hagen::plan::problems(&blueprint)
+            .iter()
+            .any(|problem| problem.level == hagen::diagnostics::Level::Error)
+        {
             return None;
         }
         let printed = match render(&blueprint, &ENGINE, &Selection::default()) {
-            Ok(set) => {
-                verify(&blueprint, &set, &Selection::default()).problems.iter().map(ToString::to_string).collect()
-            }
+            Ok(set) => verify(&blueprint, &set, &Selection::default())
+                .problems
+                .iter()
+                .map(ToString::to_string)
+                .collect(),
             Err(errors) => errors.iter().map(ToString::to_string).collect::<Vec<_>>(),
         };
         let first = printed.iter().take(3).cloned().collect::<Vec<_>>().join("\n");
         (!printed.is_empty()).then(|| format!("{}\n{document}", first))
     };
     let refused: Vec<String> = all.into_par_iter().filter_map(refused).collect();
-    assert!(refused.is_empty(), "{} of them\n{}", refused.len(), refused.join("\n\n"));
+    assert!(
+        refused.is_empty(),
+        "{} of them\n{}",
+        refused.len(),
+        refused.join("\n\n")
+    );
 }

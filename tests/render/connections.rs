@@ -35,7 +35,10 @@ fn region_json(plan: &RegionPlan<'_>) -> Value {
             "outbound": pods.traffic.outbound.iter().map(flow).collect::<Value>(),
         })
     };
-    let pods = plan.components.iter().filter(|component| matches!(component.runs, Runs::Pods(_)));
+    let pods = plan
+        .components
+        .iter()
+        .filter(|component| matches!(component.runs, Runs::Pods(_)));
     json!({"name": plan.region.name, "components": pods.map(component).collect::<Value>()})
 }
 
@@ -44,13 +47,31 @@ fn region_json(plan: &RegionPlan<'_>) -> Value {
 #[ignore = "tests/conformance/network runs it"]
 fn export_plans() {
     let mut plans = Vec::new();
-    for directory in ["blueprints", "examples", "tests/conformance/blueprints", "tests/blueprints/network"] {
-        for entry in walkdir::WalkDir::new(Path::new(ROOT).join(directory)).max_depth(2).sort_by_file_name() {
+    for directory in [
+        "blueprints",
+        "examples",
+        "tests/conformance/blueprints",
+        "tests/blueprints/network",
+    ] {
+        for entry in walkdir::WalkDir::new(Path::new(ROOT).join(directory))
+            .max_depth(2)
+            .sort_by_file_name()
+        {
             let path = entry.unwrap().path().display().to_string();
             let text = path.ends_with(".yaml").then(|| std::fs::read_to_string(&path).unwrap());
-            let Some(text) = text.filter(|text| text.contains("\nkind: Blueprint")) else { continue };
-            let environments = parse(vec![Input { name: path.clone(), text, directory: None }]).environments(0);
-            for environment in [None].into_iter().chain(environments.iter().map(|name| Some(name.as_str()))) {
+            let Some(text) = text.filter(|text| text.contains("\nkind: Blueprint")) else {
+                continue;
+            };
+            let environments = parse(vec![Input {
+                name: path.clone(),
+                text,
+                directory: None,
+            }])
+            .environments(0);
+            for environment in [None]
+                .into_iter()
+                .chain(environments.iter().map(|name| Some(name.as_str())))
+            {
                 let blueprint = load_blueprint(&path, environment);
                 plans.push(json!({
                     "path": path,
@@ -74,7 +95,11 @@ fn pods_reach_their_stores_and_only_the_credentials_that_they_use() {
     let namespace = |name: &str| Peer::Namespace(Some(name.to_owned()));
     for (peer, port, expected) in [
         (hosts(&["kubernetes.default.svc"]), 6443, "main old"),
-        (hosts(&["169.254.170.23", "fd00:ec2::23"]), 80, "ledger main old with-role without-role"),
+        (
+            hosts(&["169.254.170.23", "fd00:ec2::23"]),
+            80,
+            "ledger main old with-role without-role",
+        ),
         (hosts(&["169.254.169.254", "fd00:ec2::254"]), 80, "ledger main"),
         (Peer::Metadata, 988, "old"),
         (Peer::Anywhere, 443, "ledger main old with-role without-role"),
@@ -84,7 +109,9 @@ fn pods_reach_their_stores_and_only_the_credentials_that_they_use() {
         (namespace("tools"), 9200, "api"),
     ] {
         let reaches = |flow: &Flow| flow.peers.contains(&peer) && flow.ports.contains(&port);
-        let clients = plan.components().filter(|pods| pods.traffic.outbound.iter().any(reaches));
+        let clients = plan
+            .components()
+            .filter(|pods| pods.traffic.outbound.iter().any(reaches));
         let mut clients: Vec<&str> = clients.map(Component::item).collect();
         clients.sort_unstable();
         clients.dedup();
@@ -96,6 +123,11 @@ fn pods_reach_their_stores_and_only_the_credentials_that_they_use() {
 fn only_a_store_without_keys_and_identity_asks_for_a_role() {
     let blueprint = load_blueprint(OUTSIDE, None);
     let all = Plan::new(&blueprint).prerequisites;
-    let roles = all.iter().filter(|needed| needed.text.contains("Pod Identity association"));
-    assert_eq!(roles.map(|needed| needed.origin.to_string()).collect::<Vec<_>>(), ["backup.bare"]);
+    let roles = all
+        .iter()
+        .filter(|needed| needed.text.contains("Pod Identity association"));
+    assert_eq!(
+        roles.map(|needed| needed.origin.to_string()).collect::<Vec<_>>(),
+        ["backup.bare"]
+    );
 }

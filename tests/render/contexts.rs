@@ -10,16 +10,32 @@ use hagen::render::{Engine, Selection, render};
 use serde_json::Value;
 
 /// Fields that all files of a PostgreSQL cluster on Kubernetes share, with or without pods.
-const OF_ALL: [&str; 7] =
-    ["namespace", "pull_secrets", "priority", "pod_security", "container_security", "labels", "selector"];
+const OF_ALL: [&str; 7] = [
+    "namespace",
+    "pull_secrets",
+    "priority",
+    "pod_security",
+    "container_security",
+    "labels",
+    "selector",
+];
 
 /// Read where such a context lies inside of another one: of a health check by the page, of the Secrets by the page of
 /// hosts.
 const INSIDE: [&str; 3] = ["column", "purpose", "replication"];
 
 /// Read by templates of earlier releases only: whoever copied one still renders with it.
-const EARLIER: [&str; 9] =
-    ["listeners", "fellows", "fence", "fenced", "fence_undo", "new_endpoint", "drop_endpoint", "old_slot", "release"];
+const EARLIER: [&str; 9] = [
+    "listeners",
+    "fellows",
+    "fence",
+    "fenced",
+    "fence_undo",
+    "new_endpoint",
+    "drop_endpoint",
+    "old_slot",
+    "release",
+];
 
 type Words = BTreeSet<String>;
 
@@ -27,12 +43,18 @@ type Words = BTreeSet<String>;
 /// rarely used.
 #[test]
 fn every_embedded_template_passes_as_an_override_and_finds_its_includes() {
-    let copies = embedded_templates().map(|(path, text)| (path.to_owned(), text.to_owned())).collect();
+    let copies = embedded_templates()
+        .map(|(path, text)| (path.to_owned(), text.to_owned()))
+        .collect();
     let at_once = Engine::new(&copies).unwrap_or_else(|errors| panic!("{errors:#?}"));
     let on_demand = Engine::embedded().unwrap();
     let nothing = serde_json::json!({});
     for (path, _) in embedded_templates() {
-        assert_eq!(on_demand.render(path, &nothing), at_once.render(path, &nothing), "{path}");
+        assert_eq!(
+            on_demand.render(path, &nothing),
+            at_once.render(path, &nothing),
+            "{path}"
+        );
     }
 }
 
@@ -46,10 +68,17 @@ fn context_dumping_engine() -> Engine {
 /// too.
 fn record_context(text: &str, seen: &mut BTreeMap<String, BTreeSet<Words>>) {
     let (template, context) = text.split_once('\n').unwrap();
-    let Ok(Value::Object(context)) = serde_json::from_str(context) else { panic!("{template}: {context}") };
+    let Ok(Value::Object(context)) = serde_json::from_str(context) else {
+        panic!("{template}: {context}")
+    };
     let words = context.keys().filter(|key| *key != "parts").cloned().collect();
     seen.entry(template.to_owned()).or_default().insert(words);
-    for part in context.get("parts").and_then(Value::as_object).into_iter().flat_map(|parts| parts.values()) {
+    for part in context
+        .get("parts")
+        .and_then(Value::as_object)
+        .into_iter()
+        .flat_map(|parts| parts.values())
+    {
         record_context(part.as_str().unwrap(), seen);
     }
 }
@@ -59,10 +88,17 @@ fn blueprints() -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut all = Vec::new();
     for directory in ["examples", "blueprints", "tests/alerts", "tests/conformance/blueprints"] {
-        let found = walkdir::WalkDir::new(root.join(directory)).sort_by_file_name().into_iter().map(Result::unwrap);
+        let found = walkdir::WalkDir::new(root.join(directory))
+            .sort_by_file_name()
+            .into_iter()
+            .map(Result::unwrap);
         all.extend(found.map(walkdir::DirEntry::into_path).filter(|path| {
             let is_yaml = path.extension().is_some_and(|e| e == "yaml");
-            is_yaml && std::fs::read_to_string(path).unwrap().lines().any(|line| line.starts_with("apiVersion: hagen"))
+            is_yaml
+                && std::fs::read_to_string(path)
+                    .unwrap()
+                    .lines()
+                    .any(|line| line.starts_with("apiVersion: hagen"))
         }));
     }
     all
@@ -79,7 +115,10 @@ fn collect_used_names(path: &str, texts: &BTreeMap<&str, &str>, names: &mut Word
             let included = quoted.captures(included).unwrap();
             collect_used_names(included.get(1).unwrap().as_str(), texts, names);
         }
-        names.extend(name.captures_iter(&quoted.replace_all(tag, "")).map(|name| name[1].to_owned()));
+        names.extend(
+            name.captures_iter(&quoted.replace_all(tag, ""))
+                .map(|name| name[1].to_owned()),
+        );
     }
 }
 
@@ -91,10 +130,17 @@ fn no_template_gets_an_unused_variable() {
     assert!(found.len() >= 15, "{found:#?}");
     for path in found {
         let text = std::fs::read_to_string(&path).unwrap();
-        let files = parse(vec![Input { name: path.display().to_string(), text, directory: None }]);
-        let Some(blueprint) = files.load(0, None).blueprint else { continue };
+        let files = parse(vec![Input {
+            name: path.display().to_string(),
+            text,
+            directory: None,
+        }]);
+        let Some(blueprint) = files.load(0, None).blueprint else {
+            continue;
+        };
         let set = render(&blueprint, &engine, &Selection::default()).unwrap();
-        set.into_iter().for_each(|(_, artifact)| record_context(&artifact.text, &mut seen));
+        set.into_iter()
+            .for_each(|(_, artifact)| record_context(&artifact.text, &mut seen));
     }
     let texts: BTreeMap<&str, &str> = embedded_templates().collect();
     let read_by = |path: &String| {
@@ -109,14 +155,18 @@ fn no_template_gets_an_unused_variable() {
     let mut faults = BTreeSet::new();
     for (path, contexts) in &seen {
         let mut family = BTreeSet::from([path]);
-        while let Some(next) =
-            seen.keys().find(|next| !family.contains(next) && family.iter().any(|own| kin(own, next)))
+        while let Some(next) = seen
+            .keys()
+            .find(|next| !family.contains(next) && family.iter().any(|own| kin(own, next)))
         {
             family.insert(next);
         }
         let names: Words = family.into_iter().flat_map(read_by).collect();
         let known = |word: &str| OF_ALL.contains(&word) || INSIDE.contains(&word) || EARLIER.contains(&word);
-        let unread = contexts.iter().flatten().filter(|word| !names.contains(*word) && !known(word));
+        let unread = contexts
+            .iter()
+            .flatten()
+            .filter(|word| !names.contains(*word) && !known(word));
         faults.extend(unread.map(|word| format!("{path}: `{word}`")));
     }
     assert!(seen.len() >= 60, "{:#?}", seen.keys());

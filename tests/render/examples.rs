@@ -14,23 +14,46 @@ const EXCERPTS: [(&str, &str, &[&str]); 6] = [
     (
         "cloudnative-regions",
         "tests/conformance/blueprints/cloudnative-regions.yaml",
-        &["us-east-1/kubernetes/postgres-", "eu-west-1/kubernetes/postgres-", "runbooks/postgres-main/"],
+        &[
+            "us-east-1/kubernetes/postgres-",
+            "eu-west-1/kubernetes/postgres-",
+            "runbooks/postgres-main/",
+        ],
     ),
-    ("google", "blueprints/websocket-relay.yaml", &["README.md", "global/", "us-central1/", "runbooks/region"]),
+    (
+        "google",
+        "blueprints/websocket-relay.yaml",
+        &["README.md", "global/", "us-central1/", "runbooks/region"],
+    ),
     (
         "supabase",
         "blueprints/vercel-supabase.yaml",
-        &["README.md", "global/backups/", "global/terraform/", "us-east-1/terraform/", "runbooks/supabase"],
+        &[
+            "README.md",
+            "global/backups/",
+            "global/terraform/",
+            "us-east-1/terraform/",
+            "runbooks/supabase",
+        ],
     ),
     (
         "data-in-two-regions",
         "examples/data-in-two-regions/blueprint.yaml",
-        &["west/patroni/main/west-1/", "west/patroni/main/README.md", "west/patroni/catalog/README.md"],
+        &[
+            "west/patroni/main/west-1/",
+            "west/patroni/main/README.md",
+            "west/patroni/catalog/README.md",
+        ],
     ),
     (
         "data-on-kubernetes",
         "examples/data-on-kubernetes/blueprint.yaml",
-        &["east/kubernetes/postgres-main", "east/kubernetes/redis-", "east/patroni/main/", "east/redis/"],
+        &[
+            "east/kubernetes/postgres-main",
+            "east/kubernetes/redis-",
+            "east/patroni/main/",
+            "east/redis/",
+        ],
     ),
 ];
 
@@ -39,7 +62,11 @@ fn diff_golden(directory: &Path, blueprint: &Path, prefixes: &[&str]) -> String 
     let mut files = render_file(blueprint, None);
     files.retain(|path, _| prefixes.iter().any(|prefix| path.starts_with(prefix)));
     for prefix in prefixes {
-        assert!(files.keys().any(|path| path.starts_with(prefix)), "{} renders no {prefix}", blueprint.display());
+        assert!(
+            files.keys().any(|path| path.starts_with(prefix)),
+            "{} renders no {prefix}",
+            blueprint.display()
+        );
     }
     if crate::support::is_blessing() {
         let _ = std::fs::remove_dir_all(directory);
@@ -56,7 +83,11 @@ fn diff_golden(directory: &Path, blueprint: &Path, prefixes: &[&str]) -> String 
         let actual = files.get(path).map(|file| file.text.as_str());
         if expected != actual {
             let diff = similar::TextDiff::from_lines(expected.unwrap_or_default(), actual.unwrap_or_default());
-            report += &format!("{}/{path}\n{}\n", directory.display(), diff.unified_diff().context_radius(2));
+            report += &format!(
+                "{}/{path}\n{}\n",
+                directory.display(),
+                diff.unified_diff().context_radius(2)
+            );
         }
     }
     report
@@ -70,8 +101,10 @@ fn examples_match_their_expected_trees() {
         .collect();
     blueprints.retain(|path| path.exists() && !EXCERPTS.iter().any(|(_, blueprint, _)| path.ends_with(blueprint)));
     assert!(blueprints.len() >= 3);
-    let diff: String =
-        blueprints.iter().map(|path| diff_golden(&path.with_file_name("expected"), path, &[""])).collect();
+    let diff: String = blueprints
+        .iter()
+        .map(|path| diff_golden(&path.with_file_name("expected"), path, &[""]))
+        .collect();
     assert!(diff.is_empty(), "`just bless` rewrites these:\n{diff}");
 }
 
@@ -88,18 +121,32 @@ fn platforms_match_their_golden_excerpts() {
 
 /// Returns the paths that rendered pages mention and the tree lacks.
 fn dangling_paths(files: &ArtifactSet) -> Vec<String> {
-    let is_there = |path: &str| files.keys().any(|file| file == path || file.starts_with(&format!("{path}/")));
+    let is_there = |path: &str| {
+        files
+            .keys()
+            .any(|file| file == path || file.starts_with(&format!("{path}/")))
+    };
     let tops: BTreeSet<&str> = files.keys().filter_map(|path| Some(path.split_once('/')?.0)).collect();
     let of_path = |c: char| c.is_ascii_alphanumeric() || "-_./*@".contains(c);
     let mut missing = Vec::new();
     for (page, artifact) in files.iter().filter(|(path, _)| path.ends_with(".md")) {
         for word in artifact.text.split(|c| !of_path(c)) {
             let path = word.trim_start_matches("./").trim_end_matches(['.', '/']);
-            let Some((top, _)) = path.split_once('/').filter(|(top, _)| tops.contains(top)) else { continue };
+            let Some((top, _)) = path.split_once('/').filter(|(top, _)| tops.contains(top)) else {
+                continue;
+            };
             // `NAME` stands for one of several, and so does `*`.
-            let begins = path.split("NAME").next().unwrap_or_default().split('*').next().unwrap_or_default();
-            let some =
-                begins != path && files.keys().any(|file| file.starts_with(begins) && file.len() > top.len() + 1);
+            let begins = path
+                .split("NAME")
+                .next()
+                .unwrap_or_default()
+                .split('*')
+                .next()
+                .unwrap_or_default();
+            let some = begins != path
+                && files
+                    .keys()
+                    .any(|file| file.starts_with(begins) && file.len() > top.len() + 1);
             // People write their own variables for Terraform.
             if !some && !is_there(path) && !path.ends_with(".tfvars") {
                 missing.push(format!("{page}: {path}"));
@@ -113,10 +160,16 @@ fn dangling_paths(files: &ArtifactSet) -> Vec<String> {
 fn every_file_that_a_page_names_is_there() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut missing = Vec::new();
-    let directories =
-        ["blueprints", "examples", "tests/alerts", "tests/conformance/blueprints", "tests/blueprints/pages"];
-    for entry in
-        directories.iter().flat_map(|directory| walkdir::WalkDir::new(root.join(directory)).sort_by_file_name())
+    let directories = [
+        "blueprints",
+        "examples",
+        "tests/alerts",
+        "tests/conformance/blueprints",
+        "tests/blueprints/pages",
+    ];
+    for entry in directories
+        .iter()
+        .flat_map(|directory| walkdir::WalkDir::new(root.join(directory)).sort_by_file_name())
     {
         let path = entry.unwrap().into_path();
         let is_yaml = path.extension().is_some_and(|extension| extension == "yaml");
@@ -124,10 +177,20 @@ fn every_file_that_a_page_names_is_there() {
             continue;
         }
         let text = std::fs::read_to_string(&path).unwrap();
-        let files = parse(vec![Input { name: path.display().to_string(), text, directory: None }]);
-        let Some(blueprint) = files.load(0, None).blueprint else { continue };
+        let files = parse(vec![Input {
+            name: path.display().to_string(),
+            text,
+            directory: None,
+        }]);
+        let Some(blueprint) = files.load(0, None).blueprint else {
+            continue;
+        };
         let set = render(&blueprint, &Engine::embedded().unwrap(), &Selection::default()).unwrap();
-        missing.extend(dangling_paths(&set).into_iter().map(|what| format!("{}: {what}", path.display())));
+        missing.extend(
+            dangling_paths(&set)
+                .into_iter()
+                .map(|what| format!("{}: {what}", path.display())),
+        );
     }
     assert!(missing.is_empty(), "{}", missing.join("\n"));
 }
@@ -159,7 +222,10 @@ const INSIDE: [&str; 19] = [
 fn every_template_of_the_data_tier_is_shown_by_an_example() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut used = BTreeSet::new();
-    for case in std::fs::read_dir(root.join("examples")).unwrap().map(|entry| entry.unwrap().path()) {
+    for case in std::fs::read_dir(root.join("examples"))
+        .unwrap()
+        .map(|entry| entry.unwrap().path())
+    {
         if case.join("blueprint.yaml").exists() {
             used.extend(
                 render_file(&case.join("blueprint.yaml"), None)
@@ -172,11 +238,23 @@ fn every_template_of_the_data_tier_is_shown_by_an_example() {
     // Included templates count as used.
     let mut open: Vec<String> = used.iter().cloned().collect();
     while let Some(name) = open.pop() {
-        let included = templates[&name].split("{% include \"").skip(1).filter_map(|rest| rest.split('"').next());
-        open.extend(included.map(str::to_owned).filter(|included| used.insert(included.clone())).collect::<Vec<_>>());
+        let included = templates[&name]
+            .split("{% include \"")
+            .skip(1)
+            .filter_map(|rest| rest.split('"').next());
+        open.extend(
+            included
+                .map(str::to_owned)
+                .filter(|included| used.insert(included.clone()))
+                .collect::<Vec<_>>(),
+        );
     }
-    let data = templates.keys().filter(|name| name.starts_with("patroni/") || name.starts_with("redis/"));
-    let unseen: Vec<&String> = data.filter(|name| !used.contains(*name) && !INSIDE.contains(&name.as_str())).collect();
+    let data = templates
+        .keys()
+        .filter(|name| name.starts_with("patroni/") || name.starts_with("redis/"));
+    let unseen: Vec<&String> = data
+        .filter(|name| !used.contains(*name) && !INSIDE.contains(&name.as_str()))
+        .collect();
     assert!(unseen.is_empty(), "no example shows {unseen:?}");
 }
 
@@ -184,7 +262,11 @@ fn every_template_of_the_data_tier_is_shown_by_an_example() {
 fn the_same_input_gives_the_same_bytes_on_any_number_of_threads() {
     let blueprint = Path::new(env!("CARGO_MANIFEST_DIR")).join("blueprints/agentic-platform.yaml");
     let with = |threads: usize| {
-        rayon::ThreadPoolBuilder::new().num_threads(threads).build().unwrap().install(|| render_file(&blueprint, None))
+        rayon::ThreadPoolBuilder::new()
+            .num_threads(threads)
+            .build()
+            .unwrap()
+            .install(|| render_file(&blueprint, None))
     };
     assert_eq!(with(1), with(7));
 }
@@ -195,7 +277,12 @@ fn every_shipped_blueprint_renders_in_every_environment() {
     for entry in std::fs::read_dir(root).unwrap() {
         let path = entry.unwrap().path();
         let text = std::fs::read_to_string(&path).unwrap();
-        let environments = parse(vec![Input { name: String::new(), text, directory: None }]).environments(0);
+        let environments = parse(vec![Input {
+            name: String::new(),
+            text,
+            directory: None,
+        }])
+        .environments(0);
         for environment in std::iter::once(None).chain(environments.iter().map(|e| Some(e.as_str()))) {
             let files = render_file(&path, environment);
             assert!(files.contains_key("README.md") && files.len() > 5, "{}", path.display());
@@ -204,8 +291,10 @@ fn every_shipped_blueprint_renders_in_every_environment() {
 }
 
 fn read_tree(root: &Path) -> BTreeMap<String, String> {
-    let files =
-        walkdir::WalkDir::new(root).into_iter().filter_map(Result::ok).filter(|entry| entry.file_type().is_file());
+    let files = walkdir::WalkDir::new(root)
+        .into_iter()
+        .filter_map(Result::ok)
+        .filter(|entry| entry.file_type().is_file());
     files
         .map(|entry| {
             let name = entry.path().strip_prefix(root).unwrap().to_string_lossy().into_owned();

@@ -33,7 +33,11 @@ fn what_only_hagen_could_get_wrong_it_gets_right() {
     for (name, blueprint) in shipped() {
         let set = render(&blueprint, &engine, &Selection::default()).unwrap();
         for (id, holds) in INVARIANTS {
-            wrong.extend(holds(&blueprint, &set).into_iter().map(|what| format!("{name}: {id}: {what}")));
+            wrong.extend(
+                holds(&blueprint, &set)
+                    .into_iter()
+                    .map(|what| format!("{name}: {id}: {what}")),
+            );
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
@@ -54,13 +58,17 @@ fn each_number_that_is_left_to_the_renderer_is_held_by_a_test() {
 /// The texts whose path holds a part, with their paths.
 fn texts<'a>(set: &'a ArtifactSet, part: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
     let found = set.values().filter(move |artifact| artifact.path.contains(part));
-    found.filter(|artifact| artifact.kind != ArtifactKind::PrometheusTests).map(|a| (a.path.as_str(), a.text.as_str()))
+    found
+        .filter(|artifact| artifact.kind != ArtifactKind::PrometheusTests)
+        .map(|a| (a.path.as_str(), a.text.as_str()))
 }
 
 /// The lines of all files that begin with a key, with their paths.
 fn lines<'a>(set: &'a ArtifactSet, key: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
     texts(set, "").flat_map(move |(path, text)| {
-        text.lines().map(str::trim_start).filter_map(move |line| Some((path, line.strip_prefix(key)?)))
+        text.lines()
+            .map(str::trim_start)
+            .filter_map(move |line| Some((path, line.strip_prefix(key)?)))
     })
 }
 
@@ -68,7 +76,9 @@ fn spent_budget_is_recorded(_: &Blueprint, set: &ArtifactSet) -> Vec<String> {
     let burns = |text: &&str| text.contains("ErrorBudget");
     let without = texts(set, "slo.rules.yaml").filter(|(_, text)| burns(text));
     let without = without.filter(|(_, text)| !text.contains("record: service:error_budget_left:ratio"));
-    without.map(|(path, _)| format!("{path} tells what burns and not what is left")).collect()
+    without
+        .map(|(path, _)| format!("{path} tells what burns and not what is left"))
+        .collect()
 }
 
 fn last_good_copy_stays(_: &Blueprint, set: &ArtifactSet) -> Vec<String> {
@@ -76,7 +86,9 @@ fn last_good_copy_stays(_: &Blueprint, set: &ArtifactSet) -> Vec<String> {
     for (path, text) in texts(set, "") {
         let retained = text.matches("-retention-full=").count();
         if retained != text.matches("-retention-full-type=time").count() {
-            wrong.push(format!("{path} counts backups, and so removes the last good one after enough bad ones"));
+            wrong.push(format!(
+                "{path} counts backups, and so removes the last good one after enough bad ones"
+            ));
         }
         if text.contains("remove \"$each\"") && !text.contains("if [ \"$kept\" -lt 3 ]; then\n") {
             wrong.push(format!("{path} removes sets, and not all but the newest three"));
@@ -95,14 +107,23 @@ fn each_tree_is_its_own(_: &Blueprint, set: &ArtifactSet) -> Vec<String> {
             wrong.push("pgBackRest has the root of a bucket".to_owned());
         }
         let within = |other: &&String| other.contains(&format!("{tree}/")) || other.ends_with(tree.as_str());
-        wrong.extend(of_redis.iter().find(within).map(|redis| format!("`{redis}` lies in `{tree}`")));
+        wrong.extend(
+            of_redis
+                .iter()
+                .find(within)
+                .map(|redis| format!("`{redis}` lies in `{tree}`")),
+        );
     }
     wrong
 }
 
 fn every_shard_counts(blueprint: &Blueprint, set: &ArtifactSet) -> Vec<String> {
     let mut wrong = Vec::new();
-    for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered() && redis.spec.backup.is_some()) {
+    for redis in blueprint
+        .redis
+        .iter()
+        .filter(|redis| redis.is_rendered() && redis.spec.backup.is_some())
+    {
         let shards = format!("< {}", redis.spec.shards());
         let mut rules =
             texts(set, "backup.rules.yaml").filter(|(_, text)| text.contains("alert: RedisSnapshotOverdue"));
@@ -136,7 +157,12 @@ fn nodes_announce_themselves(_: &Blueprint, set: &ArtifactSet) -> Vec<String> {
         let count = |key: &str| text.lines().filter(|line| line.trim_start().starts_with(key)).count();
         let nodes = count("cluster-enabled yes");
         let named = count("cluster-announce-hostname ").max(count("cluster-announce-ip "));
-        if [named, count("cluster-announce-port "), count("cluster-announce-bus-port ")] != [nodes; 3] {
+        if [
+            named,
+            count("cluster-announce-port "),
+            count("cluster-announce-bus-port "),
+        ] != [nodes; 3]
+        {
             wrong.push(format!("{path}: not each of {nodes} nodes says where it is"));
         }
     }
@@ -145,14 +171,19 @@ fn nodes_announce_themselves(_: &Blueprint, set: &ArtifactSet) -> Vec<String> {
 
 /// The pages that tell how to promote a region after a loss, by path.
 fn promotions(set: &ArtifactSet) -> BTreeMap<&str, &str> {
-    texts(set, "runbooks/region-").filter(|(_, text)| text.contains(PROMOTE)).collect()
+    texts(set, "runbooks/region-")
+        .filter(|(_, text)| text.contains(PROMOTE))
+        .collect()
 }
 
 const PROMOTE: &str = "\n### pg.promote";
 
 fn promotion_begins_with_the_fence(blueprint: &Blueprint, set: &ArtifactSet) -> Vec<String> {
     let promotions = promotions(set);
-    let streams = blueprint.postgres.iter().any(|cluster| cluster.is_rendered() && cluster.spec.cross_region.is_some());
+    let streams = blueprint
+        .postgres
+        .iter()
+        .any(|cluster| cluster.is_rendered() && cluster.spec.cross_region.is_some());
     let mut wrong: Vec<String> = promotions
         .iter()
         .filter(|(_, text)| !text.split(PROMOTE).next().unwrap().contains("\n### fence."))
@@ -166,19 +197,32 @@ fn promotion_begins_with_the_fence(blueprint: &Blueprint, set: &ArtifactSet) -> 
 
 fn restores_are_tried(blueprint: &Blueprint, set: &ArtifactSet) -> Vec<String> {
     let asked = |cluster: &&hagen::blueprint::Postgres| {
-        cluster.is_rendered() && cluster.spec.backup.as_ref().is_some_and(|backup| backup.verify.is_some())
+        cluster.is_rendered()
+            && cluster
+                .spec
+                .backup
+                .as_ref()
+                .is_some_and(|backup| backup.verify.is_some())
     };
     let mut wrong = Vec::new();
     for cluster in blueprint.postgres.iter().filter(asked) {
         // A script on hosts, a job on Kubernetes.
-        let places =
-            [format!("patroni/{}/", cluster.name), format!("kubernetes/postgres-{}-backup.yaml", cluster.name)];
+        let places = [
+            format!("patroni/{}/", cluster.name),
+            format!("kubernetes/postgres-{}-backup.yaml", cluster.name),
+        ];
         let restores = |(path, text): (&str, &str)| {
             let script = path.ends_with("verify-backup.sh") || path.ends_with("-backup.yaml");
-            script && ["pgbackrest", " restore", "pg_ctl", "pg_dump"].iter().all(|part| text.contains(part))
+            script
+                && ["pgbackrest", " restore", "pg_ctl", "pg_dump"]
+                    .iter()
+                    .all(|part| text.contains(part))
         };
         if !places.iter().any(|place| texts(set, place).any(restores)) {
-            wrong.push(format!("nothing restores a backup of `{}`, starts it and reads it", cluster.name));
+            wrong.push(format!(
+                "nothing restores a backup of `{}`, starts it and reads it",
+                cluster.name
+            ));
         }
     }
     wrong
@@ -206,7 +250,9 @@ fn every_region_is_rendered(blueprint: &Blueprint, set: &ArtifactSet) -> Vec<Str
         let directory = format!("{}/", region.name);
         !set.values().any(|artifact| artifact.path.starts_with(&directory))
     });
-    without.map(|region| format!("{} is declared, and nothing is rendered for it", region.name)).collect()
+    without
+        .map(|region| format!("{} is declared, and nothing is rendered for it", region.name))
+        .collect()
 }
 
 #[test]
@@ -228,7 +274,11 @@ fn no_tool_deletes_data_that_left_its_repository() {
                     "argocd.argoproj.io/sync-options: Prune=false,Delete=false",
                     "kustomize.toolkit.fluxcd.io/prune: disabled",
                 ] {
-                    assert!(head.contains(annotation), "{name}: a {kind} of {} lacks `{annotation}`", artifact.path);
+                    assert!(
+                        head.contains(annotation),
+                        "{name}: a {kind} of {} lacks `{annotation}`",
+                        artifact.path
+                    );
                 }
             }
         }

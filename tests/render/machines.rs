@@ -15,7 +15,11 @@ impl Tree {
     fn new(blueprint: &str, options: &[&str]) -> Self {
         let tree = Self(tempfile::tempdir().unwrap());
         std::fs::write(tree.at("b.yaml"), blueprint).unwrap();
-        tree.run(env!("CARGO_BIN_EXE_hagen"), &[&["render", "b.yaml", "-o", "out"], options].concat(), 0);
+        tree.run(
+            env!("CARGO_BIN_EXE_hagen"),
+            &[&["render", "b.yaml", "-o", "out"], options].concat(),
+            0,
+        );
         tree
     }
 
@@ -33,7 +37,11 @@ impl Tree {
 
     #[track_caller]
     fn run(&self, program: &str, arguments: &[&str], status: i32) -> String {
-        let done = Command::new(program).args(arguments).current_dir(self.0.path()).output().unwrap();
+        let done = Command::new(program)
+            .args(arguments)
+            .current_dir(self.0.path())
+            .output()
+            .unwrap();
         let printed = String::from_utf8([done.stdout, done.stderr].concat()).unwrap();
         assert_eq!(done.status.code(), Some(status), "{printed}");
         printed
@@ -41,17 +49,32 @@ impl Tree {
 
     #[track_caller]
     fn secrets(&self, options: &[&str], status: i32) -> String {
-        self.run("bash", &[&["out/global/machines/secrets.sh", "--no-vault", "secrets"], options].concat(), status)
+        self.run(
+            "bash",
+            &[&["out/global/machines/secrets.sh", "--no-vault", "secrets"], options].concat(),
+            status,
+        )
     }
 
     fn installs(&self, path: &str) -> Value {
         let lock = self.value("out/hagen.lock.json");
-        lock["files"].as_array().unwrap().iter().find(|file| file["path"] == path).unwrap()["installs"].clone()
+        lock["files"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .find(|file| file["path"] == path)
+            .unwrap()["installs"]
+            .clone()
     }
 
     fn destinations(&self, machine: &str, list: &str) -> Vec<String> {
         let files = self.value(&format!("out/ansible/host_vars/{machine}.yaml"))[list].clone();
-        files.as_array().unwrap().iter().map(|file| file["dest"].as_str().unwrap().to_owned()).collect()
+        files
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|file| file["dest"].as_str().unwrap().to_owned())
+            .collect()
     }
 }
 
@@ -61,7 +84,11 @@ fn the_lock_says_where_a_file_goes_also_after_a_partial_render() {
     "group": "root",
         "mode": "0644", "reload": ["hagen-main-patroni.service"]}]);
     for options in [&[][..], &["--only", "patroni"], &["--region", "west"]] {
-        assert_eq!(Tree::new(SITES, options).installs("west/patroni/main/west-2/patroni.yml"), expected, "{options:?}");
+        assert_eq!(
+            Tree::new(SITES, options).installs("west/patroni/main/west-2/patroni.yml"),
+            expected,
+            "{options:?}"
+        );
     }
 }
 
@@ -76,7 +103,11 @@ fn every_file_of_a_host_goes_to_its_machine_and_none_replaces_another() {
     let machines: Vec<&String> = inventory["all"]["hosts"].as_object().unwrap().keys().collect();
     assert_eq!(machines, ["east-1", "east-2", "east-3", "main-all", "west-1", "west-2"]);
     for machine in machines {
-        let all = [tree.destinations(machine, "hagen_files"), tree.destinations(machine, "hagen_vault_files")].concat();
+        let all = [
+            tree.destinations(machine, "hagen_files"),
+            tree.destinations(machine, "hagen_vault_files"),
+        ]
+        .concat();
         assert_eq!(all.iter().collect::<BTreeSet<_>>().len(), all.len(), "{all:?}");
     }
     for file in tree.value("out/hagen.lock.json")["files"].as_array().unwrap() {
@@ -92,10 +123,18 @@ fn every_file_of_a_host_goes_to_its_machine_and_none_replaces_another() {
 
 #[test]
 fn the_primary_region_starts_first_whatever_its_name() {
-    let swapped = SITES.replace("role: primary", "role: X").replace("role: secondary", "role: primary");
-    let swapped = swapped.replace("role: X", "role: secondary").replace("to: [west]", "to: [east]");
+    let swapped = SITES
+        .replace("role: primary", "role: X")
+        .replace("role: secondary", "role: primary");
+    let swapped = swapped
+        .replace("role: X", "role: secondary")
+        .replace("to: [west]", "to: [east]");
     let plays = Tree::new(&swapped, &[]).value("out/ansible/site.yaml");
-    let steps = plays.as_array().unwrap().iter().filter_map(|play| play["tasks"][0]["vars"]["hagen_step"].as_str());
+    let steps = plays
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter_map(|play| play["tasks"][0]["vars"]["hagen_step"].as_str());
     let steps: Vec<&str> = steps.filter(|step| step.contains("/postgres/")).collect();
     let of =
         |region| ["etcd", "quorum", "patroni", "routers", "upkeep"].map(|it| format!("{region}/postgres/main/{it}"));
@@ -110,9 +149,15 @@ fn secrets_are_made_once_for_exactly_the_files_of_each_machine() {
     assert!(!printed.contains(tree.text("secrets/passwords/postgres-main/superuser-password").trim()));
     for machine in ["east-1", "east-3", "west-2"] {
         let root = tree.at(&format!("secrets/machines/{machine}"));
-        let files = walkdir::WalkDir::new(&root).into_iter().flatten().filter(|entry| entry.file_type().is_file());
+        let files = walkdir::WalkDir::new(&root)
+            .into_iter()
+            .flatten()
+            .filter(|entry| entry.file_type().is_file());
         let made = files.map(|file| Path::new("/").join(file.path().strip_prefix(&root).unwrap()));
-        let wanted = tree.destinations(machine, "hagen_vault_files").into_iter().map(PathBuf::from);
+        let wanted = tree
+            .destinations(machine, "hagen_vault_files")
+            .into_iter()
+            .map(PathBuf::from);
         assert_eq!(made.collect::<BTreeSet<_>>(), wanted.collect());
     }
     assert!(!tree.secrets(&[], 0).contains("changed"));
@@ -123,14 +168,22 @@ fn secrets_are_made_once_for_exactly_the_files_of_each_machine() {
     tree.secrets(&["--name", "db.example.com"], 0);
     assert!(!tree.secrets(&[], 0).contains("changed") && tree.text(key) == before);
     let shown = tree.run("openssl", &["x509", "-noout", "-text", "-in", certificate], 0);
-    for part in
-        ["postgres-main", "DNS:db.example.com", "IP Address:10.77.0.20", "DNS:10.77.0.22", "Client Authentication"]
-    {
+    for part in [
+        "postgres-main",
+        "DNS:db.example.com",
+        "IP Address:10.77.0.20",
+        "DNS:10.77.0.22",
+        "Client Authentication",
+    ] {
         assert!(shown.contains(part), "{part}: {shown}");
     }
     // etcd would let in whatever this authority has signed.
     let redis = "secrets/machines/east-1/etc/hagen/redis-tls/tls.crt";
-    tree.run("openssl", &["verify", "-CAfile", "secrets/authorities/postgres-main/ca.crt", redis], 2);
+    tree.run(
+        "openssl",
+        &["verify", "-CAfile", "secrets/authorities/postgres-main/ca.crt", redis],
+        2,
+    );
 
     tree.run("bash", &["out/global/machines/pack.sh", "secrets", "archives"], 0);
     let listed = tree.run("tar", &["-tzf", "archives/west-1.tar.gz"], 0);
@@ -186,11 +239,17 @@ fn another_cluster_leaves_the_authority_of_a_running_one_alone() {
         std::fs::write(tree.at("b.yaml"), SITES.replace("postgres:\n", &other)).unwrap();
         tree.run(env!("CARGO_BIN_EXE_hagen"), &["render", "b.yaml", "-o", "out"], 0);
         tree.secrets(&[], 0);
-        assert_eq!(tree.text(&format!("secrets/authorities/postgres-{name}/ca.crt")) == before, network == 0);
+        assert_eq!(
+            tree.text(&format!("secrets/authorities/postgres-{name}/ca.crt")) == before,
+            network == 0
+        );
         let machine = if network == 0 { "o-1" } else { "east-1" };
         assert_eq!(tree.text(&authority.replace("east-1", machine)), before);
         let certificate = certificate.replace("east-1", machine);
-        assert!(tree.run("openssl", &["x509", "-noout", "-subject", "-in", &certificate], 0).contains("postgres-main"));
+        assert!(
+            tree.run("openssl", &["x509", "-noout", "-subject", "-in", &certificate], 0)
+                .contains("postgres-main")
+        );
     }
 }
 
@@ -198,14 +257,26 @@ fn another_cluster_leaves_the_authority_of_a_running_one_alone() {
 fn a_store_that_moves_leaves_the_lost_machines_out_of_the_inventory() {
     let tree = Tree::new(SITES, &[]);
     let hagen = env!("CARGO_BIN_EXE_hagen");
-    let printed = tree.run(hagen, &["recover", "plan", "b.yaml", "--lost", "east", "--as", "north", "-o", "plan"], 0);
-    assert!(printed.contains("hagen cannot know the machine that replaces 10.77.0.11"), "{printed}");
+    let printed = tree.run(
+        hagen,
+        &[
+            "recover", "plan", "b.yaml", "--lost", "east", "--as", "north", "-o", "plan",
+        ],
+        0,
+    );
+    assert!(
+        printed.contains("hagen cannot know the machine that replaces 10.77.0.11"),
+        "{printed}"
+    );
     for stage in ["alone", "serving"] {
         let inventory = tree.value(&format!("plan/{stage}/ansible/inventory.yaml"));
         let hosts = inventory["all"]["hosts"].as_object().unwrap();
         assert_eq!(hosts.keys().collect::<Vec<_>>(), ["west-1", "west-2"], "{stage}");
         assert!(!inventory.to_string().contains("queue-1"), "{inventory}");
-        assert!(tree.text(&format!("plan/{stage}/ansible/README.md")).contains("queue-1"));
+        assert!(
+            tree.text(&format!("plan/{stage}/ansible/README.md"))
+                .contains("queue-1")
+        );
     }
     tree.run("grep", &["-rE", r"10\.77\.0\.1[123]", "plan/alone/west"], 1);
 }

@@ -39,12 +39,19 @@ fn overrides_reach_the_manifests_and_their_checksums() {
     }
     shell.run(RENDER).exits(0);
     for (name, suffix) in templates {
-        assert!(read_manifest(&shell, "custom", suffix).contains(&format!("# custom {name}")), "{name}");
+        assert!(
+            read_manifest(&shell, "custom", suffix).contains(&format!("# custom {name}")),
+            "{name}"
+        );
     }
     for suffix in ["-router", "-pool"] {
         let [before, after] = ["out", "custom"].map(|tree| {
             let manifest = read_manifest(&shell, tree, suffix);
-            manifest.lines().find(|line| line.contains("hagen.dev/config-digest:")).unwrap().to_owned()
+            manifest
+                .lines()
+                .find(|line| line.contains("hagen.dev/config-digest:"))
+                .unwrap()
+                .to_owned()
         });
         assert_ne!(before, after, "{suffix}");
     }

@@ -22,7 +22,9 @@ fn render(overlay: &str) -> Shell {
 }
 
 fn parse(text: &str) -> Vec<Value> {
-    serde_yaml::Deserializer::from_str(text).map(|document| Value::deserialize(document).unwrap()).collect()
+    serde_yaml::Deserializer::from_str(text)
+        .map(|document| Value::deserialize(document).unwrap())
+        .collect()
 }
 
 fn objects(shell: &Shell, kind: &str) -> Vec<Value> {
@@ -40,14 +42,25 @@ fn policy(shell: &Shell, direction: &str) -> String {
 fn verdict(overlay: &str, scenario: &str) -> Value {
     let run = Shell::with_overlay(SYSTEM, overlay).run("assess b.yaml o.yaml --format json");
     let report: Value = serde_json::from_str(&run.out).unwrap();
-    let found = report["scenarios"].as_array().unwrap().iter().find(|entry| entry["id"] == scenario);
+    let found = report["scenarios"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|entry| entry["id"] == scenario);
     found.unwrap()["rows"][0]["outage"]["verdict"].clone()
 }
 
 /// The Cluster of a region that replaces the lost one.
 fn rebuilt_cluster(shell: &Shell, zones: &str) -> Value {
-    shell.run(&format!("recover plan b.yaml o.yaml --lost home --as new --zones {zones} -o plan")).exits(0);
-    let file = shell.files("plan").into_iter().find(|file| file.ends_with("new/kubernetes/postgres-main.yaml"));
+    shell
+        .run(&format!(
+            "recover plan b.yaml o.yaml --lost home --as new --zones {zones} -o plan"
+        ))
+        .exits(0);
+    let file = shell
+        .files("plan")
+        .into_iter()
+        .find(|file| file.ends_with("new/kubernetes/postgres-main.yaml"));
     parse(&shell.read(&file.unwrap())).remove(0)
 }
 
@@ -55,12 +68,22 @@ fn rebuilt_cluster(shell: &Shell, zones: &str) -> Value {
 fn a_password_and_its_url_follow_the_entry() {
     for (entry, place) in [
         ("prod/cases/db", json!({"key": "prod/cases/db", "property": "password"})),
-        ("{data: [{secretKey: password, remoteRef: {key: db-password}}]}", json!({"key": "db-password"})),
+        (
+            "{data: [{secretKey: password, remoteRef: {key: db-password}}]}",
+            json!({"key": "db-password"}),
+        ),
     ] {
-        let shell = render(&format!("platform: {{secrets: {{entries: {{postgres-main-app: {entry}}}}}}}"));
-        assert_eq!(object(&shell, "ExternalSecret", "env.web")["spec"]["data"][0]["remoteRef"], place);
+        let shell = render(&format!(
+            "platform: {{secrets: {{entries: {{postgres-main-app: {entry}}}}}}}"
+        ));
+        assert_eq!(
+            object(&shell, "ExternalSecret", "env.web")["spec"]["data"][0]["remoteRef"],
+            place
+        );
         let login = &object(&shell, "ExternalSecret", "postgres-main-app")["spec"];
-        let fetched = login.pointer("/data/0/remoteRef").xor(login.pointer("/dataFrom/0/extract"));
+        let fetched = login
+            .pointer("/data/0/remoteRef")
+            .xor(login.pointer("/dataFrom/0/extract"));
         assert_eq!(fetched.unwrap()["key"], place["key"]);
         assert_eq!(login["target"]["template"]["type"], "kubernetes.io/basic-auth");
     }
@@ -73,8 +96,15 @@ fn an_entry_without_a_known_reader_is_fetched_and_awaited() {
          template: {data: {url: 'amqp://app:{{ .password }}@queue'}}}}}}",
     );
     let spec = &object(&shell, "ExternalSecret", "app")["spec"];
-    assert_eq!(spec["target"]["template"]["data"]["url"], "amqp://app:{{ .password }}@queue");
-    assert!(shell.read("out/runbooks/region-home.md").contains("all their keys: app, "));
+    assert_eq!(
+        spec["target"]["template"]["data"]["url"],
+        "amqp://app:{{ .password }}@queue"
+    );
+    assert!(
+        shell
+            .read("out/runbooks/region-home.md")
+            .contains("all their keys: app, ")
+    );
 }
 
 #[test]
@@ -82,8 +112,10 @@ fn environments_may_share_a_store_but_not_a_path() {
     let check = |path: &str| {
         let platform = format!("{{namespace: staging, secrets: {{entries: {{postgres-main-app: {path}}}}}}}");
         let system = SYSTEM.replace("store: vault", "store: vault, entries: {postgres-main-app: prod/db}");
-        Shell::with_blueprint(&format!("{system}environments: {{staging: {{platform: {platform}}}}}\n"))
-            .run("check b.yaml")
+        Shell::with_blueprint(&format!(
+            "{system}environments: {{staging: {{platform: {platform}}}}}\n"
+        ))
+        .run("check b.yaml")
     };
     check("prod/db").prints("BP288");
     check("staging/db").lacks("BP288");
@@ -97,9 +129,16 @@ fn a_class_alone_gives_a_plain_ingress_with_all_names() {
     let ingress = object(&shell, "Ingress", "web");
     assert_eq!(ingress["spec"]["ingressClassName"], "traefik");
     assert_eq!(ingress["spec"]["rules"][1]["host"], "www.example.com");
-    assert_eq!(objects(&shell, "Certificate")[0]["spec"]["dnsNames"], json!(["example.com", "www.example.com"]));
+    assert_eq!(
+        objects(&shell, "Certificate")[0]["spec"]["dnsNames"],
+        json!(["example.com", "www.example.com"])
+    );
     assert!(policy(&shell, "ingress").contains("kube-system"));
-    assert!(shell.read("out/README.md").contains("from www.example.com to example.com"));
+    assert!(
+        shell
+            .read("out/README.md")
+            .contains("from www.example.com to example.com")
+    );
     rebuilt_cluster(&shell, "d,e,f");
     for file in [shell.files("out"), shell.files("plan")].concat() {
         assert!(!shell.read(&file).contains("nginx"), "{file}");
@@ -111,7 +150,10 @@ fn a_class_alone_gives_a_plain_ingress_with_all_names() {
 fn a_class_renames_that_of_a_known_controller() {
     let ingress = object(&render("edge: {ingress: alb, ingressClass: public}"), "Ingress", "web");
     assert_eq!(ingress["spec"]["ingressClassName"], "public");
-    assert_eq!(ingress["metadata"]["annotations"]["alb.ingress.kubernetes.io/ssl-redirect"], "443");
+    assert_eq!(
+        ingress["metadata"]["annotations"]["alb.ingress.kubernetes.io/ssl-redirect"],
+        "443"
+    );
 }
 
 #[test]
@@ -130,7 +172,10 @@ fn an_azure_identity_labels_the_pods_and_opens_https() {
     let id = "3f2b8c1e-7a4d-4e9b-b5c6-0d1e2f3a4b5c";
     let shell = render(&format!("services: {{web: {{workloadIdentity: {id}}}}}"));
     let account = object(&shell, "ServiceAccount", "web");
-    assert_eq!(account["metadata"]["annotations"]["azure.workload.identity/client-id"], id);
+    assert_eq!(
+        account["metadata"]["annotations"]["azure.workload.identity/client-id"],
+        id
+    );
     let pod = &object(&shell, "Deployment", "web")["spec"]["template"];
     assert_eq!(pod["metadata"]["labels"]["azure.workload.identity/use"], "true");
     assert!(policy(&shell, "egress").contains(r#""port":443"#));
@@ -156,7 +201,10 @@ fn a_service_without_metrics_has_no_monitor_and_no_alert_on_them() {
         assert!(!shell.read("out/home/kubernetes/web.yaml").contains("Monitor"));
         let alerts = shell.read("out/home/kubernetes/40-alerts.yaml");
         assert!(alerts.contains("ServiceDown") && !alerts.contains("ServiceMetricsAbsent"));
-        shell.run("assess b.yaml o.yaml --format json").prints("scenarios").lacks("ErrorBudgetBurn14x fires");
+        shell
+            .run("assess b.yaml o.yaml --format json")
+            .prints("scenarios")
+            .lacks("ErrorBudgetBurn14x fires");
     }
 }
 
@@ -175,7 +223,10 @@ fn every_pod_of_a_database_inherits_its_placement() {
     let settings = object(&shell, "ConfigMap", "postgres-main.verify");
     let copy = settings["data"]["copy.yaml"].as_str().unwrap();
     // verify.sh replaces these lines.
-    assert!(copy.contains("\n  ownerReferences: []\n") && copy.contains(" targetTime: MOMENT\n"), "{copy}");
+    assert!(
+        copy.contains("\n  ownerReferences: []\n") && copy.contains(" targetTime: MOMENT\n"),
+        "{copy}"
+    );
     let pool = &objects(&shell, "Pooler")[0]["spec"]["template"]["spec"];
     assert_eq!(pool["tolerations"][1]["tolerationSeconds"], 30);
     let rebuilt = rebuilt_cluster(&shell, "d,e,f");
@@ -189,7 +240,10 @@ fn every_pod_of_a_database_inherits_its_placement() {
         &objects(&shell, "CronJob")[0]["spec"]["jobTemplate"]["spec"]["template"]["spec"],
     ] {
         assert_eq!(placement["nodeSelector"], json!({"pool": "data"}));
-        assert_eq!(placement["tolerations"].as_array().unwrap().last().unwrap()["key"], "data");
+        assert_eq!(
+            placement["tolerations"].as_array().unwrap().last().unwrap()["key"],
+            "data"
+        );
     }
 }
 
@@ -200,7 +254,9 @@ fn roles_and_rules_follow_those_of_hagen() {
     assert_eq!(spec["affinity"]["podAntiAffinityType"], "required");
     let rules = json!(["hostnossl all all all reject", "hostssl all reports all scram-sha-256"]);
     assert_eq!(spec["postgresql"]["pg_hba"], rules);
-    let statements = spec["bootstrap"]["initdb"]["postInitApplicationSQL"].as_array().unwrap();
+    let statements = spec["bootstrap"]["initdb"]["postInitApplicationSQL"]
+        .as_array()
+        .unwrap();
     assert_eq!(statements[0], r#"GRANT CONNECT ON DATABASE postgres TO "cases""#);
     assert_eq!(statements[1], r#"GRANT CONNECT ON DATABASE "cases" TO PUBLIC"#);
     assert_eq!(statements.last().unwrap(), "CREATE EXTENSION vector");
@@ -215,8 +271,13 @@ fn a_pool_is_judged_only_if_its_nodes_are_counted() {
         assert_eq!(verdict(POOL, scenario), "unknown");
         assert_eq!(verdict(&counted, scenario), "holds");
     }
-    Shell::with_overlay(SYSTEM, &counted).run("assess b.yaml o.yaml").prints("the node pool of postgres.main has room");
-    Shell::with_overlay(SYSTEM, POOL).run("assess b.yaml o.yaml --lose zone=a").exits(1).prints("which nodes");
+    Shell::with_overlay(SYSTEM, &counted)
+        .run("assess b.yaml o.yaml")
+        .prints("the node pool of postgres.main has room");
+    Shell::with_overlay(SYSTEM, POOL)
+        .run("assess b.yaml o.yaml --lose zone=a")
+        .exits(1)
+        .prints("which nodes");
 }
 
 #[test]
@@ -230,14 +291,23 @@ fn no_pod_of_a_site_asks_for_a_zone() {
     let shell = render(&format!("{SITE}\n{stores}"));
     for file in shell.files("out/home/kubernetes") {
         let text = shell.read(&file).to_lowercase();
-        assert!(!text.contains("key: topology.kubernetes.io/zone") && !text.contains("nodezonesunknown"), "{file}");
+        assert!(
+            !text.contains("key: topology.kubernetes.io/zone") && !text.contains("nodezonesunknown"),
+            "{file}"
+        );
     }
 }
 
 #[test]
 fn a_site_survives_a_node_and_may_be_rebuilt_with_zones() {
-    for (zones, key) in [("room", "kubernetes.io/hostname"), ("d,e,f", "topology.kubernetes.io/zone")] {
-        assert_eq!(rebuilt_cluster(&Shell::with_overlay(SYSTEM, SITE), zones)["spec"]["affinity"]["topologyKey"], key);
+    for (zones, key) in [
+        ("room", "kubernetes.io/hostname"),
+        ("d,e,f", "topology.kubernetes.io/zone"),
+    ] {
+        assert_eq!(
+            rebuilt_cluster(&Shell::with_overlay(SYSTEM, SITE), zones)["spec"]["affinity"]["topologyKey"],
+            key
+        );
     }
     assert_eq!(verdict(SITE, "node-loss"), "holds");
     assert_eq!(verdict(SITE, "zone-loss"), "fails");
@@ -262,5 +332,10 @@ fn endpoints_have_both_prefixes_of_external_dns_and_adding_one_changes_no_record
 #[test]
 fn postgresql_19_needs_no_image() {
     let cluster = object(&render("postgres: {main: {version: 19}}"), "Cluster", "postgres-main");
-    assert!(cluster["spec"]["imageName"].as_str().unwrap().contains("/postgresql:19."));
+    assert!(
+        cluster["spec"]["imageName"]
+            .as_str()
+            .unwrap()
+            .contains("/postgresql:19.")
+    );
 }

@@ -16,7 +16,12 @@ const MINIMAL: &str = include_str!("../conformance/blueprints/patroni-minimal.ya
 const PLATFORM: &str = "blueprints/agentic-platform.yaml";
 
 fn render_text(text: String) -> ArtifactSet {
-    let loaded = parse(vec![Input { name: "b.yaml".to_owned(), text, directory: None }]).load(0, None);
+    let loaded = parse(vec![Input {
+        name: "b.yaml".to_owned(),
+        text,
+        directory: None,
+    }])
+    .load(0, None);
     let blueprint = loaded.blueprint.unwrap_or_else(|| panic!("{:#?}", loaded.problems));
     crate::support::render_blueprint(&blueprint)
 }
@@ -31,15 +36,22 @@ static TREES: LazyLock<BTreeMap<String, ArtifactSet>> = LazyLock::new(|| {
         "tests/blueprints/pages",
         "tests/blueprints/combined",
     ];
-    let entries = directories.iter().flat_map(|directory| walkdir::WalkDir::new(root.join(directory)));
-    let paths =
-        entries.map(|entry| entry.unwrap().into_path()).filter(|path| path.extension().is_some_and(|e| e == "yaml"));
+    let entries = directories
+        .iter()
+        .flat_map(|directory| walkdir::WalkDir::new(root.join(directory)));
+    let paths = entries
+        .map(|entry| entry.unwrap().into_path())
+        .filter(|path| path.extension().is_some_and(|e| e == "yaml"));
     let name = |path: &Path| path.strip_prefix(root).unwrap().display().to_string();
-    paths.map(|path| (name(&path), render_text(std::fs::read_to_string(&path).unwrap()))).collect()
+    paths
+        .map(|path| (name(&path), render_text(std::fs::read_to_string(&path).unwrap())))
+        .collect()
 });
 
 fn pages(tree: &ArtifactSet) -> impl Iterator<Item = (&str, &str)> {
-    tree.values().filter(|file| file.path.ends_with(".md")).map(|file| (file.path.as_str(), file.text.as_str()))
+    tree.values()
+        .filter(|file| file.path.ends_with(".md"))
+        .map(|file| (file.path.as_str(), file.text.as_str()))
 }
 
 fn runbooks(tree: &ArtifactSet) -> impl Iterator<Item = (&str, &str)> {
@@ -57,7 +69,10 @@ fn links<'a>(page: &str, text: &'a str) -> Vec<(String, &'a str)> {
     let resolve = |target: &'a str| {
         let (file, anchor) = target.split_once('#').unwrap_or((target, ""));
         let mut parts: Vec<&str> = page.split('/').collect();
-        for part in std::iter::once("..").chain(file.split('/')).filter(|_| !file.is_empty()) {
+        for part in std::iter::once("..")
+            .chain(file.split('/'))
+            .filter(|_| !file.is_empty())
+        {
             if part == ".." {
                 assert!(parts.pop().is_some(), "{page}: {target} leaves the tree");
             } else {
@@ -70,9 +85,16 @@ fn links<'a>(page: &str, text: &'a str) -> Vec<(String, &'a str)> {
 }
 
 fn has_anchor(text: &str, anchor: &str) -> bool {
-    let titles = text.lines().filter(|line| line.starts_with('#')).map(|line| line.trim_start_matches(['#', ' ']));
-    let slug =
-        |title: &str| title.to_lowercase().replace(' ', "-").replace(|c: char| !c.is_alphanumeric() && c != '-', "");
+    let titles = text
+        .lines()
+        .filter(|line| line.starts_with('#'))
+        .map(|line| line.trim_start_matches(['#', ' ']));
+    let slug = |title: &str| {
+        title
+            .to_lowercase()
+            .replace(' ', "-")
+            .replace(|c: char| !c.is_alphanumeric() && c != '-', "")
+    };
     anchor.is_empty() || titles.map(slug).any(|slug| slug == anchor)
 }
 
@@ -84,23 +106,36 @@ fn commands(text: &str) -> Vec<&str> {
         span.split_once(' ')
             .is_some_and(|(first, _)| first.ends_with(".sh") || PROGRAMS.split(' ').any(|known| known == first))
     };
-    let blocks = text.split("```").skip(1).step_by(2).filter_map(|block| block.strip_prefix("sh\n"));
-    let spans = text.split("```").step_by(2).flat_map(|prose| prose.split('`').skip(1).step_by(2));
+    let blocks = text
+        .split("```")
+        .skip(1)
+        .step_by(2)
+        .filter_map(|block| block.strip_prefix("sh\n"));
+    let spans = text
+        .split("```")
+        .step_by(2)
+        .flat_map(|prose| prose.split('`').skip(1).step_by(2));
     // An escaped backtick is text.
-    blocks.chain(spans.filter(is_command).filter(|span| !span.ends_with('\\'))).collect()
+    blocks
+        .chain(spans.filter(is_command).filter(|span| !span.ends_with('\\')))
+        .collect()
 }
 
 #[test]
 fn every_runbook_url_finds_a_page_that_leads_to_steps() {
     let mut seen = BTreeSet::new();
     for (name, tree) in &*TREES {
-        let rules =
-            tree.values().filter(|file| file.path.ends_with(".rules.yaml") || file.path.ends_with("/monitoring.tf"));
+        let rules = tree
+            .values()
+            .filter(|file| file.path.ends_with(".rules.yaml") || file.path.ends_with("/monitoring.tf"));
         let lines = rules.flat_map(|file| file.text.lines());
         let urls = lines.filter(|line| line.contains("runbook_url: ") || line.trim_start().starts_with("url "));
-        let alerts: BTreeSet<&str> =
-            urls.map(|url| url.rsplit('/').next().unwrap().trim_end_matches(['\'', '"'])).collect();
-        let paged = tree.keys().filter_map(|path| path.strip_prefix("runbooks/")?.strip_suffix("/README.md"));
+        let alerts: BTreeSet<&str> = urls
+            .map(|url| url.rsplit('/').next().unwrap().trim_end_matches(['\'', '"']))
+            .collect();
+        let paged = tree
+            .keys()
+            .filter_map(|path| path.strip_prefix("runbooks/")?.strip_suffix("/README.md"));
         assert_eq!(alerts, paged.collect(), "{name}");
         seen.extend(alerts);
         let folded: BTreeSet<String> = tree.keys().map(|path| path.to_lowercase()).collect();
@@ -108,7 +143,10 @@ fn every_runbook_url_finds_a_page_that_leads_to_steps() {
     }
     assert!(seen.len() > 90, "{seen:?}");
     for (path, text) in runbooks(&TREES[PLATFORM]) {
-        assert!(!text.contains("ollow [Runbooks]") && !text.contains("$labels"), "{path}:\n{text}");
+        assert!(
+            !text.contains("ollow [Runbooks]") && !text.contains("$labels"),
+            "{path}:\n{text}"
+        );
     }
 }
 
@@ -117,7 +155,11 @@ fn an_alert_leads_to_the_page_of_its_cause() {
     for (alert, wanted, unwanted) in [
         ("RegionMonitoringDown", "region-us-east-1.md", "replica-lost"),
         ("StandbyRegionCutOff", "region-us-east-1.md", "region-eu-west-1"),
-        ("StandbyRegionCutOff", "postgres-main/eu-west-1/network-partition.md", "replica-lost"),
+        (
+            "StandbyRegionCutOff",
+            "postgres-main/eu-west-1/network-partition.md",
+            "replica-lost",
+        ),
         ("EtcdQuorumLost", "postgres-main/us-east-1/primary-lost.md", "redis"),
         ("RedisMemoryHigh", "redis-sessions/eu-west-1/overload.md", "postgres"),
         ("StoreDiskFilling", "redis-sessions/us-east-1/full-disk.md", "region-"),
@@ -125,7 +167,10 @@ fn an_alert_leads_to_the_page_of_its_cause() {
     ] {
         let text = &TREES[PLATFORM][&format!("runbooks/{alert}/README.md")].text;
         let steps = text.split_once("## What to do").unwrap().1;
-        assert!(steps.contains(&format!("](../{wanted})")) && !steps.contains(unwanted), "{text}");
+        assert!(
+            steps.contains(&format!("](../{wanted})")) && !steps.contains(unwanted),
+            "{text}"
+        );
     }
 }
 
@@ -149,8 +194,12 @@ fn the_start_page_reaches_every_scenario_in_two_clicks() {
     for (name, tree) in &*TREES {
         let from = |path: &str| tree.get(path).map(|page| links(path, &page.text)).unwrap_or_default();
         let first = from("runbooks/README.md");
-        let reached: BTreeSet<String> =
-            first.iter().flat_map(|(path, _)| from(path)).chain(first.clone()).map(|(path, _)| path).collect();
+        let reached: BTreeSet<String> = first
+            .iter()
+            .flat_map(|(path, _)| from(path))
+            .chain(first.clone())
+            .map(|(path, _)| path)
+            .collect();
         for (path, _) in runbooks(tree) {
             assert!(path.ends_with("/README.md") || reached.contains(path), "{name}: {path}");
             assert_eq!(tree[path].family, Family::Docs, "{path}");
@@ -160,11 +209,19 @@ fn the_start_page_reaches_every_scenario_in_two_clicks() {
 
 #[test]
 fn every_command_parses() {
-    let all: BTreeSet<&str> = TREES.values().flat_map(runbooks).flat_map(|(_, text)| commands(text)).collect();
+    let all: BTreeSet<&str> = TREES
+        .values()
+        .flat_map(runbooks)
+        .flat_map(|(_, text)| commands(text))
+        .collect();
     assert!(all.len() > 300, "{}", all.len());
     for command in all {
         let parsed = Command::new("bash").args(["-n", "-c", command]).output().unwrap();
-        assert!(parsed.status.success(), "{command}\n{}", String::from_utf8_lossy(&parsed.stderr));
+        assert!(
+            parsed.status.success(),
+            "{command}\n{}",
+            String::from_utf8_lossy(&parsed.stderr)
+        );
     }
 }
 
@@ -178,15 +235,24 @@ fn commands_use_only_functions_units_and_objects_that_exist() {
             for command in commands(text) {
                 let first = command.split(' ').next().unwrap();
                 let own = ["k", "e", "ctl", "sql", "run", "ask", "backrest"].contains(&first);
-                assert!(!own || text.contains(&format!("\n{first}() {{")), "{name}: {path} does not define {first}");
+                assert!(
+                    !own || text.contains(&format!("\n{first}() {{")),
+                    "{name}: {path} does not define {first}"
+                );
                 all.insert(command);
             }
         }
         for command in all {
-            for file in unit.captures_iter(command).map(|found| format!("/{}.service", &found[1])) {
+            for file in unit
+                .captures_iter(command)
+                .map(|found| format!("/{}.service", &found[1]))
+            {
                 assert!(tree.keys().any(|path| path.ends_with(&file)), "{name}: {command}");
             }
-            for line in object.captures_iter(command).map(|found| format!("\n  name: {}\n", &found[1])) {
+            for line in object
+                .captures_iter(command)
+                .map(|found| format!("\n  name: {}\n", &found[1]))
+            {
                 assert!(tree.values().any(|file| file.text.contains(&line)), "{name}: {command}");
             }
         }
@@ -198,12 +264,25 @@ fn pages_follow_the_components() {
     let has = |tree: &ArtifactSet, page: &str| tree.contains_key(&format!("runbooks/{page}.md"));
     let minimal = &TREES["tests/conformance/blueprints/patroni-minimal.yaml"];
     let hosts = &TREES["blueprints/loopback-hosts.yaml"];
-    for page in ["lost-backups", "expired-certificate", "monitoring", "drill", "external-claude", "external-openai"] {
+    for page in [
+        "lost-backups",
+        "expired-certificate",
+        "monitoring",
+        "drill",
+        "external-claude",
+        "external-openai",
+    ] {
         assert!(has(&TREES[PLATFORM], page) && !has(minimal, page), "{page}");
     }
-    for page in
-        ["zone", "primary-lost", "data-corruption", "bad-deployment", "full-disk", "overload", "network-partition"]
-    {
+    for page in [
+        "zone",
+        "primary-lost",
+        "data-corruption",
+        "bad-deployment",
+        "full-disk",
+        "overload",
+        "network-partition",
+    ] {
         assert!(
             has(minimal, page) && has(hosts, page) && !has(&TREES["tests/blueprints/pages/rules-alone.yaml"], page),
             "{page}"
@@ -211,7 +290,11 @@ fn pages_follow_the_components() {
     }
     assert!(scenarios(hosts).all(|(_, text)| !text.contains("kubectl")));
     assert!(scenarios(minimal).all(|(_, text)| !text.contains("systemctl")));
-    assert!(minimal["runbooks/postgres-main/home/data-corruption.md"].text.contains("you cannot restore it"));
+    assert!(
+        minimal["runbooks/postgres-main/home/data-corruption.md"]
+            .text
+            .contains("you cannot restore it")
+    );
     let managed =
         render_text(MINIMAL.replace("\npostgres:\n", "\npostgres:\n  billing: {manager: rds, version: 16}\n"));
     assert!(has(&managed, "managed-postgres-billing") && !has(&managed, "postgres-billing/home/primary-lost"));
@@ -227,10 +310,14 @@ fn the_incident_page_names_people_in_the_order_of_the_escalation() {
         "The coordinator is engineering-manager.",
         "| customers | the status page | what does not work | 30 min |",
     ] {
-        rest = rest.split_once(part).unwrap_or_else(|| panic!("no `{part}` in:\n{rest}")).1;
+        rest = rest
+            .split_once(part)
+            .unwrap_or_else(|| panic!("no `{part}` in:\n{rest}"))
+            .1;
     }
-    let shell =
-        Shell::with_blueprint(&format!("{MINIMAL}operations: {{contacts: {{boss: {{number: ask around}}}}}}\n"));
+    let shell = Shell::with_blueprint(&format!(
+        "{MINIMAL}operations: {{contacts: {{boss: {{number: ask around}}}}}}\n"
+    ));
     shell.run("validate b.yaml").exits(1).prints("must be a phone number");
 }
 
@@ -251,11 +338,19 @@ fn the_incident_page_suspends_the_declared_gitops_tool() {
 fn hostile_text_stays_text() {
     let url = "https://example.com/a'b;$(false)&d";
     let updates = "operations: {updates: {all: {via: '[x](y) | <b> `z`', every: 1h}}}";
-    let tree = render_text(format!("{MINIMAL}external: {{odd: {{url: \"{url}?tenant=7\"}}}}\n{updates}\n"));
-    assert!(tree["runbooks/incident.md"].text.contains(r"| all | \[x\](y) \| &lt;b&gt; \`z\` |"));
+    let tree = render_text(format!(
+        "{MINIMAL}external: {{odd: {{url: \"{url}?tenant=7\"}}}}\n{updates}\n"
+    ));
+    assert!(
+        tree["runbooks/incident.md"]
+            .text
+            .contains(r"| all | \[x\](y) \| &lt;b&gt; \`z\` |")
+    );
     // The function takes the place of curl and prints its arguments.
-    let script =
-        format!("curl() {{ printf '%s\\n' \"$@\"; }}\n{}", commands(&tree["runbooks/external-odd.md"].text)[0]);
+    let script = format!(
+        "curl() {{ printf '%s\\n' \"$@\"; }}\n{}",
+        commands(&tree["runbooks/external-odd.md"].text)[0]
+    );
     let printed = Command::new("sh").args(["-c", &script]).output().unwrap().stdout;
     assert_eq!(String::from_utf8(printed).unwrap().lines().last(), Some(url));
 }

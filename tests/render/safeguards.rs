@@ -16,7 +16,10 @@ fn file(shell: &Shell, end: &str) -> String {
 fn in_order(text: &str, parts: &[&str]) {
     let mut rest = text;
     for part in parts {
-        rest = rest.split_once(part).unwrap_or_else(|| panic!("no `{part}` in:\n{rest}")).1;
+        rest = rest
+            .split_once(part)
+            .unwrap_or_else(|| panic!("no `{part}` in:\n{rest}"))
+            .1;
     }
 }
 
@@ -28,15 +31,26 @@ fn a_planned_change_hands_over_while_the_pool_holds_its_clients() {
         &[&format!("{step}./home/patroni/main/switchover.sh`")],
     );
     let sessions = MINIMAL.replace("pool: {image", "pool: {mode: session, image");
-    in_order(&Shell::with_blueprint(&sessions).render().read("out/README.md"), &[&format!("{step}kubectl")]);
+    in_order(
+        &Shell::with_blueprint(&sessions).render().read("out/README.md"),
+        &[&format!("{step}kubectl")],
+    );
 }
 
 #[test]
 fn a_new_authority_restarts_etcd() {
-    let pods = Shell::with_blueprint(PODS).render().read("out/east/patroni/main/README.md");
-    in_order(&pods, &["A new AUTHORITY", "k rollout restart statefulset/postgres-main-etcd"]);
+    let pods = Shell::with_blueprint(PODS)
+        .render()
+        .read("out/east/patroni/main/README.md");
+    in_order(
+        &pods,
+        &["A new AUTHORITY", "k rollout restart statefulset/postgres-main-etcd"],
+    );
     let hosts = Shell::with_blueprint(include_str!("../conformance/blueprints/loopback-regions.yaml")).render();
-    in_order(&file(&hosts, "patroni/ledger/README.md"), &["A new AUTHORITY", "systemctl restart hagen-ledger-etcd"]);
+    in_order(
+        &file(&hosts, "patroni/ledger/README.md"),
+        &["A new AUTHORITY", "systemctl restart hagen-ledger-etcd"],
+    );
 }
 
 #[test]
@@ -51,7 +65,10 @@ fn a_pool_on_hosts_keeps_prepared_statements_where_that_is_written() {
 #[test]
 fn the_watchdog_is_at_the_default_of_patroni_unless_set() {
     let shell = Shell::with_blueprint(&HOSTS.replace("watchdog: disabled, ", "")).render();
-    in_order(&file(&shell, "patroni.yml").replace('\'', ""), &["\nwatchdog:\n  mode: automatic"]);
+    in_order(
+        &file(&shell, "patroni.yml").replace('\'', ""),
+        &["\nwatchdog:\n  mode: automatic"],
+    );
 }
 
 #[test]
@@ -70,7 +87,10 @@ fn a_name_that_the_policies_take_for_public_is_reported() {
 /// A public service behind this edge.
 fn render_public_service(provider: &str, edge: &str) -> Shell {
     let text = MINIMAL
-        .replace("    port: 8080\n", "    port: 8080\n    exposure: public\n    route: {host: a.example.com}\n")
+        .replace(
+            "    port: 8080\n",
+            "    port: 8080\n    exposure: public\n    route: {host: a.example.com}\n",
+        )
         .replace("role: primary", &format!("role: primary, provider: {provider}"));
     Shell::with_blueprint(&format!("{text}edge: {edge}\n")).render()
 }
@@ -78,14 +98,19 @@ fn render_public_service(provider: &str, edge: &str) -> Shell {
 #[test]
 fn googles_load_balancers_reach_the_pods_though_a_namespace_is_named() {
     let shell = render_public_service("gcp", "{namespace: kube-system, gateway: {class: gke-l7-gxlb}}");
-    in_order(&shell.read("out/home/kubernetes/api.yaml"), &["35.191.0.0/16", "130.211.0.0/22"]);
+    in_order(
+        &shell.read("out/home/kubernetes/api.yaml"),
+        &["35.191.0.0/16", "130.211.0.0/22"],
+    );
 }
 
 #[test]
 fn proxies_that_others_run_on_aws_need_the_gate_too() {
     for edge in ["{ingress: nginx}", "{namespace: envoy, gateway: {class: eg}}"] {
         let is_mentioned = |provider| {
-            render_public_service(provider, edge).read("out/README.md").contains("pod-readiness-gate-inject")
+            render_public_service(provider, edge)
+                .read("out/README.md")
+                .contains("pod-readiness-gate-inject")
         };
         assert!(is_mentioned("aws") && !is_mentioned("gcp"), "{edge}");
     }
@@ -94,17 +119,33 @@ fn proxies_that_others_run_on_aws_need_the_gate_too() {
 #[test]
 fn the_alert_asks_redis_in_pods_which_certificate_it_serves() {
     let monitoring = "monitoring: {runbooks: 'https://r.example.com', exporters: {blackbox: 'blackbox:9115'}}\n";
-    let shell =
-        Shell::with_blueprint(&format!("{}{monitoring}", include_str!("../blueprints/combined/redis-in-pods.yaml")))
-            .render();
+    let shell = Shell::with_blueprint(&format!(
+        "{}{monitoring}",
+        include_str!("../blueprints/combined/redis-in-pods.yaml")
+    ))
+    .render();
     let alerts = shell.read("out/home/kubernetes/40-alerts.yaml");
-    in_order(&alerts, &["alert: StoreCertificateExpiresSoon", "probe_ssl_earliest_cert_expiry{", "probe=\"redis\""]);
+    in_order(
+        &alerts,
+        &[
+            "alert: StoreCertificateExpiresSoon",
+            "probe_ssl_earliest_cert_expiry{",
+            "probe=\"redis\"",
+        ],
+    );
 }
 
 #[test]
 fn the_authority_of_a_managed_database_is_among_the_secrets_to_create() {
     let needs = MINIMAL.replace("    needs:\n", "    needs:\n      postgres.billing: {}\n");
-    let text = needs
-        .replace("\npostgres:\n", "\npostgres:\n  billing: {manager: rds, version: 16, tls: {secret: billing-ca}}\n");
-    assert!(Shell::with_blueprint(&text).render().read("out/README.md").contains("| `billing-ca` | `ca.crt` |"));
+    let text = needs.replace(
+        "\npostgres:\n",
+        "\npostgres:\n  billing: {manager: rds, version: 16, tls: {secret: billing-ca}}\n",
+    );
+    assert!(
+        Shell::with_blueprint(&text)
+            .render()
+            .read("out/README.md")
+            .contains("| `billing-ca` | `ca.crt` |")
+    );
 }

@@ -15,7 +15,10 @@ use crate::support::blueprint;
 /// The text of a script in a ConfigMap of a rendered file.
 fn script(text: &str, name: &str) -> String {
     let objects = serde_yaml::Deserializer::from_str(text).map(|object| Value::deserialize(object).unwrap());
-    objects.into_iter().find_map(|object| object["data"][name].as_str().map(str::to_owned)).unwrap()
+    objects
+        .into_iter()
+        .find_map(|object| object["data"][name].as_str().map(str::to_owned))
+        .unwrap()
 }
 
 fn write_stub(directory: &Path, name: &str, reply: &str) {
@@ -26,8 +29,16 @@ fn write_stub(directory: &Path, name: &str, reply: &str) {
 
 #[test]
 fn a_member_in_a_pod_does_not_start_with_a_patroni_that_ignores_its_files() {
-    let set = render(&blueprint("agentic-platform"), &Engine::embedded().unwrap(), &Selection::default()).unwrap();
-    let (_, members) = set.into_iter().find(|(_, artifact)| artifact.text.contains("  start.sh: ")).unwrap();
+    let set = render(
+        &blueprint("agentic-platform"),
+        &Engine::embedded().unwrap(),
+        &Selection::default(),
+    )
+    .unwrap();
+    let (_, members) = set
+        .into_iter()
+        .find(|(_, artifact)| artifact.text.contains("  start.sh: "))
+        .unwrap();
     let start = script(&members.text, "start.sh");
     for (version, starts) in [
         ("patroni 3.0.2", false),
@@ -40,17 +51,31 @@ fn a_member_in_a_pod_does_not_start_with_a_patroni_that_ignores_its_files() {
         write_stub(directory.path(), "patroni", version);
         write_stub(directory.path(), "pgbackrest", "pgBackRest 2.45");
         let path = format!("{}:/usr/bin:/bin", directory.path().display());
-        let done = Command::new("/bin/sh").args(["-c", &start]).env("PATH", path).output().unwrap();
-        assert_eq!(done.status.success(), starts, "{version}: {}", String::from_utf8_lossy(&done.stderr));
+        let done = Command::new("/bin/sh")
+            .args(["-c", &start])
+            .env("PATH", path)
+            .output()
+            .unwrap();
+        assert_eq!(
+            done.status.success(),
+            starts,
+            "{version}: {}",
+            String::from_utf8_lossy(&done.stderr)
+        );
     }
 }
 
 /// The files of a blueprint with its overlays, by path. A text that is no valid blueprint has none.
 fn tree(texts: &[&str], environment: Option<&str>, engine: &Engine) -> BTreeMap<String, String> {
-    let input =
-        |(at, text): (usize, &&str)| Input { name: format!("{at}.yaml"), text: (*text).to_owned(), directory: None };
+    let input = |(at, text): (usize, &&str)| Input {
+        name: format!("{at}.yaml"),
+        text: (*text).to_owned(),
+        directory: None,
+    };
     let files = parse(texts.iter().enumerate().map(input).collect());
-    let Some(blueprint) = files.load(0, environment).blueprint else { return BTreeMap::new() };
+    let Some(blueprint) = files.load(0, environment).blueprint else {
+        return BTreeMap::new();
+    };
     let set = render(&blueprint, engine, &Selection::default()).unwrap();
     set.into_iter().map(|(path, artifact)| (path, artifact.text)).collect()
 }
@@ -61,13 +86,23 @@ fn all_scripts() -> BTreeMap<String, String> {
     let engine = Engine::embedded().unwrap();
     let mut all = BTreeMap::new();
     for (directory, depth) in [("blueprints", 1), ("examples", 2), ("tests/conformance/blueprints", 9)] {
-        for entry in walkdir::WalkDir::new(root.join(directory)).max_depth(depth).sort_by_file_name() {
+        for entry in walkdir::WalkDir::new(root.join(directory))
+            .max_depth(depth)
+            .sort_by_file_name()
+        {
             let file = entry.unwrap().into_path();
             if file.extension().is_some_and(|extension| extension == "yaml") {
                 let files = tree(&[&std::fs::read_to_string(&file).unwrap()], None, &engine);
-                assert!(!files.is_empty() || !file.ends_with("blueprint.yaml"), "{}", file.display());
+                assert!(
+                    !files.is_empty() || !file.ends_with("blueprint.yaml"),
+                    "{}",
+                    file.display()
+                );
                 all.extend(
-                    files.into_iter().filter(|(path, _)| path.ends_with(".sh")).map(|(path, text)| (text, path)),
+                    files
+                        .into_iter()
+                        .filter(|(path, _)| path.ends_with(".sh"))
+                        .map(|(path, text)| (text, path)),
                 );
             }
         }
@@ -77,7 +112,11 @@ fn all_scripts() -> BTreeMap<String, String> {
   main: {parameters: {wal_level: logical}}
   next: {manager: cloudnative-pg, follows: postgres.main, version: 17, storage: {size: 10Gi}}\n";
     let path = "east/cloudnative-pg/next/move.sh";
-    let mut moving = tree(&[include_str!("../conformance/blueprints/own/recover.yaml"), next], None, &engine);
+    let mut moving = tree(
+        &[include_str!("../conformance/blueprints/own/recover.yaml"), next],
+        None,
+        &engine,
+    );
     all.insert(moving.remove(path).unwrap(), path.to_owned());
     all
 }
@@ -95,15 +134,27 @@ fn every_script_explains_itself_and_refuses_what_it_does_not_know_before_it_does
     std::fs::create_dir(&home).unwrap();
     // Any word of a script may be a program, so each gets a stand-in that notes the call.
     let recorder = scratch.path().join("recorder");
-    std::fs::write(&recorder, format!("#!/bin/sh\necho \"${{0##*/}} $*\" >>'{}'\n", calls.display())).unwrap();
+    std::fs::write(
+        &recorder,
+        format!("#!/bin/sh\necho \"${{0##*/}} $*\" >>'{}'\n", calls.display()),
+    )
+    .unwrap();
     std::fs::set_permissions(&recorder, std::fs::Permissions::from_mode(0o755)).unwrap();
     let words = |text: &'_ str| -> BTreeSet<String> {
-        text.split(|c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c)).map(str::to_owned).collect()
+        text.split(|c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c))
+            .map(str::to_owned)
+            .collect()
     };
     let lines: BTreeSet<&str> = scripts.keys().flat_map(|text| text.lines()).collect();
-    let mut names: BTreeSet<String> = lines.into_iter().flat_map(words).map(|word| word.to_lowercase()).collect();
+    let mut names: BTreeSet<String> = lines
+        .into_iter()
+        .flat_map(words)
+        .map(|word| word.to_lowercase())
+        .collect();
     names.retain(|name| name.starts_with(|c: char| c.is_ascii_lowercase()) && name.len() < 40);
-    names.iter().for_each(|name| std::os::unix::fs::symlink(&recorder, programs.join(name)).unwrap());
+    names
+        .iter()
+        .for_each(|name| std::os::unix::fs::symlink(&recorder, programs.join(name)).unwrap());
 
     let mut faults = BTreeSet::new();
     let mut tried = BTreeSet::new();
@@ -111,17 +162,30 @@ fn every_script_explains_itself_and_refuses_what_it_does_not_know_before_it_does
         let name = path.rsplit('/').next().unwrap();
         let file = home.join(name);
         std::fs::write(&file, text).unwrap();
-        let shell = if text.lines().next().unwrap().ends_with("bash") { "/bin/bash" } else { "/bin/sh" };
+        let shell = if text.lines().next().unwrap().ends_with("bash") {
+            "/bin/bash"
+        } else {
+            "/bin/sh"
+        };
         let mut run = |arguments: &[&str], status: i32| {
             let mut command = Command::new(shell);
             command.arg(&file).args(arguments).current_dir(&home).env_clear();
-            let done = command.env("PATH", &programs).env("HOME", &home).env("TMPDIR", &home).output().unwrap();
+            let done = command
+                .env("PATH", &programs)
+                .env("HOME", &home)
+                .env("TMPDIR", &home)
+                .output()
+                .unwrap();
             let out = String::from_utf8(done.stdout).unwrap();
             let err = String::from_utf8(done.stderr).unwrap();
             let called = std::fs::read_to_string(&calls).unwrap_or_default();
             let wrote = std::fs::read_dir(&home).unwrap().count() > 1;
             // Help goes to stdout, and errors to stderr.
-            let speaks = if status == 0 { out.len() > 80 && err.is_empty() } else { out.is_empty() && !err.is_empty() };
+            let speaks = if status == 0 {
+                out.len() > 80 && err.is_empty()
+            } else {
+                out.is_empty() && !err.is_empty()
+            };
             if done.status.code() != Some(status) || !speaks || !called.is_empty() || wrote {
                 faults.insert(format!(
                     "{path} {arguments:?}: {}, wrote: {wrote}, called: {called:?}, {err}",
@@ -135,8 +199,10 @@ fn every_script_explains_itself_and_refuses_what_it_does_not_know_before_it_does
         assert_eq!(run(&["-h"], 0), help, "{path}");
         run(&["--no-such-option"], 2);
         // The copies for other hosts read their arguments in the same way.
-        let flags: Vec<String> =
-            words(&help).into_iter().filter(|word| word.len() > 2 && word.starts_with("--")).collect();
+        let flags: Vec<String> = words(&help)
+            .into_iter()
+            .filter(|word| word.len() > 2 && word.starts_with("--"))
+            .collect();
         if tried.insert((name, shell, flags.clone())) {
             run(&["one", "two", "three", "four", "five"], 2);
             run(&["--no-such-option", "one", "-h", "two"], 0);
@@ -146,7 +212,9 @@ fn every_script_explains_itself_and_refuses_what_it_does_not_know_before_it_does
                 run(&[flag, "--no-such-option", "--no-such-option"], 2);
             }
         }
-        let reads_it = text.lines().any(|line| !line.trim_start().starts_with('#') && line.contains("--dry-run"));
+        let reads_it = text
+            .lines()
+            .any(|line| !line.trim_start().starts_with('#') && line.contains("--dry-run"));
         if (reads_it && help.contains("--dry-run")) == CHANGE_NOTHING.contains(&name) {
             faults.insert(format!("{path} must either offer --dry-run or stand in CHANGE_NOTHING"));
         }
@@ -162,10 +230,14 @@ fn first_boot_goes_on_where_root_may_not_change_a_share_and_changes_nothing_the_
     let host = scratch.path().join("host");
     let text = include_str!("../../blueprints/loopback-hosts.yaml").replace("/tmp/hagen-loopback", "/tmp/HOST");
     let files = tree(&[&text], None, &Engine::embedded().unwrap());
-    let (_, text) =
-        files.iter().find(|(path, text)| path.ends_with("/first-boot.sh") && text.contains("0750 shared")).unwrap();
+    let (_, text) = files
+        .iter()
+        .find(|(path, text)| path.ends_with("/first-boot.sh") && text.contains("0750 shared"))
+        .unwrap();
     // The script must not knock at a port of this machine.
-    let text = text.replace("/tmp/HOST", host.to_str().unwrap()).replace("/dev/tcp/", "/dev/null/");
+    let text = text
+        .replace("/tmp/HOST", host.to_str().unwrap())
+        .replace("/dev/tcp/", "/dev/null/");
     let file = scratch.path().join("first-boot.sh");
     std::fs::write(&file, text).unwrap();
     std::fs::create_dir(&programs).unwrap();
@@ -175,14 +247,20 @@ fn first_boot_goes_on_where_root_may_not_change_a_share_and_changes_nothing_the_
     };
     let run = |arguments: &[&str]| {
         let path = format!("{}:/usr/bin:/bin", programs.display());
-        let Output { stdout, stderr, .. } =
-            Command::new("/bin/bash").arg(&file).args(arguments).env("PATH", path).output().unwrap();
+        let Output { stdout, stderr, .. } = Command::new("/bin/bash")
+            .arg(&file)
+            .args(arguments)
+            .env("PATH", path)
+            .output()
+            .unwrap();
         let printed = String::from_utf8([stdout, stderr].concat()).unwrap();
         // This host lacks its files, so a run that reaches the end counts them.
         assert!(printed.contains("to fix before the first start"), "{printed}");
         printed
     };
-    ["curl", "pg_lsclusters", "patroni", "etcd", "pgbackrest"].iter().for_each(|name| stand_in(name, "exit 1"));
+    ["curl", "pg_lsclusters", "patroni", "etcd", "pgbackrest"]
+        .iter()
+        .for_each(|name| stand_in(name, "exit 1"));
     // The caller is root, and every account is the one that runs this test.
     stand_in("id", "[ $# = 1 ] && echo 0 || exec /usr/bin/id -u");
     stand_in("runuser", "shift 3; exec \"$@\"");
@@ -191,17 +269,29 @@ fn first_boot_goes_on_where_root_may_not_change_a_share_and_changes_nothing_the_
 
     let calls = scratch.path().join("calls");
     for name in ["mkdir", "chown", "chmod"] {
-        stand_in(name, &format!("echo \"$0\" >>'{}'; echo 'Operation not permitted' >&2; exit 1", calls.display()));
+        stand_in(
+            name,
+            &format!(
+                "echo \"$0\" >>'{}'; echo 'Operation not permitted' >&2; exit 1",
+                calls.display()
+            ),
+        );
     }
     assert!(!run(&[]).contains("cannot") && !run(&["--dry-run"]).contains("would") && !calls.exists());
 
     // Now the directories belong to somebody else, and chown fails as it does with root squash.
     stand_in("id", "[ $# = 1 ] && echo 0 || echo 4711");
     assert!(!run(&[]).contains("cannot write"));
-    stand_in("runuser", "shift 3; case $* in 'test -w '*/backups/*) exit 1 ;; esac; exec \"$@\"");
+    stand_in(
+        "runuser",
+        "shift 3; case $* in 'test -w '*/backups/*) exit 1 ;; esac; exec \"$@\"",
+    );
     let printed = run(&[]);
     let complaint = format!("postgres (uid 4711) cannot write to {}/backups/", host.display());
-    assert!(printed.contains(&complaint) && printed.contains("on the file server"), "{printed}");
+    assert!(
+        printed.contains(&complaint) && printed.contains("on the file server"),
+        "{printed}"
+    );
 }
 
 #[test]
@@ -222,7 +312,10 @@ fn a_standby_region_has_the_limits_of_the_primary_one_whichever_is_larger() {
     let mut found = BTreeSet::new();
     for environment in [None, Some("exchanged"), Some("lost")] {
         let files = tree(&[&text], environment, &Engine::embedded().unwrap());
-        assert!(files.contains_key("west/patroni/ledger/west-1/patroni.yml"), "{environment:?}");
+        assert!(
+            files.contains_key("west/patroni/ledger/west-1/patroni.yml"),
+            "{environment:?}"
+        );
         for (_, text) in files.iter().filter(|(path, _)| path.ends_with("/patroni.yml")) {
             let file: Value = serde_yaml::from_str(text).unwrap();
             found.insert(LIMITS.map(|name| file["bootstrap"]["dcs"]["postgresql"]["parameters"][name].as_u64()));

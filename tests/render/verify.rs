@@ -25,7 +25,10 @@ fn a_part_of_the_output_is_accepted_by_itself() {
     for (name, blueprint) in shipped() {
         let engine = Engine::embedded().unwrap();
         let primary = blueprint.primary().name.clone();
-        let selection = Selection { regions: vec![primary], ..Selection::default() };
+        let selection = Selection {
+            regions: vec![primary],
+            ..Selection::default()
+        };
         let set = render(&blueprint, &engine, &selection).unwrap();
         let problems = verify(&blueprint, &set, &selection).problems;
         assert!(problems.is_empty(), "{name}: {problems:#?}");
@@ -37,7 +40,10 @@ fn is_equivalent(a: &Node<'_>, b: &Node<'_>) -> bool {
     match (&a.value, &b.value) {
         (Value::List(a), Value::List(b)) => a.len() == b.len() && a.iter().zip(b).all(|(a, b)| is_equivalent(a, b)),
         (Value::Map(a), Value::Map(b)) => {
-            a.len() == b.len() && a.iter().zip(b).all(|((ka, a), (kb, b))| ka.text == kb.text && is_equivalent(a, b))
+            a.len() == b.len()
+                && a.iter()
+                    .zip(b)
+                    .all(|((ka, a), (kb, b))| ka.text == kb.text && is_equivalent(a, b))
         }
         (a, b) => a == b,
     }
@@ -52,11 +58,19 @@ fn the_fast_reader_and_the_full_one_see_the_same_in_every_rendered_file() {
                 continue;
             }
             assert!(skeleton(artifact).is_ok(), "{name}: {}", artifact.path);
-            assert!(yaml::is_plain(&artifact.text), "{name}: {} is beyond the fast reader", artifact.path);
+            assert!(
+                yaml::is_plain(&artifact.text),
+                "{name}: {} is beyond the fast reader",
+                artifact.path
+            );
             let fast = yaml::read(&artifact.text).unwrap();
             let full = yaml::full(&artifact.text).unwrap();
             assert_eq!(fast.len(), full.len(), "{name}: {}", artifact.path);
-            assert!(fast.iter().zip(&full).all(|(a, b)| is_equivalent(a, b)), "{name}: {}", artifact.path);
+            assert!(
+                fast.iter().zip(&full).all(|(a, b)| is_equivalent(a, b)),
+                "{name}: {}",
+                artifact.path
+            );
             compared += 1;
         }
     }
@@ -65,7 +79,21 @@ fn the_fast_reader_and_the_full_one_see_the_same_in_every_rendered_file() {
 
 #[test]
 fn scalars_that_readers_take_for_different_things_are_refused_and_others_are_not() {
-    for text in ["no", "on", "y", "012", "0o12", "1_000", "22:22", "1e3", "+5", ".5", "2024-01-01", "0x1F", ".inf"] {
+    for text in [
+        "no",
+        "on",
+        "y",
+        "012",
+        "0o12",
+        "1_000",
+        "22:22",
+        "1e3",
+        "+5",
+        ".5",
+        "2024-01-01",
+        "0x1F",
+        ".inf",
+    ] {
         let fault = yaml::read(&format!("a: 1\nb: {text}\n")).unwrap_err();
         assert_eq!(fault.line, 2, "{text}");
     }
@@ -90,7 +118,10 @@ fn scalars_that_readers_take_for_different_things_are_refused_and_others_are_not
         assert!(yaml::is_plain(&format!("b: {text}\n")), "{text}");
     }
     let fault = yaml::read("a: 1\nb: 2\na: 3\n").unwrap_err();
-    assert_eq!((fault.line, fault.message.as_str()), (3, "`a` appears twice, first on line 1"));
+    assert_eq!(
+        (fault.line, fault.message.as_str()),
+        (3, "`a` appears twice, first on line 1")
+    );
 }
 
 #[test]
@@ -134,8 +165,13 @@ fn verify_broken(set: &ArtifactSet, blueprint: &Blueprint, kind: ArtifactKind, f
     let mut set = set.clone();
     // A ConfigMap holds a part of an object as text, which Istio reads and not the API server.
     let holds = |a: &hagen::render::Artifact| a.kind == kind && a.text.contains(from);
-    let own = set.values().find(|a| holds(a) && !a.text.contains("deployment: |\n")).map(|a| a.path.clone());
-    let hit = set.values_mut().find(|a| own.as_ref().map_or_else(|| holds(a), |own| a.path == *own));
+    let own = set
+        .values()
+        .find(|a| holds(a) && !a.text.contains("deployment: |\n"))
+        .map(|a| a.path.clone());
+    let hit = set
+        .values_mut()
+        .find(|a| own.as_ref().map_or_else(|| holds(a), |own| a.path == *own));
     let artifact = hit.unwrap_or_else(|| panic!("no {} holds {from:?}", kind.name()));
     artifact.text = artifact.text.replacen(from, to, 1);
     let path = artifact.path.clone();
@@ -157,24 +193,54 @@ fn a_broken_file_is_refused_with_its_line_its_template_and_its_origin() {
     let blueprint = blueprint("agentic-platform");
     let set = render_blueprint(&blueprint);
     for (kind, from, to, expected) in [
-        (K::Kubernetes, "maxReplicas: 12", "maxReplica: 12", "did you mean `maxReplicas`?"),
-        (K::Kubernetes, "apiVersion: autoscaling/v2", "apiVersion: autoscaling/v1", "is not known"),
+        (
+            K::Kubernetes,
+            "maxReplicas: 12",
+            "maxReplica: 12",
+            "did you mean `maxReplicas`?",
+        ),
+        (
+            K::Kubernetes,
+            "apiVersion: autoscaling/v2",
+            "apiVersion: autoscaling/v1",
+            "is not known",
+        ),
         (
             K::Kubernetes,
             "kind: HorizontalPodAutoscaler",
             "kind: HorizontalPodAutoscale",
             "did you mean `autoscaling/v2/HorizontalPodAutoscaler`?",
         ),
-        (K::Kubernetes, "whenUnsatisfiable: DoNotSchedule", "whenUnsatisfiable: no", "is not quoted"),
-        (K::Kubernetes, "targetPort: http", "targetPort: htp", "no container of its pods has the port `htp`"),
-        (K::Kubernetes, "containerPort: 8009", "containerPort: '8009'", "a whole number"),
+        (
+            K::Kubernetes,
+            "whenUnsatisfiable: DoNotSchedule",
+            "whenUnsatisfiable: no",
+            "is not quoted",
+        ),
+        (
+            K::Kubernetes,
+            "targetPort: http",
+            "targetPort: htp",
+            "no container of its pods has the port `htp`",
+        ),
+        (
+            K::Kubernetes,
+            "containerPort: 8009",
+            "containerPort: '8009'",
+            "a whole number",
+        ),
         (
             K::Kubernetes,
             "serviceAccountName: l01",
             "serviceAccountName: l02",
             "there is no ServiceAccount `l02-data-layer`",
         ),
-        (K::Kubernetes, "key: app-password", "key: password-of-app", "has no key `password-of-app`"),
+        (
+            K::Kubernetes,
+            "key: app-password",
+            "key: password-of-app",
+            "has no key `password-of-app`",
+        ),
         (
             K::Kubernetes,
             "priorityClassName: agentic-platform-critical",
@@ -193,19 +259,44 @@ fn a_broken_file_is_refused_with_its_line_its_template_and_its_origin() {
             "    kind: Deployment\n    name: l02",
             "there is no Deployment `l02-data-layer` (K8038)",
         ),
-        (K::Kustomization, "  - l01-data-layer.yaml\n", "", "no kustomization lists this file"),
+        (
+            K::Kustomization,
+            "  - l01-data-layer.yaml\n",
+            "",
+            "no kustomization lists this file",
+        ),
         (K::PrometheusRules, "expr: ", "expr: sum( ", "invalid PromQL"),
         (K::PrometheusTests, ".rules.yaml", ".rule.yaml", "there is no rule file"),
-        (K::Alertmanager, "receiver: critical", "receiver: pager", "there is no receiver `pager`"),
-        (K::Route53Changes, "\"UPSERT\"", "\"CREATE\"", "the value must be one of: \"UPSERT\""),
-        (K::Route53Changes, "\"SetIdentifier\": \"primary\",", "", "SetIdentifier"),
+        (
+            K::Alertmanager,
+            "receiver: critical",
+            "receiver: pager",
+            "there is no receiver `pager`",
+        ),
+        (
+            K::Route53Changes,
+            "\"UPSERT\"",
+            "\"CREATE\"",
+            "the value must be one of: \"UPSERT\"",
+        ),
+        (
+            K::Route53Changes,
+            "\"SetIdentifier\": \"primary\",",
+            "",
+            "SetIdentifier",
+        ),
         (
             K::Route53HealthCheck,
             "\"RequestInterval\": 10",
             "\"RequestInterval\": 15",
             "the value must be one of: 10, 30",
         ),
-        (K::Shell, "set -euo pipefail", "set -e", "the first command is not `set -euo pipefail`"),
+        (
+            K::Shell,
+            "set -euo pipefail",
+            "set -e",
+            "the first command is not `set -euo pipefail`",
+        ),
     ] {
         let text = verify_broken(&set, &blueprint, kind, from, to);
         assert!(text.contains(expected), "{from:?} -> {to:?}: {text}");
@@ -218,13 +309,28 @@ fn a_broken_file_is_refused_with_its_line_its_template_and_its_origin() {
     let set = render_blueprint(&blueprint);
     for (kind, from, to, expected) in [
         (K::Patroni, "loop_wait: 5", "loop_wait: 15", "is more than ttl 20"),
-        (K::Patroni, "failsafe_mode:", "failsave_mode:", "did you mean `failsafe_mode`?"),
+        (
+            K::Patroni,
+            "failsafe_mode:",
+            "failsave_mode:",
+            "did you mean `failsafe_mode`?",
+        ),
         (K::Patroni, "etcd3:", "etcd:", "there is no such field"),
-        (K::Etcd, "election-timeout: 1000", "election-timeout: 100", "etcd refuses to start"),
+        (
+            K::Etcd,
+            "election-timeout: 1000",
+            "election-timeout: 100",
+            "etcd refuses to start",
+        ),
         (K::Haproxy, "timeout connect", "timeout conect", "invalid timeout"),
         (K::Pgbouncer, "pool_mode", "poolmode", "did you mean `pool_mode`?"),
         (K::Pgbackrest, "repo1-path", "repo1-pth", "did you mean `repo#-path`?"),
-        (K::Redis, "appendonly yes", "appendonly yes # kept", "a comment follows the value"),
+        (
+            K::Redis,
+            "appendonly yes",
+            "appendonly yes # kept",
+            "a comment follows the value",
+        ),
         (K::Systemd, "Restart=", "Restrat=", "did you mean `Restart`?"),
     ] {
         let text = verify_broken(&set, &blueprint, kind, from, to);
@@ -240,7 +346,13 @@ fn the_lock_gets_the_objects_of_every_file() {
     assert!(objects.iter().any(|o| o.kind == "Deployment"
         && o.namespace.as_deref() == Some("agentic-platform")
         && o.name == "l01-data-layer"));
-    assert!(verified.objects.values().flatten().any(|o| o.kind == "Namespace" && o.namespace.is_none()));
+    assert!(
+        verified
+            .objects
+            .values()
+            .flatten()
+            .any(|o| o.kind == "Namespace" && o.namespace.is_none())
+    );
     let _: &BTreeMap<String, Vec<hagen::render::Object>> = &verified.objects;
 }
 
@@ -248,20 +360,35 @@ fn the_lock_gets_the_objects_of_every_file() {
 fn a_fault_is_found_in_whichever_region_has_it() {
     use hagen::blueprint::load;
     let text = include_str!("../../blueprints/agentic-platform.yaml").to_owned();
-    let loaded = load::parse(vec![load::Input { name: "a.yaml".to_owned(), text, directory: None }]).load(0, None);
+    let loaded = load::parse(vec![load::Input {
+        name: "a.yaml".to_owned(),
+        text,
+        directory: None,
+    }])
+    .load(0, None);
     let blueprint = loaded.blueprint.as_ref().unwrap();
     let sound = render_blueprint(blueprint);
     for region in &blueprint.regions {
         let mut set = sound.clone();
         let path = format!("{}/kubernetes/l01-data-layer.yaml", region.name);
         let text = &mut set.get_mut(&path).unwrap().text;
-        *text = text.replace("    kind: Deployment\n    name: l01", "    kind: Deployment\n    name: l02");
+        *text = text.replace(
+            "    kind: Deployment\n    name: l01",
+            "    kind: Deployment\n    name: l02",
+        );
         let problems = verify(blueprint, &set, &Selection::default()).problems;
-        assert!(!problems.is_empty() && problems.iter().all(|problem| problem.path == path), "{path}: {problems:?}");
+        assert!(
+            !problems.is_empty() && problems.iter().all(|problem| problem.path == path),
+            "{path}: {problems:?}"
+        );
         // With template overrides all regions are read together; without them, one after the other.
         let found = |overrides| hagen::rules::rendered::check(blueprint, &loaded.document, &set, &[], overrides);
         let by_region = found(false);
-        assert!(by_region.iter().any(|finding| finding.id == "K8038" && finding.primary.text.contains(&path)));
+        assert!(
+            by_region
+                .iter()
+                .any(|finding| finding.id == "K8038" && finding.primary.text.contains(&path))
+        );
         assert_eq!(by_region, found(true));
     }
 }

@@ -12,7 +12,9 @@ fn objects(overlay: &str, file: &str) -> Vec<Value> {
     let shell = Shell::with_overlay(SHOP, overlay);
     shell.run("render b.yaml o.yaml -o out --only kubernetes").exits(0);
     let text = shell.read(&format!("out/eu-central-1/kubernetes/{file}.yaml"));
-    serde_yaml::Deserializer::from_str(&text).map(|document| Value::deserialize(document).unwrap()).collect()
+    serde_yaml::Deserializer::from_str(&text)
+        .map(|document| Value::deserialize(document).unwrap())
+        .collect()
 }
 
 fn of_kind<'a>(all: &'a [Value], kind: &str) -> &'a Value {
@@ -27,8 +29,14 @@ fn container(all: &[Value]) -> &Value {
 fn a_worker_has_no_service_and_only_the_probes_that_are_written() {
     let all = objects("", "worker");
     assert!(of_kind(&all, "Service").is_null());
-    assert_eq!(of_kind(&all, "PodMonitor")["spec"]["podMetricsEndpoints"][0]["portNumber"], 9090);
-    assert_eq!(container(&all)["livenessProbe"]["exec"]["command"], json!(["bin/worker", "alive"]));
+    assert_eq!(
+        of_kind(&all, "PodMonitor")["spec"]["podMetricsEndpoints"][0]["portNumber"],
+        9090
+    );
+    assert_eq!(
+        container(&all)["livenessProbe"]["exec"]["command"],
+        json!(["bin/worker", "alive"])
+    );
     assert!(container(&all)["readinessProbe"].is_null() && container(&all)["lifecycle"].is_null());
     let egress = of_kind(&all, "NetworkPolicy")["spec"]["egress"].to_string();
     assert!(egress.contains("587") && egress.contains("10.0.0.0/8"), "{egress}");
@@ -45,7 +53,10 @@ fn callers_use_the_port_of_the_service_and_policies_that_of_the_pod() {
     let rules = of_kind(&caller, "NetworkPolicy")["spec"]["egress"].as_array().unwrap();
     let ports = json!([{"protocol": "TCP", "port": 8080}, {"protocol": "TCP", "port": 8081}]);
     assert!(rules.iter().any(|rule| rule["ports"] == ports), "{rules:?}");
-    assert_eq!(of_kind(&objects(overlay, "api"), "Service")["spec"]["ports"][0]["port"], 80);
+    assert_eq!(
+        of_kind(&objects(overlay, "api"), "Service")["spec"]["ports"][0]["port"],
+        80
+    );
 }
 
 #[test]
@@ -53,7 +64,10 @@ fn a_release_job_gets_a_new_name_only_when_it_changes() {
     let name = |overlay| of_kind(&objects(overlay, "migrate"), "Job")["metadata"]["name"].clone();
     assert_eq!(name(""), name("services: {api: {replicas: {min: 4}}}"));
     assert_ne!(name(""), name("services: {migrate: {args: [--all]}}"));
-    assert_ne!(name(""), name("postgres: {main: {endpoint: other.abc.eu-central-1.rds.amazonaws.com}}"));
+    assert_ne!(
+        name(""),
+        name("postgres: {main: {endpoint: other.abc.eu-central-1.rds.amazonaws.com}}")
+    );
 }
 
 #[test]
@@ -64,14 +78,30 @@ fn jobs_run_only_in_the_primary_region_and_move_with_a_failover() {
                   a.x.eu-central-1.rds.amazonaws.com, eu-west-1: b.x.eu-west-1.rds.amazonaws.com}}}}";
     let shell = Shell::with_overlay(SHOP, second);
     shell.run("render b.yaml o.yaml -o out").exits(0);
-    assert!(shell.read("out/eu-west-1/kubernetes/nightly.yaml").contains("suspend: true"));
+    assert!(
+        shell
+            .read("out/eu-west-1/kubernetes/nightly.yaml")
+            .contains("suspend: true")
+    );
     assert!(
         !shell.exists("out/eu-west-1/release.sh")
-            && !shell.read("out/eu-west-1/alerts/kubernetes.rules.yaml").contains("JobOverdue")
+            && !shell
+                .read("out/eu-west-1/alerts/kubernetes.rules.yaml")
+                .contains("JobOverdue")
     );
-    assert!(shell.read("out/eu-central-1/alerts/kubernetes.rules.yaml").contains("JobOverdue"));
-    shell.run("recover plan b.yaml o.yaml --lost eu-central-1 -o dr").exits(0);
-    assert!(shell.read("dr/alone/eu-west-1/kubernetes/nightly.yaml").contains("suspend: false"));
+    assert!(
+        shell
+            .read("out/eu-central-1/alerts/kubernetes.rules.yaml")
+            .contains("JobOverdue")
+    );
+    shell
+        .run("recover plan b.yaml o.yaml --lost eu-central-1 -o dr")
+        .exits(0);
+    assert!(
+        shell
+            .read("dr/alone/eu-west-1/kubernetes/nightly.yaml")
+            .contains("suspend: false")
+    );
 }
 
 #[test]
@@ -79,13 +109,21 @@ fn a_password_is_put_in_by_the_operator_or_else_by_the_kubelet() {
     let own = "services: {api: {env: {DSN: {from: postgres.main, text: 'a$b {{x}} {password}'}, VERSION: 1.10}}}";
     let all = objects(own, "api");
     assert_eq!(of_kind(&all, "ConfigMap")["data"]["VERSION"], "1.10");
-    let templates = of_kind(&all, "ExternalSecret")["spec"]["target"]["template"]["data"].as_object().unwrap();
+    let templates = of_kind(&all, "ExternalSecret")["spec"]["target"]["template"]["data"]
+        .as_object()
+        .unwrap();
     let texts: Vec<&str> = templates.values().filter_map(Value::as_str).collect();
-    assert!(texts[0].starts_with("postgres://shop:{{ .MAIN_PASSWORD | urlquery"), "{texts:?}");
+    assert!(
+        texts[0].starts_with("postgres://shop:{{ .MAIN_PASSWORD | urlquery"),
+        "{texts:?}"
+    );
     assert_eq!(texts[1], r#"a$b {{ "{" }}x} {{ .MAIN_PASSWORD }}"#);
     let plain = objects(&format!("{own}\nplatform: {{secrets: null}}"), "api");
     let variables = container(&plain)["env"].as_array().unwrap();
-    assert_eq!(variables.last().unwrap(), &json!({"name": "DSN", "value": "a$$b {x} $(MAIN_PASSWORD)"}));
+    assert_eq!(
+        variables.last().unwrap(),
+        &json!({"name": "DSN", "value": "a$$b {x} $(MAIN_PASSWORD)"})
+    );
 }
 
 #[test]
@@ -104,7 +142,11 @@ fn volumes_that_exist_are_mounted_and_named_as_prerequisites() {
         "services: {api: {volumes: {/srv/a: {claim: uploads}, /srv/b: {configMap: texts}, /srv/c: {secret: keys}}}}",
     );
     shell.run("render b.yaml o.yaml -o out").exits(0);
-    assert!(shell.read("out/eu-central-1/kubernetes/api.yaml").contains("claimName: uploads"));
+    assert!(
+        shell
+            .read("out/eu-central-1/kubernetes/api.yaml")
+            .contains("claimName: uploads")
+    );
     assert!(shell.read("out/README.md").contains("The ConfigMap texts"));
 }
 
@@ -115,16 +157,32 @@ fn a_selector_that_exists_is_used_everywhere() {
         of_kind(&objects(overlay, "api"), "Deployment")["spec"]["selector"]["matchLabels"],
         json!({"app": "backend"})
     );
-    assert!(of_kind(&objects(overlay, "storefront"), "NetworkPolicy").to_string().contains(r#"{"app":"backend"}"#));
+    assert!(
+        of_kind(&objects(overlay, "storefront"), "NetworkPolicy")
+            .to_string()
+            .contains(r#"{"app":"backend"}"#)
+    );
 }
 
 #[test]
 fn a_rate_limit_keeps_the_address_of_the_client() {
     let all = objects("", "20-edge");
-    assert!(of_kind(&all, "Gateway").to_string().contains("preserve_client_ip.enabled=true"));
-    assert!(of_kind(&all, "EnvoyFilter").to_string().contains(r#""name":"shop.storefront.0""#));
     assert!(
-        of_kind(&objects("services: {storefront: {route: {rateLimit: null}}}", "20-edge"), "EnvoyFilter").is_null()
+        of_kind(&all, "Gateway")
+            .to_string()
+            .contains("preserve_client_ip.enabled=true")
+    );
+    assert!(
+        of_kind(&all, "EnvoyFilter")
+            .to_string()
+            .contains(r#""name":"shop.storefront.0""#)
+    );
+    assert!(
+        of_kind(
+            &objects("services: {storefront: {route: {rateLimit: null}}}", "20-edge"),
+            "EnvoyFilter"
+        )
+        .is_null()
     );
 }
 
@@ -142,17 +200,44 @@ fn fields_that_do_not_fit_are_named() {
         ("nightly: {command: ['']}", "the command is empty"),
         ("worker: {metrics: {port: null, requests: jobs_total}}", "`port: 9090`"),
         ("api: {protocol: grpc}", "`port: 9090`"),
-        ("api: {metrics: {durations: http_request_duration_seconds_bucket}}", "without `_bucket`"),
-        ("storefront: {volumes: {/etc/storefront: {secret: a}}}", "lies in a volume"),
-        ("api: {env: {A: {secret: api, key: token}}}", "secrets: {A: {secret: api, key: token}}"),
+        (
+            "api: {metrics: {durations: http_request_duration_seconds_bucket}}",
+            "without `_bucket`",
+        ),
+        (
+            "storefront: {volumes: {/etc/storefront: {secret: a}}}",
+            "lies in a volume",
+        ),
+        (
+            "api: {env: {A: {secret: api, key: token}}}",
+            "secrets: {A: {secret: api, key: token}}",
+        ),
         ("nightly: {job: {before: [services.api]}}", "a release cannot wait"),
-        ("migrate: {job: {before: [services.apy]}}", "did you mean `services.api`?"),
+        (
+            "migrate: {job: {before: [services.apy]}}",
+            "did you mean `services.api`?",
+        ),
         ("api: {ports: {admin: 8080}}", "port 8080 is not free"),
-        ("api: {env: {A: {from: postgres.main, text: '{pasword}'}}}", "did you mean `{password}`?"),
-        ("api: {env: {A: {from: redis.sessions, text: '{host}'}}}", "does not need `redis.sessions`"),
-        ("api: {env: {A: {form: postgres.main, text: x}}}", "did you mean `from`?"),
-        ("api: {env: {A: {from: postgres.main, text: 'postgres://a:hunter22@{host}'}}}", "BP014"),
-        ("api: {volumes: {/tmp: {claim: a}}}", "`security.writable` has this path"),
+        (
+            "api: {env: {A: {from: postgres.main, text: '{pasword}'}}}",
+            "did you mean `{password}`?",
+        ),
+        (
+            "api: {env: {A: {from: redis.sessions, text: '{host}'}}}",
+            "does not need `redis.sessions`",
+        ),
+        (
+            "api: {env: {A: {form: postgres.main, text: x}}}",
+            "did you mean `from`?",
+        ),
+        (
+            "api: {env: {A: {from: postgres.main, text: 'postgres://a:hunter22@{host}'}}}",
+            "BP014",
+        ),
+        (
+            "api: {volumes: {/tmp: {claim: a}}}",
+            "`security.writable` has this path",
+        ),
         ("api: {metrics: {durations: null}}", "`durations` is missing"),
     ] {
         Shell::with_overlay(SHOP, &format!("services: {{{overlay}}}"))
@@ -180,15 +265,25 @@ fn an_argument_may_be_the_word_todo() {
 
 #[test]
 fn a_schedule_may_have_the_words_that_kubernetes_takes() {
-    for (written, rendered, gap) in
-        [("0 2 * * MON-FRI", "0 2 * * MON-FRI", 3), ("@daily", "@daily", 1), ("0 2 ? * sat-7", "0 2 * * 0,6", 6)]
-    {
+    for (written, rendered, gap) in [
+        ("0 2 * * MON-FRI", "0 2 * * MON-FRI", 3),
+        ("@daily", "@daily", 1),
+        ("0 2 ? * sat-7", "0 2 * * 0,6", 6),
+    ] {
         let overlay = format!("services: {{nightly: {{schedule: '{written}', job: {{deadline: 1h}}}}}}");
-        assert_eq!(of_kind(&objects(&overlay, "nightly"), "CronJob")["spec"]["schedule"], rendered);
+        assert_eq!(
+            of_kind(&objects(&overlay, "nightly"), "CronJob")["spec"]["schedule"],
+            rendered
+        );
         let shell = Shell::with_overlay(SHOP, &overlay);
         shell.run("render b.yaml o.yaml -o out").exits(0);
         let limit = format!(") > {}", gap * 86_400 + 3600);
-        assert!(shell.read("out/eu-central-1/alerts/kubernetes.rules.yaml").contains(&limit), "{written}");
+        assert!(
+            shell
+                .read("out/eu-central-1/alerts/kubernetes.rules.yaml")
+                .contains(&limit),
+            "{written}"
+        );
     }
 }
 
@@ -199,17 +294,34 @@ fn the_connection_budget_counts_a_job_as_one_pod() {
     let with = |connections: u32| {
         let need = format!("postgres.main: {{via: direct, poolSize: {connections}}}");
         let job = format!("report: {{image: '{image}', schedule: '@daily', needs: {{{need}}}}}");
-        shell.write("o.yaml", &format!("apiVersion: hagen.dev/v1\nkind: Overlay\nservices: {{{job}}}\n"));
+        shell.write(
+            "o.yaml",
+            &format!("apiVersion: hagen.dev/v1\nkind: Overlay\nservices: {{{job}}}\n"),
+        );
     };
     with(90);
-    shell.run("validate b.yaml o.yaml").exits(1).prints("BP190").prints("report 90");
+    shell
+        .run("validate b.yaml o.yaml")
+        .exits(1)
+        .prints("BP190")
+        .prints("report 90");
     with(80);
-    shell.run("explain postgres.main.pool b.yaml o.yaml").exits(0).prints("report: 1 pods × 80");
+    shell
+        .run("explain postgres.main.pool b.yaml o.yaml")
+        .exits(0)
+        .prints("report: 1 pods × 80");
 }
 
 #[test]
 fn staging_must_not_inherit_the_reader_of_production() {
     let shell = Shell::with_overlay(SHOP, "");
-    shell.edit("b.yaml", "    pointInTime: 14d", "    readerEndpoint: reader.example.com\n    pointInTime: 14d");
-    shell.run("check b.yaml").exits(1).prints("use the same database: reader.example.com");
+    shell.edit(
+        "b.yaml",
+        "    pointInTime: 14d",
+        "    readerEndpoint: reader.example.com\n    pointInTime: 14d",
+    );
+    shell
+        .run("check b.yaml")
+        .exits(1)
+        .prints("use the same database: reader.example.com");
 }

@@ -15,20 +15,49 @@ type Tree = Vec<String>;
 
 fn line(path: &Path, bytes: &[u8], executable: bool) -> String {
     let text = String::from_utf8_lossy(bytes);
-    let text = if text.len() > 40 { digest(bytes)[..8].to_owned() } else { text.into_owned() };
+    let text = if text.len() > 40 {
+        digest(bytes)[..8].to_owned()
+    } else {
+        text.into_owned()
+    };
     format!("{} {text:?}{}", path.display(), if executable { " x" } else { "" })
 }
 
 fn artifact(path: &str, text: &str, kind: ArtifactKind, family: Family) -> Artifact {
-    let region = path.split_once('/').map(|(first, _)| first.to_owned()).filter(|first| first != "global");
+    let region = path
+        .split_once('/')
+        .map(|(first, _)| first.to_owned())
+        .filter(|first| first != "global");
     let origins = vec![hagen::path!["services", "api"]];
-    Artifact { path: path.to_owned(), kind, family, region, text: text.to_owned(), origins, template: "t.yaml.tera" }
+    Artifact {
+        path: path.to_owned(),
+        kind,
+        family,
+        region,
+        text: text.to_owned(),
+        origins,
+        template: "t.yaml.tera",
+    }
 }
 
 fn set(files: &[(&str, &str)]) -> ArtifactSet {
-    let kind = |path: &str| if path.ends_with(".sh") { ArtifactKind::Shell } else { ArtifactKind::Kubernetes };
-    let family = |path: &str| if path.contains("dns") { Family::Dns } else { Family::Kubernetes };
-    let files = files.iter().map(|(path, text)| ((*path).to_owned(), artifact(path, text, kind(path), family(path))));
+    let kind = |path: &str| {
+        if path.ends_with(".sh") {
+            ArtifactKind::Shell
+        } else {
+            ArtifactKind::Kubernetes
+        }
+    };
+    let family = |path: &str| {
+        if path.contains("dns") {
+            Family::Dns
+        } else {
+            Family::Kubernetes
+        }
+    };
+    let files = files
+        .iter()
+        .map(|(path, text)| ((*path).to_owned(), artifact(path, text, kind(path), family(path))));
     files.collect()
 }
 
@@ -43,7 +72,13 @@ struct Job {
 impl Job {
     fn new(files: &[(&str, &str)]) -> Self {
         let selection = Selection::default();
-        Self { files: set(files), selection, environment: None, blueprint: "shop", force: false }
+        Self {
+            files: set(files),
+            selection,
+            environment: None,
+            blueprint: "shop",
+            force: false,
+        }
     }
 
     fn request<'a>(&'a self, objects: &'a BTreeMap<String, Vec<hagen::render::Object>>) -> Request<'a> {
@@ -92,7 +127,11 @@ fn new() -> Job {
 }
 
 fn tree(env: &Memory) -> Tree {
-    let mut tree: Tree = env.files().iter().map(|(path, (bytes, x))| line(path, bytes, *x)).collect();
+    let mut tree: Tree = env
+        .files()
+        .iter()
+        .map(|(path, (bytes, x))| line(path, bytes, *x))
+        .collect();
     tree.extend(env.directories().iter().map(|path| format!("{}/", path.display())));
     tree.sort();
     tree
@@ -134,7 +173,12 @@ enum FaultMode {
 
 impl<'a> FaultyFileSystem<'a> {
     fn new(inner: &'a dyn Env, at: usize, how: FaultMode) -> Self {
-        Self { inner, changes: AtomicUsize::new(0), at, how }
+        Self {
+            inner,
+            changes: AtomicUsize::new(0),
+            at,
+            how,
+        }
     }
 
     fn change(&self, half: impl FnOnce(), whole: impl FnOnce() -> Result<()>) -> Result<()> {
@@ -214,7 +258,11 @@ fn a_run_writes_what_is_rendered_and_the_lock_says_so() {
     assert_eq!(lock["files"][1]["sha256"], digest(b"#!/bin/sh\n"));
     assert_eq!(lock["files"][1]["from"][0], "services.api");
     assert!(env.look(&root.join("global/dns/apply.sh")).unwrap() == Some(Entry::File { executable: true }));
-    let left: Vec<PathBuf> = env.files().into_keys().filter(|p| p.to_string_lossy().contains(".hagen")).collect();
+    let left: Vec<PathBuf> = env
+        .files()
+        .into_keys()
+        .filter(|p| p.to_string_lossy().contains(".hagen"))
+        .collect();
     assert!(left.is_empty(), "{left:?}");
 }
 
@@ -226,10 +274,19 @@ fn a_second_run_touches_nothing() {
     let before: Vec<_> = ["README.md", "hagen.lock.json"].map(time).into();
     std::thread::sleep(std::time::Duration::from_millis(20));
     let outcome = old().run(&Os, root.path()).unwrap();
-    assert_eq!(outcome, Outcome { unchanged: 6, ..Outcome::default() });
+    assert_eq!(
+        outcome,
+        Outcome {
+            unchanged: 6,
+            ..Outcome::default()
+        }
+    );
     assert_eq!(before, Vec::from(["README.md", "hagen.lock.json"].map(time)));
     new().run(&Os, root.path()).unwrap();
-    assert_eq!(std::fs::read_to_string(root.path().join("home/kubernetes/api.yaml")).unwrap(), "a: 1\n");
+    assert_eq!(
+        std::fs::read_to_string(root.path().join("home/kubernetes/api.yaml")).unwrap(),
+        "a: 1\n"
+    );
 }
 
 #[test]
@@ -255,12 +312,16 @@ fn after_a_death_at_any_moment_the_next_run_ends_with_a_whole_tree() {
         let mut at = 0;
         loop {
             let env = start.snapshot();
-            if new().run(&FaultyFileSystem::new(&env, at, FaultMode::Dead), root).is_ok() {
+            if new()
+                .run(&FaultyFileSystem::new(&env, at, FaultMode::Dead), root)
+                .is_ok()
+            {
                 break;
             }
             for (next, expected) in [(new(), &after), (old(), &before)] {
                 let env = env.snapshot();
-                next.run(&env, root).unwrap_or_else(|e| panic!("death at change {at}: {e}"));
+                next.run(&env, root)
+                    .unwrap_or_else(|e| panic!("death at change {at}: {e}"));
                 assert_eq!(tree(&env), tree(expected), "death at change {at}");
             }
             at += 1;
@@ -277,15 +338,23 @@ fn a_death_during_the_recovery_is_survived_too() {
     let after = memory_with(&new());
     for first in 0.. {
         let env = before.snapshot();
-        if new().run(&FaultyFileSystem::new(&env, first, FaultMode::Dead), root).is_ok() {
+        if new()
+            .run(&FaultyFileSystem::new(&env, first, FaultMode::Dead), root)
+            .is_ok()
+        {
             break;
         }
         for second in 0.. {
             let env = env.snapshot();
-            if new().run(&FaultyFileSystem::new(&env, second, FaultMode::Dead), root).is_ok() {
+            if new()
+                .run(&FaultyFileSystem::new(&env, second, FaultMode::Dead), root)
+                .is_ok()
+            {
                 break;
             }
-            new().run(&env, root).unwrap_or_else(|e| panic!("deaths at {first}, {second}: {e}"));
+            new()
+                .run(&env, root)
+                .unwrap_or_else(|e| panic!("deaths at {first}, {second}: {e}"));
             assert_eq!(tree(&env), tree(&after), "deaths at {first}, {second}");
         }
     }
@@ -321,9 +390,13 @@ fn a_refusal_of_the_system_leaves_the_old_tree_or_is_finished_later() {
 #[test]
 #[ignore = "run by kill_dash_nine"]
 fn child() {
-    let Ok(root) = std::env::var("HAGEN_TEST_ROOT") else { return };
+    let Ok(root) = std::env::var("HAGEN_TEST_ROOT") else {
+        return;
+    };
     let at = std::env::var("HAGEN_TEST_ABORT_AT").unwrap().parse().unwrap();
-    new().run(&FaultyFileSystem::new(&Os, at, FaultMode::Aborts), Path::new(&root)).unwrap();
+    new()
+        .run(&FaultyFileSystem::new(&Os, at, FaultMode::Aborts), Path::new(&root))
+        .unwrap();
 }
 
 #[test]
@@ -335,7 +408,9 @@ fn kill_dash_nine() {
         let root = tempfile::tempdir().unwrap();
         old().run(&Os, root.path()).unwrap();
         let mut child = Command::new(std::env::current_exe().unwrap());
-        child.args(["--exact", "render::write::child", "--ignored"]).env("HAGEN_TEST_ROOT", root.path());
+        child
+            .args(["--exact", "render::write::child", "--ignored"])
+            .env("HAGEN_TEST_ROOT", root.path());
         let output = child.env("HAGEN_TEST_ABORT_AT", at.to_string()).output().unwrap();
         let died = !output.status.success();
         recovered.push(new().run(&Os, root.path()).unwrap().recovered);
@@ -355,7 +430,9 @@ fn an_edited_file_is_not_overwritten_and_its_diff_is_shown() {
     let before = tree(&env);
     assert_eq!(old().check(&env, root), [("README.md".to_owned(), Staleness::Edited)]);
     let error = new().run(&env, root).unwrap_err();
-    let WriteError::Conflicts { conflicts, .. } = &error else { panic!("{error}") };
+    let WriteError::Conflicts { conflicts, .. } = &error else {
+        panic!("{error}")
+    };
     assert_eq!(conflicts[0].kind, ConflictKind::Edited);
     assert!(error.to_string().contains("-my note\n+two"), "{error}");
     assert!(error.to_string().contains("--force"), "{error}");
@@ -369,9 +446,15 @@ fn an_edited_file_is_not_overwritten_and_its_diff_is_shown() {
 fn an_edited_file_that_is_no_longer_rendered_is_not_removed() {
     let env = memory_with(&old());
     let root = Path::new(ROOT);
-    env.write(&root.join("home/gone/deep/x.yaml"), b"mine\n", false).unwrap();
+    env.write(&root.join("home/gone/deep/x.yaml"), b"mine\n", false)
+        .unwrap();
     let error = new().run(&env, root).unwrap_err();
-    assert!(error.to_string().contains("no longer rendered, but was changed by hand"), "{error}");
+    assert!(
+        error
+            .to_string()
+            .contains("no longer rendered, but was changed by hand"),
+        "{error}"
+    );
     assert_eq!(env.read(&root.join("home/gone/deep/x.yaml")).unwrap(), b"mine\n");
 }
 
@@ -382,7 +465,12 @@ fn somebody_elses_file_in_the_way_is_not_overwritten() {
     env.create_directory(root).unwrap();
     env.write(&root.join("README.md"), b"mine\n", false).unwrap();
     let error = old().run(&env, root).unwrap_err();
-    assert!(error.to_string().contains("README.md already exists, and hagen did not write it"), "{error}");
+    assert!(
+        error
+            .to_string()
+            .contains("README.md already exists, and hagen did not write it"),
+        "{error}"
+    );
     assert_eq!(env.files().len(), 1);
     // One that says the same already is no loss.
     env.write(&root.join("README.md"), b"one\n", false).unwrap();
@@ -393,9 +481,22 @@ fn somebody_elses_file_in_the_way_is_not_overwritten() {
 fn a_directory_of_another_blueprint_or_environment_is_refused() {
     let env = memory_with(&old());
     let root = Path::new(ROOT);
-    for other in [Job { blueprint: "bank", ..old() }, Job { environment: Some("staging"), force: true, ..old() }] {
+    for other in [
+        Job {
+            blueprint: "bank",
+            ..old()
+        },
+        Job {
+            environment: Some("staging"),
+            force: true,
+            ..old()
+        },
+    ] {
         let error = other.run(&env, root).unwrap_err().to_string();
-        assert!(error.contains("belongs to blueprint `shop`") && error.contains("next: "), "{error}");
+        assert!(
+            error.contains("belongs to blueprint `shop`") && error.contains("next: "),
+            "{error}"
+        );
     }
 }
 
@@ -403,10 +504,20 @@ fn a_directory_of_another_blueprint_or_environment_is_refused() {
 fn what_is_not_picked_stays_in_the_directory_and_in_the_lock() {
     let env = memory_with(&old());
     let root = Path::new(ROOT);
-    let picked = Selection { only: vec![Family::Dns], ..Selection::default() };
-    let part = Job { files: new().files, selection: picked, ..new() };
+    let picked = Selection {
+        only: vec![Family::Dns],
+        ..Selection::default()
+    };
+    let part = Job {
+        files: new().files,
+        selection: picked,
+        ..new()
+    };
     let outcome = part.run(&env, root).unwrap();
-    assert_eq!((outcome.changed, outcome.removed), (vec!["global/dns/apply.sh".to_owned()], vec![]));
+    assert_eq!(
+        (outcome.changed, outcome.removed),
+        (vec!["global/dns/apply.sh".to_owned()], vec![])
+    );
     assert_eq!(env.read(&root.join("README.md")).unwrap(), b"one\n");
     assert_eq!(part.check(&env, root), []);
     let lock = String::from_utf8(env.read(&root.join("hagen.lock.json")).unwrap()).unwrap();
@@ -414,8 +525,15 @@ fn what_is_not_picked_stays_in_the_directory_and_in_the_lock() {
     // The rest is known as what it is, and a whole run goes on from there.
     new().run(&env, root).unwrap();
     assert_eq!(tree(&env), tree(&memory_with(&new())));
-    let region = Selection { regions: vec!["far".to_owned()], ..Selection::default() };
-    let part = Job { files: ArtifactSet::new(), selection: region, ..new() };
+    let region = Selection {
+        regions: vec!["far".to_owned()],
+        ..Selection::default()
+    };
+    let part = Job {
+        files: ArtifactSet::new(),
+        selection: region,
+        ..new()
+    };
     assert_eq!(part.run(&env, root).unwrap().removed, ["far/away/new.yaml"]);
 }
 
@@ -457,12 +575,25 @@ fn two_runs_at_once_are_not_possible() {
 
 #[test]
 fn no_path_leads_out_of_the_directory() {
-    for path in ["../x", "a/../../x", "/etc/x", "a//b", "a/./b", "hagen.lock.json", "a\\b", "a\0b", ".hagen-stage-1/x"]
-    {
-        let error = Job::new(&[(path, "x\n")]).run(&Memory::default(), Path::new(ROOT)).unwrap_err();
+    for path in [
+        "../x",
+        "a/../../x",
+        "/etc/x",
+        "a//b",
+        "a/./b",
+        "hagen.lock.json",
+        "a\\b",
+        "a\0b",
+        ".hagen-stage-1/x",
+    ] {
+        let error = Job::new(&[(path, "x\n")])
+            .run(&Memory::default(), Path::new(ROOT))
+            .unwrap_err();
         assert!(matches!(error, WriteError::Path { .. }), "{path}: {error}");
     }
-    let error = Job::new(&[("a", "x\n"), ("a/b", "x\n")]).run(&Memory::default(), Path::new(ROOT)).unwrap_err();
+    let error = Job::new(&[("a", "x\n"), ("a/b", "x\n")])
+        .run(&Memory::default(), Path::new(ROOT))
+        .unwrap_err();
     assert!(matches!(error, WriteError::Path { .. }), "{error}");
 }
 
@@ -472,7 +603,9 @@ fn a_lock_that_lists_files_elsewhere_removes_nothing() {
     let root = Path::new(ROOT);
     env.write(Path::new("/precious"), b"x", false).unwrap();
     let path = root.join("hagen.lock.json");
-    let lock = String::from_utf8(env.read(&path).unwrap()).unwrap().replace("home/gone/deep/x.yaml", "../precious");
+    let lock = String::from_utf8(env.read(&path).unwrap())
+        .unwrap()
+        .replace("home/gone/deep/x.yaml", "../precious");
     env.write(&path, lock.as_bytes(), false).unwrap();
     let error = new().run(&env, root).unwrap_err();
     assert!(matches!(error, WriteError::Unreadable { .. }), "{error}");
@@ -493,7 +626,10 @@ fn links_are_not_followed() {
     symlink(outside.path().join("target"), root.path().join("README.md")).unwrap();
     assert!(old().run(&Os, root.path()).is_err());
     Job { force: true, ..old() }.run(&Os, root.path()).unwrap();
-    assert_eq!(std::fs::read_to_string(outside.path().join("target")).unwrap(), "precious");
+    assert_eq!(
+        std::fs::read_to_string(outside.path().join("target")).unwrap(),
+        "precious"
+    );
     assert_eq!(std::fs::read_to_string(root.path().join("README.md")).unwrap(), "one\n");
     // The output directory itself may be reached through a link.
     let link = outside.path().join("out");
@@ -510,7 +646,11 @@ fn scripts_may_be_run_and_other_files_may_not() {
     let mode = |path: &str| std::fs::metadata(root.path().join(path)).unwrap().permissions().mode() & 0o111;
     assert_ne!(mode("global/dns/apply.sh"), 0);
     assert_eq!(mode("README.md"), 0);
-    std::fs::set_permissions(root.path().join("global/dns/apply.sh"), PermissionsExt::from_mode(0o644)).unwrap();
+    std::fs::set_permissions(
+        root.path().join("global/dns/apply.sh"),
+        PermissionsExt::from_mode(0o644),
+    )
+    .unwrap();
     assert_eq!(old().run(&Os, root.path()).unwrap().changed, ["global/dns/apply.sh"]);
     assert_ne!(mode("global/dns/apply.sh"), 0);
 }

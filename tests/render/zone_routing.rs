@@ -39,10 +39,17 @@ fn the_default_follows_the_load_of_the_busiest_pod() {
         ("client: {spread: {zone: none}}", false),
         ("server: {spread: {zone: none}}", false),
         ("client: {needs: null}", false),
-        ("nightly: {image: 'example.com/job:1', schedule: '0 2 * * *', needs: {services.server: {}}}", false),
+        (
+            "nightly: {image: 'example.com/job:1', schedule: '0 2 * * *', needs: {services.server: {}}}",
+            false,
+        ),
         ("server: {sameZoneRouting: false}", false),
     ] {
-        assert_eq!(prefers_same_zone(&render(&format!("services: {{{services}}}"))), expected, "{services}");
+        assert_eq!(
+            prefers_same_zone(&render(&format!("services: {{{services}}}"))),
+            expected,
+            "{services}"
+        );
     }
 }
 
@@ -50,8 +57,13 @@ fn the_default_follows_the_load_of_the_busiest_pod() {
 fn forced_routing_warns_of_an_overload() {
     let uneven = render("services: {client: {replicas: {min: 1}}, server: {sameZoneRouting: true}}");
     assert!(prefers_same_zone(&uneven));
-    uneven.run("validate b.yaml o.yaml").prints("BP668").prints("`client` can send one pod 300% of the average");
-    render("services: {server: {sameZoneRouting: true}}").run("validate b.yaml o.yaml").lacks("BP668");
+    uneven
+        .run("validate b.yaml o.yaml")
+        .prints("BP668")
+        .prints("`client` can send one pod 300% of the average");
+    render("services: {server: {sameZoneRouting: true}}")
+        .run("validate b.yaml o.yaml")
+        .lacks("BP668");
 }
 
 #[test]
@@ -60,6 +72,9 @@ fn the_mesh_follows_the_same_choice() {
         let mesh = "edge: {mesh: {kind: istio, dataPlane: cni}}";
         let shell = render(&format!("{mesh}\nservices: {{server: {{sameZoneRouting: {is_on}}}}}"));
         let rule = shell.object("out/home", "DestinationRule", "server");
-        assert_eq!(rule["spec"]["trafficPolicy"]["loadBalancer"]["localityLbSetting"]["enabled"] != false, is_on);
+        assert_eq!(
+            rule["spec"]["trafficPolicy"]["loadBalancer"]["localityLbSetting"]["enabled"] != false,
+            is_on
+        );
     }
 }

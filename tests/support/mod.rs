@@ -15,7 +15,10 @@ pub use shell::{RunResult, Shell, hagen_command};
 /// Whether to rewrite the expected files. In CI that would make every comparison pass.
 pub fn is_blessing() -> bool {
     let bless = std::env::var("HAGEN_BLESS").is_ok_and(|value| value == "1");
-    assert!(!(bless && std::env::var("CI").is_ok_and(|value| value == "true")), "HAGEN_BLESS is set in CI");
+    assert!(
+        !(bless && std::env::var("CI").is_ok_and(|value| value == "true")),
+        "HAGEN_BLESS is set in CI"
+    );
     bless
 }
 
@@ -26,7 +29,12 @@ pub fn assert_snapshot(path: &Path, actual: &str) {
     }
     let expected = std::fs::read_to_string(path).unwrap_or_default();
     let diff = similar::TextDiff::from_lines(expected.as_str(), actual);
-    assert!(expected == actual, "{} differs; `just bless` rewrites it:\n{}", path.display(), diff.unified_diff());
+    assert!(
+        expected == actual,
+        "{} differs; `just bless` rewrites it:\n{}",
+        path.display(),
+        diff.unified_diff()
+    );
 }
 
 pub fn render_blueprint(blueprint: &Blueprint) -> ArtifactSet {
@@ -47,7 +55,10 @@ pub fn blueprint(name: &str) -> Blueprint {
 /// Every shipped blueprint, and each of its environments.
 pub fn shipped() -> Vec<(String, Blueprint)> {
     let directory = format!("{}/blueprints", env!("CARGO_MANIFEST_DIR"));
-    let mut paths: Vec<_> = std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()).collect();
+    let mut paths: Vec<_> = std::fs::read_dir(directory)
+        .unwrap()
+        .map(|entry| entry.unwrap().path())
+        .collect();
     paths.retain(|path| path.extension().is_some_and(|e| e == "yaml"));
     paths.sort();
     let mut all = Vec::new();
@@ -55,7 +66,10 @@ pub fn shipped() -> Vec<(String, Blueprint)> {
         let name = path.file_stem().unwrap().to_string_lossy().into_owned();
         let path = path.to_str().unwrap();
         for environment in files(path).environments(0) {
-            all.push((format!("{name} ({environment})"), load_blueprint(path, Some(&environment))));
+            all.push((
+                format!("{name} ({environment})"),
+                load_blueprint(path, Some(&environment)),
+            ));
         }
         all.push((name, load_blueprint(path, None)));
     }
@@ -64,13 +78,19 @@ pub fn shipped() -> Vec<(String, Blueprint)> {
 
 fn files(path: &str) -> load::Files {
     let text = std::fs::read_to_string(path).unwrap();
-    load::parse(vec![load::Input { name: path.to_owned(), text, directory: None }])
+    load::parse(vec![load::Input {
+        name: path.to_owned(),
+        text,
+        directory: None,
+    }])
 }
 
 /// The blueprint in a file.
 pub fn load_blueprint(path: &str, environment: Option<&str>) -> Blueprint {
     let loaded = files(path).load(0, environment);
-    loaded.blueprint.unwrap_or_else(|| panic!("{path}: {:#?}", loaded.problems))
+    loaded
+        .blueprint
+        .unwrap_or_else(|| panic!("{path}: {:#?}", loaded.problems))
 }
 
 /// The base of the rules' fixtures without PostgreSQL, which takes a third of the time of a check. No rule finds
@@ -86,7 +106,10 @@ pub fn fixture(path: &Path) -> Vec<PathBuf> {
     if path.is_file() {
         return vec![path.to_owned()];
     }
-    let mut files: Vec<PathBuf> = std::fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()).collect();
+    let mut files: Vec<PathBuf> = std::fs::read_dir(path)
+        .unwrap()
+        .map(|entry| entry.unwrap().path())
+        .collect();
     files.sort();
     files
 }
@@ -100,10 +123,17 @@ pub fn marks(path: &Path) -> BTreeSet<(String, usize, String)> {
         let text = std::fs::read_to_string(&path).unwrap();
         let file = path.file_name().unwrap().to_string_lossy().into_owned();
         for (at, line) in text.lines().enumerate() {
-            let marks = [("# expect: ", 1), ("# expect-below: ", 2), ("\"expect\": ", 2), ("\"expect-below\": ", 2)];
+            let marks = [
+                ("# expect: ", 1),
+                ("# expect-below: ", 2),
+                ("\"expect\": ", 2),
+                ("\"expect-below\": ", 2),
+            ];
             for (mark, further) in marks {
                 let ids = line.split_once(mark).map_or("", |(_, ids)| ids);
-                let ids = ids.split(|c: char| !c.is_ascii_alphanumeric()).filter(|id| !id.is_empty());
+                let ids = ids
+                    .split(|c: char| !c.is_ascii_alphanumeric())
+                    .filter(|id| !id.is_empty());
                 all.extend(ids.map(|id| (file.clone(), at + further, id.to_owned())));
             }
         }

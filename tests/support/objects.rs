@@ -19,7 +19,10 @@ impl Shell {
 
     #[track_caller]
     pub fn object(&self, region: &str, kind: &str, name: &str) -> Value {
-        self.objects(region, kind).into_iter().find(|object| object["metadata"]["name"] == name).expect(name)
+        self.objects(region, kind)
+            .into_iter()
+            .find(|object| object["metadata"]["name"] == name)
+            .expect(name)
     }
 
     /// The `spec` of a Deployment's pods.

@@ -21,7 +21,10 @@ pub fn hagen_command<'a>(arguments: impl IntoIterator<Item = &'a str>) -> Comman
     }
     let mut command = Command::new(env!("CARGO_BIN_EXE_hagen"));
     // With RUST_BACKTRACE set, the policy engine records a backtrace for each error that it handles.
-    command.args(arguments).env_remove("NO_COLOR").env("RUST_LIB_BACKTRACE", "0");
+    command
+        .args(arguments)
+        .env_remove("NO_COLOR")
+        .env("RUST_LIB_BACKTRACE", "0");
     command
 }
 
@@ -32,7 +35,9 @@ pub struct Shell {
 
 impl Shell {
     pub fn new() -> Self {
-        let shell = Self { directory: TempDir::new().unwrap() };
+        let shell = Self {
+            directory: TempDir::new().unwrap(),
+        };
         let minimal = include_str!("../conformance/blueprints/patroni-minimal.yaml");
         shell.write("good.yaml", minimal);
         shell.write("warns.yaml", include_str!("../cli/warns.yaml"));
@@ -53,14 +58,22 @@ impl Shell {
     /// Adds the blueprint `b.yaml`, and `o.yaml` with the given fields of an overlay.
     pub fn with_overlay(blueprint: &str, overlay: &str) -> Self {
         let shell = Self::with_blueprint(blueprint);
-        shell.write("o.yaml", &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{overlay}\n"));
+        shell.write(
+            "o.yaml",
+            &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{overlay}\n"),
+        );
         shell
     }
 
     /// Renders `b.yaml` into `out`, with `o.yaml` if it exists.
     #[track_caller]
     pub fn render(self) -> Self {
-        self.run(if self.exists("o.yaml") { "render b.yaml o.yaml -o out" } else { "render b.yaml -o out" }).exits(0);
+        self.run(if self.exists("o.yaml") {
+            "render b.yaml o.yaml -o out"
+        } else {
+            "render b.yaml -o out"
+        })
+        .exits(0);
         self
     }
 
@@ -90,14 +103,24 @@ impl Shell {
 
     /// All files below a directory, in order.
     pub fn files(&self, below: &str) -> Vec<String> {
-        let walk = walkdir::WalkDir::new(self.path().join(below)).sort_by_file_name().into_iter();
-        let files = walk.map(|entry| entry.unwrap()).filter(|entry| entry.file_type().is_file());
-        files.map(|entry| entry.path().strip_prefix(self.path()).unwrap().display().to_string()).collect()
+        let walk = walkdir::WalkDir::new(self.path().join(below))
+            .sort_by_file_name()
+            .into_iter();
+        let files = walk
+            .map(|entry| entry.unwrap())
+            .filter(|entry| entry.file_type().is_file());
+        files
+            .map(|entry| entry.path().strip_prefix(self.path()).unwrap().display().to_string())
+            .collect()
     }
 
     /// The line of `bad.yaml` that is wrong.
     pub fn line(&self) -> usize {
-        self.read("bad.yaml").lines().position(|line| line.contains("rto: 30,")).unwrap() + 1
+        self.read("bad.yaml")
+            .lines()
+            .position(|line| line.contains("rto: 30,"))
+            .unwrap()
+            + 1
     }
 
     pub fn exists(&self, name: &str) -> bool {
@@ -114,15 +137,29 @@ impl Shell {
     pub fn run_in(&self, directory: &str, line: &str) -> RunResult {
         RunResult::new(
             line,
-            self.command(line).current_dir(self.path().join(directory)).stdin(Stdio::null()).output().unwrap(),
+            self.command(line)
+                .current_dir(self.path().join(directory))
+                .stdin(Stdio::null())
+                .output()
+                .unwrap(),
         )
     }
 
     /// Runs git, without the settings of whoever runs the tests.
     pub fn git(&self, line: &str) -> RunResult {
         let mut command = Command::new("git");
-        command.env("GIT_CONFIG_GLOBAL", "/dev/null").env("GIT_CONFIG_NOSYSTEM", "1").current_dir(self.path());
-        command.args(["-c", "user.name=t", "-c", "user.email=t@example.org", "-c", "init.defaultBranch=main"]);
+        command
+            .env("GIT_CONFIG_GLOBAL", "/dev/null")
+            .env("GIT_CONFIG_NOSYSTEM", "1")
+            .current_dir(self.path());
+        command.args([
+            "-c",
+            "user.name=t",
+            "-c",
+            "user.email=t@example.org",
+            "-c",
+            "init.defaultBranch=main",
+        ]);
         RunResult::new(line, command.args(line.split(' ')).output().unwrap())
     }
 
@@ -151,33 +188,56 @@ impl RunResult {
     pub fn new(line: &str, output: Output) -> Self {
         let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
         let status = output.status.code().unwrap_or(-1);
-        Self { line: line.to_owned(), status, out: text(output.stdout), err: text(output.stderr) }
+        Self {
+            line: line.to_owned(),
+            status,
+            out: text(output.stdout),
+            err: text(output.stderr),
+        }
     }
 
     /// `assess` wraps its sentences, so there a text may also span lines.
     fn contains(&self, text: &str) -> bool {
         let unwrap_lines = |stream: &str| stream.lines().map(str::trim_start).collect::<Vec<_>>().join(" ");
         let wraps = self.line.starts_with("assess");
-        [&self.out, &self.err].into_iter().any(|it| it.contains(text) || (wraps && unwrap_lines(it).contains(text)))
+        [&self.out, &self.err]
+            .into_iter()
+            .any(|it| it.contains(text) || (wraps && unwrap_lines(it).contains(text)))
     }
 
     /// Asserts that stdout or stderr contains the text.
     #[track_caller]
     pub fn prints(self, text: &str) -> Self {
-        assert!(self.contains(text), "`{}` lacks {text:?}\n{}{}", self.line, self.out, self.err);
+        assert!(
+            self.contains(text),
+            "`{}` lacks {text:?}\n{}{}",
+            self.line,
+            self.out,
+            self.err
+        );
         self
     }
 
     /// Asserts that neither stream contains the text.
     #[track_caller]
     pub fn lacks(self, text: &str) -> Self {
-        assert!(!self.contains(text), "`{}` says {text:?}\n{}{}", self.line, self.out, self.err);
+        assert!(
+            !self.contains(text),
+            "`{}` says {text:?}\n{}{}",
+            self.line,
+            self.out,
+            self.err
+        );
         self
     }
 
     #[track_caller]
     pub fn exits(self, status: i32) -> Self {
-        assert_eq!(self.status, status, "`{}`\nstdout: {}\nstderr: {}", self.line, self.out, self.err);
+        assert_eq!(
+            self.status, status,
+            "`{}`\nstdout: {}\nstderr: {}",
+            self.line, self.out, self.err
+        );
         assert!(!self.err.contains("panicked"), "{}", self.err);
         self
     }

@@ -13,7 +13,10 @@ type ProblemLocation = (String, usize, String);
 #[test]
 fn every_broken_blueprint_is_complained_about_where_it_is_broken() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/broken");
-    let mut cases: Vec<PathBuf> = std::fs::read_dir(&root).unwrap().map(|entry| entry.unwrap().path()).collect();
+    let mut cases: Vec<PathBuf> = std::fs::read_dir(&root)
+        .unwrap()
+        .map(|entry| entry.unwrap().path())
+        .collect();
     cases.sort();
     assert!(cases.len() >= 30, "only {} cases", cases.len());
     let mut failures = Vec::new();
@@ -35,7 +38,10 @@ fn files(case: &Path) -> Vec<PathBuf> {
     if case.is_file() {
         return vec![case.to_owned()];
     }
-    let mut files: Vec<PathBuf> = std::fs::read_dir(case).unwrap().map(|entry| entry.unwrap().path()).collect();
+    let mut files: Vec<PathBuf> = std::fs::read_dir(case)
+        .unwrap()
+        .map(|entry| entry.unwrap().path())
+        .collect();
     files.sort();
     files
 }
@@ -53,8 +59,17 @@ fn reported_problems(case: &Path) -> BTreeSet<ProblemLocation> {
         for problem in &loaded.problems {
             let span = loaded.document.span(&problem.primary.place);
             let source = &loaded.document.sources[span.file as usize];
-            found.insert((source.name.clone(), source.position(span.start).line, problem.id.to_string()));
-            assert!(problem.fix.is_some(), "{}: {} offers no fix", case.display(), problem.id);
+            found.insert((
+                source.name.clone(),
+                source.position(span.start).line,
+                problem.id.to_string(),
+            ));
+            assert!(
+                problem.fix.is_some(),
+                "{}: {} offers no fix",
+                case.display(),
+                problem.id
+            );
         }
     }
     found
@@ -65,7 +80,9 @@ fn marks(case: &Path) -> BTreeSet<ProblemLocation> {
     for file in files(case) {
         let name = file.file_name().unwrap().to_string_lossy().into_owned();
         for (at, line) in std::fs::read_to_string(&file).unwrap().lines().enumerate() {
-            let Some((_, ids)) = line.split_once("# expect: ") else { continue };
+            let Some((_, ids)) = line.split_once("# expect: ") else {
+                continue;
+            };
             marks.extend(ids.split_whitespace().map(|id| (name.clone(), at + 1, id.to_owned())));
         }
     }
@@ -76,8 +93,15 @@ fn marks(case: &Path) -> BTreeSet<ProblemLocation> {
 fn problems(case: &str) -> Vec<Diagnostic> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/broken").join(case);
     let text = std::fs::read_to_string(path).unwrap();
-    let files = parse(vec![Input { name: case.to_owned(), text, directory: None }]);
-    load_all(&files, 0, None).into_iter().flat_map(|loaded| loaded.problems).collect()
+    let files = parse(vec![Input {
+        name: case.to_owned(),
+        text,
+        directory: None,
+    }]);
+    load_all(&files, 0, None)
+        .into_iter()
+        .flat_map(|loaded| loaded.problems)
+        .collect()
 }
 
 /// Returns the fixes that the problems of a case suggest.
@@ -98,11 +122,20 @@ fn a_message_says_what_to_write_instead() {
         "define a destination under `backup` and refer to it: `backup.NAME`",
         "with `consensus: {kind: kubernetes}` it needs neither etcd nor a router",
     ] {
-        assert!(messages.iter().any(|messages| messages.contains(fix)), "{fix}\n{messages:#?}");
+        assert!(
+            messages.iter().any(|messages| messages.contains(fix)),
+            "{fix}\n{messages:#?}"
+        );
     }
     let messages = fixes("76-database-out-of-reach.yaml");
-    for fix in ["`crossRegion: {to: [bb], endpoints: {aa: HOST, bb: HOST}}`", "`env: {MAIN_HOST: HOST}`"] {
-        assert!(messages.iter().any(|messages| messages.contains(fix)), "{fix}\n{messages:#?}");
+    for fix in [
+        "`crossRegion: {to: [bb], endpoints: {aa: HOST, bb: HOST}}`",
+        "`env: {MAIN_HOST: HOST}`",
+    ] {
+        assert!(
+            messages.iter().any(|messages| messages.contains(fix)),
+            "{fix}\n{messages:#?}"
+        );
     }
 }
 
@@ -112,7 +145,12 @@ fn directories_inside_each_other_are_reported_once_with_their_machines() {
     let messages: Vec<String> = found
         .iter()
         .filter(|problem| problem.id == "BP251")
-        .map(|problem| format!("{}: {}; {}", problem.title, problem.primary.text, problem.related[0].text))
+        .map(|problem| {
+            format!(
+                "{}: {}; {}",
+                problem.title, problem.primary.text, problem.related[0].text
+            )
+        })
         .collect();
     let expected = [
         "/srv/pg/etcd would be inside /srv/pg on one machine: data of etcd, on 10.0.0.11 and 2 more; data of \
@@ -121,17 +159,36 @@ fn directories_inside_each_other_are_reported_once_with_their_machines() {
          PostgreSQL",
     ];
     for expected in expected {
-        assert_eq!(messages.iter().filter(|messages| *messages == expected).count(), 1, "{expected}\n{messages:#?}");
+        assert_eq!(
+            messages.iter().filter(|messages| *messages == expected).count(),
+            1,
+            "{expected}\n{messages:#?}"
+        );
     }
 }
 
 #[test]
 fn a_port_that_is_no_field_is_reported() {
     let found = problems("245-one-machine.yaml");
-    let of = |program: &str| found.iter().find(|p| p.id == "BP245" && p.primary.text == program).unwrap();
+    let of = |program: &str| {
+        found
+            .iter()
+            .find(|p| p.id == "BP245" && p.primary.text == program)
+            .unwrap()
+    };
     let exporter = of("pgbouncer_exporter");
     assert!(
-        exporter.why.as_ref().unwrap().contains("listens on its default port 9127, which the blueprint cannot change")
+        exporter
+            .why
+            .as_ref()
+            .unwrap()
+            .contains("listens on its default port 9127, which the blueprint cannot change")
     );
-    assert!(exporter.fix.as_ref().unwrap().contains("on another machine: it runs beside the pool"));
+    assert!(
+        exporter
+            .fix
+            .as_ref()
+            .unwrap()
+            .contains("on another machine: it runs beside the pool")
+    );
 }

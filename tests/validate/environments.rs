@@ -9,7 +9,10 @@ const APART: &str = "staging: {regions: {home: {kubeContext: staging}}}";
 fn messages_for(text: &str, id: &str) -> String {
     let shell = Shell::with_blueprint(text);
     let out = shell.run("validate b.yaml").exits(0).err;
-    out.lines().filter(|line| line.contains(&format!("[{id}]"))).collect::<Vec<_>>().join("\n")
+    out.lines()
+        .filter(|line| line.contains(&format!("[{id}]")))
+        .collect::<Vec<_>>()
+        .join("\n")
 }
 
 /// A service with these fields, whose database others run.
@@ -27,14 +30,26 @@ fn managed_store(fields: &str, environments: &str) -> String {
 #[test]
 fn a_database_is_shared_by_whichever_variable_names_it() {
     for (variable, place) in [
-        ("DATABASE_URL: 'postgres://me:$(MAIN_PASSWORD)@db.example.com/shop?sslmode=require'", "db.example.com/shop"),
-        ("SPRING_DATASOURCE_URL: 'jdbc:postgresql://db.example.com:5432/shop'", "db.example.com:5432/shop"),
-        ("MAIN_DSN: 'user=me host=db.example.com dbname=shop'", "db.example.com/shop"),
+        (
+            "DATABASE_URL: 'postgres://me:$(MAIN_PASSWORD)@db.example.com/shop?sslmode=require'",
+            "db.example.com/shop",
+        ),
+        (
+            "SPRING_DATASOURCE_URL: 'jdbc:postgresql://db.example.com:5432/shop'",
+            "db.example.com:5432/shop",
+        ),
+        (
+            "MAIN_DSN: 'user=me host=db.example.com dbname=shop'",
+            "db.example.com/shop",
+        ),
         ("PGHOST: db.example.com", "db.example.com"),
         ("MAIN_HOST: main-rw.data.svc", "main-rw.data.svc"),
     ] {
         let printed = messages_for(&managed_store(&format!("env: {{{variable}}}"), STAGING), "BP285");
-        assert!(printed.contains(&format!("the same database: {place}")), "{variable}: {printed}");
+        assert!(
+            printed.contains(&format!("the same database: {place}")),
+            "{variable}: {printed}"
+        );
     }
     let secret = "secrets: {DATABASE_URL: {secret: db, key: url}}";
     assert!(messages_for(&managed_store(secret, STAGING), "BP285").contains("db/url in the store vault"));
@@ -63,7 +78,10 @@ fn two_environments_cannot_both_be_the_base() {
     let env = "env: {MAIN_HOST: db.example.com}";
     let one = "production: {objectives: {rto: 1h}}";
     assert_eq!(messages_for(&managed_store(env, one), "BP285"), "");
-    let both = messages_for(&managed_store(env, &format!("{one}, staging: {{objectives: {{rto: 2h}}}}")), "BP285");
+    let both = messages_for(
+        &managed_store(env, &format!("{one}, staging: {{objectives: {{rto: 2h}}}}")),
+        "BP285",
+    );
     assert!(both.contains("`staging` and `production`"), "{both}");
 }
 
@@ -82,13 +100,20 @@ fn members_of_its_own_leave_etcd_and_routers_shared() {
     let base = include_str!("../../blueprints/loopback-hosts.yaml");
     let patch = format!("{{redis: null, policy: null, postgres: {{main: {{hosts: {hosts}}}}}}}");
     let printed = messages_for(&format!("{base}environments: {{staging: {patch}}}\n"), "BP285");
-    assert!(printed.contains("the same machines: 127.0.0.21:2379 and 3 more"), "{printed}");
+    assert!(
+        printed.contains("the same machines: 127.0.0.21:2379 and 3 more"),
+        "{printed}"
+    );
 }
 
 #[test]
 fn the_address_of_a_cache_is_not_that_of_a_database() {
     let warns = |variable: &str| {
-        messages_for(&managed_store(&format!("env: {{{variable}: a.example.com}}"), ""), "BP286").contains("warning")
+        messages_for(
+            &managed_store(&format!("env: {{{variable}: a.example.com}}"), ""),
+            "BP286",
+        )
+        .contains("warning")
     };
     assert!(warns("REDIS_URL") && warns("CACHE_HOST"));
     assert!(!warns("DATABASE_URL") && !warns("MAIN_HOST"));

@@ -9,14 +9,20 @@ use serde_json::Value;
 
 fn shipped() -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("blueprints");
-    let mut files: Vec<PathBuf> = std::fs::read_dir(root).unwrap().map(|entry| entry.unwrap().path()).collect();
+    let mut files: Vec<PathBuf> = std::fs::read_dir(root)
+        .unwrap()
+        .map(|entry| entry.unwrap().path())
+        .collect();
     files.sort();
     files
 }
 
 fn load(texts: &[&str], environment: Option<&str>) -> Loaded {
-    let input =
-        |(at, text): (usize, &&str)| Input { name: format!("{at}.yaml"), text: (*text).to_owned(), directory: None };
+    let input = |(at, text): (usize, &&str)| Input {
+        name: format!("{at}.yaml"),
+        text: (*text).to_owned(),
+        directory: None,
+    };
     parse(texts.iter().enumerate().map(input).collect()).load(0, environment)
 }
 
@@ -29,10 +35,19 @@ fn plain(text: &str) -> Value {
 fn shipped_blueprints_are_valid_in_every_environment() {
     for file in shipped() {
         let text = std::fs::read_to_string(&file).unwrap();
-        let files = parse(vec![Input { name: file.display().to_string(), text, directory: None }]);
+        let files = parse(vec![Input {
+            name: file.display().to_string(),
+            text,
+            directory: None,
+        }]);
         for environment in std::iter::once(None).chain(files.environments(0).into_iter().map(Some)) {
             let loaded = files.load(0, environment.as_deref());
-            assert!(loaded.blueprint.is_some(), "{} {environment:?}: {:#?}", file.display(), loaded.problems);
+            assert!(
+                loaded.blueprint.is_some(),
+                "{} {environment:?}: {:#?}",
+                file.display(),
+                loaded.problems
+            );
         }
     }
 }
@@ -42,8 +57,10 @@ fn an_independent_validator_accepts_the_shipped_and_refuses_the_broken() {
     let validator = jsonschema::draft202012::new(&schema::SCHEMA).unwrap();
     for file in shipped() {
         let value = plain(&std::fs::read_to_string(&file).unwrap());
-        let errors: Vec<String> =
-            validator.iter_errors(&value).map(|e| format!("{e} at {}", e.instance_path())).collect();
+        let errors: Vec<String> = validator
+            .iter_errors(&value)
+            .map(|e| format!("{e} at {}", e.instance_path()))
+            .collect();
         assert!(errors.is_empty(), "{}: {errors:#?}", file.display());
     }
     let minimal = plain(include_str!("../conformance/blueprints/patroni-minimal.yaml"));
@@ -70,7 +87,10 @@ fn the_schema_that_editors_read_is_that_of_the_types() {
         std::fs::write(&path, &current).unwrap();
     }
     let committed = std::fs::read_to_string(&path).unwrap_or_default();
-    assert!(committed == current, "docs/hagen.schema.json is stale: HAGEN_BLESS=1 cargo test writes it anew");
+    assert!(
+        committed == current,
+        "docs/hagen.schema.json is stale: HAGEN_BLESS=1 cargo test writes it anew"
+    );
 }
 
 #[test]
@@ -81,7 +101,10 @@ fn the_page_of_facts_is_that_of_the_table() {
         std::fs::write(&path, &current).unwrap();
     }
     let committed = std::fs::read_to_string(&path).unwrap_or_default();
-    assert!(committed == current, "docs/facts.md is stale: `just bless` writes it anew");
+    assert!(
+        committed == current,
+        "docs/facts.md is stale: `just bless` writes it anew"
+    );
 }
 
 #[test]
@@ -100,7 +123,10 @@ fn every_pattern_of_the_language_compiles() {
     walk(&schema::SCHEMA, &mut patterns);
     assert!(patterns.len() > 30);
     for pattern in patterns {
-        assert!(regex_lite::Regex::new(&pattern).is_ok(), "{pattern}: it would hold everything for well-formed");
+        assert!(
+            regex_lite::Regex::new(&pattern).is_ok(),
+            "{pattern}: it would hold everything for well-formed"
+        );
     }
 }
 
@@ -129,7 +155,12 @@ fn overlays_and_environments_patch_the_base() {
     let base = include_str!("../conformance/blueprints/patroni-minimal.yaml");
     let overlay = "apiVersion: hagen.dev/v1\nkind: Overlay\nservices: {api: {replicas: {min: 5}}}\n\
                    environments: {dev: {services: {api: {replicas: {min: 1}}}}}\n";
-    let with = |environment| load(&[base, overlay], environment).blueprint.unwrap().services[0].spec.replicas.min;
+    let with = |environment| {
+        load(&[base, overlay], environment).blueprint.unwrap().services[0]
+            .spec
+            .replicas
+            .min
+    };
     assert_eq!(with(None), 5);
     assert_eq!(with(Some("dev")), 1);
 }
@@ -148,10 +179,20 @@ fn a_region_of_aws_may_have_any_name() {
     };
     for zones in ["eu-central-1a, eu-central-1b, eu-central-1c", "a, b, c"] {
         let loaded = of(zones);
-        assert_eq!(loaded.blueprint.map(|b| b.regions[0].aws_region().to_owned()).as_deref(), Some("eu-central-1"));
+        assert_eq!(
+            loaded
+                .blueprint
+                .map(|b| b.regions[0].aws_region().to_owned())
+                .as_deref(),
+            Some("eu-central-1")
+        );
     }
     let elsewhere = of("eu-west-1a, eu-west-1b");
-    assert!(elsewhere.problems.iter().any(|problem| problem.id == "BP055"), "{:#?}", elsewhere.problems);
+    assert!(
+        elsewhere.problems.iter().any(|problem| problem.id == "BP055"),
+        "{:#?}",
+        elsewhere.problems
+    );
 }
 
 #[test]
@@ -169,7 +210,11 @@ fn a_copy_of_the_backups_is_found_by_aws_s_name_of_a_region() {
             (near.bucket.map(str::to_owned), near.region.map(str::to_owned))
         };
         let of = |bucket: &str, region: &str| (Some(bucket.to_owned()), Some(region.to_owned()));
-        assert_eq!([near("north"), near("west")], [of("here", "eu-north-1"), of("there", "eu-west-1")], "{to}");
+        assert_eq!(
+            [near("north"), near("west")],
+            [of("here", "eu-north-1"), of("there", "eu-west-1")],
+            "{to}"
+        );
     }
 }
 
@@ -179,10 +224,18 @@ fn a_target_is_the_first_one_written() {
     let blueprint = load(&[text], None).blueprint.unwrap();
     let service = blueprint.service("l10-interface").unwrap();
     let rto = |scenario| {
-        blueprint.targets(&service.spec.objectives, service.spec.tier.as_ref(), scenario).rto.unwrap().to_string()
+        blueprint
+            .targets(&service.spec.objectives, service.spec.tier.as_ref(), scenario)
+            .rto
+            .unwrap()
+            .to_string()
     };
     assert_eq!(rto(None), "1h", "its tier");
-    assert_eq!(rto(Some(hagen::blueprint::raw::Scenario::ZoneLoss)), "10m", "the global scenario wins over its tier");
+    assert_eq!(
+        rto(Some(hagen::blueprint::raw::Scenario::ZoneLoss)),
+        "10m",
+        "the global scenario wins over its tier"
+    );
 }
 
 #[test]
@@ -203,7 +256,11 @@ fn hostile_yaml_is_refused_at_once() {
     ];
     for bomb in &bombs {
         let loaded = load(&[bomb], None);
-        assert!(loaded.is_invalid() && !loaded.problems.is_empty(), "{:?}", &bomb[..bomb.len().min(40)]);
+        assert!(
+            loaded.is_invalid() && !loaded.problems.is_empty(),
+            "{:?}",
+            &bomb[..bomb.len().min(40)]
+        );
     }
 }
 

@@ -21,10 +21,13 @@ fn table(name: &str) -> String {
 
 /// Splits a table into paragraphs, each with the columns of its first line and the YAML below.
 fn rows(table: &str) -> impl Iterator<Item = (Vec<&str>, &str)> {
-    table.split("\n\n").filter(|paragraph| !paragraph.starts_with('#')).map(|paragraph| {
-        let (head, yaml) = paragraph.split_once('\n').unwrap();
-        (head.split(" | ").collect(), yaml)
-    })
+    table
+        .split("\n\n")
+        .filter(|paragraph| !paragraph.starts_with('#'))
+        .map(|paragraph| {
+            let (head, yaml) = paragraph.split_once('\n').unwrap();
+            (head.split(" | ").collect(), yaml)
+        })
 }
 
 fn store(name: &str) -> &'static str {
@@ -33,34 +36,58 @@ fn store(name: &str) -> &'static str {
 
 fn overlay(yaml: &str) -> String {
     let yaml = yaml.replace("IMAGE", "registry.example.com/x:7.2.5@DIGEST");
-    format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{}\n", yaml.replace("DIGEST", &format!("sha256:{:064}", 1)))
+    format!(
+        "apiVersion: hagen.dev/v1\nkind: Overlay\n{}\n",
+        yaml.replace("DIGEST", &format!("sha256:{:064}", 1))
+    )
 }
 
 fn files(base: &str, overlays: &[&str]) -> Files {
     let texts = std::iter::once(base.to_owned()).chain(overlays.iter().map(|yaml| overlay(yaml)));
-    parse(texts.enumerate().map(|(at, text)| Input { name: format!("{at}.yaml"), text, directory: None }).collect())
+    parse(
+        texts
+            .enumerate()
+            .map(|(at, text)| Input {
+                name: format!("{at}.yaml"),
+                text,
+                directory: None,
+            })
+            .collect(),
+    )
 }
 
 fn problems(files: &Files, environment: Option<&str>) -> Vec<Diagnostic> {
-    loading::load_all(files, 0, environment).into_iter().flat_map(|loaded| loaded.problems).collect()
+    loading::load_all(files, 0, environment)
+        .into_iter()
+        .flat_map(|loaded| loaded.problems)
+        .collect()
 }
 
 /// The problems of all environments and the findings of the rules, or the errors of an invalid blueprint.
 fn findings(overlays: &[&str]) -> Result<Vec<Diagnostic>, String> {
     let runs = loading::load_all(&files(BASE, overlays), 0, None);
     let problems = runs.iter().flat_map(|run| &run.problems);
-    let errors: Vec<_> = problems.clone().filter(|it| it.level == Level::Error).map(|it| it.title.as_str()).collect();
+    let errors: Vec<_> = problems
+        .clone()
+        .filter(|it| it.level == Level::Error)
+        .map(|it| it.title.as_str())
+        .collect();
     if !errors.is_empty() {
         return Err(errors.join("; "));
     }
-    Ok(problems.cloned().chain(rules::check(runs[0].blueprint.as_ref().unwrap())).collect())
+    Ok(problems
+        .cloned()
+        .chain(rules::check(runs[0].blueprint.as_ref().unwrap()))
+        .collect())
 }
 
 #[test]
 fn every_cross_cutting_check_covers_every_manager() {
     let mut failures = Vec::new();
     for (head, fault) in rows(&FAULTS) {
-        let [what, tried, expected, ids] = head[..] else { panic!("{head:?}") };
+        let [what, tried, expected, ids] = head[..] else {
+            panic!("{head:?}")
+        };
         let mut count = 0;
         for (names, yaml) in rows(&STORES) {
             let tags = || names.iter().flat_map(|column| column.split(' ')).chain(["all"]);
@@ -83,8 +110,14 @@ fn every_cross_cutting_check_covers_every_manager() {
 #[test]
 fn the_table_has_every_manager_and_platform() {
     for (section, field) in [("postgres", "manager"), ("redis", "platform")] {
-        let wrong = problems(&files(BASE, &[&format!("{section}: {{main: {{{field}: zzzz}}}}")]), None);
-        let allowed = wrong.iter().find_map(|it| it.fix.as_ref()?.strip_prefix("use one of: ")).unwrap();
+        let wrong = problems(
+            &files(BASE, &[&format!("{section}: {{main: {{{field}: zzzz}}}}")]),
+            None,
+        );
+        let allowed = wrong
+            .iter()
+            .find_map(|it| it.fix.as_ref()?.strip_prefix("use one of: "))
+            .unwrap();
         for value in allowed.split(", ") {
             assert!(STORES.contains(&format!("{field}: {value}")), "{field}: {value}");
         }
@@ -99,7 +132,9 @@ fn the_help_separates_the_environments() {
         loop {
             let texts: Vec<&str> = overlays.iter().map(String::as_str).collect();
             let found = findings(&texts).unwrap_or_else(|errors| panic!("{texts:?}: {errors}"));
-            let Some(shared) = found.iter().find(|it| ["BP285", "BP288"].contains(&&*it.id)) else { break };
+            let Some(shared) = found.iter().find(|it| ["BP285", "BP288"].contains(&&*it.id)) else {
+                break;
+            };
             let patch = shared.fix.as_ref().unwrap().split('`').nth(1).unwrap();
             let patch = patch
                 .replace("HOST", &format!("10.9.0.{}", overlays.len()))
@@ -117,13 +152,29 @@ fn a_shared_archive_and_shared_secrets_render_but_fail_the_check() {
     let shell = Shell::new();
     shell.write("a.yaml", BASE);
     shell.write("b.yaml", &overlay(store("cloudnative-pg")));
-    shell
-        .write("c.yaml", &overlay(&format!("{APART}\nplatform: {{secrets: {{backend: external-secrets, store: s}}}}")));
+    shell.write(
+        "c.yaml",
+        &overlay(&format!(
+            "{APART}\nplatform: {{secrets: {{backend: external-secrets, store: s}}}}"
+        )),
+    );
     let path = "shop-backups/shop/cloudnative-pg/postgres-main";
-    shell.run("render a.yaml b.yaml c.yaml -e staging -o out").exits(0).prints("warning[BP285]").prints(path);
-    assert!(shell.read("out/eu-west-1/kubernetes/postgres-main.yaml").contains(&format!("s3://{path}")));
+    shell
+        .run("render a.yaml b.yaml c.yaml -e staging -o out")
+        .exits(0)
+        .prints("warning[BP285]")
+        .prints(path);
+    assert!(
+        shell
+            .read("out/eu-west-1/kubernetes/postgres-main.yaml")
+            .contains(&format!("s3://{path}"))
+    );
     for flag in ["", " -e staging"] {
-        shell.run(&format!("check a.yaml b.yaml c.yaml{flag}")).exits(1).prints("error[BP285]").prints("error[BP288]");
+        shell
+            .run(&format!("check a.yaml b.yaml c.yaml{flag}"))
+            .exits(1)
+            .prints("error[BP285]")
+            .prints("error[BP288]");
     }
 }
 
@@ -133,7 +184,11 @@ fn strict_replication_without_a_standby_is_an_error() {
     for (name, patch, level) in [
         ("patroni", "postgres: {main: {members: 1}}", Level::Error),
         ("patroni", "postgres: {main: {members: 2}}", Level::Warning),
-        ("patroni-hosts", "postgres: {main: {hosts: {b: null, c: null}}}", Level::Error),
+        (
+            "patroni-hosts",
+            "postgres: {main: {hosts: {b: null, c: null}}}",
+            Level::Error,
+        ),
     ] {
         let found = findings(&[store(name), strict, patch]).unwrap();
         let levels: Vec<_> = found.iter().filter(|it| it.id == "PG008").map(|it| it.level).collect();
@@ -151,8 +206,17 @@ fn the_help_for_months_gives_days() {
         ("rds", "pointInTime: 1m", "`30d`"),
         ("rds", "pointInTime: 7", "`7d`"),
     ] {
-        let found = problems(&files(BASE, &[store(name), &format!("postgres: {{main: {{{field}}}}}")]), None);
-        assert!(found.iter().filter_map(|it| it.fix.as_ref()).any(|fix| fix.contains(help)), "{field}: {found:#?}");
+        let found = problems(
+            &files(BASE, &[store(name), &format!("postgres: {{main: {{{field}}}}}")]),
+            None,
+        );
+        assert!(
+            found
+                .iter()
+                .filter_map(|it| it.fix.as_ref())
+                .any(|fix| fix.contains(help)),
+            "{field}: {found:#?}"
+        );
     }
 }
 
@@ -184,8 +248,16 @@ fn hosted_projects_and_their_copies_are_not_shared() {
     );
     for environment in [None, Some("staging")] {
         let found = problems(&files, environment);
-        for text in ["Supabase project", "Vercel project", "public hosts", "agentmesh/postgres-main and 2 more"] {
-            assert!(found.iter().any(|it| it.id == "BP285" && it.title.contains(text)), "{text}: {found:#?}");
+        for text in [
+            "Supabase project",
+            "Vercel project",
+            "public hosts",
+            "agentmesh/postgres-main and 2 more",
+        ] {
+            assert!(
+                found.iter().any(|it| it.id == "BP285" && it.title.contains(text)),
+                "{text}: {found:#?}"
+            );
         }
     }
 }

@@ -66,7 +66,9 @@ fn is_field(path: &Path) -> bool {
 impl Proposal {
     /// The parts that set fields, each with its text.
     fn snippets(&self) -> Vec<(String, Map<String, Value>)> {
-        let codes = code_spans(&self.fix).into_iter().filter(|code| code.contains(": ") && !code.contains('…'));
+        let codes = code_spans(&self.fix)
+            .into_iter()
+            .filter(|code| code.contains(": ") && !code.contains('…'));
         let read = |code: String| {
             let fields = serde_yaml::from_str(&format!("{{{code}}}"));
             let fields = fields.unwrap_or_else(|_| panic!("{}: `{code}` is not YAML", self.origin));
@@ -82,9 +84,14 @@ impl Proposal {
             // A map of names takes any key, so it would prove nothing.
             fields.keys().all(|key| is_field(&place.key(key))) && (is_parameter || !is_field(&place.key("any")))
         };
-        let named = code_spans(&self.fix).into_iter().filter_map(|code| code.parse::<Path>().ok());
+        let named = code_spans(&self.fix)
+            .into_iter()
+            .filter_map(|code| code.parse::<Path>().ok());
         let above = |path: Path| std::iter::successors(Some(path), Path::parent);
-        let near: Vec<Path> = above(self.at.clone()).chain(named.flat_map(above)).filter(fits).collect();
+        let near: Vec<Path> = above(self.at.clone())
+            .chain(named.flat_map(above))
+            .filter(fits)
+            .collect();
         if !near.is_empty() {
             return near;
         }
@@ -97,7 +104,10 @@ impl Proposal {
     fn find_failures(&self) -> Vec<String> {
         let snippets = self.snippets();
         let together = snippets.iter().fold(self.document.clone(), |all, (_, fields)| {
-            self.places(fields).iter().find_map(|place| paste(&all, place, fields)).unwrap_or(all)
+            self.places(fields)
+                .iter()
+                .find_map(|place| paste(&all, place, fields))
+                .unwrap_or(all)
         });
         let check = |(code, fields): &(String, Map<String, Value>)| {
             let places = self.places(fields);
@@ -117,17 +127,32 @@ impl Proposal {
 }
 
 fn errors(document: &Value) -> Vec<String> {
-    let problems = load(document).problems.into_iter().filter(|problem| problem.level == Level::Error);
-    problems.map(|problem| format!("{} {}", problem.id, problem.title)).collect()
+    let problems = load(document)
+        .problems
+        .into_iter()
+        .filter(|problem| problem.level == Level::Error);
+    problems
+        .map(|problem| format!("{} {}", problem.id, problem.title))
+        .collect()
 }
 
 fn assert_valid(proposals: Vec<Proposal>, at_least: usize) {
     let with_values = proposals.into_iter().filter(|proposal| !proposal.snippets().is_empty());
-    let distinct: BTreeMap<_, _> =
-        with_values.map(|it| ((it.origin.clone(), it.at.clone(), it.fix.clone()), it)).collect();
+    let distinct: BTreeMap<_, _> = with_values
+        .map(|it| ((it.origin.clone(), it.at.clone(), it.fix.clone()), it))
+        .collect();
     assert!(distinct.len() >= at_least, "only {}", distinct.len());
-    let failures: Vec<String> = distinct.par_iter().flat_map(|(_, proposal)| proposal.find_failures()).collect();
-    assert!(failures.is_empty(), "{} of {}\n{}", failures.len(), distinct.len(), failures.join("\n"));
+    let failures: Vec<String> = distinct
+        .par_iter()
+        .flat_map(|(_, proposal)| proposal.find_failures())
+        .collect();
+    assert!(
+        failures.is_empty(),
+        "{} of {}\n{}",
+        failures.len(),
+        distinct.len(),
+        failures.join("\n")
+    );
 }
 
 /// The fixes of a rule for one of its fixtures.
@@ -136,8 +161,14 @@ fn proposals_of_rule(rule: &Rule, fixture: &FilePath) -> Vec<Proposal> {
     if !text.contains("apiVersion: hagen.dev/") {
         return Vec::new();
     }
-    let base = text.contains("kind: Overlay").then(|| include_str!("../rules/base.yaml").to_owned());
-    let inputs = base.into_iter().chain([text]).map(|text| Input { name: "fixture".to_owned(), text, directory: None });
+    let base = text
+        .contains("kind: Overlay")
+        .then(|| include_str!("../rules/base.yaml").to_owned());
+    let inputs = base.into_iter().chain([text]).map(|text| Input {
+        name: "fixture".to_owned(),
+        text,
+        directory: None,
+    });
     let loaded = parse(inputs.collect()).load(0, None);
     let blueprint = loaded.blueprint.as_ref().unwrap();
     let mut findings = Vec::new();
@@ -149,13 +180,24 @@ fn proposals_of_rule(rule: &Rule, fixture: &FilePath) -> Vec<Proposal> {
         findings = rules::check(blueprint);
     }
     findings.retain(|finding| finding.id == rule.id);
-    to_proposals(&fixture.display().to_string(), &plain::json(&loaded.document.root), findings)
+    to_proposals(
+        &fixture.display().to_string(),
+        &plain::json(&loaded.document.root),
+        findings,
+    )
 }
 
 fn to_proposals(origin: &str, document: &Value, findings: Vec<Diagnostic>) -> Vec<Proposal> {
     let to_proposal = |finding: Diagnostic| {
-        let (Place::Value(at) | Place::Key(at)) = finding.primary.place else { return None };
-        Some(Proposal { origin: origin.to_owned(), document: document.clone(), at, fix: finding.fix? })
+        let (Place::Value(at) | Place::Key(at)) = finding.primary.place else {
+            return None;
+        };
+        Some(Proposal {
+            origin: origin.to_owned(),
+            document: document.clone(),
+            at,
+            fix: finding.fix?,
+        })
     };
     findings.into_iter().filter_map(to_proposal).collect()
 }
@@ -164,11 +206,19 @@ fn to_proposals(origin: &str, document: &Value, findings: Vec<Diagnostic>) -> Ve
 fn the_fixes_of_check_validate() {
     let mut fixtures = Vec::new();
     for rule in rules::all() {
-        let entries = std::fs::read_dir(tests_directory().join("rules").join(rule.id)).unwrap().flatten();
+        let entries = std::fs::read_dir(tests_directory().join("rules").join(rule.id))
+            .unwrap()
+            .flatten();
         let failing = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("fail"));
         fixtures.extend(failing.map(|entry| (rule, entry.path())));
     }
-    assert_valid(fixtures.par_iter().flat_map(|(rule, fixture)| proposals_of_rule(rule, fixture)).collect(), 80);
+    assert_valid(
+        fixtures
+            .par_iter()
+            .flat_map(|(rule, fixture)| proposals_of_rule(rule, fixture))
+            .collect(),
+        80,
+    );
 }
 
 /// Collects the field and the fix of every unmet need and every remediation in a report.
@@ -177,13 +227,24 @@ fn collect_fixes(report: &Value, fixes: &mut BTreeSet<(Path, String)>) {
     if let Some(fix) = report["fix"].as_str() {
         fixes.insert((field(report).unwrap_or_else(Path::root), fix.to_owned()));
     }
-    for change in report["mends"].as_object().into_iter().flat_map(Map::values).filter(|change| !change.is_null()) {
+    for change in report["mends"]
+        .as_object()
+        .into_iter()
+        .flat_map(Map::values)
+        .filter(|change| !change.is_null())
+    {
         let at = field(change).unwrap();
         let value = change["value"].as_str().unwrap();
-        let Some(Step::Key(key)) = at.steps().last() else { panic!("{at} is no field") };
+        let Some(Step::Key(key)) = at.steps().last() else {
+            panic!("{at} is no field")
+        };
         fixes.insert((at.parent().unwrap(), format!("`{key}: {value}`")));
     }
-    let children = report.as_object().into_iter().flat_map(Map::values).chain(report.as_array().into_iter().flatten());
+    let children = report
+        .as_object()
+        .into_iter()
+        .flat_map(Map::values)
+        .chain(report.as_array().into_iter().flatten());
     children.for_each(|child| collect_fixes(child, fixes));
 }
 
@@ -198,11 +259,19 @@ fn proposals_of_system(file: &str) -> Vec<Proposal> {
     let of_check = to_proposals(file, &document, rules::check(&load(&document).blueprint.unwrap()));
     let mut fixes = BTreeSet::new();
     collect_fixes(&report, &mut fixes);
-    let to_proposal = |(at, fix)| Proposal { origin: file.to_owned(), document: document.clone(), at, fix };
+    let to_proposal = |(at, fix)| Proposal {
+        origin: file.to_owned(),
+        document: document.clone(),
+        at,
+        fix,
+    };
     fixes.into_iter().map(to_proposal).chain(of_check).collect()
 }
 
 #[test]
 fn the_fixes_of_assess_and_check_validate_on_each_platform() {
-    assert_valid(SYSTEMS.par_iter().flat_map(|file| proposals_of_system(file)).collect(), 20);
+    assert_valid(
+        SYSTEMS.par_iter().flat_map(|file| proposals_of_system(file)).collect(),
+        20,
+    );
 }

@@ -65,9 +65,16 @@ fn as_overlay(fields: &str) -> String {
 }
 
 fn resolve(texts: [&str; 2]) -> Value {
-    let inputs = texts.map(|text| Input { name: "b.yaml".to_owned(), text: text.to_owned(), directory: None });
+    let inputs = texts.map(|text| Input {
+        name: "b.yaml".to_owned(),
+        text: text.to_owned(),
+        directory: None,
+    });
     let loaded = hagen::loading::load(&parse(inputs.into()), 0, None);
-    let blueprint = loaded.blueprint.as_ref().unwrap_or_else(|| panic!("{:#?}", loaded.problems));
+    let blueprint = loaded
+        .blueprint
+        .as_ref()
+        .unwrap_or_else(|| panic!("{:#?}", loaded.problems));
     resolved::json(blueprint, &loaded.document)["blueprint"].take()
 }
 
@@ -76,17 +83,26 @@ fn ordinary_values_resolve_as_the_canonical_ones_and_fit_the_schema() {
     let ordinary = as_overlay(ORDINARY);
     let wanted = resolve([MINIMAL, &as_overlay(CANONICAL)]);
     assert_eq!(resolve([MINIMAL, &ordinary]), wanted);
-    assert_eq!(resolve([&MINIMAL.replace('\n', "\r"), &ordinary.replace('\n', "\r")]), wanted);
+    assert_eq!(
+        resolve([&MINIMAL.replace('\n', "\r"), &ordinary.replace('\n', "\r")]),
+        wanted
+    );
     let validator = jsonschema::draft202012::new(&schema::overlay()).unwrap();
     let document: Value = serde_yaml::from_str(&ordinary).unwrap();
-    let errors: Vec<String> = validator.iter_errors(&document).map(|error| error.to_string()).collect();
+    let errors: Vec<String> = validator
+        .iter_errors(&document)
+        .map(|error| error.to_string())
+        .collect();
     assert!(errors.is_empty(), "{errors:#?}");
 }
 
 #[test]
 fn a_command_of_several_lines_is_not_joined() {
     let fields = ORDINARY.replace(">\n      flags set", "|\n      cd /srv\n      flags set");
-    Shell::with_overlay(MINIMAL, &fields).run("validate b.yaml o.yaml").exits(1).prints("one line of shell");
+    Shell::with_overlay(MINIMAL, &fields)
+        .run("validate b.yaml o.yaml")
+        .exits(1)
+        .prints("one line of shell");
 }
 
 #[test]
@@ -96,7 +112,11 @@ fn references_to_secrets_render_and_a_password_does_not() {
     let shell = Shell::with_overlay(MINIMAL, &format!("services: {{api: {{env: {{{variables}}}}}}}"));
     shell.run("render b.yaml o.yaml -o out").exits(0).lacks("credential");
     shell.edit("o.yaml", "%s", "{Tr0ub4dor}");
-    shell.run("validate b.yaml o.yaml").exits(1).prints("error[BP014]").lacks("Tr0ub4dor");
+    shell
+        .run("validate b.yaml o.yaml")
+        .exits(1)
+        .prints("error[BP014]")
+        .lacks("Tr0ub4dor");
 }
 
 /// The findings in one file, as `LINE:ID`.
@@ -112,11 +132,26 @@ const BACKREST: &str = "[global]\nrepo1-type=gcs\nrepo1-retention-full=3\nrepo1-
 
 #[test]
 fn carriage_returns_alone_are_named_and_hide_no_finding() {
-    assert_eq!(findings_in("pgbackrest.conf", &BACKREST.replace('\n', "\r")), ["1:BP304", "4:BK018"]);
-    assert_eq!(findings_in("pgbackrest.conf", &BACKREST.replace('\n', "\r\n")), ["4:BK018"]);
-    assert_eq!(findings_in("postgresql.conf", "port = 5432\n# why\rwork_mem = 8MB\n"), ["2:BP304"]);
-    assert_eq!(findings_in("backup.sh", "#!/bin/sh\r\npgbackrest --stanza=main backup\r\n"), ["1:BP304"]);
-    assert_eq!(findings_in("crontab", "0 2 * * * postgres pgbackrest --stanza=main backup\r\n"), ["1:BP304"]);
+    assert_eq!(
+        findings_in("pgbackrest.conf", &BACKREST.replace('\n', "\r")),
+        ["1:BP304", "4:BK018"]
+    );
+    assert_eq!(
+        findings_in("pgbackrest.conf", &BACKREST.replace('\n', "\r\n")),
+        ["4:BK018"]
+    );
+    assert_eq!(
+        findings_in("postgresql.conf", "port = 5432\n# why\rwork_mem = 8MB\n"),
+        ["2:BP304"]
+    );
+    assert_eq!(
+        findings_in("backup.sh", "#!/bin/sh\r\npgbackrest --stanza=main backup\r\n"),
+        ["1:BP304"]
+    );
+    assert_eq!(
+        findings_in("crontab", "0 2 * * * postgres pgbackrest --stanza=main backup\r\n"),
+        ["1:BP304"]
+    );
     // YAML takes them as line breaks.
     let shell = Shell::with_blueprint(&MINIMAL.replace("rto: 30m", "rto: 30").replace('\n', "\r"));
     shell.run("validate b.yaml").exits(1).prints("b.yaml:8:40");
@@ -124,18 +159,48 @@ fn carriage_returns_alone_are_named_and_hide_no_finding() {
 
 #[test]
 fn quotes_are_read_as_each_program_reads_them() {
-    assert_eq!(findings_in("pgbackrest.conf", &BACKREST.replace("=2", "=\"2\"")), ["4:BP305", "4:BK018"]);
-    assert_eq!(findings_in("pgbackrest.conf", "[global]\nrepo1-cipher-pass=\"${PASS}\"\n"), [""; 0]);
-    assert_eq!(findings_in("pgbouncer.ini", "[pgbouncer]\npool_mode = 'session'\n"), ["2:BP305"]);
+    assert_eq!(
+        findings_in("pgbackrest.conf", &BACKREST.replace("=2", "=\"2\"")),
+        ["4:BP305", "4:BK018"]
+    );
+    assert_eq!(
+        findings_in("pgbackrest.conf", "[global]\nrepo1-cipher-pass=\"${PASS}\"\n"),
+        [""; 0]
+    );
+    assert_eq!(
+        findings_in("pgbouncer.ini", "[pgbouncer]\npool_mode = 'session'\n"),
+        ["2:BP305"]
+    );
     let unquoted = findings_in("postgresql.conf", "fsync = off\n");
-    assert_eq!((unquoted.len(), &unquoted), (1, &findings_in("postgresql.conf", "fsync = 'off'\n")));
-    assert_eq!(findings_in("postgresql.conf", "fsync = \"off\"\n"), ["1:BP305", &unquoted[0]]);
+    assert_eq!(
+        (unquoted.len(), &unquoted),
+        (1, &findings_in("postgresql.conf", "fsync = 'off'\n"))
+    );
+    assert_eq!(
+        findings_in("postgresql.conf", "fsync = \"off\"\n"),
+        ["1:BP305", &unquoted[0]]
+    );
     let router = "listen main\n  mode tcp\n  option httpchk GET /primary\n  server a 10.0.0.1:5432 check port 8008\n";
-    for (name, text) in [("redis.conf", "cluster-enabled yes\nreplicaof 10.0.0.1 6379\n"), ("haproxy.cfg", router)] {
-        let quote = |line: &str| line.split_whitespace().map(|word| format!("'{word}' ")).collect::<String>() + "\n";
+    for (name, text) in [
+        ("redis.conf", "cluster-enabled yes\nreplicaof 10.0.0.1 6379\n"),
+        ("haproxy.cfg", router),
+    ] {
+        let quote = |line: &str| {
+            line.split_whitespace()
+                .map(|word| format!("'{word}' "))
+                .collect::<String>()
+                + "\n"
+        };
         let wanted = findings_in(name, text);
-        let quoted = text.lines().take(1).map(|line| format!("{line}\n")).chain(text.lines().skip(1).map(quote));
-        assert!(!wanted.is_empty() && findings_in(name, &quoted.collect::<String>()) == wanted, "{name}: {wanted:?}");
+        let quoted = text
+            .lines()
+            .take(1)
+            .map(|line| format!("{line}\n"))
+            .chain(text.lines().skip(1).map(quote));
+        assert!(
+            !wanted.is_empty() && findings_in(name, &quoted.collect::<String>()) == wanted,
+            "{name}: {wanted:?}"
+        );
     }
 }
 
@@ -148,11 +213,18 @@ fn a_refused_spelling_gets_the_right_one() {
 #[test]
 fn a_fraction_of_a_size_is_rounded_up() {
     let shell = Shell::with_overlay(MINIMAL, "postgres: {main: {data: {size: 19.9Gi}}}");
-    shell.run("validate b.yaml o.yaml --resolved").exits(0).prints("20378Mi");
+    shell
+        .run("validate b.yaml o.yaml --resolved")
+        .exits(0)
+        .prints("20378Mi");
 }
 
 #[test]
 fn a_throughput_in_bits_is_not_turned_into_bytes() {
     let overlay = "postgres: {main: {data: {restoreThroughput: 100 Mb/s}}}";
-    Shell::with_overlay(MINIMAL, overlay).run("validate b.yaml o.yaml").exits(1).prints("in bits").prints("12.5MB/s");
+    Shell::with_overlay(MINIMAL, overlay)
+        .run("validate b.yaml o.yaml")
+        .exits(1)
+        .prints("in bits")
+        .prints("12.5MB/s");
 }

@@ -16,7 +16,10 @@ const STANDS_FOR: [(&str, &str); 16] = [
     ("PROJECT", "another-project"),
     ("REGISTRY/NAME:TAG", "registry.example.com/team/app:7.2.5"),
     ("REGISTRY/", "registry.example.com/team/"),
-    ("sha256:DIGEST", "sha256:4ffcb2f65f3ff6dcfeef66c48dab8b73a12bace44402126ef586fc128398fbb6"),
+    (
+        "sha256:DIGEST",
+        "sha256:4ffcb2f65f3ff6dcfeef66c48dab8b73a12bace44402126ef586fc128398fbb6",
+    ),
     ("backup.NAME", "backup.store"),
     (": HOST", ": pg.example.com"),
     ("NAME", "another"),
@@ -46,7 +49,11 @@ pub(super) fn load(document: &Value) -> Loaded {
 }
 
 fn files(text: String) -> hagen::blueprint::load::Files {
-    parse(vec![Input { name: "fixed".to_owned(), text, directory: None }])
+    parse(vec![Input {
+        name: "fixed".to_owned(),
+        text,
+        directory: None,
+    }])
 }
 
 fn key(problem: &Diagnostic) -> (String, Level, String) {
@@ -55,7 +62,10 @@ fn key(problem: &Diagnostic) -> (String, Level, String) {
 
 fn count_problems(loaded: &Loaded) -> ProblemCounts {
     let mut counts = ProblemCounts::new();
-    loaded.problems.iter().for_each(|problem| *counts.entry(key(problem)).or_default() += 1);
+    loaded
+        .problems
+        .iter()
+        .for_each(|problem| *counts.entry(key(problem)).or_default() += 1);
     counts
 }
 
@@ -65,10 +75,15 @@ pub(super) fn maps_of(value: &Value, at: &[Step], all: &mut Vec<Vec<Step>>) {
     match value {
         Value::Object(fields) => {
             all.push(at.to_vec());
-            fields.iter().for_each(|(key, value)| maps_of(value, &here(Step::Key(key.clone())), all));
+            fields
+                .iter()
+                .for_each(|(key, value)| maps_of(value, &here(Step::Key(key.clone())), all));
         }
         Value::Array(items) => {
-            items.iter().enumerate().for_each(|(index, item)| maps_of(item, &here(Step::Index(index)), all));
+            items
+                .iter()
+                .enumerate()
+                .for_each(|(index, item)| maps_of(item, &here(Step::Index(index)), all));
         }
         _ => {}
     }
@@ -98,12 +113,17 @@ fn steps_at(node: &Node, span: Span) -> Option<Vec<Step>> {
     match &node.kind {
         NodeKind::Map(entries) => entries.iter().find_map(|entry| {
             let step = Step::Key(entry.key.to_string());
-            let rest = if entry.key_span == span { Some(Vec::new()) } else { steps_at(&entry.value, span) };
+            let rest = if entry.key_span == span {
+                Some(Vec::new())
+            } else {
+                steps_at(&entry.value, span)
+            };
             rest.map(|rest| behind(step, rest))
         }),
-        NodeKind::List(items) => {
-            items.iter().enumerate().find_map(|(at, item)| Some(behind(Step::Index(at), steps_at(item, span)?)))
-        }
+        NodeKind::List(items) => items
+            .iter()
+            .enumerate()
+            .find_map(|(at, item)| Some(behind(Step::Index(at), steps_at(item, span)?))),
         NodeKind::Scalar(_) => None,
     }
 }
@@ -127,7 +147,11 @@ pub(super) fn patch(target: &mut Map<String, Value>, written: &Map<String, Value
 
 /// The parts of a message in backticks, with values for their placeholders.
 pub(super) fn code_spans(message: &str) -> Vec<String> {
-    let fill = |code: &str| STANDS_FOR.iter().fold(code.to_owned(), |code, (name, value)| code.replace(name, value));
+    let fill = |code: &str| {
+        STANDS_FOR
+            .iter()
+            .fold(code.to_owned(), |code, (name, value)| code.replace(name, value))
+    };
     message.split('`').skip(1).step_by(2).map(fill).collect()
 }
 
@@ -145,7 +169,11 @@ fn apply_suggestion(document: &Value, problem: &Diagnostic, steps: &[Step]) -> V
     let mut maps: Vec<Map<String, Value>> = Vec::new();
     for code in &codes {
         let read = |text: &str| serde_yaml::from_str::<Value>(text).ok();
-        let map = if code.contains(": ") { read(&format!("{{{code}}}")) } else { None };
+        let map = if code.contains(": ") {
+            read(&format!("{{{code}}}"))
+        } else {
+            None
+        };
         match map {
             Some(Value::Object(map)) => maps.push(map),
             _ => {
@@ -170,7 +198,12 @@ fn apply_suggestion(document: &Value, problem: &Diagnostic, steps: &[Step]) -> V
         maps.iter().for_each(|map| patch(&mut all, map));
         maps.push(all);
     }
-    maps.extend(maps.iter().filter(|map| map.keys().any(|key| key.contains('.'))).map(nested).collect::<Vec<_>>());
+    maps.extend(
+        maps.iter()
+            .filter(|map| map.keys().any(|key| key.contains('.')))
+            .map(nested)
+            .collect::<Vec<_>>(),
+    );
     // Near the place first, then wherever the words send the reader.
     let mut places: Vec<Vec<Step>> = (0..=steps.len()).rev().map(|end| steps[..end].to_vec()).collect();
     maps_of(document, &[], &mut places);
@@ -182,7 +215,9 @@ fn apply_suggestion(document: &Value, problem: &Diagnostic, steps: &[Step]) -> V
             });
         }
     }
-    let Some((last, above)) = steps.split_last() else { return tried };
+    let Some((last, above)) = steps.split_last() else {
+        return tried;
+    };
     let remove = |at: &mut Value| match last {
         Step::Key(key) => at.as_object_mut()?.remove(key).map(drop),
         Step::Index(index) => at.as_array_mut().map(|items| drop(items.remove(*index))),
@@ -211,12 +246,17 @@ fn has_suggestion(problem: &Diagnostic) -> bool {
 #[test]
 fn suggestions_resolve_their_problems() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/broken");
-    let mut cases: Vec<_> = std::fs::read_dir(root).unwrap().map(|entry| entry.unwrap().path()).collect();
+    let mut cases: Vec<_> = std::fs::read_dir(root)
+        .unwrap()
+        .map(|entry| entry.unwrap().path())
+        .collect();
     cases.retain(|case| case.is_file());
     cases.sort();
     let of_case = |case: &std::path::PathBuf| {
         let text = std::fs::read_to_string(case).unwrap();
-        let Ok(document @ Value::Object(_)) = serde_yaml::from_str::<Value>(&text) else { return (0, Vec::new()) };
+        let Ok(document @ Value::Object(_)) = serde_yaml::from_str::<Value>(&text) else {
+            return (0, Vec::new());
+        };
         // The same form as what is written back, so that only what was changed is another text.
         let loaded = load(&document);
         let before = count_problems(&loaded);
@@ -236,7 +276,9 @@ fn suggestions_resolve_their_problems() {
             let new = |other: &Value| {
                 let after = count_problems(&load(other));
                 let is_new = |(key, count): (&_, &usize)| before.get(key).is_none_or(|before| before < count);
-                let new = after.iter().filter(|counts| counts.0.1 == Level::Error && is_new(*counts));
+                let new = after
+                    .iter()
+                    .filter(|counts| counts.0.1 == Level::Error && is_new(*counts));
                 let new: Vec<String> = new.map(|((id, _, title), _)| format!("{id} {title}")).collect();
                 (after.get(&own) < before.get(&own)).then_some(new)
             };

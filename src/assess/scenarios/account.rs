@@ -47,12 +47,18 @@ struct AccountRecovery<'a> {
 pub(super) fn account_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
     let blueprint = system.blueprint;
     let case = |(fault, subject, description): (AccountFault, &str, &str)| {
-        let account = LostAccount { blueprint, fault, provider: AccountProvider::of_system(blueprint) };
+        let account = LostAccount {
+            blueprint,
+            fault,
+            provider: AccountProvider::of_system(blueprint),
+        };
         let recovery = AccountRecovery::new(account);
         let data: Vec<_> = map_effects(system.postgres(), |cluster| recovery.postgres_effect(cluster))
             .chain(map_effects(system.redis(), |store| recovery.redis_effect(store)))
             .chain(map_effects(system.storage(), |bucket| recovery.bucket_effect(bucket)))
-            .chain(map_effects(system.standalone_stores(), |store| recovery.declared_effect(store)))
+            .chain(map_effects(system.standalone_stores(), |store| {
+                recovery.declared_effect(store)
+            }))
             .chain(map_effects(system.brokers(), |broker| Effect {
                 outage: recovery.rebuilt.clone(),
                 ..recovery.without_copies(broker, "the waiting messages have", None)
@@ -63,15 +69,24 @@ pub(super) fn account_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
         (keeps_data || !blueprint.extensions().account_targets.0.is_empty()).then(|| {
             let mut services = BTreeMap::from_iter(recovery.service_effects(system));
             for (pods, volumes) in volumes {
-                let started = services.remove(&pods.item).map_or_else(|| recovery.rebuilt.clone(), |it| it.outage);
-                services.insert(pods.item, Effect::new(started.then(volumes.steps())).with_loss(volumes.loss));
+                let started = services
+                    .remove(&pods.item)
+                    .map_or_else(|| recovery.rebuilt.clone(), |it| it.outage);
+                services.insert(
+                    pods.item,
+                    Effect::new(started.then(volumes.steps())).with_loss(volumes.loss),
+                );
             }
             FaultCase::new(description, services.into_iter().chain(data)).with_subject(subject)
         })
     };
     let faults = [
         (AccountFault::Deleted, "deleted", "the account is deleted"),
-        (AccountFault::Encrypted, "encrypted", "an intruder encrypts or deletes the account's data"),
+        (
+            AccountFault::Encrypted,
+            "encrypted",
+            "an intruder encrypts or deletes the account's data",
+        ),
     ];
     faults.into_iter().filter_map(case).collect()
 }
@@ -96,7 +111,10 @@ impl<'a> AccountRecovery<'a> {
         let time = blueprint.spec.operations.decision.restore;
         let decide = Term::from_field("decide", "people decide to abandon the account", &at, time, SOURCE).by_people();
         // A clean account starts with an empty Terraform state, so that is not needed.
-        let contents = [(ControlPlane, SourceContent::Configuration), (Secrets, SourceContent::Secrets)];
+        let contents = [
+            (ControlPlane, SourceContent::Configuration),
+            (Secrets, SourceContent::Secrets),
+        ];
         let needs = contents.into_iter().flat_map(|(resource, content)| {
             let assumption = format!("a copy of the {} is outside the account", content.display_name());
             declared_or_assumed(
@@ -115,12 +133,21 @@ impl<'a> AccountRecovery<'a> {
                 (set.origin, need)
             })
             .collect();
-        Self { account, retentions, rebuilt: decided.then(rebuild) }
+        Self {
+            account,
+            retentions,
+            rebuilt: decided.then(rebuild),
+        }
     }
 
     /// A service needs its image, or the code to build it again.
     fn image_requirement(&self, is_in_account: bool) -> Requirement {
-        let worst = |content| self.account.source_requirements(Images, content).into_iter().max_by_key(|it| it.status);
+        let worst = |content| {
+            self.account
+                .source_requirements(Images, content)
+                .into_iter()
+                .max_by_key(|it| it.status)
+        };
         let at = path!["sources"];
         let images = worst(SourceContent::Images).unwrap_or_else(|| {
             if is_in_account {
@@ -146,8 +173,15 @@ impl<'a> AccountRecovery<'a> {
 
     fn service_effects(&self, system: &System<'_>) -> Vec<(String, Effect)> {
         let [outside, inside] = [false, true].map(|is_in_account| {
-            let step = Term::new("images", "the services run in the clean account", Time::default(), SOURCE);
-            self.rebuilt.clone().then(step.requiring([self.image_requirement(is_in_account)]))
+            let step = Term::new(
+                "images",
+                "the services run in the clean account",
+                Time::default(),
+                SOURCE,
+            );
+            self.rebuilt
+                .clone()
+                .then(step.requiring([self.image_requirement(is_in_account)]))
         });
         map_effects(system.services(), |service| {
             let image = service.spec.image.as_ref();
@@ -176,11 +210,22 @@ impl<'a> AccountRecovery<'a> {
         };
         let provider = self.provider_of(&cluster.item);
         let full_gap = Some(longest_gap(&own.full));
-        self.restore_copies(cluster, OwnCopies { to: &own.to, provider, full_gap, restore, loss })
+        self.restore_copies(
+            cluster,
+            OwnCopies {
+                to: &own.to,
+                provider,
+                full_gap,
+                restore,
+                loss,
+            },
+        )
     }
 
     fn redis_effect(&self, store: &SystemPart<'_, Redis>) -> Effect {
-        let Some(loss) = backup::snapshot_loss(store) else { return Effect::new(self.rebuilt.clone()) };
+        let Some(loss) = backup::snapshot_loss(store) else {
+            return Effect::new(self.rebuilt.clone());
+        };
         let takes_snapshots = store.is_self_hosted() || store.blueprint.spec.creates_memorystore(&store.spec);
         let restore = Derivation::from(store.constant_term(constant::REDIS_RESTORE));
         // Redis works again without its keys, so a lost copy changes only the loss.
@@ -189,11 +234,22 @@ impl<'a> AccountRecovery<'a> {
             Some(own) => {
                 let provider = self.provider_of(&store.item);
                 let full_gap = Some(longest_gap(&own.snapshot));
-                self.restore_copies(store, OwnCopies { to: &own.to, provider, full_gap, restore, loss })
+                self.restore_copies(
+                    store,
+                    OwnCopies {
+                        to: &own.to,
+                        provider,
+                        full_gap,
+                        restore,
+                        loss,
+                    },
+                )
             }
-            None => {
-                self.store_without_copies(store, store.is_self_hosted(), store.is_self_hosted().then_some("`backup`"))
-            }
+            None => self.store_without_copies(
+                store,
+                store.is_self_hosted(),
+                store.is_self_hosted().then_some("`backup`"),
+            ),
         };
         Effect { outage, ..effect }
     }
@@ -209,12 +265,25 @@ impl<'a> AccountRecovery<'a> {
     fn bucket_effect(&self, bucket: &SystemPart<'_, ObjectStorage>) -> Effect {
         let Some(loss) = storage::copy_loss(bucket) else {
             let field = (bucket.kind == ObjectStorageKind::Supabase).then_some("`copy` and `to`");
-            return self.without_copies(bucket, "versions and replicas are in the account, so the objects have", field);
+            return self.without_copies(
+                bucket,
+                "versions and replicas are in the account, so the objects have",
+                field,
+            );
         };
         // Only Supabase's buckets have such copies.
         let provider = Some(AccountProvider::Hosted);
         let restore = bucket.constant_term(constant::BUCKET_RESTORE).into();
-        self.restore_copies(bucket, OwnCopies { to: &bucket.to, provider, full_gap: None, restore, loss })
+        self.restore_copies(
+            bucket,
+            OwnCopies {
+                to: &bucket.to,
+                provider,
+                full_gap: None,
+                restore,
+                loss,
+            },
+        )
     }
 
     fn store_without_copies<T>(&self, part: &SystemPart<'_, T>, is_self_hosted: bool, field: Option<&str>) -> Effect {
@@ -225,7 +294,11 @@ impl<'a> AccountRecovery<'a> {
                 let reason = "a provider or another team runs the store, and its backups may be in the account";
                 self.unrestorable(part, Backup.unknown(&at, reason, outside_copy_fix(&part.item)))
             }
-            Some(_) => self.without_copies(part, "the provider's backups are in the account, so the data has", field),
+            Some(_) => self.without_copies(
+                part,
+                "the provider's backups are in the account, so the data has",
+                field,
+            ),
         }
     }
 
@@ -235,7 +308,10 @@ impl<'a> AccountRecovery<'a> {
             Some(field) => format!("write {field}, with a destination that has `otherAccount: true`"),
             None => outside_copy_fix(&part.item),
         };
-        self.unrestorable(part, Backup.lost(&part.at, format!("{subject} no copy that survives"), fix))
+        self.unrestorable(
+            part,
+            Backup.lost(&part.at, format!("{subject} no copy that survives"), fix),
+        )
     }
 
     fn unrestorable<T>(&self, part: &SystemPart<'_, T>, need: Requirement) -> Effect {
@@ -244,7 +320,10 @@ impl<'a> AccountRecovery<'a> {
     }
 
     fn restore_copies<T>(&self, part: &SystemPart<'_, T>, copies: OwnCopies<'_>) -> Effect {
-        let account = LostAccount { provider: copies.provider, ..self.account };
+        let account = LostAccount {
+            provider: copies.provider,
+            ..self.account
+        };
         let needs = |reference: &Reference| -> Vec<Requirement> {
             let name = reference.parts().1;
             let place = account.destination_requirement(name, copies.full_gap);
@@ -255,29 +334,56 @@ impl<'a> AccountRecovery<'a> {
             place.into_iter().chain(key).collect()
         };
         // Of two unusable destinations, the one that lacks only its key is the easier to fix.
-        let rank =
-            |needs: &Vec<Requirement>| (needs.iter().map(|it| it.status).max(), needs.first().map(|it| it.status));
+        let rank = |needs: &Vec<Requirement>| {
+            (
+                needs.iter().map(|it| it.status).max(),
+                needs.first().map(|it| it.status),
+            )
+        };
         let mut best = copies.to.iter().map(needs).min_by_key(rank).unwrap_or_default();
         // Memorystore exports only to a bucket of its own project, without a lock (BP474).
-        if part.blueprint.managed_store(&part.item).is_some_and(|store| store.vendor == Vendor::Memorystore) {
-            best.iter_mut().filter_map(|need| need.fix.as_mut()).for_each(|fix| *fix = outside_copy_fix(&part.item));
+        if part
+            .blueprint
+            .managed_store(&part.item)
+            .is_some_and(|store| store.vendor == Vendor::Memorystore)
+        {
+            best.iter_mut()
+                .filter_map(|need| need.fix.as_mut())
+                .for_each(|fix| *fix = outside_copy_fix(&part.item));
         }
-        for need in best.iter_mut().filter(|need| need.resource == Backup && backup::has_one_destination(part)) {
+        for need in best
+            .iter_mut()
+            .filter(|need| need.resource == Backup && backup::has_one_destination(part))
+        {
             need.fix = need.fix.take().map(|fix| format!("{fix}; {}", backup::ONE_DESTINATION));
         }
         best.extend(copies.loss.requirements().filter(|need| need.is_unmet()).cloned());
-        best.extend(self.retentions.get(&part.at).or_else(|| self.retentions.get(&part.at.key("backup"))).cloned());
+        best.extend(
+            self.retentions
+                .get(&part.at)
+                .or_else(|| self.retentions.get(&part.at.key("backup")))
+                .cloned(),
+        );
         let own = self.restored(best, copies.restore, copies.loss);
         let loss = |effect: &Effect| effect.loss.as_ref().map(|loss| loss.time);
-        self.outside_copy(part).filter(|other| loss(other) < loss(&own)).unwrap_or(own)
+        self.outside_copy(part)
+            .filter(|other| loss(other) < loss(&own))
+            .unwrap_or(own)
     }
 
     /// The restore of a copy that the key with this item declares. The general key is only a time.
     fn outside_copy<T>(&self, part: &SystemPart<'_, T>) -> Option<Effect> {
         let age = constant::OUTSIDE_COPY_AGE.item_term(part.blueprint, &part.item)?;
         (age.time.bound == Bound::Known).then(|| {
-            let need = Backup.assumed(&part.at, "the copy that another tool keeps outside the account is intact");
-            self.restored(vec![need], part.constant_term(constant::OUTSIDE_COPY_RESTORE).into(), age.into())
+            let need = Backup.assumed(
+                &part.at,
+                "the copy that another tool keeps outside the account is intact",
+            );
+            self.restored(
+                vec![need],
+                part.constant_term(constant::OUTSIDE_COPY_RESTORE).into(),
+                age.into(),
+            )
         })
     }
 

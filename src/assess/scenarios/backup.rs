@@ -40,10 +40,19 @@ pub(crate) fn archive_age(cluster: &SystemPart<'_, Postgres>) -> Derivation {
         None if cluster.is_self_hosted() => no_backup(cluster),
         Some(backup) if cluster.is_self_hosted() => {
             let (at, timeout) = archive_timeout(cluster, backup);
-            let time = if timeout.millis() == 0 { Time::open_ended(Bound::Unbounded) } else { Time::up_to(timeout) };
-            Term::new("archive", "the current WAL segment is not archived yet", time, "archiveTimeout (X-PG-1)")
-                .with_input(&at, timeout)
-                .then(cluster.constant_term(constant::WAL_UPLOAD))
+            let time = if timeout.millis() == 0 {
+                Time::open_ended(Bound::Unbounded)
+            } else {
+                Time::up_to(timeout)
+            };
+            Term::new(
+                "archive",
+                "the current WAL segment is not archived yet",
+                time,
+                "archiveTimeout (X-PG-1)",
+            )
+            .with_input(&at, timeout)
+            .then(cluster.constant_term(constant::WAL_UPLOAD))
         }
         _ => cluster.constant_term(constant::PROVIDER_BACKUP_AGE).into(),
     }
@@ -57,7 +66,11 @@ pub(crate) const fn keeps_data(store: &Redis) -> bool {
 /// The writes that the last snapshot lacks.
 pub(crate) fn snapshot_age(store: &SystemPart<'_, Redis>) -> Option<Derivation> {
     // No job takes the snapshots of `backup` at AWS.
-    if let Some(own) = store.blueprint.managed_store(&store.item).filter(|own| own.vendor.is_aws()) {
+    if let Some(own) = store
+        .blueprint
+        .managed_store(&store.item)
+        .filter(|own| own.vendor.is_aws())
+    {
         return keeps_data(store).then(|| managed::backup_age(store, &own));
     }
     keeps_data(store).then(|| match &store.spec.backup {
@@ -82,7 +95,13 @@ pub(crate) fn archive_loss(cluster: &SystemPart<'_, Postgres>) -> Derivation {
 /// The data loss of a restore from the last snapshot, with what that restore needs.
 pub(crate) fn snapshot_loss(store: &SystemPart<'_, Redis>) -> Option<Derivation> {
     let made = redis_backup(store.blueprint, store);
-    snapshot_age(store).map(|age| if made.is_unmet() { unrestorable(made).into() } else { age.requiring([made]) })
+    snapshot_age(store).map(|age| {
+        if made.is_unmet() {
+            unrestorable(made).into()
+        } else {
+            age.requiring([made])
+        }
+    })
 }
 
 /// A restore that lacks its backup.
@@ -98,7 +117,9 @@ pub(crate) fn intact_data() -> Derivation {
 pub(super) const ONE_DESTINATION: &str = "CloudNativePG uses only the first destination";
 
 pub(super) fn has_one_destination<T>(part: &SystemPart<'_, T>) -> bool {
-    let Some(ItemRef::Postgres(name)) = ItemRef::parse(&part.item) else { return false };
+    let Some(ItemRef::Postgres(name)) = ItemRef::parse(&part.item) else {
+        return false;
+    };
     part.blueprint
         .postgres
         .iter()
@@ -111,18 +132,31 @@ fn off_site_fix<T>(part: &SystemPart<'_, T>, lost: LostRegions<'_>) -> String {
     }
     let mut declared = part.blueprint.spec.backup.iter();
     let far = declared.find(|(_, destination)| destination.region.as_ref().is_some_and(|place| !lost.contains(place)));
-    let far = far.map_or_else(|| "a destination in another region".to_owned(), |(name, _)| format!("backup.{name}"));
-    format!("write `replicateTo`, or put {far} first in `{}`: {ONE_DESTINATION}", part.field_path("backup.to"))
+    let far = far.map_or_else(
+        || "a destination in another region".to_owned(),
+        |(name, _)| format!("backup.{name}"),
+    );
+    format!(
+        "write `replicateTo`, or put {far} first in `{}`: {ONE_DESTINATION}",
+        part.field_path("backup.to")
+    )
 }
 
 /// Whether a destination survives whose region has the name of no lost one.
 fn place_requirement(lost: LostRegions<'_>, name: &str, destination: &Destination, place: &str) -> Requirement {
     let at = path!["backup", name, "region"];
-    let endpoint = destination.endpoint.as_ref().filter(|_| !lost.regions.is_empty() && !lost.is_declared(place));
+    let endpoint = destination
+        .endpoint
+        .as_ref()
+        .filter(|_| !lost.regions.is_empty() && !lost.is_declared(place));
     let is_usual_word = place == "auto" || is_cloud_region(place);
     if is_usual_word && endpoint.is_some_and(|endpoint| is_signing_region(place, endpoint.as_str())) {
         let reason = format!("{place} only signs the requests to backup.{name}, which may be in the lost region");
-        return Backup.unknown(&at, reason, format!("write the name of the site that holds it in `{at}`"));
+        return Backup.unknown(
+            &at,
+            reason,
+            format!("write the name of the site that holds it in `{at}`"),
+        );
     }
     if lost.spares(place).is_none() {
         let reason = format!("backup.{name} is in {place}, which may be the lost region");
@@ -160,7 +194,11 @@ pub(crate) fn loss_off_site<T>(
                 .region
                 .as_ref()
                 .is_some_and(|place| part.blueprint.regions.iter().any(|region| region.is_called(place)));
-            if is_named { term } else { term.mark_assumed("no region of the blueprint has this name") }
+            if is_named {
+                term
+            } else {
+                term.mark_assumed("no region of the blueprint has this name")
+            }
         } else if destination.replicate_to.as_ref().is_some_and(survives) {
             let lag = constant::BUCKET_REPLICATION;
             let at = path!["backup", name, "replicateWithin"];
@@ -170,9 +208,17 @@ pub(crate) fn loss_off_site<T>(
             }
         } else {
             let fix = off_site_fix(part, LostRegions::new(part.blueprint, lost));
-            return Some(unrestorable(Backup.lost(&at, "every backup is lost with the region", fix)));
+            return Some(unrestorable(Backup.lost(
+                &at,
+                "every backup is lost with the region",
+                fix,
+            )));
         };
         Some(delay.requiring(passphrase_requirement(LostRegions::new(part.blueprint, lost), name)))
     };
-    to.iter().filter_map(delay).min_by_key(|delay| delay.time).into_iter().fold(loss, Derivation::then)
+    to.iter()
+        .filter_map(delay)
+        .min_by_key(|delay| delay.time)
+        .into_iter()
+        .fold(loss, Derivation::then)
 }

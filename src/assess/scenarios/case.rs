@@ -24,11 +24,17 @@ pub(crate) struct Effect {
 
 impl Effect {
     pub(crate) fn new(outage: impl Into<Derivation>) -> Self {
-        Self { outage: outage.into(), ..Self::default() }
+        Self {
+            outage: outage.into(),
+            ..Self::default()
+        }
     }
 
     pub(crate) fn with_loss(self, loss: impl Into<Option<Derivation>>) -> Self {
-        Self { loss: loss.into(), ..self }
+        Self {
+            loss: loss.into(),
+            ..self
+        }
     }
 
     pub(crate) fn note(mut self, text: impl Into<String>) -> Self {
@@ -38,8 +44,15 @@ impl Effect {
 
     /// The longer outage and the greater loss of two faults that may happen.
     pub(crate) fn or_worse(self, other: Self) -> Self {
-        let (long, short) = if other.outage.time > self.outage.time { (other, self) } else { (self, other) };
-        Self { loss: short.loss.into_iter().chain(long.loss).max_by_key(|loss| loss.time), ..long }
+        let (long, short) = if other.outage.time > self.outage.time {
+            (other, self)
+        } else {
+            (self, other)
+        };
+        Self {
+            loss: short.loss.into_iter().chain(long.loss).max_by_key(|loss| loss.time),
+            ..long
+        }
     }
 }
 
@@ -64,21 +77,37 @@ impl FaultCase {
     pub(crate) fn new(fault: impl Into<String>, effects: impl IntoIterator<Item = (String, Effect)>) -> Self {
         let effects = effects.into_iter().collect();
         let outside = BTreeMap::new();
-        Self { subject: None, fault: fault.into(), is_second: false, effects, outside, region: None }
+        Self {
+            subject: None,
+            fault: fault.into(),
+            is_second: false,
+            effects,
+            outside,
+            region: None,
+        }
     }
 
     pub(crate) fn second_failure(
         fault: impl Into<String>,
         effects: impl IntoIterator<Item = (String, Effect)>,
     ) -> Self {
-        Self { is_second: true, ..Self::new(fault, effects) }
+        Self {
+            is_second: true,
+            ..Self::new(fault, effects)
+        }
     }
 
     pub(crate) fn in_region(self, region: &Region) -> Self {
-        Self { region: Some(region.name.clone()), ..self.with_subject(&region.name) }
+        Self {
+            region: Some(region.name.clone()),
+            ..self.with_subject(&region.name)
+        }
     }
 
     pub(crate) fn with_subject(self, what: &str) -> Self {
-        Self { subject: Some(what.to_owned()), ..self }
+        Self {
+            subject: Some(what.to_owned()),
+            ..self
+        }
     }
 }

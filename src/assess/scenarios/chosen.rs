@@ -24,12 +24,21 @@ pub(crate) struct ChosenCase<'a> {
 /// The loss of some zones or nodes of a region. A region without clients has no outage.
 fn partial_cases(system: &System<'_>, aftermath: &Aftermath<'_>, damage: Damage<'_>) -> Vec<(Scenario, FaultCase)> {
     let region = damage.region;
-    let (zones, others): (Vec<&str>, Vec<&str>) =
-        region.spec.zones.iter().map(String::as_str).partition(|zone| damage.is_zone_lost(zone));
+    let (zones, others): (Vec<&str>, Vec<&str>) = region
+        .spec
+        .zones
+        .iter()
+        .map(String::as_str)
+        .partition(|zone| damage.is_zone_lost(zone));
     let nodes = others.iter().map(|zone| damage.lost_nodes(zone) as usize).sum();
     let hits = [
         (zones.len(), Scenario::ZoneLoss, Hit::Zones(&zones), zones.join(" and ")),
-        (nodes, Scenario::NodeLoss, Hit::Nodes(nodes), format!("{nodes} of its nodes")),
+        (
+            nodes,
+            Scenario::NodeLoss,
+            Hit::Nodes(nodes),
+            format!("{nodes} of its nodes"),
+        ),
     ];
     let has_clients = region.is_primary() || place::serves_clients(system, region);
     let runs_elsewhere = |service: &&Service| {
@@ -39,15 +48,26 @@ fn partial_cases(system: &System<'_>, aftermath: &Aftermath<'_>, damage: Damage<
         (profile.places.is_none() || zones.is_empty())
             && occupied.all(|zone| !damage.is_zone_lost(zone) && damage.lost_nodes(zone) == 0)
     };
-    let pinned = system.blueprint.services.iter().chain(&system.blueprint.jobs).filter(runs_elsewhere);
+    let pinned = system
+        .blueprint
+        .services
+        .iter()
+        .chain(&system.blueprint.jobs)
+        .filter(runs_elsewhere);
     let pinned = pinned.map(|service| ItemRef::Service(&service.name).to_string());
     let is_intact = |zone: &str| !damage.is_zone_lost(zone) && damage.lost_nodes(zone) == 0;
-    let elsewhere = system.standalone_stores().filter(|store| nodes > 0 && store.runs_only_in(is_intact));
-    let spared: BTreeSet<String> =
-        pinned.chain(elsewhere.map(|store| store.item)).chain(aftermath.spared_stores(region)).collect();
+    let elsewhere = system
+        .standalone_stores()
+        .filter(|store| nodes > 0 && store.runs_only_in(is_intact));
+    let spared: BTreeSet<String> = pinned
+        .chain(elsewhere.map(|store| store.item))
+        .chain(aftermath.spared_stores(region))
+        .collect();
     let mut cases = Vec::new();
     for (count, scenario, hit, what) in hits.into_iter().filter(|(count, ..)| *count > 0 && has_clients) {
-        let effects = place::hit_effects(system, region, hit).into_iter().filter(|(item, _)| !spared.contains(item));
+        let effects = place::hit_effects(system, region, hit)
+            .into_iter()
+            .filter(|(item, _)| !spared.contains(item));
         let mut case = FaultCase::new(format!("{} loses {what}", region.name), effects).in_region(region);
         case.is_second = count > 1;
         require_limits(system, &mut case, region, &[damage.losses.to_vec()], Load::BASE);
@@ -63,11 +83,19 @@ pub(crate) fn chosen_cases<'a>(system: &System<'a>, aftermath: &Aftermath<'_>, l
     if regions.len() > 1 && regions.iter().all(is_total) {
         let region = system.blueprint.primary();
         let case = reserve::all_regions_case(system);
-        return vec![ChosenCase { region, scenario: Scenario::AllRegionsLoss, case, is_total: true }];
+        return vec![ChosenCase {
+            region,
+            scenario: Scenario::AllRegionsLoss,
+            case,
+            is_total: true,
+        }];
     }
     let loses_survivor = |region: &Region| {
         let survivor = || (system.recovery)(&region.name).survivor;
-        region.is_primary() && survivor().and_then(|name| system.blueprint.region(&name)).is_some_and(is_total)
+        region.is_primary()
+            && survivor()
+                .and_then(|name| system.blueprint.region(&name))
+                .is_some_and(is_total)
     };
     let mut all = Vec::new();
     for region in regions {
@@ -78,12 +106,21 @@ pub(crate) fn chosen_cases<'a>(system: &System<'a>, aftermath: &Aftermath<'_>, l
             vec![(Scenario::RegionLoss, region::region_case(system, region))]
         } else if is_total && regions.len() > 1 {
             let case = FaultCase::new("every zone is lost", region::only_zone_effects(system, region));
-            let scenario = if region.spec.zones.len() > 1 { Scenario::RegionLoss } else { Scenario::ZoneLoss };
+            let scenario = if region.spec.zones.len() > 1 {
+                Scenario::RegionLoss
+            } else {
+                Scenario::ZoneLoss
+            };
             vec![(scenario, case.with_subject(&region.name))]
         } else {
             partial_cases(system, aftermath, Damage { region, losses })
         };
-        all.extend(cases.into_iter().map(|(scenario, case)| ChosenCase { region, scenario, case, is_total }));
+        all.extend(cases.into_iter().map(|(scenario, case)| ChosenCase {
+            region,
+            scenario,
+            case,
+            is_total,
+        }));
     }
     // No target covers several faults at once.
     if all.len() > 1 {

@@ -43,7 +43,11 @@ impl VolumeRecovery {
             }
             let mut loss = Term::new("volume", "the data is read from its volume", Time::default(), "X-K8-16");
             if is_lost
-                && let Some((backup, kept)) = volume.claim.backup.as_ref().zip(volume_backup_requirement(volume, fault))
+                && let Some((backup, kept)) = volume
+                    .claim
+                    .backup
+                    .as_ref()
+                    .zip(volume_backup_requirement(volume, fault))
             {
                 loss = Term::new(
                     "volume-backup",
@@ -84,7 +88,11 @@ impl VolumeRecovery {
             return Derivation::default();
         }
         let mount = || Term::new("volume", "the pods get their volumes", Time::default(), "X-K8-16");
-        self.restore.clone().unwrap_or_else(mount).requiring(self.needs.clone()).into()
+        self.restore
+            .clone()
+            .unwrap_or_else(mount)
+            .requiring(self.needs.clone())
+            .into()
     }
 }
 
@@ -96,9 +104,21 @@ fn find_store_copy(
 ) -> Option<Result<StoreCopy, Requirement>> {
     let (name, store) = pods.blueprint.store_of_service(&pods.name)?;
     let places = pods.spec.adopted.iter().flat_map(|rest| rest.places.iter().flatten());
-    let zones = places.filter_map(|place| place.zone.as_ref()).chain(&volume.claim.zone).chain(&volume.claim.zones);
+    let zones = places
+        .filter_map(|place| place.zone.as_ref())
+        .chain(&volume.claim.zone)
+        .chain(&volume.claim.zones);
     let zones = Vec::from_iter(zones.map(String::as_str));
-    Some(CopySearch { blueprint: pods.blueprint, name, store, fault, lost_zones: &zones }.best_copy())
+    Some(
+        CopySearch {
+            blueprint: pods.blueprint,
+            name,
+            store,
+            fault,
+            lost_zones: &zones,
+        }
+        .best_copy(),
+    )
 }
 
 /// The loss of volumes that a fault does not reach, if they keep data.
@@ -112,12 +132,20 @@ pub(super) fn struck_volumes<'a>(
     system: &'a System<'a>,
     fault: VolumeFault<'a>,
 ) -> impl Iterator<Item = (SystemPart<'a, Service>, VolumeRecovery)> {
-    system.blueprint.services.iter().chain(&system.blueprint.jobs).filter_map(move |service| {
-        let volumes = pod_volumes(system.blueprint, service);
-        let pods = volumes.iter().any(|volume| !volume.claim.scratch).then(|| system.service(service))?;
-        let recovery = VolumeRecovery::new(&pods, &volumes, fault);
-        Some((pods, recovery))
-    })
+    system
+        .blueprint
+        .services
+        .iter()
+        .chain(&system.blueprint.jobs)
+        .filter_map(move |service| {
+            let volumes = pod_volumes(system.blueprint, service);
+            let pods = volumes
+                .iter()
+                .any(|volume| !volume.claim.scratch)
+                .then(|| system.service(service))?;
+            let recovery = VolumeRecovery::new(&pods, &volumes, fault);
+            Some((pods, recovery))
+        })
 }
 
 pub(super) fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {
@@ -126,7 +154,9 @@ pub(super) fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {
     let effects = struck_volumes(system, VolumeFault::Corruption).map(|(pods, recovery)| {
         let mut outage = recovery.steps();
         if recovery.restore.is_some() {
-            let alarm = pods.symptom_alarm().or_else(|| Alarm::error_budget(pods.blueprint, &pods));
+            let alarm = pods
+                .symptom_alarm()
+                .or_else(|| Alarm::error_budget(pods.blueprint, &pods));
             let decide = Term::from_field("decide", "people choose the copy to restore", &at, time, "X-PG-4");
             outage = pods.time_to_respond(alarm).then(decide.by_people()).then(outage);
         }
@@ -134,5 +164,9 @@ pub(super) fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {
     });
     // One case for all volumes keeps the cost linear in the number of services.
     let case = FaultCase::new("files on a volume are damaged or deleted", effects).with_subject("claims");
-    if case.effects.is_empty() { Vec::new() } else { vec![case] }
+    if case.effects.is_empty() {
+        Vec::new()
+    } else {
+        vec![case]
+    }
 }

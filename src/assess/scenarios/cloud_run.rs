@@ -47,8 +47,10 @@ pub(crate) fn hang_effect(run: &CloudRunPart<'_>, lost: usize) -> Option<Effect>
             .map(Derivation::from);
         let by_hand = || {
             let alarm = Alarm::errors_of_one_pod(run.blueprint, run);
-            run.time_to_respond(alarm)
-                .then(run.constant_term(constant::INTERVENTION).with_description("people deploy a new revision"))
+            run.time_to_respond(alarm).then(
+                run.constant_term(constant::INTERVENTION)
+                    .with_description("people deploy a new revision"),
+            )
         };
         replacement_effect(run, lost as u32, found.unwrap_or_else(by_hand))
     })
@@ -62,7 +64,8 @@ pub(crate) fn zone_lost(run: &CloudRunPart<'_>) -> Option<Effect> {
 /// The time from the decision to roll back until the former revision serves.
 pub(crate) fn rollback_time(run: &CloudRunPart<'_>) -> Option<Derivation> {
     is_created(run).then(|| {
-        run.constant_term(constant::CLOUD_RUN_TRAFFIC).then(start_time(run, "the previous revision starts", 1))
+        run.constant_term(constant::CLOUD_RUN_TRAFFIC)
+            .then(start_time(run, "the previous revision starts", 1))
     })
 }
 
@@ -74,8 +77,14 @@ pub(crate) fn overload_effect(run: &CloudRunPart<'_>) -> Option<Effect> {
         if wanted <= run.max() as usize {
             return Effect::new(more);
         }
-        let raised = run.constant_term(constant::INTERVENTION).with_description("people raise the maximum");
-        Effect::new(run.time_to_respond(Alarm::error_budget(run.blueprint, run)).then(raised).then(more))
+        let raised = run
+            .constant_term(constant::INTERVENTION)
+            .with_description("people raise the maximum");
+        Effect::new(
+            run.time_to_respond(Alarm::error_budget(run.blueprint, run))
+                .then(raised)
+                .then(more),
+        )
     })
 }
 
@@ -88,7 +97,10 @@ pub(crate) fn region_lost(run: &CloudRunPart<'_>, lost: &Region, by_steps: &Deri
     let (gone, left): (Vec<&Region>, Vec<&Region>) =
         serving_regions(blueprint, run).partition(|region| region.name == lost.name);
     if gone.is_empty() {
-        return Some(Effect::new(Term::zero_time("the load balancer sends no client to that region", "F-MS-152")));
+        return Some(Effect::new(Term::zero_time(
+            "the load balancer sends no client to that region",
+            "F-MS-152",
+        )));
     }
     let is_rated = !left.is_empty() && left.iter().chain(&gone).all(|region| !run.is_scaled_to_zero(region));
     Some(

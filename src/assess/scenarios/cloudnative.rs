@@ -21,7 +21,12 @@ type CnpgPart<'a> = SystemPart<'a, Postgres>;
 /// From the operator's decision until clients write again.
 fn takeover_time(cluster: &CnpgPart<'_>) -> Derivation {
     let is_synchronous = cluster.spec.replication.is_synchronous();
-    promotion_time(cluster, Some(standby::local_standby(cluster)), is_synchronous, cluster.has_pool())
+    promotion_time(
+        cluster,
+        Some(standby::local_standby(cluster)),
+        is_synchronous,
+        cluster.has_pool(),
+    )
 }
 
 /// The same for any cluster of the operator.
@@ -36,7 +41,11 @@ pub(super) fn promotion_time<T>(
     if is_synchronous {
         work = work.then(cluster.constant_term(constant::OPERATOR_STANDBY));
     }
-    work.then(cluster.constant_term(if has_pool { constant::OPERATOR_POOL } else { constant::ENDPOINT_UPDATE }))
+    work.then(cluster.constant_term(if has_pool {
+        constant::OPERATOR_POOL
+    } else {
+        constant::ENDPOINT_UPDATE
+    }))
 }
 
 /// The operator learns of a lost node from Kubernetes, and no client's retry shortens that.
@@ -52,8 +61,14 @@ pub(super) fn node_loss_detection<T>(cluster: &SystemPart<'_, T>) -> Term {
 
 /// The failover after the loss of the primary's node, which the operator or its plugin may have shared.
 pub(crate) fn failover_time(cluster: &CnpgPart<'_>) -> Derivation {
-    let away = if cluster.spec.backup.is_some() { constant::OPERATOR_PLUGIN } else { constant::OPERATOR_ELECTION };
-    node_loss_detection(cluster).then(cluster.constant_term(away)).then(takeover_time(cluster))
+    let away = if cluster.spec.backup.is_some() {
+        constant::OPERATOR_PLUGIN
+    } else {
+        constant::OPERATOR_ELECTION
+    };
+    node_loss_detection(cluster)
+        .then(cluster.constant_term(away))
+        .then(takeover_time(cluster))
 }
 
 /// The operator has no limit for the lag of the standby that it promotes.
@@ -97,12 +112,20 @@ fn member_loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect {
     let left = members.min_remaining(hit);
     let wanted = spec.synchronous_nodes as usize;
     let takes_standbys = members.max_lost(hit.last_failure()) > wanted;
-    let repair = |why| cluster.repair_step(why, "F-CN-122").with_input(&cluster.field_path("members"), members.count());
+    let repair = |why| {
+        cluster
+            .repair_step(why, "F-CN-122")
+            .with_input(&cluster.field_path("members"), members.count())
+    };
     let stuck = |repair: Term| Effect::new(cluster.time_to_respond(leaderless_alarm(cluster)).then(repair));
     if left == 0 {
         return restores::memberless_effect(cluster, hit, repair("no member is left"));
     }
-    let loss = if takes_standbys { asynchronous_loss(cluster) } else { failover_loss(cluster) };
+    let loss = if takes_standbys {
+        asynchronous_loss(cluster)
+    } else {
+        failover_loss(cluster)
+    };
     // A lost member stays among those that may have confirmed a commit only where the quorum never shrinks.
     let is_strict = spec.replication == Replication::SynchronousStrict;
     if is_strict && left <= wanted {
@@ -119,8 +142,12 @@ fn member_loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect {
         && CopyPlacement::spread(pools as usize, region).min_remaining(hit) == 0
     {
         let time = Time::between(30_000, 30_000 + START.millis());
-        let replaced =
-            Term::new("pool", "the last pool is replaced", time, "its toleration of 30 s, and 30 s to start (X-K8-5)");
+        let replaced = Term::new(
+            "pool",
+            "the last pool is replaced",
+            time,
+            "its toleration of 30 s, and 30 s to start (X-K8-5)",
+        );
         outage = outage.in_parallel(
             node_loss_detection(cluster).then(replaced.with_input(&cluster.field_path("pool.replicas"), pools)),
         );
@@ -143,19 +170,32 @@ pub(crate) fn crash_effect(cluster: &CnpgPart<'_>) -> Effect {
 /// A planned change of the primary, whose disk may be too slow for a clean shutdown.
 pub(crate) fn switchover_time(cluster: &CnpgPart<'_>) -> Derivation {
     let time = Time::new(0, 1000, SWITCHOVER_DELAY * 1000);
-    Term::new("shutdown", "the primary shuts down", time, "the rendered switchoverDelay (F-CN-121)")
-        .then(takeover_time(cluster))
+    Term::new(
+        "shutdown",
+        "the primary shuts down",
+        time,
+        "the rendered switchoverDelay (F-CN-121)",
+    )
+    .then(takeover_time(cluster))
 }
 
 /// The Kubernetes API is gone for some time. `and_member` says whether the primary is lost meanwhile.
 pub(crate) fn without_api(cluster: &CnpgPart<'_>, and_member: bool) -> Effect {
     if !and_member {
-        let goes_on = Term::zero_time("the primary keeps serving as long as it reaches all other members", "F-CN-127");
-        return Effect::new(goes_on).with_loss(no_loss()).note("No failover is possible meanwhile.");
+        let goes_on = Term::zero_time(
+            "the primary keeps serving as long as it reaches all other members",
+            "F-CN-127",
+        );
+        return Effect::new(goes_on)
+            .with_loss(no_loss())
+            .note("No failover is possible meanwhile.");
     }
     let back = cluster
         .constant_term(constant::PROVIDER_REPAIR)
         .with_description("nothing fails over until the Kubernetes API returns");
     let failed = loss_effect(cluster, Hit::Primaries(1));
-    Effect { outage: back.then(failed.outage.clone()), ..failed }
+    Effect {
+        outage: back.then(failed.outage.clone()),
+        ..failed
+    }
 }

@@ -20,8 +20,11 @@ pub(crate) fn leaderless_alarm(cluster: &Postgres) -> Alarm {
 
 /// The value of `synchronous_commit`, if commits wait for no standby.
 pub(crate) fn local_commit(cluster: &Postgres) -> Option<String> {
-    let written =
-        cluster.spec.parameters.iter().find(|(name, _)| name.as_str().eq_ignore_ascii_case("synchronous_commit"));
+    let written = cluster
+        .spec
+        .parameters
+        .iter()
+        .find(|(name, _)| name.as_str().eq_ignore_ascii_case("synchronous_commit"));
     written
         .map(|(_, value)| value.0.to_lowercase())
         .filter(|value| ["off", "local", "false", "no", "0"].contains(&value.as_str()))
@@ -29,24 +32,33 @@ pub(crate) fn local_commit(cluster: &Postgres) -> Option<String> {
 
 /// The data loss of a crash from which the primary recovers.
 pub(crate) fn crash_loss(cluster: &CommitPart<'_>) -> Derivation {
-    let Some(value) = local_commit(cluster).filter(|value| value != "local") else { return no_loss() };
+    let Some(value) = local_commit(cluster).filter(|value| value != "local") else {
+        return no_loss();
+    };
     let term = Term::new(
         "unflushed",
         "commits are not on disk yet",
         Time::between(0, 600),
         "3 × the default wal_writer_delay (F-PG-05)",
     );
-    term.with_input(&cluster.field_path("parameters.synchronous_commit"), value).into()
+    term.with_input(&cluster.field_path("parameters.synchronous_commit"), value)
+        .into()
 }
 
 pub(crate) fn no_loss() -> Derivation {
-    Term::zero_time("no standby is promoted, and the primary's disk keeps every commit", "X-PT-3").into()
+    Term::zero_time(
+        "no standby is promoted, and the primary's disk keeps every commit",
+        "X-PT-3",
+    )
+    .into()
 }
 
 /// The repair after a fault that takes `lost` members, among which may be all that confirmed a commit.
 pub(crate) fn unconfirmed_standbys(cluster: &CommitPart<'_>, why: &str, source: &str, lost: usize) -> Term {
     let at = cluster.field_path("synchronousNodes");
-    let repair = cluster.repair_step(why, source).with_input(&at, cluster.spec.synchronous_nodes);
+    let repair = cluster
+        .repair_step(why, source)
+        .with_input(&at, cluster.spec.synchronous_nodes);
     let fix = format!("set `{at}` to {lost}, or run at most one member in each zone");
     let need = (repair.time.bound == Bound::Unbounded).then(|| RecoveryResource::Standby.lost(&at, why, fix));
     repair.requiring(need)

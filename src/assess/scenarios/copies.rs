@@ -21,13 +21,37 @@ fn lag_watch(cluster: &SystemPart<'_, Postgres>) -> Option<LagWatch> {
     let blueprint = cluster.blueprint;
     let monitoring = blueprint.spec.prometheus()?;
     let page = Alarm::new(CROSS_REGION_LAG).time_to_page(blueprint)?;
-    let written = monitoring.alerts.get(CROSS_REGION_LAG.name).cloned().unwrap_or_default();
-    let rpo = blueprint.targets(&cluster.spec.objectives, cluster.spec.tier.as_ref(), Some(Scenario::RegionLoss)).rpo;
-    let latency = page_latency(monitoring.interval, written.hold.unwrap_or(CROSS_REGION_LAG.hold), Severity::Critical);
-    let derived =
-        rpo.filter(|rpo| rpo.millis() > 0).map_or(Duration::from_secs(30), |rpo| lag_threshold(rpo, latency).0);
-    let pages_at = Millis(written.above.unwrap_or(derived).millis().saturating_add(page.time.worst.0));
-    Some(LagWatch { alert: CROSS_REGION_LAG.name, pages_at })
+    let written = monitoring
+        .alerts
+        .get(CROSS_REGION_LAG.name)
+        .cloned()
+        .unwrap_or_default();
+    let rpo = blueprint
+        .targets(
+            &cluster.spec.objectives,
+            cluster.spec.tier.as_ref(),
+            Some(Scenario::RegionLoss),
+        )
+        .rpo;
+    let latency = page_latency(
+        monitoring.interval,
+        written.hold.unwrap_or(CROSS_REGION_LAG.hold),
+        Severity::Critical,
+    );
+    let derived = rpo
+        .filter(|rpo| rpo.millis() > 0)
+        .map_or(Duration::from_secs(30), |rpo| lag_threshold(rpo, latency).0);
+    let pages_at = Millis(
+        written
+            .above
+            .unwrap_or(derived)
+            .millis()
+            .saturating_add(page.time.worst.0),
+    );
+    Some(LagWatch {
+        alert: CROSS_REGION_LAG.name,
+        pages_at,
+    })
 }
 
 /// The lag of the copy in another region. It is unknown unless the blueprint or a vendor states it.
@@ -45,14 +69,20 @@ fn region_lag(cluster: &SystemPart<'_, Postgres>) -> Derivation {
 }
 
 pub(crate) fn database_loss(cluster: &SystemPart<'_, Postgres>, lost: &[&Region]) -> Derivation {
-    let mut living = cluster.blueprint.regions.iter().filter(|region| lost.iter().all(|gone| gone.name != region.name));
+    let mut living = cluster
+        .blueprint
+        .regions
+        .iter()
+        .filter(|region| lost.iter().all(|gone| gone.name != region.name));
     if living.any(|region| cluster.role(region).is_some()) {
         return region_lag(cluster).requiring([standby::remote_standby(cluster)]);
     }
     if let Some(replica) = BackupReplica::needed_after(LostRegions::new(cluster.blueprint, lost), &cluster.item) {
         let own =
             managed::backup_age(cluster, &replica.store).then(cluster.constant_term(constant::BACKUP_REPLICATION));
-        return super::hosted::region_loss(cluster, lost).filter(|dumps| dumps.time < own.time).unwrap_or(own);
+        return super::hosted::region_loss(cluster, lost)
+            .filter(|dumps| dumps.time < own.time)
+            .unwrap_or(own);
     }
     if let Some(loss) = super::hosted::region_loss(cluster, lost) {
         return loss;
@@ -73,8 +103,16 @@ fn unlocated_backups(cluster: &SystemPart<'_, Postgres>) -> Derivation {
 }
 
 pub(crate) fn redis_loss(store: &SystemPart<'_, Redis>, lost: &[&Region]) -> Option<Derivation> {
-    if let Some(own) = store.blueprint.managed_store(&store.item).filter(|_| backup::keeps_data(store)) {
-        let mut living = store.blueprint.regions.iter().filter(|it| lost.iter().all(|gone| gone.name != it.name));
+    if let Some(own) = store
+        .blueprint
+        .managed_store(&store.item)
+        .filter(|_| backup::keeps_data(store))
+    {
+        let mut living = store
+            .blueprint
+            .regions
+            .iter()
+            .filter(|it| lost.iter().all(|gone| gone.name != it.name));
         if own.is_replicated() && living.any(|region| own.in_region(region)) {
             return Some(managed::region_lag(store, &own));
         }
@@ -88,13 +126,17 @@ pub(crate) fn redis_loss(store: &SystemPart<'_, Redis>, lost: &[&Region]) -> Opt
 
 /// Whether a loss is that of a promoted copy, and not that of a restore.
 pub(super) fn is_promoted(loss: &Derivation) -> bool {
-    loss.requirements().any(|need| need.resource == RecoveryResource::Standby)
+    loss.requirements()
+        .any(|need| need.resource == RecoveryResource::Standby)
 }
 
 pub(super) fn copy_notes(cluster: &Postgres, loss: &Derivation) -> Vec<String> {
     let logical = "A logical subscriber lacks sequences and schema changes, whatever its lag.";
     let unlimited = "Nothing limits the lag. The data loss is whatever the other region lacks when this one fails.";
-    let notes = [standby::is_logical(cluster).then_some(logical), is_promoted(loss).then_some(unlimited)];
+    let notes = [
+        standby::is_logical(cluster).then_some(logical),
+        is_promoted(loss).then_some(unlimited),
+    ];
     notes.into_iter().flatten().map(str::to_owned).collect()
 }
 

@@ -13,7 +13,8 @@ fn decision_time<T>(part: &SystemPart<'_, T>, what: &str) -> Term {
 
 /// Until people have decided to restore.
 pub(crate) fn time_to_decide<T>(part: &SystemPart<'_, T>) -> Derivation {
-    part.time_to_respond(part.symptom_alarm()).then(decision_time(part, "people choose the moment to restore"))
+    part.time_to_respond(part.symptom_alarm())
+        .then(decision_time(part, "people choose the moment to restore"))
 }
 
 /// People restore a store that has no member left, unless its repair is known to take less time.
@@ -23,5 +24,9 @@ pub(super) fn restore_or_repair<T>(store: &SystemPart<'_, T>, work: Option<Deriv
     // The repair's last input is the number of members, which decides whether a restore is needed.
     decide.inputs.extend(repair.inputs.last().cloned());
     let restored = decide.then(work);
-    if repair.time.bound == Bound::Known && repair.time < restored.time { repair.into() } else { restored }
+    if repair.time.bound == Bound::Known && repair.time < restored.time {
+        repair.into()
+    } else {
+        restored
+    }
 }

@@ -17,13 +17,20 @@ pub(crate) fn destination_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
         let mut second = Vec::new();
         let mut add = |item: &str, to: &[Reference], has_other: bool, goes_on: Effect, restore: &dyn Fn() -> Effect| {
             if to.iter().any(|reference| reference.as_str() == lost) {
-                let need =
-                    Backup.lost(&path!["backup", name], "no other destination has a backup", "add a destination");
+                let need = Backup.lost(
+                    &path!["backup", name],
+                    "no other destination has a backup",
+                    "add a destination",
+                );
                 let gone = || Derivation::from(unrestorable(need.clone()));
                 first.push((item.to_owned(), goes_on));
                 second.push((
                     item.to_owned(),
-                    if has_other || to.len() > 1 { restore() } else { Effect::new(gone()).with_loss(gone()) },
+                    if has_other || to.len() > 1 {
+                        restore()
+                    } else {
+                        Effect::new(gone()).with_loss(gone())
+                    },
                 ));
             }
         };
@@ -33,12 +40,16 @@ pub(crate) fn destination_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
             let to = cluster.spec.backup.as_ref().map_or(&[][..], |backup| &backup.to);
             // The provider's own backups are still there, and no WAL waits for a dump.
             if cluster.spec.logical_dumps().is_some() {
-                add(&cluster.item, to, true, goes_on(), &|| postgres_restore(&cluster, false));
+                add(&cluster.item, to, true, goes_on(), &|| {
+                    postgres_restore(&cluster, false)
+                });
                 continue;
             }
             let piles_up = goes_on()
                 .note("WAL piles up on the primary until the destination returns or you remove it; see full-disk.");
-            add(&cluster.item, to, false, piles_up, &|| postgres_restore(&cluster, false));
+            add(&cluster.item, to, false, piles_up, &|| {
+                postgres_restore(&cluster, false)
+            });
         }
         for store in system.redis() {
             let to = store.spec.backup.as_ref().map_or(&[][..], |backup| &backup.to);

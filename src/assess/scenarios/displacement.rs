@@ -20,21 +20,42 @@ fn is_imported(pods: &DisplacedPart<'_>, site: PodSite<'_>) -> bool {
 
 /// The effect on a workload that is down already. Its volumes can still be lost.
 pub(super) fn down_effect(pods: &DisplacedPart<'_>, site: PodSite<'_>) -> Effect {
-    let fault = if site.lost_zones.is_empty() { VolumeFault::Node } else { VolumeFault::Zone };
+    let fault = if site.lost_zones.is_empty() {
+        VolumeFault::Node
+    } else {
+        VolumeFault::Zone
+    };
     let struck = site.profile.volumes.iter().filter(|volume| {
         let mut zones = volume.claim.zone.iter().chain(&volume.claim.zones).peekable();
         site.lost_nodes > 0 || zones.peek().is_none() || zones.any(|zone| site.lost_zones.contains(&zone.as_str()))
     });
-    let loss = VolumeRecovery::new(pods, struck, fault).loss.or_else(|| untouched_loss(&site.profile.volumes));
-    Effect { is_certain: true, ..Effect::new(start_time(pods, "its pods start", 1)) }.with_loss(loss)
+    let loss = VolumeRecovery::new(pods, struck, fault)
+        .loss
+        .or_else(|| untouched_loss(&site.profile.volumes));
+    Effect {
+        is_certain: true,
+        ..Effect::new(start_time(pods, "its pods start", 1))
+    }
+    .with_loss(loss)
 }
 
 /// The effect of a loss that takes no ready pod. It may still take the volume of one that is not ready.
 pub(super) fn spared_effect(site: PodSite<'_>) -> Effect {
-    let zonal = site.profile.volumes.iter().filter(|volume| volume.claim.is_zonal() && !volume.claim.scratch);
+    let zonal = site
+        .profile
+        .volumes
+        .iter()
+        .filter(|volume| volume.claim.is_zonal() && !volume.claim.scratch);
     let idle = zonal.filter_map(|volume| {
-        let zone = volume.claim.zones.iter().find(|zone| site.lost_zones.contains(&zone.as_str()))?;
-        let reason = format!("{zone} holds a volume of the claim `{}` whose pod is not ready", volume.name);
+        let zone = volume
+            .claim
+            .zones
+            .iter()
+            .find(|zone| site.lost_zones.contains(&zone.as_str()))?;
+        let reason = format!(
+            "{zone} holds a volume of the claim `{}` whose pod is not ready",
+            volume.name
+        );
         Some(RecoveryResource::Volume.unknown(&volume.field_path("zones"), reason, "get that pod ready"))
     });
     let loss = untouched_loss(&site.profile.volumes).map(|loss| loss.requiring(idle));
@@ -59,9 +80,18 @@ pub(super) fn room_requirement(
     }
     let nodes = site.worst_nodes();
     let wanted = needed - left;
-    let limits =
-        pods.system.placed_cluster().limits(&pods.name, LostPlaces { zones: site.lost_zones, nodes: &nodes }, wanted);
-    let needs = limits.into_iter().filter(|limit| limit.pods < wanted).map(|limit| limit.need);
+    let limits = pods.system.placed_cluster().limits(
+        &pods.name,
+        LostPlaces {
+            zones: site.lost_zones,
+            nodes: &nodes,
+        },
+        wanted,
+    );
+    let needs = limits
+        .into_iter()
+        .filter(|limit| limit.pods < wanted)
+        .map(|limit| limit.need);
     needs.chain(counted).rev().max_by_key(|need| need.status)
 }
 
@@ -72,11 +102,18 @@ pub(super) fn describe_holder(pods: &DisplacedPart<'_>, site: PodSite<'_>, lost:
 
 /// Gives that clause as the reason why the volumes are lost.
 pub(super) fn name_holder(volumes: &mut VolumeRecovery, clause: &str) {
-    let of_loss = volumes.loss.iter_mut().flat_map(|loss| &mut loss.steps).flat_map(|step| &mut step.needs);
+    let of_loss = volumes
+        .loss
+        .iter_mut()
+        .flat_map(|loss| &mut loss.steps)
+        .flat_map(|step| &mut step.needs);
     for need in volumes.needs.iter_mut().chain(of_loss) {
         if (need.resource, need.status) == (RecoveryResource::Volume, RequirementStatus::Lost) {
             clause.clone_into(&mut need.reason);
-            need.fix = need.fix.take().map(|fix| format!("use storage that spans zones, or {fix}"));
+            need.fix = need
+                .fix
+                .take()
+                .map(|fix| format!("use storage that spans zones, or {fix}"));
         }
     }
 }
@@ -84,10 +121,19 @@ pub(super) fn name_holder(volumes: &mut VolumeRecovery, clause: &str) {
 /// Adds the assumptions, and the volumes that may lie in a lost zone wherever the pods run.
 pub(super) fn add_caveats(pods: &DisplacedPart<'_>, site: PodSite<'_>, all: u64, effect: Effect) -> Effect {
     let is_placed = site.profile.places.is_some() && !site.lost_zones.is_empty();
-    let unplaced = site.profile.volumes.iter().filter(|volume| is_placed && volume.claim.scope.is_none());
-    let doubts: Vec<_> = unplaced.map(|volume| volume_requirement(volume, VolumeFault::Zone)).collect();
+    let unplaced = site
+        .profile
+        .volumes
+        .iter()
+        .filter(|volume| is_placed && volume.claim.scope.is_none());
+    let doubts: Vec<_> = unplaced
+        .map(|volume| volume_requirement(volume, VolumeFault::Zone))
+        .collect();
     Effect {
-        outage: effect.outage.requiring(doubts.clone()).requiring(site.assumptions(pods.blueprint, pods, all)),
+        outage: effect
+            .outage
+            .requiring(doubts.clone())
+            .requiring(site.assumptions(pods.blueprint, pods, all)),
         loss: effect.loss.map(|loss| loss.requiring(doubts)),
         is_certain: effect.is_certain || (pods.spec.adopted.is_some() && site.is_exact()),
         ..effect

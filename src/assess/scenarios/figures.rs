@@ -15,7 +15,11 @@ use crate::blueprint::units::Duration;
 pub(crate) fn unplanned_system(blueprint: &Blueprint) -> System<'_> {
     fn unplanned_recovery(_: &str) -> RegionRecovery {
         let open = Derivation::from(Term::unbounded("rebuild", "the recovery was not planned", "X-HU-2"));
-        RegionRecovery { writes: open.clone(), serves: open, ..RegionRecovery::default() }
+        RegionRecovery {
+            writes: open.clone(),
+            serves: open,
+            ..RegionRecovery::default()
+        }
     }
     System::new(blueprint, &unplanned_recovery)
 }
@@ -28,7 +32,12 @@ impl Derivation {
 
     /// The worst case of the step with this id, or zero if there is none.
     pub(crate) fn worst_of(&self, id: &str) -> Duration {
-        Duration::from_millis(self.steps.iter().find(|step| step.id == id).map_or(0, |step| step.time.worst.0))
+        Duration::from_millis(
+            self.steps
+                .iter()
+                .find(|step| step.id == id)
+                .map_or(0, |step| step.time.worst.0),
+        )
     }
 
     /// Whether the worst case misses a target.

@@ -42,9 +42,10 @@ impl CopyPlacement {
             (Hit::Zones(lost), Self::Spread(count, zones)) => {
                 lost.len() * (count / zones) + lost.len().min(count % zones)
             }
-            (Hit::Zones(lost), Self::Placed(zones)) => {
-                zones.iter().filter(|zone| zone.as_deref().is_none_or(|zone| lost.contains(&zone))).count()
-            }
+            (Hit::Zones(lost), Self::Placed(zones)) => zones
+                .iter()
+                .filter(|zone| zone.as_deref().is_none_or(|zone| lost.contains(&zone)))
+                .count(),
         };
         lost.min(self.count())
     }

@@ -17,7 +17,9 @@ impl Derivation {
     /// Whether the outage outlasts the work of the controllers.
     pub(crate) fn needs_help(&self) -> bool {
         self.time.bound == Bound::Unbounded
-            || self.counted_steps().any(|step| step.by == Actor::People || step.id == PROVIDER_REPAIR.name)
+            || self
+                .counted_steps()
+                .any(|step| step.by == Actor::People || step.id == PROVIDER_REPAIR.name)
     }
 }
 
@@ -44,7 +46,14 @@ pub(super) fn require_limits(
     choices: &[Vec<Loss>],
     load: Load,
 ) {
-    let grows = || load != Load::BASE && system.blueprint.services.iter().any(|service| service.spec.load.is_some());
+    let grows = || {
+        load != Load::BASE
+            && system
+                .blueprint
+                .services
+                .iter()
+                .any(|service| service.spec.load.is_some())
+    };
     if !may_fall_short(system.blueprint, region) && !grows() {
         return;
     }
@@ -53,7 +62,12 @@ pub(super) fn require_limits(
     // A pool that is lost with its cluster returns with it.
     let waits = |item: &str| {
         let service = ItemRef::service_name(item).and_then(|name| system.blueprint.service(name));
-        service.is_some_and(|service| service.needs.iter().any(|need| need.spec.is_hard() && is_down(&need.reference)))
+        service.is_some_and(|service| {
+            service
+                .needs
+                .iter()
+                .any(|need| need.spec.is_hard() && is_down(&need.reference))
+        })
     };
     // The steps after a lost region start services, but they only promote a standby that already runs.
     let is_failover = choices.iter().flatten().any(|loss| matches!(loss, Loss::Region(_)));
@@ -67,7 +81,11 @@ pub(super) fn require_limits(
         } else {
             because
         };
-        let need = Capacity.lost(&path!["regions", region.name, "nodes"], because, "add nodes, or lower the requests");
+        let need = Capacity.lost(
+            &path!["regions", region.name, "nodes"],
+            because,
+            "add nodes, or lower the requests",
+        );
         require(&mut case.effects, &item, &need);
     }
     for (need, items) in limits.values() {
@@ -79,7 +97,11 @@ pub(super) fn require_limits(
 pub(super) fn in_any_zone(system: &System<'_>, mut cases: Vec<FaultCase>, lose: fn(String) -> Loss) -> Vec<FaultCase> {
     let blueprint = system.blueprint;
     for case in cases.iter_mut().filter(|case| !case.is_second) {
-        let region = case.region.as_deref().and_then(|name| blueprint.region(name)).unwrap_or(blueprint.primary());
+        let region = case
+            .region
+            .as_deref()
+            .and_then(|name| blueprint.region(name))
+            .unwrap_or(blueprint.primary());
         let choices: Vec<_> = region.spec.zones.iter().map(|zone| vec![lose(zone.clone())]).collect();
         require_limits(system, case, region, &choices, Load::BASE);
     }

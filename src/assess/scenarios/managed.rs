@@ -26,8 +26,12 @@ fn overridden_term<T>(part: &SystemPart<'_, T>, constant: Constant) -> Option<Te
 
 /// The blueprint's replacement for a vendor's figure. A key with the item comes first.
 fn replacement_term<T>(part: &SystemPart<'_, T>, own: Constant, general: Constant) -> Option<Term> {
-    let for_item = [own, general].into_iter().find_map(|constant| constant.item_term(part.blueprint, &part.item));
-    for_item.map(|term| term.replacing(own.time)).or_else(|| overridden_term(part, own))
+    let for_item = [own, general]
+        .into_iter()
+        .find_map(|constant| constant.item_term(part.blueprint, &part.item));
+    for_item
+        .map(|term| term.replacing(own.time))
+        .or_else(|| overridden_term(part, own))
 }
 
 /// The vendor's figure. The blueprint may replace it under its own name, or under the general name with the item. The
@@ -38,7 +42,9 @@ fn vendor_term<T>(part: &SystemPart<'_, T>, own: Option<Constant>, general: Cons
     replaced.unwrap_or_else(|| {
         let stated = part.constant_term(own.unwrap_or(general));
         let is_measured = |term: &Term| term.inputs.iter().any(|input| input.basis == Some(Basis::Measured));
-        overridden_term(part, general).filter(|term| is_measured(term) && term.time > stated.time).unwrap_or(stated)
+        overridden_term(part, general)
+            .filter(|term| is_measured(term) && term.time > stated.time)
+            .unwrap_or(stated)
     })
 }
 
@@ -88,23 +94,38 @@ const fn vendor_times(vendor: Vendor) -> VendorTimes {
             replacement: None,
             region_lag: None,
         },
-        Vendor::Other => VendorTimes { failover: None, backup_age: None, replacement: None, region_lag: None },
+        Vendor::Other => VendorTimes {
+            failover: None,
+            backup_age: None,
+            replacement: None,
+            region_lag: None,
+        },
     }
 }
 
 pub(super) fn vendor_failover<T>(part: &SystemPart<'_, T>, vendor: Option<Vendor>) -> Term {
-    vendor_term(part, vendor.and_then(|vendor| vendor_times(vendor).failover), constant::PROVIDER_FAILOVER)
+    vendor_term(
+        part,
+        vendor.and_then(|vendor| vendor_times(vendor).failover),
+        constant::PROVIDER_FAILOVER,
+    )
 }
 
 pub(super) fn vendor_replacement<T>(part: &SystemPart<'_, T>, vendor: Option<Vendor>) -> Term {
-    vendor_term(part, vendor.and_then(|vendor| vendor_times(vendor).replacement), constant::PROVIDER_REPLACEMENT)
+    vendor_term(
+        part,
+        vendor.and_then(|vendor| vendor_times(vendor).replacement),
+        constant::PROVIDER_REPLACEMENT,
+    )
 }
 
 /// The data loss of a restore from the provider's backups. Unknown unless the blueprint declares their retention.
 pub(crate) fn backup_age<T>(part: &SystemPart<'_, T>, store: &ManagedStore<'_>) -> Derivation {
     let own = vendor_times(store.vendor).backup_age;
     let term = vendor_term(part, own, constant::PROVIDER_BACKUP_AGE);
-    let is_replaced = own.and_then(|own| replacement_term(part, own, constant::PROVIDER_BACKUP_AGE)).is_some();
+    let is_replaced = own
+        .and_then(|own| replacement_term(part, own, constant::PROVIDER_BACKUP_AGE))
+        .is_some();
     if own.is_none() || is_replaced || store.vendor.offer().always_backs_up {
         return term.into();
     }
@@ -122,7 +143,11 @@ pub(crate) fn loss_effect<T>(
         Hit::Primaries(count) | Hit::Nodes(count) => (count, false),
         Hit::Zones(zones) => (zones.len(), true),
     };
-    let lossless = store.vendor.offer().lossless.map(|fact| Term::zero_time("every acknowledged write survives", fact));
+    let lossless = store
+        .vendor
+        .offer()
+        .lossless
+        .map(|fact| Term::zero_time("every acknowledged write survives", fact));
     let loss = constant::PROVIDER_LOSS
         .item_term(part.blueprint, &part.item)
         .or(lossless)
@@ -135,8 +160,10 @@ pub(crate) fn loss_effect<T>(
         let loss = loss.requiring(standby);
         let placement = (is_zone && (1..=count).contains(&part.region.spec.zones.len())).then(|| {
             let at = crate::path!["regions", &part.region.name, "zones"];
-            RecoveryResource::Standby
-                .assumed(&at, "the provider keeps a standby in a zone that the blueprint does not list")
+            RecoveryResource::Standby.assumed(
+                &at,
+                "the provider keeps a standby in a zone that the blueprint does not list",
+            )
         });
         return Effect::new(outage.requiring(placement)).with_loss(keeps_data.then(|| loss.into()));
     }
@@ -159,8 +186,12 @@ pub(crate) fn loss_effect<T>(
     }
     let outage = Derivation::from(outage);
     let is_restored = keeps_data && replacement == Replacement::StartsEmpty;
-    Effect::new(if is_restored { outage.then(restore_time(part)) } else { outage })
-        .with_loss(keeps_data.then_some(loss))
+    Effect::new(if is_restored {
+        outage.then(restore_time(part))
+    } else {
+        outage
+    })
+    .with_loss(keeps_data.then_some(loss))
 }
 
 /// Until people have brought a store without a standby back in another zone, if that is sooner than the `repair`.
@@ -191,7 +222,9 @@ pub(crate) fn restore_time<T>(part: &SystemPart<'_, T>) -> Derivation {
 }
 
 pub(crate) fn region_lag<T>(part: &SystemPart<'_, T>, store: &ManagedStore<'_>) -> Derivation {
-    let own = vendor_times(store.vendor).region_lag.filter(|_| store.has_native_replication());
+    let own = vendor_times(store.vendor)
+        .region_lag
+        .filter(|_| store.has_native_replication());
     vendor_term(part, own, constant::REGION_LAG).into()
 }
 
@@ -202,10 +235,17 @@ pub(crate) fn without_copy<T>(part: &SystemPart<'_, T>) -> Option<Derivation> {
         .managed_store(&part.item)
         .filter(|store| store.vendor.offer().backup_location == BackupLocation::StoreRegion)?;
     let why = "no copy survives, and the provider's backups are in the lost region";
-    let field = if store.vendor == Vendor::Rds { "instance.backupsTo" } else { "crossRegion.to" };
+    let field = if store.vendor == Vendor::Rds {
+        "instance.backupsTo"
+    } else {
+        "crossRegion.to"
+    };
     let fix = format!("name another region in `{}`", part.field_path(field));
     let gone = Term::new("no-backup", why, Time::default(), store.vendor.offer().backups_fact);
-    Some(gone.requiring([RecoveryResource::Backup.lost(&part.at, why, fix)]).into())
+    Some(
+        gone.requiring([RecoveryResource::Backup.lost(&part.at, why, fix)])
+            .into(),
+    )
 }
 
 /// The loss of a region that holds a replicated Redis or one of its copies.
@@ -215,17 +255,28 @@ pub(crate) fn replicated_redis(
     recovery: &RegionRecovery,
     keeps_data: bool,
 ) -> Option<Effect> {
-    let store = part.blueprint.managed_store(&part.item).filter(|store| !store.replica_regions().is_empty())?;
+    let store = part
+        .blueprint
+        .managed_store(&part.item)
+        .filter(|store| !store.replica_regions().is_empty())?;
     let fact = store.vendor.offer().backups_fact;
     let loss = |derivation: Derivation| keeps_data.then_some(derivation);
     if !store.writes_in(lost) {
-        let untouched = || Derivation::from(Term::zero_time("the primary does not wait for another region", "X-RD-4"));
+        let untouched = || {
+            Derivation::from(Term::zero_time(
+                "the primary does not wait for another region",
+                "X-RD-4",
+            ))
+        };
         return Some(Effect::new(untouched()).with_loss(loss(untouched())));
     }
     let effect = if store.vendor.offer().writes_in_every_region {
         Effect::new(Term::zero_time("the other regions already accept writes", fact))
     } else {
-        Effect { caller_outage: Some(recovery.serves.clone()), ..Effect::new(recovery.writes.clone()) }
+        Effect {
+            caller_outage: Some(recovery.serves.clone()),
+            ..Effect::new(recovery.writes.clone())
+        }
     };
     Some(effect.with_loss(loss(region_lag(part, &store))).note(UNENFORCED))
 }
@@ -242,10 +293,15 @@ pub(crate) fn broker_zone(part: &SystemPart<'_, Broker>) -> Effect {
 
 /// The messages that a broker loses with some regions.
 pub(crate) fn broker_loss(part: &SystemPart<'_, Broker>, lost: &[&Region]) -> Derivation {
-    let survives = part.endpoints.keys().any(|name| lost.iter().all(|region| region.name != *name));
+    let survives = part
+        .endpoints
+        .keys()
+        .any(|name| lost.iter().all(|region| region.name != *name));
     let Some(mirror) = part.mirror.as_ref().filter(|_| survives) else {
-        let why =
-            format!("no `{}` survives, so the waiting messages stay in the lost region", part.field_path("mirror"));
+        let why = format!(
+            "no `{}` survives, so the waiting messages stay in the lost region",
+            part.field_path("mirror")
+        );
         return Term::unbounded("no-mirror", why, "F-MS-148").into();
     };
     if let Some(lag) = constant::REGION_LAG.item_term(part.blueprint, &part.item) {
@@ -260,15 +316,29 @@ pub(crate) fn broker_loss(part: &SystemPart<'_, Broker>, lost: &[&Region]) -> De
 /// A broker loses a region in which it runs.
 pub(crate) fn broker_region(part: &SystemPart<'_, Broker>, lost: &Region, recovery: &RegionRecovery) -> Effect {
     if part.mirror.is_some() && !lost.is_primary() {
-        let untouched =
-            || Derivation::from(Term::zero_time("the mirror only reads from the primary region", "F-MS-148"));
+        let untouched = || {
+            Derivation::from(Term::zero_time(
+                "the mirror only reads from the primary region",
+                "F-MS-148",
+            ))
+        };
         return Effect::new(untouched()).with_loss(untouched());
     }
-    let has_own = recovery.survivor.as_ref().is_some_and(|survivor| part.endpoints.contains_key(survivor));
+    let has_own = recovery
+        .survivor
+        .as_ref()
+        .is_some_and(|survivor| part.endpoints.contains_key(survivor));
     let effect = match part.mirror {
         None if has_own => Effect::new(Term::zero_time("the other region has a broker of its own", "F-MS-148")),
-        _ => Effect { caller_outage: Some(recovery.serves.clone()), ..Effect::new(recovery.writes.clone()) },
+        _ => Effect {
+            caller_outage: Some(recovery.serves.clone()),
+            ..Effect::new(recovery.writes.clone())
+        },
     };
     let effect = effect.with_loss(broker_loss(part, &[lost]));
-    if part.mirror.is_some() { effect.note(UNENFORCED).note("Consumers may get some messages twice.") } else { effect }
+    if part.mirror.is_some() {
+        effect.note(UNENFORCED).note("Consumers may get some messages twice.")
+    } else {
+        effect
+    }
 }

@@ -70,7 +70,12 @@ const fn failure(
     targets: Scenario,
     cases: fn(&System<'_>) -> Vec<FaultCase>,
 ) -> FailureScenario {
-    FailureScenario { id, title, targets: ScenarioKey::Released(targets), cases }
+    FailureScenario {
+        id,
+        title,
+        targets: ScenarioKey::Released(targets),
+        cases,
+    }
 }
 
 fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {
@@ -92,7 +97,11 @@ fn hang_cases(system: &System<'_>) -> Vec<FaultCase> {
 }
 
 fn backup_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
-    [destinations::destination_loss_cases(system), declared::backup_loss_cases(system)].concat()
+    [
+        destinations::destination_loss_cases(system),
+        declared::backup_loss_cases(system),
+    ]
+    .concat()
 }
 
 fn node_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
@@ -105,7 +114,10 @@ fn zone_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
 
 pub(crate) fn overload_cases(system: &System<'_>) -> Vec<FaultCase> {
     let mut cases = service::overload_cases(system);
-    for case in cases.iter_mut().filter(|case| !case.is_second && !case.effects.is_empty()) {
+    for case in cases
+        .iter_mut()
+        .filter(|case| !case.is_second && !case.effects.is_empty())
+    {
         limits::require_limits(system, case, system.blueprint.primary(), &[Vec::new()], Load::DOUBLE);
     }
     cases
@@ -115,26 +127,66 @@ const PROCESS_CRASH: FailureScenario = failure("process-crash", "process crash",
 pub(crate) const PROCESS_HANG: FailureScenario = failure("process-hang", "process hang", Scenario::PodLoss, hang_cases);
 pub(crate) const NODE_LOSS: FailureScenario = failure("node-loss", "node loss", Scenario::NodeLoss, node_loss_cases);
 pub(crate) const ZONE_LOSS: FailureScenario = failure("zone-loss", "zone loss", Scenario::ZoneLoss, zone_loss_cases);
-pub(crate) const REGION_LOSS: FailureScenario =
-    failure("region-loss", "region loss", Scenario::RegionLoss, region::region_loss_cases);
-pub(crate) const ALL_REGIONS_LOSS: FailureScenario =
-    failure("all-regions-loss", "all regions", Scenario::AllRegionsLoss, reserve::all_lost);
-pub(crate) const POSTGRES_HOST: FailureScenario =
-    failure("postgres-host", "PostgreSQL host", Scenario::PrimaryLoss, postgres::host_loss_cases);
-const POSTGRES_PROCESS: FailureScenario =
-    failure("postgres-process", "PostgreSQL crash", Scenario::PrimaryLoss, postgres::crash_cases);
-const PATRONI_PROCESS: FailureScenario =
-    failure("patroni-process", "Patroni crash", Scenario::PrimaryLoss, postgres::patroni_crash_cases);
-const CONSENSUS_LOSS: FailureScenario =
-    failure("consensus-loss", "consensus loss", Scenario::ConsensusLoss, postgres::consensus_loss_cases);
-pub(crate) const REDIS_PRIMARY: FailureScenario =
-    failure("redis-primary", "Redis primary", Scenario::PrimaryLoss, redis::primary_loss_cases);
-const STORE_PRIMARY: FailureScenario =
-    failure("store-primary", "store primary", Scenario::PrimaryLoss, declared::primary_loss_cases);
-pub(crate) const BAD_DEPLOYMENT: FailureScenario =
-    failure("bad-deployment", "bad deployment", Scenario::BadDeployment, service::bad_deployment);
-pub(crate) const DATA_CORRUPTION: FailureScenario =
-    failure("data-corruption", "data corruption", Scenario::DataCorruption, corruption_cases);
+pub(crate) const REGION_LOSS: FailureScenario = failure(
+    "region-loss",
+    "region loss",
+    Scenario::RegionLoss,
+    region::region_loss_cases,
+);
+pub(crate) const ALL_REGIONS_LOSS: FailureScenario = failure(
+    "all-regions-loss",
+    "all regions",
+    Scenario::AllRegionsLoss,
+    reserve::all_lost,
+);
+pub(crate) const POSTGRES_HOST: FailureScenario = failure(
+    "postgres-host",
+    "PostgreSQL host",
+    Scenario::PrimaryLoss,
+    postgres::host_loss_cases,
+);
+const POSTGRES_PROCESS: FailureScenario = failure(
+    "postgres-process",
+    "PostgreSQL crash",
+    Scenario::PrimaryLoss,
+    postgres::crash_cases,
+);
+const PATRONI_PROCESS: FailureScenario = failure(
+    "patroni-process",
+    "Patroni crash",
+    Scenario::PrimaryLoss,
+    postgres::patroni_crash_cases,
+);
+const CONSENSUS_LOSS: FailureScenario = failure(
+    "consensus-loss",
+    "consensus loss",
+    Scenario::ConsensusLoss,
+    postgres::consensus_loss_cases,
+);
+pub(crate) const REDIS_PRIMARY: FailureScenario = failure(
+    "redis-primary",
+    "Redis primary",
+    Scenario::PrimaryLoss,
+    redis::primary_loss_cases,
+);
+const STORE_PRIMARY: FailureScenario = failure(
+    "store-primary",
+    "store primary",
+    Scenario::PrimaryLoss,
+    declared::primary_loss_cases,
+);
+pub(crate) const BAD_DEPLOYMENT: FailureScenario = failure(
+    "bad-deployment",
+    "bad deployment",
+    Scenario::BadDeployment,
+    service::bad_deployment,
+);
+pub(crate) const DATA_CORRUPTION: FailureScenario = failure(
+    "data-corruption",
+    "data corruption",
+    Scenario::DataCorruption,
+    corruption_cases,
+);
 const BACKUP_LOSS: FailureScenario = failure("backup-loss", "backup store", Scenario::BackupLoss, backup_loss_cases);
 const ACCOUNT_LOSS: FailureScenario = FailureScenario {
     id: ScenarioKey::AccountLoss.name(),
@@ -142,20 +194,40 @@ const ACCOUNT_LOSS: FailureScenario = FailureScenario {
     targets: ScenarioKey::AccountLoss,
     cases: account::account_loss_cases,
 };
-pub(crate) const DEPENDENCY_LOSS: FailureScenario =
-    failure("dependency-loss", "dependency", Scenario::DependencyLoss, outside::dependency_cases);
-const BALANCER_LOSS: FailureScenario =
-    failure("balancer-loss", "load balancer", Scenario::EdgeLoss, outside::balancer_cases);
+pub(crate) const DEPENDENCY_LOSS: FailureScenario = failure(
+    "dependency-loss",
+    "dependency",
+    Scenario::DependencyLoss,
+    outside::dependency_cases,
+);
+const BALANCER_LOSS: FailureScenario = failure(
+    "balancer-loss",
+    "load balancer",
+    Scenario::EdgeLoss,
+    outside::balancer_cases,
+);
 const DNS_LOSS: FailureScenario = failure("dns-loss", "DNS", Scenario::EdgeLoss, outside::dns_cases);
-pub(crate) const NETWORK_PARTITION: FailureScenario =
-    failure("network-partition", "partition", Scenario::NetworkPartition, place::partition_cases);
+pub(crate) const NETWORK_PARTITION: FailureScenario = failure(
+    "network-partition",
+    "partition",
+    Scenario::NetworkPartition,
+    place::partition_cases,
+);
 const FULL_DISK: FailureScenario = failure("full-disk", "full disk", Scenario::DiskFault, upkeep::full_disk);
 const SLOW_DISK: FailureScenario = failure("slow-disk", "slow disk", Scenario::DiskFault, upkeep::slow_disk);
 const OVERLOAD: FailureScenario = failure("overload", "overload", Scenario::Overload, overload_cases);
-const CERTIFICATE_EXPIRY: FailureScenario =
-    failure("certificate-expiry", "expired certificate", Scenario::CertificateExpiry, upkeep::certificate_expiry_cases);
-const CONTROL_PLANE_LOSS: FailureScenario =
-    failure("control-plane-loss", "control plane", Scenario::ControlPlaneLoss, place::control_plane);
+const CERTIFICATE_EXPIRY: FailureScenario = failure(
+    "certificate-expiry",
+    "expired certificate",
+    Scenario::CertificateExpiry,
+    upkeep::certificate_expiry_cases,
+);
+const CONTROL_PLANE_LOSS: FailureScenario = failure(
+    "control-plane-loss",
+    "control plane",
+    Scenario::ControlPlaneLoss,
+    place::control_plane,
+);
 
 pub(crate) const ALL: &[FailureScenario] = &[
     PROCESS_CRASH,

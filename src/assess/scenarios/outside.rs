@@ -24,14 +24,29 @@ fn timeout_effect(pods: &SystemPart<'_, Service>, need: &Need, fallback: Option<
         || format!("works without {lost}, because it is `critical: false`"),
         |other| format!("uses {other}"),
     );
-    let effect = Effect { is_degraded: true, ..Effect::new(waits) }.note(format!("{} then {how}.", pods.item));
-    if need.spec.breaker.is_some() { effect } else { effect.note("Without a `breaker`, every call waits that long.") }
+    let effect = Effect {
+        is_degraded: true,
+        ..Effect::new(waits)
+    }
+    .note(format!("{} then {how}.", pods.item));
+    if need.spec.breaker.is_some() {
+        effect
+    } else {
+        effect.note("Without a `breaker`, every call waits that long.")
+    }
 }
 
 pub(crate) fn dependency_cases(system: &System<'_>) -> Vec<FaultCase> {
     let down = |item: &str| {
         let what = format!("{item} is down, and has no fallback");
-        (item.to_owned(), Effect::new(constant::PROVIDER_REPAIR.to_term(system.blueprint, item).with_description(what)))
+        (
+            item.to_owned(),
+            Effect::new(
+                constant::PROVIDER_REPAIR
+                    .to_term(system.blueprint, item)
+                    .with_description(what),
+            ),
+        )
     };
     let mut cases = super::hosted::outage_cases(system);
     for (name, external) in &system.blueprint.spec.external {
@@ -46,12 +61,20 @@ pub(crate) fn dependency_cases(system: &System<'_>) -> Vec<FaultCase> {
             })
         };
         let first = FaultCase::new("the dependency does not answer", timeouts(true)).with_subject(&lost);
-        cases.push(FaultCase { outside: [down(&lost)].into(), ..first });
-        let fallbacks: BTreeSet<&str> =
-            callers.iter().filter_map(|(_, need)| Some(need.spec.fallback.as_ref()?.as_str())).collect();
+        cases.push(FaultCase {
+            outside: [down(&lost)].into(),
+            ..first
+        });
+        let fallbacks: BTreeSet<&str> = callers
+            .iter()
+            .filter_map(|(_, need)| Some(need.spec.fallback.as_ref()?.as_str()))
+            .collect();
         if !fallbacks.is_empty() {
             let second = FaultCase::second_failure("the fallback fails, too", timeouts(false)).with_subject(&lost);
-            cases.push(FaultCase { outside: fallbacks.into_iter().chain([&*lost]).map(down).collect(), ..second });
+            cases.push(FaultCase {
+                outside: fallbacks.into_iter().chain([&*lost]).map(down).collect(),
+                ..second
+            });
         }
     }
     cases
@@ -69,7 +92,9 @@ pub(crate) fn edge_effects<'a>(
 }
 
 fn until_repaired(pods: &SystemPart<'_, Service>, what: &str) -> Derivation {
-    pods.constant_term(constant::PROVIDER_REPAIR).with_description(format!("the provider repairs {what}")).into()
+    pods.constant_term(constant::PROVIDER_REPAIR)
+        .with_description(format!("the provider repairs {what}"))
+        .into()
 }
 
 pub(crate) fn balancer_cases(system: &System<'_>) -> Vec<FaultCase> {
@@ -83,7 +108,9 @@ pub(crate) fn balancer_cases(system: &System<'_>) -> Vec<FaultCase> {
             return until_repaired(pods, "the load balancer");
         };
         if record.failover == DnsFailover::Automatic
-            && next_regions(record, home).iter().all(|next| next.as_ref().is_some_and(serves))
+            && next_regions(record, home)
+                .iter()
+                .all(|next| next.as_ref().is_some_and(serves))
         {
             return record_failover(blueprint, record.label, &record.spec.health);
         }
@@ -99,9 +126,15 @@ pub(crate) fn balancer_cases(system: &System<'_>) -> Vec<FaultCase> {
         format!("the load balancer of {} fails", home.name),
         edge_effects(system, |pods| outage(pods, 1)),
     );
-    let second =
-        FaultCase::second_failure("the next load balancer fails, too", edge_effects(system, |pods| outage(pods, 2)));
-    if blueprint.regions.len() > 1 { vec![first, second] } else { vec![first] }
+    let second = FaultCase::second_failure(
+        "the next load balancer fails, too",
+        edge_effects(system, |pods| outage(pods, 2)),
+    );
+    if blueprint.regions.len() > 1 {
+        vec![first, second]
+    } else {
+        vec![first]
+    }
 }
 
 pub(crate) fn dns_cases(system: &System<'_>) -> Vec<FaultCase> {
@@ -110,7 +143,10 @@ pub(crate) fn dns_cases(system: &System<'_>) -> Vec<FaultCase> {
     };
     let both = |pods: &SystemPart<'_, Service>| outage(pods).in_parallel(until_repaired(pods, "the load balancer"));
     vec![
-        FaultCase::new("the name servers of the zone do not answer", edge_effects(system, outage)),
+        FaultCase::new(
+            "the name servers of the zone do not answer",
+            edge_effects(system, outage),
+        ),
         FaultCase::second_failure("the load balancer fails, too", edge_effects(system, both)),
     ]
 }

@@ -33,15 +33,22 @@ pub(crate) fn node_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
     let zones: Vec<&str> = home.spec.zones.iter().map(String::as_str).collect();
     let hit = |count, in_pods| widen_lone_nodes(Hit::Nodes(count), home, &zones, in_pods);
     let effects = |count| {
-        service::pod_effects(system, home, move |pods| declared::pod_loss_effect(pods, Hit::Nodes(count)))
-            .chain(map_effects(system.postgres(), move |cluster| {
-                postgres::loss_effect(cluster, hit(count, cluster.is_self_hosted() && cluster.on_kubernetes()))
-            }))
-            .chain(map_effects(system.redis(), move |store| {
-                redis::loss_effect(store, hit(count, store.on_kubernetes() && store.in_region(home)))
-            }))
-            .chain(map_effects(system.standalone_stores(), move |it| declared::loss_effect(it, Hit::Nodes(count))))
-            .chain(map_effects(system.brokers().filter(move |_| count == 1), super::managed::broker_zone))
+        service::pod_effects(system, home, move |pods| {
+            declared::pod_loss_effect(pods, Hit::Nodes(count))
+        })
+        .chain(map_effects(system.postgres(), move |cluster| {
+            postgres::loss_effect(cluster, hit(count, cluster.is_self_hosted() && cluster.on_kubernetes()))
+        }))
+        .chain(map_effects(system.redis(), move |store| {
+            redis::loss_effect(store, hit(count, store.on_kubernetes() && store.in_region(home)))
+        }))
+        .chain(map_effects(system.standalone_stores(), move |it| {
+            declared::loss_effect(it, Hit::Nodes(count))
+        }))
+        .chain(map_effects(
+            system.brokers().filter(move |_| count == 1),
+            super::managed::broker_zone,
+        ))
     };
     vec![
         FaultCase::new("the most critical machine is lost", effects(1)),
@@ -56,7 +63,10 @@ fn worst_zones(region: &Region, twice: bool, effect: impl Fn(Hit<'_>) -> Effect)
         zones()
             .take(PAIRED)
             .flat_map(|first| {
-                zones().take(PAIRED).filter(move |next| *next != first).map(move |next| vec![first, next])
+                zones()
+                    .take(PAIRED)
+                    .filter(move |next| *next != first)
+                    .map(move |next| vec![first, next])
             })
             .collect()
     } else if zones().len() == 0 {
@@ -68,9 +78,17 @@ fn worst_zones(region: &Region, twice: bool, effect: impl Fn(Hit<'_>) -> Effect)
     let all: Vec<Effect> = choices.iter().map(|lost| effect(Hit::Zones(lost))).collect();
     let differ = all.windows(2).any(|pair| pair[0].outage.time != pair[1].outage.time);
     let named = |(effect, lost): (Effect, &Vec<&str>)| {
-        if differ { effect.note(format!("The worst case is the loss of {}.", lost.join(" and then "))) } else { effect }
+        if differ {
+            effect.note(format!("The worst case is the loss of {}.", lost.join(" and then ")))
+        } else {
+            effect
+        }
     };
-    all.into_iter().zip(&choices).map(named).reduce(Effect::or_worse).unwrap_or_default()
+    all.into_iter()
+        .zip(&choices)
+        .map(named)
+        .reduce(Effect::or_worse)
+        .unwrap_or_default()
 }
 
 /// The same for pods. If they may be in any zone, one choice stands for all.
@@ -113,10 +131,17 @@ pub(crate) fn zone_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
                 worst_zones(home, count > 1, |hit| postgres::loss_effect(cluster, hit))
             }))
             .chain(map_effects(system.redis(), move |store| {
-                worst_zones(redis::home_region(store), count > 1, |hit| redis::loss_effect(store, hit))
+                worst_zones(redis::home_region(store), count > 1, |hit| {
+                    redis::loss_effect(store, hit)
+                })
             }))
-            .chain(map_effects(system.standalone_stores(), move |store| worst_store_zones(store, count)))
-            .chain(map_effects(system.brokers().filter(move |_| count == 1), super::managed::broker_zone))
+            .chain(map_effects(system.standalone_stores(), move |store| {
+                worst_store_zones(store, count)
+            }))
+            .chain(map_effects(
+                system.brokers().filter(move |_| count == 1),
+                super::managed::broker_zone,
+            ))
     };
     let second = (zones.len() > 1).then(|| FaultCase::second_failure("a second zone is lost", effects(2)));
     let mut first = FaultCase::new(format!("one zone of {} is lost", home.name), effects(1));
@@ -125,9 +150,12 @@ pub(crate) fn zone_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
         require_second_zone(&mut first, home);
     }
     let is_worse = |case: &FaultCase| {
-        case.effects
-            .iter()
-            .any(|(item, effect)| first.effects.get(item).is_none_or(|known| effect.outage.time > known.outage.time))
+        case.effects.iter().any(|(item, effect)| {
+            first
+                .effects
+                .get(item)
+                .is_none_or(|known| effect.outage.time > known.outage.time)
+        })
     };
     let others: Vec<_> = system.blueprint.regions[1..]
         .iter()
@@ -143,7 +171,8 @@ fn require_second_zone(case: &mut FaultCase, region: &Region) {
     let reason = format!("{} has only one zone", region.name);
     let steps = case.effects.values_mut().flat_map(|effect| &mut effect.outage.steps);
     for step in steps.filter(|step| step.time.bound == Bound::Unbounded && !step.has_lost_need()) {
-        step.needs.push(RecoveryResource::Placement.lost(&at, &reason, "run in three zones, and list them"));
+        step.needs
+            .push(RecoveryResource::Placement.lost(&at, &reason, "run in three zones, and list them"));
     }
 }
 
@@ -162,29 +191,44 @@ pub(super) fn serves_clients(system: &System<'_>, region: &Region) -> bool {
 
 /// The loss of one of several zones in a secondary region that serves clients. Its writes go to the primary region.
 fn secondary_zone(system: &System<'_>, region: &Region) -> Option<FaultCase> {
-    let [_, _, ..] = region.spec.zones.as_slice() else { return None };
+    let [_, _, ..] = region.spec.zones.as_slice() else {
+        return None;
+    };
     let serves = serves_clients(system, region);
-    let stores = system.redis().filter(|store| store.in_region(region)).map(|store| store.with_region(region));
+    let stores = system
+        .redis()
+        .filter(|store| store.in_region(region))
+        .map(|store| store.with_region(region));
     let effects = service::pod_effects(system, region, |pods| worst_pod_zones(pods, 1))
-        .chain(map_effects(stores, |store| worst_zones(region, false, |hit| redis::loss_effect(store, hit))));
+        .chain(map_effects(stores, |store| {
+            worst_zones(region, false, |hit| redis::loss_effect(store, hit))
+        }));
     serves.then(|| FaultCase::new(format!("one zone of {} is lost", region.name), effects).in_region(region))
 }
 
 pub(crate) fn partition_cases(system: &System<'_>) -> Vec<FaultCase> {
-    let cut_off =
-        map_effects(system.postgres().filter(|cluster| cluster.member_count(cluster.region) > 1), |cluster| {
+    let cut_off = map_effects(
+        system
+            .postgres()
+            .filter(|cluster| cluster.member_count(cluster.region) > 1),
+        |cluster| {
             let mut effect = postgres::loss_effect(cluster, Hit::Primaries(1));
             if cluster.uses_patroni() {
                 let failover = &cluster.spec.failover;
                 let time = Time::between(0, failover.loop_wait.millis() + failover.retry_timeout.millis());
-                let demotes =
-                    Term::new("demote", "the old primary demotes itself", time, "loopWait + retryTimeout (X-PT-5)")
-                        .with_input(&cluster.field_path("failover.loopWait"), failover.loop_wait)
-                        .with_input(&cluster.field_path("failover.retryTimeout"), failover.retry_timeout);
+                let demotes = Term::new(
+                    "demote",
+                    "the old primary demotes itself",
+                    time,
+                    "loopWait + retryTimeout (X-PT-5)",
+                )
+                .with_input(&cluster.field_path("failover.loopWait"), failover.loop_wait)
+                .with_input(&cluster.field_path("failover.retryTimeout"), failover.retry_timeout);
                 effect.outage = effect.outage.in_parallel(demotes);
             }
             effect
-        });
+        },
+    );
     vec![
         FaultCase::new(
             "a primary is cut off from the other members",
@@ -196,10 +240,14 @@ pub(crate) fn partition_cases(system: &System<'_>) -> Vec<FaultCase> {
 
 /// The second failure of every store that has lost a primary.
 pub(crate) fn next_primary(system: &System<'_>) -> FaultCase {
-    let clusters = map_effects(system.postgres(), |cluster| postgres::loss_effect(cluster, Hit::Primaries(2)));
+    let clusters = map_effects(system.postgres(), |cluster| {
+        postgres::loss_effect(cluster, Hit::Primaries(2))
+    });
     FaultCase::second_failure(
         "the next primary is lost, too",
-        clusters.chain(map_effects(system.redis(), |store| redis::loss_effect(store, Hit::Primaries(2)))),
+        clusters.chain(map_effects(system.redis(), |store| {
+            redis::loss_effect(store, Hit::Primaries(2))
+        })),
     )
 }
 
@@ -208,30 +256,42 @@ fn without_api<T>(part: &SystemPart<'_, T>, and_node: bool) -> Effect {
         part.constant_term(constant::PROVIDER_REPAIR)
             .with_description("lost pods still get requests until the Kubernetes API returns")
     } else {
-        Term::zero_time("running pods keep serving; nothing is scaled, replaced or deployed", "X-K8-4")
+        Term::zero_time(
+            "running pods keep serving; nothing is scaled, replaced or deployed",
+            "X-K8-4",
+        )
     })
 }
 
 pub(crate) fn control_plane(system: &System<'_>) -> Vec<FaultCase> {
     let effects = |and_node| {
-        let clusters = system.postgres().filter(|cluster| cluster.is_self_hosted() && cluster.on_kubernetes());
-        map_effects(system.services().filter(|pods| pods.on_kubernetes()), move |pods| without_api(pods, and_node))
-            .chain(map_effects(clusters, move |cluster| match cluster.spec.consensus.kind {
+        let clusters = system
+            .postgres()
+            .filter(|cluster| cluster.is_self_hosted() && cluster.on_kubernetes());
+        map_effects(system.services().filter(|pods| pods.on_kubernetes()), move |pods| {
+            without_api(pods, and_node)
+        })
+        .chain(map_effects(clusters, move |cluster| {
+            match cluster.spec.consensus.kind {
                 ConsensusKind::Kubernetes => postgres::without_consensus(cluster, and_node),
                 ConsensusKind::Etcd => without_api(cluster, and_node).with_loss(if and_node {
                     postgres::loss_effect(cluster, Hit::Nodes(1)).loss
                 } else {
                     Some(intact_data())
                 }),
-            }))
-            .chain(map_effects(system.redis().filter(|store| store.on_kubernetes()), move |store| {
+            }
+        }))
+        .chain(map_effects(
+            system.redis().filter(|store| store.on_kubernetes()),
+            move |store| {
                 if and_node {
                     redis::loss_effect(store, Hit::Nodes(1))
                 } else {
                     without_api(store, false).with_loss(keeps_data(store).then(intact_data))
                 }
-            }))
-            .chain(declared::control_plane_effects(system, and_node))
+            },
+        ))
+        .chain(declared::control_plane_effects(system, and_node))
     };
     vec![
         FaultCase::new("the Kubernetes API does not answer", effects(false)),
@@ -251,9 +311,13 @@ pub(super) fn hit_effects(system: &System<'_>, region: &Region, hit: Hit<'_>) ->
         .chain(map_effects(stores.map(|store| store.with_region(region)), |store| {
             redis::loss_effect(store, widened(store.on_kubernetes()))
         }))
-        .chain(map_effects(system.standalone_stores().filter(|it| it.lies_in(region)), |store| {
-            declared::loss_effect(store, hit)
-        }))
-        .chain(map_effects(system.brokers().filter(|_| region.is_primary()), super::managed::broker_zone))
+        .chain(map_effects(
+            system.standalone_stores().filter(|it| it.lies_in(region)),
+            |store| declared::loss_effect(store, hit),
+        ))
+        .chain(map_effects(
+            system.brokers().filter(|_| region.is_primary()),
+            super::managed::broker_zone,
+        ))
         .collect()
 }

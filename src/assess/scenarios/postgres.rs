@@ -33,7 +33,10 @@ fn routing_time(cluster: &AssessedPatroni<'_>) -> Term {
     }
     let interval = cluster.spec.router.interval;
     let fast = (router::RISE - 1) * router::fast_interval(interval.millis());
-    let time = Time::between(fast, interval.millis() + fast + if cluster.has_pool() { 2000 } else { 1000 });
+    let time = Time::between(
+        fast,
+        interval.millis() + fast + if cluster.has_pool() { 2000 } else { 1000 },
+    );
     Term::new(
         "router",
         "HAProxy finds the primary",
@@ -51,12 +54,19 @@ pub(crate) fn takeover_time(cluster: &AssessedPatroni<'_>, gone: usize) -> Deriv
     if spec.replication == Replication::Quorum && left <= spec.synchronous_nodes as usize {
         let what = "commits wait until Patroni shrinks the quorum";
         let wait = spec.failover.loop_wait;
-        let held = Term::new("quorum", what, Time::between(0, 2 * wait.millis()), "2 × loopWait (X-PT-13)");
+        let held = Term::new(
+            "quorum",
+            what,
+            Time::between(0, 2 * wait.millis()),
+            "2 × loopWait (X-PT-13)",
+        );
         last = last.in_parallel(held.with_input(&cluster.field_path("failover.loopWait"), wait));
     }
     let mut promote = Derivation::from(cluster.constant_term(constant::PROMOTE));
     if cluster.member_count(cluster.region) > 1 {
-        let backlog = standby::delayed_replay_time(cluster).map(Derivation::from).unwrap_or_default();
+        let backlog = standby::delayed_replay_time(cluster)
+            .map(Derivation::from)
+            .unwrap_or_default();
         promote = backlog.then(promote.requiring([standby::local_standby(cluster)]));
     }
     cluster.constant_term(constant::ELECTION).then(promote).then(last)
@@ -113,9 +123,14 @@ fn asynchronous_loss(cluster: &AssessedPatroni<'_>) -> Derivation {
         None => recent.with_input(&cluster.field_path("replication"), "asynchronous"),
     };
     recent.with_input(&cluster.field_path("failover.ttl"), ttl).then(
-        Term::new("lag", "a candidate may lag", Time::new(0, 0, behind), "maximumLag / WAL rate (X-PT-10)")
-            .with_input(&cluster.field_path("failover.maximumLag"), lag)
-            .require_input(&cluster.field_path("data.walPerHour"), rate),
+        Term::new(
+            "lag",
+            "a candidate may lag",
+            Time::new(0, 0, behind),
+            "maximumLag / WAL rate (X-PT-10)",
+        )
+        .with_input(&cluster.field_path("failover.maximumLag"), lag)
+        .require_input(&cluster.field_path("data.walPerHour"), rate),
     )
 }
 
@@ -124,7 +139,12 @@ fn external_failover(cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Effect {
         Some(store) => {
             let effect = super::managed::loss_effect(cluster, &store, hit, true);
             let unflushed = crash_loss(cluster);
-            Effect { loss: effect.loss.map(|loss| if unflushed.time > loss.time { unflushed } else { loss }), ..effect }
+            Effect {
+                loss: effect
+                    .loss
+                    .map(|loss| if unflushed.time > loss.time { unflushed } else { loss }),
+                ..effect
+            }
         }
         None => Effect::new(cluster.constant_term(constant::PROVIDER_FAILOVER))
             .with_loss(Derivation::from(cluster.constant_term(constant::PROVIDER_LOSS))),
@@ -144,7 +164,11 @@ impl PatroniPlacement {
         if cluster.on_kubernetes() {
             let [members, etcd] = [cluster.member_count(region), cluster.etcd_count(region)]
                 .map(|count| CopyPlacement::spread(count, region));
-            return Self { members, etcd, routers: None };
+            return Self {
+                members,
+                etcd,
+                routers: None,
+            };
         }
         let zone = |name: &str| match cluster.spec.router.hosts.get(name) {
             Some(host) => host.zone.clone(),
@@ -154,7 +178,11 @@ impl PatroniPlacement {
             members: CopyPlacement::in_zones(cluster.members(region).into_iter().map(|member| member.zone)),
             etcd: CopyPlacement::Placed(cluster.etcd(region).into_iter().map(|member| member.zone).collect()),
             routers: Some(CopyPlacement::Placed(
-                cluster.routers(region).iter().map(|router| zone(&router.name)).collect(),
+                cluster
+                    .routers(region)
+                    .iter()
+                    .map(|router| zone(&router.name))
+                    .collect(),
             )),
         }
     }
@@ -165,9 +193,14 @@ impl PatroniPlacement {
         let routers = &cluster.spec.router.hosts;
         let members = &cluster.spec.hosts;
         let beside_a_member = routers.is_empty()
-            || routers.values().any(|host| members.values().any(|member| member.address == host.address));
-        let is_hit =
-            if matches!(hit, Hit::Primaries(_)) { beside_a_member } else { self.routers.as_ref()?.max_lost(hit) > 0 };
+            || routers
+                .values()
+                .any(|host| members.values().any(|member| member.address == host.address));
+        let is_hit = if matches!(hit, Hit::Primaries(_)) {
+            beside_a_member
+        } else {
+            self.routers.as_ref()?.max_lost(hit) > 0
+        };
         let (least, most) = router::ADDRESS_MOVES;
         let source = "three missed VRRP announcements, 1 s apart, and up to 1 s by priority (X-PT-18)";
         is_hit.then(|| {
@@ -192,7 +225,11 @@ impl PatroniPlacement {
         let members = &self.members;
         let count = if cluster.on_kubernetes() { "members" } else { "hosts" };
         let stuck = |why, source, field: &str, value: usize| {
-            Some(cluster.repair_step(why, source).with_input(&cluster.field_path(field), value))
+            Some(
+                cluster
+                    .repair_step(why, source)
+                    .with_input(&cluster.field_path(field), value),
+            )
         };
         // The machine of a primary takes other parts along only if they share it.
         let hits =
@@ -206,16 +243,31 @@ impl PatroniPlacement {
                 "consensus",
                 &self.etcd,
                 hit,
-                stuck("etcd has no quorum", "X-PT-5", &format!("consensus.{count}"), self.etcd.count())?,
+                stuck(
+                    "etcd has no quorum",
+                    "X-PT-5",
+                    &format!("consensus.{count}"),
+                    self.etcd.count(),
+                )?,
             ))
         } else if spec.replication == Replication::SynchronousStrict && members.min_remaining(hit) < 2 {
-            stuck("strict mode blocks writes without a standby", "X-PT-12", count, members.count())
+            stuck(
+                "strict mode blocks writes without a standby",
+                "X-PT-12",
+                count,
+                members.count(),
+            )
         } else if spec.replication.is_synchronous()
             && members.max_lost(hit.last_failure()) > spec.synchronous_nodes as usize
         {
             let why =
                 "one zone may hold the primary and its synchronous standbys, and Patroni then promotes no standby";
-            Some(unconfirmed_standbys(cluster, why, "X-PT-11", members.max_lost(hit.last_failure())))
+            Some(unconfirmed_standbys(
+                cluster,
+                why,
+                "X-PT-11",
+                members.max_lost(hit.last_failure()),
+            ))
         } else {
             let routers = self
                 .routers
@@ -307,7 +359,12 @@ fn front_lost(cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Derivation {
         return removed.into();
     }
     let source = "at most the default toleration of 300 s, and 30 s to start (X-K8-5)";
-    let replaced = Term::new("pool", "the last pool is replaced", Time::between(0, 300_000 + START.millis()), source);
+    let replaced = Term::new(
+        "pool",
+        "the last pool is replaced",
+        Time::between(0, 300_000 + START.millis()),
+        source,
+    );
     removed.then(replaced.with_input(&cluster.field_path("pool.replicas"), pools))
 }
 
@@ -348,13 +405,22 @@ fn crashed_under_patroni(cluster: &AssessedPatroni<'_>) -> Effect {
     let limit = cluster.spec.failover.primary_start_timeout;
     let is_in_time = recovery.time.bound == Bound::Known && recovery.time.worst.0 <= limit.millis();
     if is_in_time || cluster.member_count(cluster.blueprint.primary()) < 2 {
-        return Effect::new(noticed.then(recovery).then(Derivation::from(routing_time(cluster)).worst_case_only()))
-            .with_loss(crash_loss(cluster));
+        return Effect::new(
+            noticed
+                .then(recovery)
+                .then(Derivation::from(routing_time(cluster)).worst_case_only()),
+        )
+        .with_loss(crash_loss(cluster));
     }
     let time = Time::new(0, limit.millis().min(3000), limit.millis());
     let source = "up to primaryStartTimeout; 3 s were measured with little WAL (X-PT-3)";
-    let waited = Term::new("start-timeout", "PostgreSQL recovers, or Patroni stops waiting for it", time, source)
-        .with_input(&cluster.field_path("failover.primaryStartTimeout"), limit);
+    let waited = Term::new(
+        "start-timeout",
+        "PostgreSQL recovers, or Patroni stops waiting for it",
+        time,
+        source,
+    )
+    .with_input(&cluster.field_path("failover.primaryStartTimeout"), limit);
     let given_up =
         next_loop(cluster, "Patroni releases the leader key", "loopWait (F-PT-04)").then(takeover_time(cluster, 1));
     Effect::new(noticed.then(waited).then(given_up.worst_case_only()))
@@ -374,7 +440,11 @@ pub(crate) fn patroni_crash_cases(system: &System<'_>) -> Vec<FaultCase> {
             if cluster.member_count(cluster.blueprint.primary()) < 2 {
                 return crash_effect(cluster);
             }
-            let refused = next_loop(cluster, "the first election may be refused", "loopWait, measured (X-PT-4)");
+            let refused = next_loop(
+                cluster,
+                "the first election may be refused",
+                "loopWait, measured (X-PT-4)",
+            );
             let effect = Effect::new(failover_time(cluster, 1).then(refused).worst_case_only())
                 .with_loss(failover_loss(cluster));
             let effect = effect.note("Usually Patroni is restarted before its key expires.");
@@ -400,12 +470,18 @@ fn patroni_without_consensus(cluster: &AssessedPatroni<'_>, and_member: bool) ->
     if failsafe && !and_member {
         let goes_on =
             Term::zero_time("the primary keeps serving while it reaches all members", "F-PT-08").with_input(&at, true);
-        return Effect::new(goes_on).with_loss(no_loss()).note("No failover is possible meanwhile.");
+        return Effect::new(goes_on)
+            .with_loss(no_loss())
+            .note("No failover is possible meanwhile.");
     }
     let back = match cluster.spec.consensus.kind {
         ConsensusKind::Etcd => cluster
             .time_to_respond(Alarm::new(alert_timing::ETCD_QUORUM_LOST))
-            .then(cluster.repair_step("the primary demotes itself without etcd", "X-PT-5").with_input(&at, failsafe)),
+            .then(
+                cluster
+                    .repair_step("the primary demotes itself without etcd", "X-PT-5")
+                    .with_input(&at, failsafe),
+            ),
         ConsensusKind::Kubernetes => cluster
             .constant_term(constant::PROVIDER_REPAIR)
             .with_description("the primary demotes itself until the Kubernetes API returns")
@@ -418,9 +494,10 @@ fn patroni_without_consensus(cluster: &AssessedPatroni<'_>, and_member: bool) ->
 
 pub(crate) fn consensus_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
     let effects = |and_member| {
-        map_effects(system.postgres().filter(|cluster| cluster.is_self_hosted()), move |cluster| {
-            without_consensus(cluster, and_member)
-        })
+        map_effects(
+            system.postgres().filter(|cluster| cluster.is_self_hosted()),
+            move |cluster| without_consensus(cluster, and_member),
+        )
     };
     vec![
         FaultCase::new("the consensus store loses its quorum", effects(false)),

@@ -19,7 +19,9 @@ pub(super) fn probe_effect(
     probed: &ProbedItem<'_>,
     mut outage: Derivation,
 ) -> Option<Effect> {
-    let ProbedItem { purpose, probe, item, .. } = probed;
+    let ProbedItem {
+        purpose, probe, item, ..
+    } = probed;
     let down = outage.time;
     let (default, restarts) = match purpose {
         ProbePurpose::Readiness => (READINESS, false),
@@ -39,7 +41,12 @@ pub(super) fn probe_effect(
     if restarts && pods.on_kubernetes() {
         let time = Time::between(0, down.worst.0.saturating_add(BACK_OFF.0).min(BACK_OFF.1));
         let source = "the outage + 10 s, at most 300 s (X-K8-1)";
-        outage = outage.then(Term::new("back-off", "the killed containers wait for their restart", time, source));
+        outage = outage.then(Term::new(
+            "back-off",
+            "the killed containers wait for their restart",
+            time,
+            source,
+        ));
     }
     if restarts {
         outage = outage.then(start_time(pods, "the containers start again", 1));
@@ -53,6 +60,11 @@ pub(super) fn probe_effect(
             "let the probe check only the process, and remove the entry from `asks`",
         )
     });
-    let passes = Term::new("probe", format!("the {key} probe passes again"), Time::up_to(probe.period), "X-K8-11");
+    let passes = Term::new(
+        "probe",
+        format!("the {key} probe passes again"),
+        Time::up_to(probe.period),
+        "X-K8-11",
+    );
     Some(Effect::new(outage.then(passes.with_input(&at, item).requiring(lost))))
 }

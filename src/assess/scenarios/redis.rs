@@ -30,7 +30,11 @@ pub(crate) fn home_region<'a>(store: &RedisPart<'a>) -> &'a Region {
 }
 
 pub(crate) fn failover_time(store: &RedisPart<'_>) -> Derivation {
-    election_time(store, RedisTimers::new(&store.spec), ["nodeTimeout", "sentinel.failoverTimeout"])
+    election_time(
+        store,
+        RedisTimers::new(&store.spec),
+        ["nodeTimeout", "sentinel.failoverTimeout"],
+    )
 }
 
 /// The failover of any Redis, whose fields with these names set the timers.
@@ -42,8 +46,13 @@ pub(super) fn election_time<T>(
     let timeout = timers.timeout;
     let at = store.field_path(timeout_field);
     let marked = |best, worst, source| {
-        Term::new("node-timeout", "the primary is marked as failed", Time::between(best, worst), source)
-            .with_input(&at, timeout)
+        Term::new(
+            "node-timeout",
+            "the primary is marked as failed",
+            Time::between(best, worst),
+            source,
+        )
+        .with_input(&at, timeout)
     };
     let elected = |time, source| Term::new("redis-election", "a replica takes over", time, source);
     let silence = timeout.millis();
@@ -52,7 +61,10 @@ pub(super) fn election_time<T>(
     let election = timers.election_millis();
     let Some(retry) = timers.sentinel_retry else {
         return marked(silence, detection, "nodeTimeout … 2 × nodeTimeout + 0.3 s (X-RD-1)")
-            .then(elected(Time::new(500, 750, election), "0.5 s … 1.2 s + rank × 1 s (X-RD-2)"))
+            .then(elected(
+                Time::new(500, 750, election),
+                "0.5 s … 1.2 s + rank × 1 s (X-RD-2)",
+            ))
             .then(store.constant_term(constant::REDIS_CLIENT_TIMEOUT))
             .then(refresh);
     };
@@ -62,10 +74,14 @@ pub(super) fn election_time<T>(
         Time::new(0, 0, 2 * retry.millis()),
         "2 × failoverTimeout (X-RD-7)",
     );
-    marked(silence.saturating_sub(1000), detection, "nodeTimeout ± one ping (X-RD-7)")
-        .then(split.with_input(&store.field_path(retry_field), retry))
-        .then(elected(Time::new(0, 2000, election), "X-RD-7"))
-        .then(refresh)
+    marked(
+        silence.saturating_sub(1000),
+        detection,
+        "nodeTimeout ± one ping (X-RD-7)",
+    )
+    .then(split.with_input(&store.field_path(retry_field), retry))
+    .then(elected(Time::new(0, 2000, election), "X-RD-7"))
+    .then(refresh)
 }
 
 /// The data loss of a failover: the replica's lag.
@@ -77,9 +93,14 @@ pub(crate) fn failover_loss(store: &RedisPart<'_>) -> Option<Derivation> {
         if lag.time.bound == Bound::Known {
             lag.with_description("a replica lags").into()
         } else if least > 0 {
-            Term::new("redis-lag", "a replica lags", Time::new(0, 0, MAX_LAG.millis()), "min-replicas-max-lag (X-RD-4)")
-                .with_input(&at, least)
-                .into()
+            Term::new(
+                "redis-lag",
+                "a replica lags",
+                Time::new(0, 0, MAX_LAG.millis()),
+                "min-replicas-max-lag (X-RD-4)",
+            )
+            .with_input(&at, least)
+            .into()
         } else {
             lag.into()
         }
@@ -90,11 +111,17 @@ pub(crate) fn failover_loss(store: &RedisPart<'_>) -> Option<Derivation> {
 fn can_vote(store: &RedisPart<'_>, hit: Hit<'_>) -> bool {
     let region = home_region(store);
     if store.spec.is_sentinel() {
-        let is_apart = store.spec.sentinel.as_ref().is_some_and(|sentinel| !sentinel.hosts.is_empty());
+        let is_apart = store
+            .spec
+            .sentinel
+            .as_ref()
+            .is_some_and(|sentinel| !sentinel.hosts.is_empty());
         let sentinels = CopyPlacement::in_zones(store.sentinels(region).into_iter().map(|sentinel| sentinel.zone));
         return (is_apart && matches!(hit, Hit::Primaries(_))) || sentinels.keep_majority(hit);
     }
-    let Hit::Zones([first, later @ ..]) = hit else { return true };
+    let Hit::Zones([first, later @ ..]) = hit else {
+        return true;
+    };
     let losses = zone_losses(&store.nodes(region), &region.spec.zones);
     let loss = losses.iter().find(|loss| loss.zone == *first);
     loss.is_none_or(|loss| loss.survives() && !loss.next_stops.iter().any(|zone| later.contains(&zone.as_str())))
@@ -113,18 +140,29 @@ pub(crate) fn loss_effect(store: &RedisPart<'_>, hit: Hit<'_>) -> Effect {
     }
     let spec = &store.spec;
     let mut shards = vec![Vec::new(); spec.shards() as usize];
-    store.nodes(home_region(store)).into_iter().for_each(|node| shards[node.shard as usize].push(node.zone));
-    let left =
-        shards.into_iter().map(|zones| CopyPlacement::in_zones(zones).min_remaining(hit)).min().unwrap_or_default();
+    store
+        .nodes(home_region(store))
+        .into_iter()
+        .for_each(|node| shards[node.shard as usize].push(node.zone));
+    let left = shards
+        .into_iter()
+        .map(|zones| CopyPlacement::in_zones(zones).min_remaining(hit))
+        .min()
+        .unwrap_or_default();
     let to = spec.backup.as_ref().map(|backup| backup.to.as_slice());
     let loss = if left == 0 {
         backup::snapshot_loss(store).map(|loss| loss.requiring(outlives_machines(store.blueprint, to.unwrap_or(&[]))))
     } else if restarts_empty(store) && matches!(hit, Hit::Primaries(_)) {
-        let emptied =
-            Term::zero_time("the primary may restart empty, and its replicas then copy the empty data set", "R-RD-23")
-                .with_input(&store.field_path("persistence.appendFsync"), "never");
+        let emptied = Term::zero_time(
+            "the primary may restart empty, and its replicas then copy the empty data set",
+            "R-RD-23",
+        )
+        .with_input(&store.field_path("persistence.appendFsync"), "never");
         let restored = backup::snapshot_loss(store).map(|loss| emptied.then(loss));
-        failover_loss(store).into_iter().chain(restored).max_by_key(|loss| loss.time)
+        failover_loss(store)
+            .into_iter()
+            .chain(restored)
+            .max_by_key(|loss| loss.time)
     } else {
         failover_loss(store)
     };
@@ -137,8 +175,9 @@ pub(crate) fn loss_effect(store: &RedisPart<'_>, hit: Hit<'_>) -> Effect {
     } else {
         return Effect::new(failover_time(store)).with_loss(loss);
     };
-    let repair =
-        store.repair_step(why, source).with_input(&store.field_path("replicasPerShard"), spec.replicas_per_shard);
+    let repair = store
+        .repair_step(why, source)
+        .with_input(&store.field_path("replicasPerShard"), spec.replicas_per_shard);
     let restore = to
         .filter(|_| left == 0 && can_rejoin(store, hit))
         .and_then(|to| restores::replacement_needs(store, home_region(store), hit, to))
@@ -178,8 +217,11 @@ pub(crate) fn primary_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
             0 => "its replacement is lost, too",
             _ => "the promoted replica is lost, too",
         };
-        [FaultCase::new("a primary is lost", effect(1)), FaultCase::second_failure(next, effect(2))]
-            .map(|case| case.with_subject(&store.item))
+        [
+            FaultCase::new("a primary is lost", effect(1)),
+            FaultCase::second_failure(next, effect(2)),
+        ]
+        .map(|case| case.with_subject(&store.item))
     };
     system.redis().flat_map(cases).collect()
 }

@@ -22,7 +22,12 @@ use crate::blueprint::{Postgres, Redis, Region, Service};
 
 fn database_effect(cluster: &SystemPart<'_, Postgres>, lost: &Region, recovery: &RegionRecovery) -> Effect {
     if !lost.is_primary() {
-        let untouched = || Derivation::from(Term::zero_time("the primary does not wait for another region", "F-PT-17"));
+        let untouched = || {
+            Derivation::from(Term::zero_time(
+                "the primary does not wait for another region",
+                "F-PT-17",
+            ))
+        };
         return Effect::new(untouched()).with_loss(untouched());
     }
     let loss = database_loss(cluster, &[lost]);
@@ -49,12 +54,19 @@ fn redis_effect(store: &SystemPart<'_, Redis>, lost: &Region, recovery: &RegionR
     if let Some(effect) = managed::replicated_redis(store, lost, recovery, backup::keeps_data(store)) {
         return effect;
     }
-    let outage = match recovery.survivor.as_deref().and_then(|name| store.blueprint.region(name)) {
+    let outage = match recovery
+        .survivor
+        .as_deref()
+        .and_then(|name| store.blueprint.region(name))
+    {
         Some(survivor) if store.in_region(survivor) => {
             Term::zero_time("the other region has a Redis of its own", "X-RD-4").into()
         }
         Some(survivor) if is_recreated(store.blueprint, store, survivor) => recovery.serves.clone(),
-        Some(_) => recovery.serves.clone().then(store.constant_term(constant::REDIS_REBUILD)),
+        Some(_) => recovery
+            .serves
+            .clone()
+            .then(store.constant_term(constant::REDIS_REBUILD)),
         None => recovery.serves.clone(),
     };
     Effect::new(outage)
@@ -64,8 +76,10 @@ fn redis_effect(store: &SystemPart<'_, Redis>, lost: &Region, recovery: &RegionR
 
 /// The regions that a record sends clients to after one region, for each group of clients that goes there first.
 pub(crate) fn next_regions<'a>(record: &Record<'a>, region: &Region) -> Vec<Option<&'a Region>> {
-    let own =
-        record.answers.iter().filter(|answer| answer.order.first().is_some_and(|first| first.name == region.name));
+    let own = record
+        .answers
+        .iter()
+        .filter(|answer| answer.order.first().is_some_and(|first| first.name == region.name));
     own.map(|answer| answer.order.get(1).copied()).collect()
 }
 
@@ -79,11 +93,16 @@ fn service_effect(
         return effect;
     }
     // The primary region can always take all clients. Another one may have to grow first.
-    let enough = super::service::needed_pods(pods).min(pods.spec.replicas.min as usize).max(1);
+    let enough = super::service::needed_pods(pods)
+        .min(pods.spec.replicas.min as usize)
+        .max(1);
     let runs = |region: Option<&Region>| region.is_some_and(|region| pods.replicas(region).0 as usize >= enough);
     let elsewhere = |why| Effect::new(Term::zero_time(why, "X-DN-4"));
     let Some(record) = records.iter().find(|record| pods.host.as_ref() == Some(&record.host)) else {
-        let survivor = recovery.survivor.as_deref().and_then(|name| pods.blueprint.region(name));
+        let survivor = recovery
+            .survivor
+            .as_deref()
+            .and_then(|name| pods.blueprint.region(name));
         return match (runs(survivor), pods.is_public() && lost.is_primary()) {
             (true, false) => elsewhere("its pods in the other region keep serving"),
             (_, true) | (false, false) => Effect::new(recovery.serves.clone()),
@@ -115,14 +134,18 @@ fn timed_effects(system: &System<'_>, lost: &Region, recovery: &RegionRecovery) 
     }
     let records = dns::records(&blueprint.spec, &blueprint.regions);
     map_effects(system.services(), |pods| service_effect(pods, &records, lost, recovery))
-        .chain(map_effects(system.postgres(), |cluster| database_effect(cluster, lost, recovery)))
-        .chain(map_effects(system.redis().filter(|store| store.in_region(lost)), |store| {
-            redis_effect(store, lost, recovery)
+        .chain(map_effects(system.postgres(), |cluster| {
+            database_effect(cluster, lost, recovery)
         }))
+        .chain(map_effects(
+            system.redis().filter(|store| store.in_region(lost)),
+            |store| redis_effect(store, lost, recovery),
+        ))
         .chain(super::storage::region_effects(system, &[lost], recovery))
-        .chain(map_effects(system.brokers().filter(|it| it.endpoints.contains_key(&lost.name)), |broker| {
-            managed::broker_region(broker, lost, recovery)
-        }))
+        .chain(map_effects(
+            system.brokers().filter(|it| it.endpoints.contains_key(&lost.name)),
+            |broker| managed::broker_region(broker, lost, recovery),
+        ))
         .collect()
 }
 
@@ -131,7 +154,12 @@ pub(super) fn survivor_lost(system: &System<'_>) -> Option<FaultCase> {
     let blueprint = system.blueprint;
     let recovery = (system.recovery)(&blueprint.primary().name);
     let lost = [blueprint.primary(), blueprint.region(recovery.survivor.as_deref()?)?];
-    let third = || blueprint.regions.iter().filter(|region| lost.iter().all(|gone| gone.name != region.name));
+    let third = || {
+        blueprint
+            .regions
+            .iter()
+            .filter(|region| lost.iter().all(|gone| gone.name != region.name))
+    };
     let rebuilt = LazyCell::new(|| (system.recovery)(EVERY_REGION));
     let outage = |is_left: bool| {
         if is_left {
@@ -140,8 +168,12 @@ pub(super) fn survivor_lost(system: &System<'_>) -> Option<FaultCase> {
             Effect::new(rebuilt.serves.clone())
         } else {
             Effect::new(
-                Term::unbounded("rebuild", "people rebuild it from backups without a plan from hagen", "X-HU-2")
-                    .by_people(),
+                Term::unbounded(
+                    "rebuild",
+                    "people rebuild it from backups without a plan from hagen",
+                    "X-HU-2",
+                )
+                .by_people(),
             )
         }
     };
@@ -159,7 +191,10 @@ pub(super) fn survivor_lost(system: &System<'_>) -> Option<FaultCase> {
     let effects = effects.chain(super::storage::region_effects(system, &lost, &recovery));
     let effects = match third().next() {
         Some(region) => {
-            let onward = RegionRecovery { survivor: Some(region.name.clone()), ..recovery.clone() };
+            let onward = RegionRecovery {
+                survivor: Some(region.name.clone()),
+                ..recovery.clone()
+            };
             with_requirements(system, &lost, &onward, effects)
         }
         None if blueprint.spec.reserve_regions.is_empty() => effects.collect(),
@@ -172,7 +207,11 @@ pub(crate) fn region_case(system: &System<'_>, lost: &Region) -> FaultCase {
     let recovery = (system.recovery)(&lost.name);
     let effects = with_requirements(system, &[lost], &recovery, timed_effects(system, lost, &recovery));
     let mut case = FaultCase::new("the region is lost", effects).with_subject(&lost.name);
-    if let Some(survivor) = recovery.survivor.as_deref().and_then(|name| system.blueprint.region(name)) {
+    if let Some(survivor) = recovery
+        .survivor
+        .as_deref()
+        .and_then(|name| system.blueprint.region(name))
+    {
         super::limits::require_limits(
             system,
             &mut case,
@@ -185,6 +224,13 @@ pub(crate) fn region_case(system: &System<'_>, lost: &Region) -> FaultCase {
 }
 
 pub(crate) fn region_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
-    let running = system.blueprint.regions.iter().map(|region| region_case(system, region));
-    running.chain(super::declared::reserve_region_cases(system)).chain(survivor_lost(system)).collect()
+    let running = system
+        .blueprint
+        .regions
+        .iter()
+        .map(|region| region_case(system, region));
+    running
+        .chain(super::declared::reserve_region_cases(system))
+        .chain(survivor_lost(system))
+        .collect()
 }

@@ -20,7 +20,9 @@ use crate::plan::workloads;
 
 /// The needs of pods that must carry the whole load in `target`. A new region is built to fit.
 pub(super) fn start_needs(system: &System<'_>, service: &Service, target: Option<&Region>) -> Vec<Requirement> {
-    let mut needs = load_shortfall(service, system.blueprint.primary()).map(|step| step.needs).unwrap_or_default();
+    let mut needs = load_shortfall(service, system.blueprint.primary())
+        .map(|step| step.needs)
+        .unwrap_or_default();
     if !service.on_kubernetes() || target.is_some_and(Region::is_primary) {
         return needs;
     }
@@ -35,14 +37,20 @@ pub(super) fn start_needs(system: &System<'_>, service: &Service, target: Option
     needs.extend(match target.spec.nodes {
         None => must_start.then(|| assumed_room(target)),
         Some(_) if service.spec.is_job() => job_room_requirement(service, target),
-        Some(_) => {
-            system.remaining_capacity(target).and_then(|room| room.takeover_requirement(service, target, needed))
-        }
+        Some(_) => system
+            .remaining_capacity(target)
+            .and_then(|room| room.takeover_requirement(service, target, needed)),
     });
-    needs.extend(profile.volumes.iter().filter(|volume| volume.claim.scratch).map(|volume| {
-        let assumption = format!("{} has a claim `{}` of its own", target.name, volume.name);
-        RecoveryResource::Volume.assumed(&volume.field_path("scratch"), assumption)
-    }));
+    needs.extend(
+        profile
+            .volumes
+            .iter()
+            .filter(|volume| volume.claim.scratch)
+            .map(|volume| {
+                let assumption = format!("{} has a claim `{}` of its own", target.name, volume.name);
+                RecoveryResource::Volume.assumed(&volume.field_path("scratch"), assumption)
+            }),
+    );
     needs
 }
 
@@ -55,24 +63,38 @@ pub(super) fn add_volumes(
     effect: &mut Effect,
 ) {
     let volumes = pod_volumes(system.blueprint, service);
-    let Some(untouched) = untouched_loss(&volumes) else { return };
+    let Some(untouched) = untouched_loss(&volumes) else {
+        return;
+    };
     let pods = system.service(service);
     let mut after = VolumeRecovery::new(&pods, &volumes, VolumeFault::Regions(lost));
     if !lost.regions.is_empty() && !lost.includes(system.blueprint.primary()) {
         // Each cluster has a claim of its own, which holds data if clients reach that region.
         let is_active = strategy::for_service(&system.blueprint.spec, &service.spec) == Strategy::ActiveActive;
-        effect.loss = if is_active && !service.spec.is_job() { after.loss } else { Some(untouched) };
+        effect.loss = if is_active && !service.spec.is_job() {
+            after.loss
+        } else {
+            Some(untouched)
+        };
         return;
     }
     let mut outage = std::mem::take(&mut effect.outage);
     if after.restore.is_some() {
         outage = outage.in_parallel(recovery.serves.clone());
     }
-    let store = system.blueprint.store_of_service(&service.name).map(|(name, _)| ItemRef::Store(name).to_string());
-    let mut works = store.map(StepWork::ProvidesData).into_iter().chain([StepWork::RestoresVolumes]);
+    let store = system
+        .blueprint
+        .store_of_service(&service.name)
+        .map(|(name, _)| ItemRef::Store(name).to_string());
+    let mut works = store
+        .map(StepWork::ProvidesData)
+        .into_iter()
+        .chain([StepWork::RestoresVolumes]);
     if works.any(|work| recovery.find_step(&outage, &work).is_some()) {
         // That step of the procedure has the time already.
-        after.restore = after.restore.map(|step| Term::new(step.id, "its data is back", Time::default(), step.source));
+        after.restore = after
+            .restore
+            .map(|step| Term::new(step.id, "its data is back", Time::default(), step.source));
     }
     effect.outage = outage.then(after.steps());
     effect.loss = match lost.regions {

@@ -25,7 +25,9 @@ fn most_in(pods: u64, lost: u64, all: u64, skew: u64) -> u64 {
 
 /// The fewest pods that the loss leaves.
 pub(super) fn remaining_pods(service: &Service, site: PodSite<'_>, pods: u64) -> u64 {
-    let Some(places) = &site.profile.places else { return remaining_by_spread(service, site, pods) };
+    let Some(places) = &site.profile.places else {
+        return remaining_by_spread(service, site, pods);
+    };
     let sure = places.fewest_left(site.lost_zones, site.lost_nodes);
     if site.loses_common_volume() {
         return 0;
@@ -36,13 +38,22 @@ pub(super) fn remaining_pods(service: &Service, site: PodSite<'_>, pods: u64) ->
     }
     // A lost zone takes at least one node.
     let losses = site.lost_zones.len() as u64 + site.lost_nodes;
-    let most = if places.knows_nodes() { places.fewest_left(&[], losses) } else { pods };
+    let most = if places.knows_nodes() {
+        places.fewest_left(&[], losses)
+    } else {
+        pods
+    };
     remaining_by_spread(service, site, pods).min(most).max(sure)
 }
 
 /// The same under the worst placement. Soft spreads count as followed.
 fn remaining_by_spread(service: &Service, site: PodSite<'_>, pods: u64) -> u64 {
-    let PodSite { profile, region, lost_nodes, .. } = site;
+    let PodSite {
+        profile,
+        region,
+        lost_nodes,
+        ..
+    } = site;
     let spread = &service.spec.spread;
     let common = profile.common_domain();
     let zones = profile.usable_zones(region).count() as u64;
@@ -69,12 +80,18 @@ fn remaining_by_spread(service: &Service, site: PodSite<'_>, pods: u64) -> u64 {
 
 /// Whether each of several pods has data of its own, so that the program decides what the loss of one means.
 pub(super) fn has_members(profile: &PodProfile, pods: u64) -> bool {
-    pods > 1 && profile.volumes.iter().any(|volume| volume.origin == VolumeOrigin::Template && !volume.claim.scratch)
+    pods > 1
+        && profile
+            .volumes
+            .iter()
+            .any(|volume| volume.origin == VolumeOrigin::Template && !volume.claim.scratch)
 }
 
 /// Whether a declared store says what the loss of one of these pods means.
 pub(super) fn has_known_replication(pods: &SystemPart<'_, Service>) -> bool {
-    pods.system.store_written_by(pods).is_some_and(|store| store.replication.is_some() || store.replicates())
+    pods.system
+        .store_written_by(pods)
+        .is_some_and(|store| store.replication.is_some() || store.replicates())
 }
 
 /// Several members need not replicate.
@@ -99,7 +116,10 @@ fn member_step(pods: &SystemPart<'_, Service>, constant: constant::Constant, wha
 /// The failover among such pods, if any is left.
 pub(super) fn member_failover(pods: &SystemPart<'_, Service>, left: u64, all: u64) -> Term {
     let minority = (all > 2 && left * 2 <= all).then(|| {
-        let reason = format!("{} keeps only {left} of its {all} pods, which is not a majority", pods.name);
+        let reason = format!(
+            "{} keeps only {left} of its {all} pods, which is not a majority",
+            pods.name
+        );
         let fix = "spread an odd number of pods over three zones, with one on each node";
         RecoveryResource::Standby.unknown(&pods.field_path("spread"), reason, fix)
     });
@@ -108,9 +128,15 @@ pub(super) fn member_failover(pods: &SystemPart<'_, Service>, left: u64, all: u6
 
 /// The data loss if such a failover succeeds.
 pub(super) fn member_loss(pods: &SystemPart<'_, Service>, profile: &PodProfile, fault: VolumeFault<'_>) -> Derivation {
-    let others = profile.volumes.iter().filter(|volume| volume.origin != VolumeOrigin::Template);
+    let others = profile
+        .volumes
+        .iter()
+        .filter(|volume| volume.origin != VolumeOrigin::Template);
     let lag = member_step(pods, constant::PROVIDER_LOSS, "the pod that takes over may lack writes");
-    VolumeRecovery::new(pods, others, fault).loss.unwrap_or_default().in_parallel(lag)
+    VolumeRecovery::new(pods, others, fault)
+        .loss
+        .unwrap_or_default()
+        .in_parallel(lag)
 }
 
 /// Until Kubernetes evicts the lost pods. It takes one lost node every 10 s.
@@ -126,9 +152,18 @@ fn eviction_time(pods: &SystemPart<'_, Service>, site: PodSite<'_>) -> Derivatio
     }
     let region = &pods.region.spec;
     let at = path!["regions", &pods.region.name, "nodes", "count"];
-    let each = region.nodes.map_or(4, |nodes| u64::from(nodes.count).div_ceil(region.zones.len().max(1) as u64));
-    let listed = pods.blueprint.extensions().cluster.iter().flat_map(|cluster| &cluster.nodes);
-    let listed = listed.filter(|it| it.zone.as_deref() == site.lost_zones.last().copied()).count() as u64;
+    let each = region.nodes.map_or(4, |nodes| {
+        u64::from(nodes.count).div_ceil(region.zones.len().max(1) as u64)
+    });
+    let listed = pods
+        .blueprint
+        .extensions()
+        .cluster
+        .iter()
+        .flat_map(|cluster| &cluster.nodes);
+    let listed = listed
+        .filter(|it| it.zone.as_deref() == site.lost_zones.last().copied())
+        .count() as u64;
     let each = if listed > 0 { listed } else { each };
     let time = Time::between(0, each.saturating_sub(1) * 10_000);
     let source = "10 s for each further node of the zone (F-K8-03)";
@@ -154,7 +189,11 @@ pub(super) fn return_time(
     if !needs.iter().any(Requirement::is_unmet) {
         needs.extend(room);
     }
-    for (need, holder) in needs.iter_mut().filter(|need| need.is_unmet()).filter_map(|it| Some((it, holder?))) {
+    for (need, holder) in needs
+        .iter_mut()
+        .filter(|need| need.is_unmet())
+        .filter_map(|it| Some((it, holder?)))
+    {
         need.reason = format!("{holder}, and {}", need.reason);
     }
     let is_replaced = volumes.restore.is_some() || volumes.starts_empty;
@@ -180,5 +219,7 @@ pub(super) fn return_time(
     if let Some((restore, holder)) = data.steps.first_mut().filter(|_| volumes.restore.is_some()).zip(holder) {
         restore.what = format!("{}, because {holder}", restore.what);
     }
-    steps.then(data).then(start_time(pods, "new pods start", 1).requiring(needs))
+    steps
+        .then(data)
+        .then(start_time(pods, "new pods start", 1).requiring(needs))
 }

@@ -18,9 +18,20 @@ fn has_target(blueprint: &Blueprint) -> bool {
         .chain(blueprint.redis.iter().map(|item| &item.spec.objectives));
     let stores = stores.chain(blueprint.spec.storage.values().map(|item| &item.objectives));
     let stores = stores.chain(blueprint.spec.brokers.values().map(|item| &item.objectives));
-    let stores = stores.chain(blueprint.declared_stores().filter_map(|(_, item)| item.objectives.as_ref()));
-    let narrower = objectives.tiers.values().chain(services).chain(stores).map(|tier| &tier.scenarios);
-    narrower.chain([&objectives.scenarios]).any(|targets| targets.contains_key(&Scenario::AllRegionsLoss))
+    let stores = stores.chain(
+        blueprint
+            .declared_stores()
+            .filter_map(|(_, item)| item.objectives.as_ref()),
+    );
+    let narrower = objectives
+        .tiers
+        .values()
+        .chain(services)
+        .chain(stores)
+        .map(|tier| &tier.scenarios);
+    narrower
+        .chain([&objectives.scenarios])
+        .any(|targets| targets.contains_key(&Scenario::AllRegionsLoss))
 }
 
 pub(crate) fn all_lost(system: &System<'_>) -> Vec<FaultCase> {
@@ -38,8 +49,15 @@ pub(crate) fn all_regions_case(system: &System<'_>) -> FaultCase {
     let effects = map_effects(system.services(), |_| Effect::new(recovery.serves.clone()))
         .chain(map_effects(system.postgres(), |cluster| {
             let loss = database_loss(cluster, &lost);
-            Effect::new(if loss.time.bound == Bound::Unbounded { &loss } else { &recovery.writes }.clone())
-                .with_loss(loss)
+            Effect::new(
+                if loss.time.bound == Bound::Unbounded {
+                    &loss
+                } else {
+                    &recovery.writes
+                }
+                .clone(),
+            )
+            .with_loss(loss)
         }))
         .chain(map_effects(system.redis(), |store| {
             Effect::new(recovery.serves.clone()).with_loss(redis_loss(store, &lost))
@@ -48,5 +66,8 @@ pub(crate) fn all_regions_case(system: &System<'_>) -> FaultCase {
             Effect::new(recovery.serves.clone()).with_loss(super::managed::broker_loss(broker, &lost))
         }));
     let effects = effects.chain(super::storage::region_effects(system, &lost, &recovery));
-    FaultCase::new("every running region is lost", with_requirements(system, &lost, &recovery, effects))
+    FaultCase::new(
+        "every running region is lost",
+        with_requirements(system, &lost, &recovery, effects),
+    )
 }

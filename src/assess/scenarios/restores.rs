@@ -42,9 +42,11 @@ pub(super) fn postgres_restore(cluster: &SystemPart<'_, Postgres>, newest_is_bad
                 Some(_) | None => (managed::restore_time(cluster), loss, kept),
             }
         }
-        None if cluster.is_self_hosted() => {
-            (guided::guided_time(blueprint, cluster, newest_is_bad).unwrap_or_else(|| loss.clone()), loss, own)
-        }
+        None if cluster.is_self_hosted() => (
+            guided::guided_time(blueprint, cluster, newest_is_bad).unwrap_or_else(|| loss.clone()),
+            loss,
+            own,
+        ),
         None => (managed::restore_time(cluster), loss, own),
     };
     restore_effect(decided, work, with_retention(loss, kept)).note(UNNOTICED)
@@ -79,7 +81,9 @@ pub(super) fn redis_restore(store: &SystemPart<'_, Redis>, newest_is_bad: bool) 
     let decided = time_to_decide(store);
     let kept = retention_requirement(store.blueprint, &at, kept, decided.worst());
     let loss = snapshot_loss(store).map(|loss| if newest_is_bad { loss.clone().then(loss) } else { loss });
-    Effect::new(decided.then(work)).with_loss(loss.map(|loss| with_retention(loss, kept))).note(UNNOTICED)
+    Effect::new(decided.then(work))
+        .with_loss(loss.map(|loss| with_retention(loss, kept)))
+        .note(UNNOTICED)
 }
 
 pub(crate) fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {
@@ -91,7 +95,9 @@ pub(crate) fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {
         ]
         .map(|case| case.with_subject(item))
     };
-    let clusters = system.postgres().flat_map(|cluster| cases(&cluster.item, &|bad| postgres_restore(&cluster, bad)));
+    let clusters = system
+        .postgres()
+        .flat_map(|cluster| cases(&cluster.item, &|bad| postgres_restore(&cluster, bad)));
     clusters
         .chain(
             system
@@ -105,7 +111,10 @@ pub(crate) fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {
 /// Damaged data in one database.
 pub(crate) fn damage_case(system: &System<'_>, name: &str) -> FaultCase {
     let damaged = system.postgres().filter(|cluster| cluster.name == name);
-    FaultCase::new(DAMAGE, damaged.map(|cluster| (cluster.item.clone(), postgres_restore(&cluster, false))))
+    FaultCase::new(
+        DAMAGE,
+        damaged.map(|cluster| (cluster.item.clone(), postgres_restore(&cluster, false))),
+    )
 }
 
 /// The needs of a restore after the machines of a self-hosted store are lost. `None` if no zone is left for it.
@@ -119,7 +128,12 @@ pub(super) fn replacement_needs<T>(
         return None;
     }
     let machine = RecoveryResource::Capacity.assumed(&store.at, "a machine with room for the restored store is ready");
-    Some([machine].into_iter().chain(backup::outlives_machines(store.blueprint, to)).collect())
+    Some(
+        [machine]
+            .into_iter()
+            .chain(backup::outlives_machines(store.blueprint, to))
+            .collect(),
+    )
 }
 
 /// The loss of every member of a self-hosted database.
@@ -129,6 +143,8 @@ pub(super) fn memberless_effect(cluster: &SystemPart<'_, Postgres>, hit: Hit<'_>
     let work = guided::guided_time(cluster.blueprint, cluster, false)
         .zip(replacement_needs(cluster, cluster.region, hit, to))
         .map(|(work, needs)| work.requiring(loss.requirements().cloned().chain(needs)));
-    let outage = cluster.time_to_respond(leaderless_alarm(cluster)).then(restore_or_repair(cluster, work, repair));
+    let outage = cluster
+        .time_to_respond(leaderless_alarm(cluster))
+        .then(restore_or_repair(cluster, work, repair));
     Effect::new(outage).with_loss(loss)
 }

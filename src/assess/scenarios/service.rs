@@ -35,7 +35,10 @@ type ServicePart<'a> = SystemPart<'a, Service>;
 pub(crate) fn node_detection<T>(part: &SystemPart<'_, T>) -> Term {
     let worst = node_detection_time(part.blueprint.spec.platform.kubernetes.minor()).millis();
     // The last heartbeat is up to 10 s old, and the monitor looks every 5 s.
-    part.constant_term(constant::Constant { time: Time::new(0, worst - 7500, worst), ..constant::NODE_DETECTION })
+    part.constant_term(constant::Constant {
+        time: Time::new(0, worst - 7500, worst),
+        ..constant::NODE_DETECTION
+    })
 }
 
 pub(crate) fn needed_pods(pods: &ServicePart<'_>) -> usize {
@@ -65,16 +68,28 @@ fn replacement_effect(pods: &ServicePart<'_>, left: usize, removed: Derivation, 
         } else {
             "Only the requests to the lost pods fail."
         };
-        return Effect { is_partial: true, ..Effect::new(removed.with_follow_up(back)) }.note(note);
+        return Effect {
+            is_partial: true,
+            ..Effect::new(removed.with_follow_up(back))
+        }
+        .note(note);
     }
     if pods.spec.is_job() {
         return Effect::new(removed.then(back)).note("The job's run starts again.");
     }
-    back = load_shortfall(pods, pods.region).into_iter().fold(back, Derivation::then);
+    back = load_shortfall(pods, pods.region)
+        .into_iter()
+        .fold(back, Derivation::then);
     if let Some(last) = back.steps.pop() {
-        back.steps.push(last.with_input(&pods.field_path("replicas.min"), pods.spec.replicas.min));
+        back.steps
+            .push(last.with_input(&pods.field_path("replicas.min"), pods.spec.replicas.min));
     }
-    let note = describe_pod_shortage(&pods.item, left as u64, running_pods(pods) as u64, needed_pods(pods) as u64);
+    let note = describe_pod_shortage(
+        &pods.item,
+        left as u64,
+        running_pods(pods) as u64,
+        needed_pods(pods) as u64,
+    );
     Effect::new(removed.then(back)).note(note)
 }
 
@@ -99,7 +114,12 @@ fn process_effect(pods: &ServicePart<'_>, count: usize, restart: fn(&ServicePart
 fn crash_effect(pods: &ServicePart<'_>, count: usize) -> Effect {
     let removed = pods.constant_term(constant::ENDPOINT_UPDATE);
     let back = start_time(pods, "the container starts again", 1);
-    replacement_effect(pods, running_pods(pods).saturating_sub(count), removed.into(), back.into())
+    replacement_effect(
+        pods,
+        running_pods(pods).saturating_sub(count),
+        removed.into(),
+        back.into(),
+    )
 }
 
 pub(crate) fn crash_cases(system: &System<'_>) -> Vec<FaultCase> {
@@ -118,17 +138,21 @@ fn hang_effect(pods: &ServicePart<'_>, count: usize) -> Effect {
     let probes = &pods.spec.probes;
     let killed = probe_failure_time(pods, "liveness", probes.liveness.as_ref(), LIVENESS).map(Derivation::from);
     // Readiness takes no work away from a worker.
-    let unready =
-        probe_failure_time(pods, "readiness", probes.readiness.as_ref().filter(|_| pods.spec.port != 0), READINESS);
-    let grace = Term::new("grace", "the container is killed", Time::up_to(pods.grace), "X-K8-3");
-    let restart = grace.with_input(&pods.field_path("shutdown.grace"), pods.grace).then(start_time(
+    let unready = probe_failure_time(
         pods,
-        "the container starts again",
-        1,
-    ));
+        "readiness",
+        probes.readiness.as_ref().filter(|_| pods.spec.port != 0),
+        READINESS,
+    );
+    let grace = Term::new("grace", "the container is killed", Time::up_to(pods.grace), "X-K8-3");
+    let restart = grace
+        .with_input(&pods.field_path("shutdown.grace"), pods.grace)
+        .then(start_time(pods, "the container starts again", 1));
     let by_hand = |alarm| {
-        pods.time_to_respond(alarm)
-            .then(pods.constant_term(constant::INTERVENTION).with_description("people find the pod and delete it"))
+        pods.time_to_respond(alarm).then(
+            pods.constant_term(constant::INTERVENTION)
+                .with_description("people find the pod and delete it"),
+        )
     };
     let left = running_pods(pods).saturating_sub(count);
     match (unready, killed) {
@@ -140,7 +164,11 @@ fn hang_effect(pods: &ServicePart<'_>, count: usize) -> Effect {
         (Some(_), Some(killed)) => replacement_effect(pods, left, killed, restart),
         (None, Some(killed)) => Effect::new(killed.then(restart)),
         (Some(unready), None) => {
-            let alarm = if left == 0 { down_alarm(pods) } else { Alarm::error_budget(pods.blueprint, pods) };
+            let alarm = if left == 0 {
+                down_alarm(pods)
+            } else {
+                Alarm::error_budget(pods.blueprint, pods)
+            };
             replacement_effect(pods, left, unready.then(by_hand(alarm)), restart)
         }
         (None, None) => {
@@ -186,27 +214,48 @@ fn rescheduling_effect(pods: &ServicePart<'_>, site: PodSite<'_>) -> Effect {
     if down_requirement(pods).is_some() {
         return down_effect(pods, site);
     }
-    let Some(fault) = site.fault() else { return spared_effect(site) };
+    let Some(fault) = site.fault() else {
+        return spared_effect(site);
+    };
     let all = running_pods(pods) as u64;
     let needed = needed_pods(pods) as u64;
     let left = remaining_pods(pods, site, all);
     let holder = describe_holder(pods, site, all - left, all);
     let mut volumes = VolumeRecovery::new(pods, &profile.volumes, fault);
     // Data on a node's own disk is the surprise, so its reason stays.
-    if let Some(holder) = holder.as_ref().filter(|_| profile.volumes.iter().all(|it| !it.origin.is_local())) {
+    if let Some(holder) = holder
+        .as_ref()
+        .filter(|_| profile.volumes.iter().all(|it| !it.origin.is_local()))
+    {
         name_holder(&mut volumes, holder);
     }
-    let has_no_node = region.spec.nodes.is_some_and(|nodes| u64::from(nodes.count) <= site.lost_nodes);
+    let has_no_node = region
+        .spec
+        .nodes
+        .is_some_and(|nodes| u64::from(nodes.count) <= site.lost_nodes);
     if has_no_node || site.lost_zones.len() >= region.spec.zones.len().max(1) {
         let why = format!("no {} is left for its pods", if has_no_node { "node" } else { "zone" });
-        let outage = pods.time_to_respond(down_alarm(pods)).then(pods.repair_step(&why, "X-K8-5"));
+        let outage = pods
+            .time_to_respond(down_alarm(pods))
+            .then(pods.repair_step(&why, "X-K8-5"));
         return Effect::new(outage.then(volumes.steps())).with_loss(volumes.loss);
     }
     let is_unread = left > 0 && has_members(profile, all) && !has_known_replication(pods);
     if is_unread {
-        let back = return_time(pods, site, &volumes, all, room_requirement(pods, site, left, all), holder.as_deref());
+        let back = return_time(
+            pods,
+            site,
+            &volumes,
+            all,
+            room_requirement(pods, site, left, all),
+            holder.as_deref(),
+        );
         let effect = Effect::new(node_detection(pods).then(back)).with_loss(volumes.loss.clone());
-        let scenario = if site.lost_zones.is_empty() { Scenario::NodeLoss } else { Scenario::ZoneLoss };
+        let scenario = if site.lost_zones.is_empty() {
+            Scenario::NodeLoss
+        } else {
+            Scenario::ZoneLoss
+        };
         if let Some(effect) = tolerable_return(pods, scenario, effect) {
             return effect;
         }
@@ -214,7 +263,14 @@ fn rescheduling_effect(pods: &ServicePart<'_>, site: PodSite<'_>) -> Effect {
     let room = room_requirement(pods, site, left, needed);
     // Pods that are evicted, or never had a place, are not left over either.
     let kept = if room.is_some() { left.min(needed - 1) } else { left };
-    let back = return_time(pods, site, &volumes, if kept < needed { needed } else { all }, room, holder.as_deref());
+    let back = return_time(
+        pods,
+        site,
+        &volumes,
+        if kept < needed { needed } else { all },
+        room,
+        holder.as_deref(),
+    );
     let mut effect = replacement_effect(pods, kept as usize, node_detection(pods).into(), back).with_loss(volumes.loss);
     if is_unread {
         let outage = effect.outage.in_parallel(member_failover(pods, left, all));
@@ -235,16 +291,24 @@ pub(crate) fn loss_effect(pods: &ServicePart<'_>, hit: Hit<'_>) -> Effect {
     let region = pods.region;
     let profile = pod_profile(pods);
     let site = match hit {
-        Hit::Zones(lost_zones) => PodSite { lost_zones, ..PodSite::intact(&profile, region) },
-        Hit::Nodes(count) | Hit::Primaries(count) => {
-            PodSite { lost_nodes: count as u64, ..PodSite::intact(&profile, region) }
-        }
+        Hit::Zones(lost_zones) => PodSite {
+            lost_zones,
+            ..PodSite::intact(&profile, region)
+        },
+        Hit::Nodes(count) | Hit::Primaries(count) => PodSite {
+            lost_nodes: count as u64,
+            ..PodSite::intact(&profile, region)
+        },
     };
     let mut effect = rescheduling_effect(pods, site);
     if pods.pod_fields(Some(region)).is_some() || !profile.volumes.is_empty() {
         effect = add_caveats(pods, site, running_pods(pods) as u64, effect);
     }
-    let ingress = if pods.is_public() { edge::effective_ingress(pods.blueprint) } else { Ingress::None };
+    let ingress = if pods.is_public() {
+        edge::effective_ingress(pods.blueprint)
+    } else {
+        Ingress::None
+    };
     let is_checked =
         ingress == Ingress::Alb || (ingress == Ingress::GatewayApi && region.spec.provider == Provider::Aws);
     if is_checked {
@@ -270,7 +334,10 @@ pub(crate) fn pod_effects<'a>(
     );
     let is_hit = |effect: &Effect| {
         effect.loss.is_some()
-            || effect.outage.counted_steps().any(|it| it.by == Actor::People || it.time.bound != Bound::Known)
+            || effect
+                .outage
+                .counted_steps()
+                .any(|it| it.by == Actor::People || it.time.bound != Bound::Known)
     };
     let services = system.services().filter(move |pods| !pods.is_scaled_to_zero(region));
     map_effects(services.map(move |pods| pods.with_region(region)), effect)
@@ -279,31 +346,51 @@ pub(crate) fn pod_effects<'a>(
 
 /// The needs of a Deployment that starts a new pod while old ones still run.
 fn surge_requirements(pods: &ServicePart<'_>, profile: &PodProfile) -> Vec<Requirement> {
-    let recreates = pods.pod_fields(Some(pods.region)).is_some_and(|fields| fields.recreates_pods());
+    let recreates = pods
+        .pod_fields(Some(pods.region))
+        .is_some_and(|fields| fields.recreates_pods());
     let kept = (running_pods(pods) as u64).saturating_sub(pods.spec.rollout.max_unavailable.into());
     if !pods.is_deployment() || recreates || kept == 0 {
         return Vec::new();
     }
     let mut needs = PodSite::intact(profile, pods.region).requirements(kept + 1);
-    needs.extend(profile.volumes.iter().filter(|volume| volume.is_attached()).map(|volume| {
-        RecoveryResource::Volume.unknown(
-            &pods.field_path("rollout.maxUnavailable"),
-            format!("a new pod on another node waits for the claim `{}`, which the old pod holds", volume.name),
-            format!("let the rollout stop the old pods first, or correct `{}`", volume.field_path("accessMode")),
-        )
-    }));
+    needs.extend(
+        profile
+            .volumes
+            .iter()
+            .filter(|volume| volume.is_attached())
+            .map(|volume| {
+                RecoveryResource::Volume.unknown(
+                    &pods.field_path("rollout.maxUnavailable"),
+                    format!(
+                        "a new pod on another node waits for the claim `{}`, which the old pod holds",
+                        volume.name
+                    ),
+                    format!(
+                        "let the rollout stop the old pods first, or correct `{}`",
+                        volume.field_path("accessMode")
+                    ),
+                )
+            }),
+    );
     needs
 }
 
 /// Until a Deployment has replaced all of its pods.
 fn rollout_time(pods: &ServicePart<'_>) -> Derivation {
     let rollout = &pods.spec.rollout;
-    let most = if pods.spec.autoscale.is_some() { pods.max() } else { running_pods(pods) as u32 };
+    let most = if pods.spec.autoscale.is_some() {
+        pods.max()
+    } else {
+        running_pods(pods) as u32
+    };
     let what = format!("up to {most} pods are replaced");
     let block = pods.block_fields(Some(pods.region));
     if block.is_some_and(|fields| fields.recreates_pods()) {
         let stop = Term::new("grace", "all old pods stop", Time::up_to(pods.grace), "F-K8-07");
-        return stop.with_input(&pods.field_path("shutdown.grace"), pods.grace).then(start_time(pods, &what, 1));
+        return stop
+            .with_input(&pods.field_path("shutdown.grace"), pods.grace)
+            .then(start_time(pods, &what, 1));
     }
     let rounds = most.div_ceil(rollout.max_surge.saturating_add(rollout.max_unavailable).max(1));
     let replaced = start_time(pods, &what, rounds)
@@ -311,7 +398,9 @@ fn rollout_time(pods: &ServicePart<'_>) -> Derivation {
         .with_input(&pods.field_path("rollout.maxUnavailable"), rollout.max_unavailable)
         .requiring(surge_requirements(pods, &pod_profile(pods)));
     let pause = block.and_then(|fields| Some((fields, fields.spec.field("minReadySeconds").as_u64()?)));
-    let Some((fields, seconds)) = pause else { return replaced.into() };
+    let Some((fields, seconds)) = pause else {
+        return replaced.into();
+    };
     let time = Time::up_to(Duration::from_secs(seconds.saturating_mul(rounds.into())));
     let wait = Term::new("min-ready", "each round of new pods must stay ready", time, "F-K8-07");
     replaced.then(wait.with_input(&fields.source(&path!["spec", "minReadySeconds"]), seconds))
@@ -319,14 +408,19 @@ fn rollout_time(pods: &ServicePart<'_>) -> Derivation {
 
 pub(crate) fn bad_deployment(system: &System<'_>) -> Vec<FaultCase> {
     let noticed = |pods: &ServicePart<'_>| {
-        pods.time_to_respond(Alarm::error_budget(pods.blueprint, pods)).then(pods.constant_term(constant::ROLLBACK))
+        pods.time_to_respond(Alarm::error_budget(pods.blueprint, pods))
+            .then(pods.constant_term(constant::ROLLBACK))
     };
     let rolled_back = |pods: &ServicePart<'_>| {
         if let Some(rollback) = cloud_run::rollback_time(pods) {
             return Effect::new(noticed(pods).then(rollback));
         }
         if !pods.on_kubernetes() {
-            return Effect::new(super::hosted::rollback_time(pods).into_iter().fold(noticed(pods), Derivation::then));
+            return Effect::new(
+                super::hosted::rollback_time(pods)
+                    .into_iter()
+                    .fold(noticed(pods), Derivation::then),
+            );
         }
         Effect::new(noticed(pods).then(rollout_time(pods)))
             .note("A rollback does not undo a migration; see data-corruption.")
@@ -344,13 +438,20 @@ pub(crate) fn bad_deployment(system: &System<'_>) -> Vec<FaultCase> {
 }
 
 fn overload_effect(pods: &ServicePart<'_>) -> Effect {
-    let wanted = 2 * if pods.spec.load.is_some() { needed_pods(pods) } else { running_pods(pods).max(1) };
+    let wanted = 2 * if pods.spec.load.is_some() {
+        needed_pods(pods)
+    } else {
+        running_pods(pods).max(1)
+    };
     if wanted <= running_pods(pods) {
         return Effect::new(Term::zero_time("its pods carry twice `load.base`", "R-K8-13"));
     }
     let more = start_time(pods, "more pods start", 1).with_input(&pods.field_path("replicas.max"), pods.max());
     let profile = pod_profile(pods);
-    let keeps_own_data = profile.volumes.iter().any(|it| !it.claim.scratch && (it.is_attached() || !it.is_common()));
+    let keeps_own_data = profile
+        .volumes
+        .iter()
+        .any(|it| !it.claim.scratch && (it.is_attached() || !it.is_common()));
     let more = more.requiring(if keeps_own_data || profile.kind == WorkloadKind::DaemonSet {
         let reason = "new pods may not take any load off pods that are bound to a node or a volume";
         let fix = "size the pods for twice the load, and write `load`";
@@ -370,9 +471,10 @@ fn overload_effect(pods: &ServicePart<'_>) -> Effect {
                 "F-K8-05",
             ))
         }
-        None => pods
-            .time_to_respond(Alarm::error_budget(pods.blueprint, pods))
-            .then(pods.constant_term(constant::INTERVENTION).with_description("people raise the replica count")),
+        None => pods.time_to_respond(Alarm::error_budget(pods.blueprint, pods)).then(
+            pods.constant_term(constant::INTERVENTION)
+                .with_description("people raise the replica count"),
+        ),
     };
     Effect::new(scale_up.then(more)).note("`--load 2x` shows the limits of nodes and stores.")
 }
@@ -394,6 +496,9 @@ pub(crate) fn overload_cases(system: &System<'_>) -> Vec<FaultCase> {
     };
     vec![
         FaultCase::new("the load doubles at once", map_effects(system.services(), effect)),
-        FaultCase::second_failure("a node fails while all pods are busy", map_effects(system.services(), short)),
+        FaultCase::second_failure(
+            "a node fails while all pods are busy",
+            map_effects(system.services(), short),
+        ),
     ]
 }

@@ -27,7 +27,11 @@ pub(crate) struct OutageCause<'a> {
 
 impl OutageCause<'_> {
     pub(crate) fn outage(&self) -> &Derivation {
-        self.effect.caller_outage.as_ref().filter(|_| !self.is_direct).unwrap_or(&self.effect.outage)
+        self.effect
+            .caller_outage
+            .as_ref()
+            .filter(|_| !self.is_direct)
+            .unwrap_or(&self.effect.outage)
     }
 
     fn derivation(&self) -> Derivation {
@@ -75,7 +79,9 @@ impl<'a> Impact<'a> {
     }
 
     pub(crate) fn derivation(&self) -> Derivation {
-        self.causes.iter().fold(Derivation::default(), |all, cause| all.in_parallel(cause.derivation()))
+        self.causes
+            .iter()
+            .fold(Derivation::default(), |all, cause| all.in_parallel(cause.derivation()))
     }
 }
 
@@ -89,10 +95,12 @@ pub(crate) fn transitive_callers<'a>(
     let mut open: Vec<(String, &str)> = from.iter().map(|item| ((*item).to_owned(), *item)).collect();
     while let Some((item, cause)) = open.pop() {
         for (service, _) in system.callers(&item).iter().filter(|(_, need)| passes(need)) {
-            found.entry(ItemRef::Service(&service.name).to_string()).or_insert_with_key(|caller: &String| {
-                open.push((caller.clone(), cause));
-                cause
-            });
+            found
+                .entry(ItemRef::Service(&service.name).to_string())
+                .or_insert_with_key(|caller: &String| {
+                    open.push((caller.clone(), cause));
+                    cause
+                });
         }
     }
     found
@@ -103,7 +111,11 @@ type LocatedCause<'a> = (CallNode, Rc<OutageCause<'a>>);
 /// An effect as its callers see it, unless they see nothing.
 fn locate_cause<'a>(system: &'a System<'_>, item: &str, effect: Cow<'a, Effect>) -> Option<LocatedCause<'a>> {
     let node = system.call_graph().node(item)?;
-    let cause = OutageCause { item: &system.call_graph().names()[node], effect, is_direct: false };
+    let cause = OutageCause {
+        item: &system.call_graph().names()[node],
+        effect,
+        is_direct: false,
+    };
     (!cause.outage().time.is_none()).then(|| (node, Rc::new(cause)))
 }
 
@@ -124,8 +136,17 @@ fn later_causes<'a>(
     }
     for (name, switch) in &system.switches {
         // A service that waits only for a switch still runs, so it can hold that switch.
-        for cause in switch.needs.iter().filter_map(|item| cause_of(item)).filter(|cause| cause.item != name) {
-            later.extend(locate_cause(system, name, Cow::Owned(switch.delayed_by(cause.derivation()))));
+        for cause in switch
+            .needs
+            .iter()
+            .filter_map(|item| cause_of(item))
+            .filter(|cause| cause.item != name)
+        {
+            later.extend(locate_cause(
+                system,
+                name,
+                Cow::Owned(switch.delayed_by(cause.derivation())),
+            ));
         }
     }
     later
@@ -135,13 +156,20 @@ fn later_causes<'a>(
 /// that, one of its fallbacks or its switch works.
 pub(crate) fn propagate_impacts<'a>(system: &'a System<'_>, case: &'a FaultCase) -> BTreeMap<String, Impact<'a>> {
     let graph = system.call_graph();
-    let place = case.region.as_deref().and_then(|name| Some((system.blueprint, system.blueprint.region(name)?)));
+    let place = case
+        .region
+        .as_deref()
+        .and_then(|name| Some((system.blueprint, system.blueprint.region(name)?)));
     let switches = system.switches.iter().map(|(name, switch)| (name, &switch.effect));
     let effects = case.effects.iter().rev().chain(&case.outside).chain(switches);
-    let mut causes: Vec<_> =
-        effects.filter_map(|(item, effect)| locate_cause(system, item, Cow::Borrowed(effect))).collect();
+    let mut causes: Vec<_> = effects
+        .filter_map(|(item, effect)| locate_cause(system, item, Cow::Borrowed(effect)))
+        .collect();
     let spread = |causes: &[LocatedCause<'_>]| {
-        graph.spread(&Vec::from_iter(causes.iter().map(|(node, cause)| (*node, cause.outage().time))), place)
+        graph.spread(
+            &Vec::from_iter(causes.iter().map(|(node, cause)| (*node, cause.outage().time))),
+            place,
+        )
     };
     let mut reached = spread(&causes);
     let mut waits = vec![Impact::default(); graph.names().len()];
@@ -161,12 +189,27 @@ pub(crate) fn propagate_impacts<'a>(system: &'a System<'_>, case: &'a FaultCase)
         open.push(*start);
         // A walk ends where it adds nothing, which keeps the cost linear in the number of services.
         while let Some(node) = open.pop() {
-            open.extend(graph.waiting_callers(node, place, severity).filter(|caller| waits[*caller].add_cause(cause)));
+            open.extend(
+                graph
+                    .waiting_callers(node, place, severity)
+                    .filter(|caller| waits[*caller].add_cause(cause)),
+            );
         }
     }
     let direct = |(item, effect): (&'a String, &'a Effect)| {
-        let cause = OutageCause { item, effect: Cow::Borrowed(effect), is_direct: true };
-        (item.clone(), Impact { outage: effect.outage.time, own: Some(effect), causes: vec![Rc::new(cause)] })
+        let cause = OutageCause {
+            item,
+            effect: Cow::Borrowed(effect),
+            is_direct: true,
+        };
+        (
+            item.clone(),
+            Impact {
+                outage: effect.outage.time,
+                own: Some(effect),
+                causes: vec![Rc::new(cause)],
+            },
+        )
     };
     let mut all: BTreeMap<String, Impact<'a>> = case.effects.iter().map(direct).collect();
     for (item, inherited) in graph.names().iter().zip(waits) {

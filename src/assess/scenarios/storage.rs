@@ -19,7 +19,11 @@ use crate::plan::backups::all_backups;
 type BucketPart<'a> = SystemPart<'a, ObjectStorage>;
 
 fn total_loss(bucket: &BucketPart<'_>, why: &str, field: &str) -> Effect {
-    let field = if bucket.kind == ObjectStorageKind::Supabase { "to" } else { field };
+    let field = if bucket.kind == ObjectStorageKind::Supabase {
+        "to"
+    } else {
+        field
+    };
     let at = bucket.field_path(field);
     let term =
         unrestorable(RecoveryResource::Backup.lost(&at, why, format!("set `{at}` to keep a copy that survives")));
@@ -35,7 +39,10 @@ pub(super) fn copy_loss(bucket: &BucketPart<'_>) -> Option<Derivation> {
         Time::up_to(longest_gap(schedule)),
         "the longest gap in the schedule (X-PG-2)",
     );
-    Some(ages.with_input(&bucket.field_path("copy"), schedule).then(bucket.constant_term(constant::BUCKET_COPY)))
+    Some(
+        ages.with_input(&bucket.field_path("copy"), schedule)
+            .then(bucket.constant_term(constant::BUCKET_COPY)),
+    )
 }
 
 fn replication_lag(bucket: &BucketPart<'_>) -> Derivation {
@@ -44,7 +51,10 @@ fn replication_lag(bucket: &BucketPart<'_>) -> Derivation {
         Some(time) => Term::new("replication", what, Time::up_to(time), "F-MS-11, F-MS-170")
             .with_input(&bucket.field_path("replicateWithin"), time)
             .into(),
-        None => bucket.constant_term(constant::BUCKET_REPLICATION).with_description(what).into(),
+        None => bucket
+            .constant_term(constant::BUCKET_REPLICATION)
+            .with_description(what)
+            .into(),
     }
 }
 
@@ -56,7 +66,9 @@ pub(super) fn bucket_restore(bucket: &BucketPart<'_>) -> Effect {
         let at = bucket.field_path("versions");
         let kept = retention_requirement(blueprint, &at, Some(time), decided.worst());
         Derivation::from(
-            Term::zero_time("previous versions are kept", "F-MS-171").with_input(&at, time).requiring([kept]),
+            Term::zero_time("previous versions are kept", "F-MS-171")
+                .with_input(&at, time)
+                .requiring([kept]),
         )
     });
     let copies =
@@ -69,7 +81,11 @@ pub(super) fn bucket_restore(bucket: &BucketPart<'_>) -> Effect {
         });
     match versions.into_iter().chain(copies).min_by_key(|loss| loss.time) {
         Some(loss) => restore_effect(decided, bucket.constant_term(constant::BUCKET_RESTORE).into(), loss),
-        None => total_loss(bucket, "it keeps no versions and has no copy, so nothing can be restored", "versions"),
+        None => total_loss(
+            bucket,
+            "it keeps no versions and has no copy, so nothing can be restored",
+            "versions",
+        ),
     }
 }
 
@@ -118,9 +134,13 @@ fn after_loss(bucket: &BucketPart<'_>, lost: &[&Region], recovery: &RegionRecove
     }
     let loss = copy_loss(bucket).map(|loss| loss_off_site(bucket, &bucket.to, lost, loss));
     Some(match loss.filter(|loss| loss.time.bound != Bound::Unbounded) {
-        Some(loss) => {
-            Effect::new(recovery.serves.clone().then(bucket.constant_term(constant::BUCKET_RESTORE))).with_loss(loss)
-        }
+        Some(loss) => Effect::new(
+            recovery
+                .serves
+                .clone()
+                .then(bucket.constant_term(constant::BUCKET_RESTORE)),
+        )
+        .with_loss(loss),
         None => total_loss(bucket, "the bucket has no copy outside the lost region", "replicateTo"),
     })
 }
@@ -131,5 +151,8 @@ pub(crate) fn region_effects(
     lost: &[&Region],
     recovery: &RegionRecovery,
 ) -> Vec<(String, Effect)> {
-    system.storage().filter_map(|bucket| Some((bucket.item.clone(), after_loss(&bucket, lost, recovery)?))).collect()
+    system
+        .storage()
+        .filter_map(|bucket| Some((bucket.item.clone(), after_loss(&bucket, lost, recovery)?)))
+        .collect()
 }

@@ -22,7 +22,10 @@ pub(crate) struct SwitchOutage {
 impl SwitchOutage {
     /// The effect if people must first wait for something that the switch needs.
     pub(super) fn delayed_by(&self, outage: Derivation) -> Effect {
-        Effect { outage: outage.then(self.work.clone()), ..self.effect.clone() }
+        Effect {
+            outage: outage.then(self.work.clone()),
+            ..self.effect.clone()
+        }
     }
 }
 
@@ -35,15 +38,32 @@ pub(crate) fn switch_outages(blueprint: &Blueprint) -> BTreeMap<String, SwitchOu
         for reference in service.needs.iter().filter_map(|need| need.spec.without.as_ref()) {
             let item = ItemRef::Service(&service.name).to_string();
             let name = reference.parts().1;
-            let Some(switch) = blueprint.spec.switches.get(name) else { continue };
+            let Some(switch) = blueprint.spec.switches.get(name) else {
+                continue;
+            };
             let takes = path!["switches", name, "takes"];
-            let follows = Term::from_field("switch", "the services follow the switch", &takes, switch.takes, "X-HU-2");
+            let follows = Term::from_field(
+                "switch",
+                "the services follow the switch",
+                &takes,
+                switch.takes,
+                "X-HU-2",
+            );
             let work = INTERVENTION.to_term(blueprint, &item).then(follows);
             let outage =
                 people::time_to_respond(blueprint, &item, Alarm::error_budget(blueprint, service)).then(work.clone());
-            if all.get(reference.as_str()).is_none_or(|known| !is_job && known.effect.outage.time < outage.time) {
-                let effect = Effect { is_degraded: true, ..Effect::new(outage) }
-                    .note(format!("Then {reference} is on: {}.", switch.does.trim_end_matches('.')));
+            if all
+                .get(reference.as_str())
+                .is_none_or(|known| !is_job && known.effect.outage.time < outage.time)
+            {
+                let effect = Effect {
+                    is_degraded: true,
+                    ..Effect::new(outage)
+                }
+                .note(format!(
+                    "Then {reference} is on: {}.",
+                    switch.does.trim_end_matches('.')
+                ));
                 let needs = addresses.needed_items(blueprint, switch).map(str::to_owned).collect();
                 all.insert(reference.to_string(), SwitchOutage { effect, needs, work });
             }

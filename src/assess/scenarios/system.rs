@@ -100,7 +100,11 @@ pub(crate) type StorePart<'a> = SystemPart<'a, DeclaredStore>;
 
 impl StorePart<'_> {
     pub(crate) fn name(&self) -> &str {
-        if let Some(Step::Key(name)) = self.at.steps().last() { name } else { &self.item }
+        if let Some(Step::Key(name)) = self.at.steps().last() {
+            name
+        } else {
+            &self.item
+        }
     }
 }
 
@@ -116,7 +120,10 @@ impl<'a> System<'a> {
     pub(crate) fn new(blueprint: &'a Blueprint, recovery: &'a (dyn Fn(&str) -> RegionRecovery + Sync)) -> Self {
         let mut callers: BTreeMap<&str, Vec<_>> = BTreeMap::new();
         for service in &blueprint.services {
-            service.needs.iter().for_each(|need| callers.entry(&need.reference).or_default().push((service, need)));
+            service
+                .needs
+                .iter()
+                .for_each(|need| callers.entry(&need.reference).or_default().push((service, need)));
         }
         Self {
             blueprint,
@@ -143,7 +150,10 @@ impl<'a> System<'a> {
 
     /// Saves the scenarios from deriving the plan again.
     pub(crate) fn sharing(self, plan: &'a dyn PlanSource) -> Self {
-        Self { plan: Some(plan), ..self }
+        Self {
+            plan: Some(plan),
+            ..self
+        }
     }
 
     pub(crate) fn with_plan<T>(&self, work: impl FnOnce(&Plan<'_>) -> T) -> T {
@@ -186,20 +196,35 @@ impl<'a> System<'a> {
     }
 
     pub(crate) fn postgres(&'a self) -> impl Iterator<Item = SystemPart<'a, Postgres>> {
-        self.blueprint.postgres.iter().map(|cluster| self.part("postgres", &cluster.name, cluster))
+        self.blueprint
+            .postgres
+            .iter()
+            .map(|cluster| self.part("postgres", &cluster.name, cluster))
     }
 
     pub(crate) fn brokers(&'a self) -> impl Iterator<Item = SystemPart<'a, crate::blueprint::raw::Broker>> {
-        self.blueprint.spec.brokers.iter().map(|(name, broker)| self.part("brokers", name.as_str(), broker))
+        self.blueprint
+            .spec
+            .brokers
+            .iter()
+            .map(|(name, broker)| self.part("brokers", name.as_str(), broker))
     }
 
     pub(crate) fn storage(&'a self) -> impl Iterator<Item = SystemPart<'a, crate::blueprint::raw::ObjectStorage>> {
-        self.blueprint.spec.storage.iter().map(|(name, bucket)| self.part("storage", name.as_str(), bucket))
+        self.blueprint
+            .spec
+            .storage
+            .iter()
+            .map(|(name, bucket)| self.part("storage", name.as_str(), bucket))
     }
 
     fn store_part(&'a self, (name, store): (&str, &'a DeclaredStore)) -> StorePart<'a> {
         let part = self.part("stores", name, store);
-        SystemPart { item: store.item(name), region: store.home_region(self.blueprint), ..part }
+        SystemPart {
+            item: store.item(name),
+            region: store.home_region(self.blueprint),
+            ..part
+        }
     }
 
     pub(crate) fn declared_stores(&'a self) -> impl Iterator<Item = StorePart<'a>> {
@@ -218,7 +243,10 @@ impl<'a> System<'a> {
     }
 
     pub(crate) fn redis(&'a self) -> impl Iterator<Item = SystemPart<'a, Redis>> {
-        self.blueprint.redis.iter().map(|store| self.part("redis", &store.name, store))
+        self.blueprint
+            .redis
+            .iter()
+            .map(|store| self.part("redis", &store.name, store))
     }
 }
 
@@ -256,16 +284,23 @@ impl<'a, T> SystemPart<'a, T> {
     pub(crate) fn symptom_alarm(&self) -> Option<Alarm> {
         let callers = self.system.callers(&self.item).iter();
         let counted = callers.filter_map(|(service, _)| {
-            Some((service.targets.availability, Alarm::error_budget(self.blueprint, service)?))
+            Some((
+                service.targets.availability,
+                Alarm::error_budget(self.blueprint, service)?,
+            ))
         });
-        counted.max_by_key(|(objective, alarm)| (alarm.has_signal, *objective)).map(|(_, alarm)| alarm)
+        counted
+            .max_by_key(|(objective, alarm)| (alarm.has_signal, *objective))
+            .map(|(_, alarm)| alarm)
     }
 
     /// The step that people must do when nothing recovers by itself.
     pub(crate) fn repair_step(&self, why: &str, source: &str) -> Term {
         Term {
             source: source.to_owned(),
-            ..self.constant_term(REPAIR).with_description(format!("{why}, and only a manual repair ends the outage"))
+            ..self
+                .constant_term(REPAIR)
+                .with_description(format!("{why}, and only a manual repair ends the outage"))
         }
     }
 }

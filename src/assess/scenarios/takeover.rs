@@ -52,7 +52,10 @@ pub(super) fn with_requirements(
         }
     }
     effects.extend(takeover.external_effects());
-    effects.into_iter().chain(system.blueprint.jobs.iter().filter_map(|job| takeover.stalled_job(job))).collect()
+    effects
+        .into_iter()
+        .chain(system.blueprint.jobs.iter().filter_map(|job| takeover.stalled_job(job)))
+        .collect()
 }
 
 impl<'a> Takeover<'a> {
@@ -61,20 +64,26 @@ impl<'a> Takeover<'a> {
         let survivor = recovery.survivor.as_deref().and_then(|name| blueprint.region(name));
         let externals = blueprint.spec.external.iter().map(|(name, external)| {
             let name = name.as_str();
-            (ItemRef::External(name).to_string(), dependencies::external_requirement(lost, name, external))
+            (
+                ItemRef::External(name).to_string(),
+                dependencies::external_requirement(lost, name, external),
+            )
         });
         let uses = [
             (StepWork::Decides, SourceContent::Configuration),
             (StepWork::AppliesTerraform, SourceContent::TerraformState),
             (StepWork::DeploysCode, SourceContent::Code),
         ];
-        let shared_needs = uses.into_iter().filter(|_| !lost.regions.is_empty()).map(|(work, content)| {
-            let is_used = recovery.find_step(&recovery.serves, &work).is_some();
-            (
-                if is_used { work } else { StepWork::Decides },
-                control_plane::content_requirements(lost, content, is_used),
-            )
-        });
+        let shared_needs = uses
+            .into_iter()
+            .filter(|_| !lost.regions.is_empty())
+            .map(|(work, content)| {
+                let is_used = recovery.find_step(&recovery.serves, &work).is_some();
+                (
+                    if is_used { work } else { StepWork::Decides },
+                    control_plane::content_requirements(lost, content, is_used),
+                )
+            });
         let records = dns::records(&blueprint.spec, &blueprint.regions).into_iter();
         Self {
             system,
@@ -89,7 +98,10 @@ impl<'a> Takeover<'a> {
     }
 
     fn critical_needs<'s>(&'s self, service: &'s Service) -> impl Iterator<Item = &'s Need> {
-        service.needs.iter().filter(|need| !self.system.blueprint.is_optional(need))
+        service
+            .needs
+            .iter()
+            .filter(|need| !self.system.blueprint.is_optional(need))
     }
 
     /// The requirements for a service or a job to run in the target.
@@ -98,7 +110,9 @@ impl<'a> Takeover<'a> {
         needs.extend(self.sources.service_needs(service));
         needs.extend(relocation::start_needs(self.system, service, self.target));
         // An unmet one is an effect of its own, which a fallback or a switch may stop.
-        let externals = self.critical_needs(service).filter_map(|need| self.externals.get(&need.reference));
+        let externals = self
+            .critical_needs(service)
+            .filter_map(|need| self.externals.get(&need.reference));
         needs.extend(externals.filter(|need| !need.is_unmet()).cloned());
         needs
     }
@@ -108,7 +122,10 @@ impl<'a> Takeover<'a> {
         if let Some(replica) = BackupReplica::needed_after(self.lost, item) {
             return vec![replica.requirement(self.target)];
         }
-        Vec::from_iter(self.target.and_then(|target| dependencies::address_requirement(self.lost, item, target)))
+        Vec::from_iter(
+            self.target
+                .and_then(|target| dependencies::address_requirement(self.lost, item, target)),
+        )
     }
 
     /// Gives needs to the step that does this work. Where no such step runs, they get one that takes no time.
@@ -117,7 +134,11 @@ impl<'a> Takeover<'a> {
             return;
         }
         let added = || outage.steps.iter().rposition(|step| step.id == TAKE_OVER);
-        let index = self.recovery.find_step(outage, work).or_else(added).unwrap_or(outage.steps.len());
+        let index = self
+            .recovery
+            .find_step(outage, work)
+            .or_else(added)
+            .unwrap_or(outage.steps.len());
         if index == outage.steps.len() {
             let step = Term::new(TAKE_OVER, "it works without the lost region", Time::default(), "X-RC-4");
             *outage = std::mem::take(outage).then(step);
@@ -141,8 +162,13 @@ impl<'a> Takeover<'a> {
         for outage in std::iter::once(&mut effect.outage).chain(&mut effect.caller_outage) {
             self.require_shared(outage);
             self.require(outage, &work, needs.clone());
-            let copies = effect.loss.iter().flat_map(|loss| copy_needs(self.system.blueprint, item, loss));
-            let copies = copies.filter(|need| outage.requirements().all(|known| known != need)).collect();
+            let copies = effect
+                .loss
+                .iter()
+                .flat_map(|loss| copy_needs(self.system.blueprint, item, loss));
+            let copies = copies
+                .filter(|need| outage.requirements().all(|known| known != need))
+                .collect();
             self.require(outage, &work, copies);
         }
     }
@@ -182,12 +208,23 @@ impl<'a> Takeover<'a> {
             }
             (!outage.time.is_none()).then(|| (item, Effect::new(outage)))
         };
-        self.system.blueprint.spec.external.keys().filter_map(|name| effect(name.as_str())).collect()
+        self.system
+            .blueprint
+            .spec
+            .external
+            .keys()
+            .filter_map(|name| effect(name.as_str()))
+            .collect()
     }
 
     /// A job answers no requests, so it has an outage of its own only if it keeps data or may never run again.
     fn stalled_job(&self, job: &Service) -> Option<(String, Effect)> {
-        let step = Term::new("job", "the job runs in the primary region again", Time::default(), "X-RC-4");
+        let step = Term::new(
+            "job",
+            "the job runs in the primary region again",
+            Time::default(),
+            "X-RC-4",
+        );
         let mut effect = Effect::new(step.requiring(self.start_needs(job)));
         relocation::add_volumes(self.system, job, self.lost, self.recovery, &mut effect);
         let is_hit = effect.loss.is_some() || effect.outage.requirements().any(Requirement::is_unmet);

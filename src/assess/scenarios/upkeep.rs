@@ -17,11 +17,16 @@ fn store_effects(
     of_postgres: impl Fn(&SystemPart<'_, Postgres>) -> Effect,
     of_redis: impl Fn(&SystemPart<'_, Redis>) -> Effect,
 ) -> Vec<(String, Effect)> {
-    let clusters =
-        system.postgres().filter(|cluster| cluster.is_self_hosted() && (!needs_tls || cluster.spec.tls.is_some()));
-    let stores = system.redis().filter(|store| store.is_self_hosted() && (!needs_tls || store.spec.tls.is_some()));
+    let clusters = system
+        .postgres()
+        .filter(|cluster| cluster.is_self_hosted() && (!needs_tls || cluster.spec.tls.is_some()));
+    let stores = system
+        .redis()
+        .filter(|store| store.is_self_hosted() && (!needs_tls || store.spec.tls.is_some()));
     map_effects(clusters, |cluster| of_postgres(cluster).with_loss(intact_data()))
-        .chain(map_effects(stores, |store| of_redis(store).with_loss(keeps_data(store).then(intact_data))))
+        .chain(map_effects(stores, |store| {
+            of_redis(store).with_loss(keeps_data(store).then(intact_data))
+        }))
         .collect()
 }
 
@@ -92,8 +97,10 @@ pub(crate) fn slow_disk(system: &System<'_>) -> Vec<FaultCase> {
 }
 
 fn renewal_time<T>(part: &SystemPart<'_, T>, alarm: Option<Alarm>, issuer_is_down: bool) -> Derivation {
-    let waits = issuer_is_down
-        .then(|| part.constant_term(constant::PROVIDER_REPAIR).with_description("the certificate's issuer returns"));
+    let waits = issuer_is_down.then(|| {
+        part.constant_term(constant::PROVIDER_REPAIR)
+            .with_description("the certificate's issuer returns")
+    });
     waits
         .into_iter()
         .fold(part.time_to_respond(alarm), Derivation::then)
@@ -108,8 +115,10 @@ pub(crate) fn certificate_expiry_cases(system: &System<'_>) -> Vec<FaultCase> {
             |cluster| Effect::new(renewal_time(cluster, cluster.symptom_alarm(), down)),
             |store| Effect::new(renewal_time(store, store.symptom_alarm(), down)),
         );
-        outside::edge_effects(system, move |pods| renewal_time(pods, Alarm::public_endpoint(pods.blueprint), down))
-            .chain(stores)
+        outside::edge_effects(system, move |pods| {
+            renewal_time(pods, Alarm::public_endpoint(pods.blueprint), down)
+        })
+        .chain(stores)
     };
     vec![
         FaultCase::new("a certificate expires despite its warnings", effects(false)),

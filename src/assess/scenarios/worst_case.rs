@@ -11,14 +11,25 @@ use crate::plan::targets::{self, Item};
 /// The effect of that return, if even it meets the RTO of the item and of its callers. Otherwise the replication
 /// decides, and the verdict stays unknown.
 pub(super) fn tolerable_return<T>(part: &SystemPart<'_, T>, scenario: Scenario, effect: Effect) -> Option<Effect> {
-    let callers =
-        part.system.callers(&part.item).iter().map(|(service, _)| ItemRef::Service(&service.name).to_string());
-    let items = callers.chain([part.item.clone()]).filter_map(|item| Item::from_reference(part.blueprint, &item));
-    let rto = items.filter_map(|item| Some(targets::rto(part.blueprint, &item, Some(scenario))?.value)).min()?;
+    let callers = part
+        .system
+        .callers(&part.item)
+        .iter()
+        .map(|(service, _)| ItemRef::Service(&service.name).to_string());
+    let items = callers
+        .chain([part.item.clone()])
+        .filter_map(|item| Item::from_reference(part.blueprint, &item));
+    let rto = items
+        .filter_map(|item| Some(targets::rto(part.blueprint, &item, Some(scenario))?.value))
+        .min()?;
     let keeps_data = effect.loss.as_ref().is_none_or(|loss| loss.time.is_none());
     let is_in_time = effect.outage.open_times().is_some() && effect.outage.time_left(Millis(rto.millis())).is_some();
-    let assumption =
-        format!("the replication of {} is unknown, so each lost member must return with its volume", part.item);
-    let outage = effect.outage.requiring([RecoveryResource::Standby.assumed(&part.at, assumption)]);
+    let assumption = format!(
+        "the replication of {} is unknown, so each lost member must return with its volume",
+        part.item
+    );
+    let outage = effect
+        .outage
+        .requiring([RecoveryResource::Standby.assumed(&part.at, assumption)]);
     (keeps_data && is_in_time).then_some(Effect { outage, ..effect })
 }

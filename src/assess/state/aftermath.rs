@@ -20,7 +20,11 @@ pub(crate) struct Aftermath<'a> {
 
 impl<'a> Aftermath<'a> {
     pub(crate) fn new(plan: &'a Plan<'a>, losses: &'a [Loss]) -> Self {
-        let sites = plan.regions.iter().map(|region| DamagedRegion::new(plan.blueprint, region, losses)).collect();
+        let sites = plan
+            .regions
+            .iter()
+            .map(|region| DamagedRegion::new(plan.blueprint, region, losses))
+            .collect();
         Self { plan, losses, sites }
     }
 
@@ -30,11 +34,16 @@ impl<'a> Aftermath<'a> {
 
     /// The stores that have pods or hosts in a region, and surely keep all of them.
     pub(crate) fn spared_stores(&self, region: &Region) -> Vec<String> {
-        let sites = self.remaining_sites().into_iter().filter(|site| site.name() == region.name);
+        let sites = self
+            .remaining_sites()
+            .into_iter()
+            .filter(|site| site.name() == region.name);
         let parts: Vec<_> = sites.flat_map(|site| site.replica_counts(Load::BASE)).collect();
         let is_spared = |store: &String| {
-            let owns =
-                |name: &str| name.strip_prefix(store).is_some_and(|it| it.is_empty() || it.starts_with(['.', ' ']));
+            let owns = |name: &str| {
+                name.strip_prefix(store)
+                    .is_some_and(|it| it.is_empty() || it.starts_with(['.', ' ']))
+            };
             let mut own = parts.iter().filter(|part| owns(&part.name)).peekable();
             own.peek().is_some() && own.all(|part| part.left.least.min(part.running.least) == part.before.least)
         };
@@ -47,10 +56,16 @@ impl<'a> Aftermath<'a> {
 
     fn limits(&self, load: Load) -> Vec<Limit> {
         let intact = capacity_limits(&Self::new(self.plan, &[]).remaining_sites(), load);
-        let before: BTreeMap<_, _> = intact.into_iter().map(|it| ((it.name, it.region), it.outcome)).collect();
+        let before: BTreeMap<_, _> = intact
+            .into_iter()
+            .map(|it| ((it.name, it.region), it.outcome))
+            .collect();
         let mut limits = capacity_limits(&self.remaining_sites(), load);
         for limit in &mut limits {
-            limit.before = before.get(&(limit.name.clone(), limit.region.clone())).copied().unwrap_or(Survival::Holds);
+            limit.before = before
+                .get(&(limit.name.clone(), limit.region.clone()))
+                .copied()
+                .unwrap_or(Survival::Holds);
         }
         limits
     }
@@ -61,7 +76,11 @@ impl<'a> Aftermath<'a> {
         let factor = load.unwrap_or(Load::BASE);
         let items_of = |site: &DamagedRegion<'_>| {
             let lost = site.damage.is_total();
-            let mut items = if lost { stuck_records(self.plan, site.plan.region, &left) } else { own_states(site) };
+            let mut items = if lost {
+                stuck_records(self.plan, site.plan.region, &left)
+            } else {
+                own_states(site)
+            };
             for (_, item) in judged.iter().filter(|(region, _)| region.name == site.name()) {
                 let known = items.entry(item.name.clone()).or_insert_with(|| item.clone());
                 known.degrade_to(item.outcome, &item.because);
@@ -83,7 +102,14 @@ impl<'a> Aftermath<'a> {
                 unplaced = site.unplaced_pods();
             }
             let damaged = lost || parts.iter().any(|part| part.left.least < part.before.least);
-            RegionState { name, lost, damaged, parts, unplaced, items: items.into_values().collect() }
+            RegionState {
+                name,
+                lost,
+                damaged,
+                parts,
+                unplaced,
+                items: items.into_values().collect(),
+            }
         };
         State {
             lost: self.losses.iter().map(Loss::to_string).collect(),

@@ -22,16 +22,27 @@ struct DemandTerm {
 }
 
 impl DemandTerm {
-    const OPEN: CountRange = CountRange { least: 0, most: u64::MAX };
+    const OPEN: CountRange = CountRange {
+        least: 0,
+        most: u64::MAX,
+    };
 
     const fn for_pods(load: raw::Load, within: CountRange, each: u64) -> Self {
-        Self { base: load.base.per_minute(), per: load.per_pod.per_minute(), within, each }
+        Self {
+            base: load.base.per_minute(),
+            per: load.per_pod.per_minute(),
+            within,
+            each,
+        }
     }
 
     fn at_load(&self, load: Load) -> CountRange {
         let steps = (u128::from(load.0) * u128::from(self.base)).div_ceil((u128::from(self.per) * 100).max(1));
-        CountRange::exact(u64::try_from(steps).unwrap_or(u64::MAX).clamp(self.within.least, self.within.most))
-            * self.each
+        CountRange::exact(
+            u64::try_from(steps)
+                .unwrap_or(u64::MAX)
+                .clamp(self.within.least, self.within.most),
+        ) * self.each
     }
 }
 
@@ -56,7 +67,11 @@ struct Demand {
 
 impl Demand {
     fn new(formula: impl Into<String>, scaling: Scaling) -> Self {
-        Self { formula: formula.into(), scaling, ..Self::default() }
+        Self {
+            formula: formula.into(),
+            scaling,
+            ..Self::default()
+        }
     }
 
     /// Adds an amount of which only the bounds are known, because a field is missing.
@@ -70,7 +85,11 @@ impl Demand {
         let within = replica_range(site, service);
         match service.spec.load {
             Some(load) if self.scaling == Scaling::Raised && site.plan.region.is_primary() => {
-                self.terms.push(DemandTerm::for_pods(load, CountRange::new(within.least, u64::MAX), each));
+                self.terms.push(DemandTerm::for_pods(
+                    load,
+                    CountRange::new(within.least, u64::MAX),
+                    each,
+                ));
             }
             _ if within.least == within.most => self.fixed = self.fixed + within * each,
             Some(load) => self.terms.push(DemandTerm::for_pods(load, within, each)),
@@ -80,9 +99,17 @@ impl Demand {
 
     /// Adds what the services of a region open at a cluster through the `counted` connections.
     fn add_connections(&mut self, site: &DamagedRegion<'_>, cluster: &Postgres, counted: impl Fn(&Connection) -> bool) {
-        for client in site.plan.clients.iter().filter(|client| replica_range(site, client.service).most > 0) {
-            let needs =
-                client.connections.iter().filter(|connection| counted(connection)).map(|connection| &connection.need);
+        for client in site
+            .plan
+            .clients
+            .iter()
+            .filter(|client| replica_range(site, client.service).most > 0)
+        {
+            let needs = client
+                .connections
+                .iter()
+                .filter(|connection| counted(connection))
+                .map(|connection| &connection.need);
             for need in needs.filter(|need| need.target == NeedTarget::Postgres && need.name == cluster.name) {
                 let field = || format!("services.{}.needs.{}.poolSize", client.service.name, need.reference);
                 match need.spec.pool_size {
@@ -109,7 +136,13 @@ struct Supply<'a> {
 
 impl Supply<'_> {
     fn check_demand(self, demand: &Demand, load: Load) -> Limit {
-        let Self { name, region, field, unit, available } = self;
+        let Self {
+            name,
+            region,
+            field,
+            unit,
+            available,
+        } = self;
         let mut missing: Vec<String> = demand.missing.iter().cloned().collect();
         let needed = demand.at_load(load);
         let has = available.span().unwrap_or(DemandTerm::OPEN);
@@ -138,9 +171,21 @@ impl Supply<'_> {
         }
         let formula = format!("{} ≤ {}", demand.formula, available.source);
         let factor = match missing.first() {
-            Some(field) if most.is_none() => Factor { least: None, most, source: Count::missing(field).source },
-            _ if least.is_none() => Factor { least, most, source: format!("{formula}, even at replicas.max") },
-            _ => Factor { least, most, source: formula },
+            Some(field) if most.is_none() => Factor {
+                least: None,
+                most,
+                source: Count::missing(field).source,
+            },
+            _ if least.is_none() => Factor {
+                least,
+                most,
+                source: format!("{formula}, even at replicas.max"),
+            },
+            _ => Factor {
+                least,
+                most,
+                source: formula,
+            },
         };
         Limit {
             name,
@@ -167,7 +212,12 @@ pub(crate) fn capacity_limits(sites: &[&DamagedRegion<'_>], load: Load) -> Vec<L
             limits.extend(packing_limit(site, service, load, scaling));
         }
         limits.extend(node_limits(site, load, scaling));
-        limits.extend(site.blueprint.postgres.iter().filter_map(|cluster| pool_limit(site, cluster, load, scaling)));
+        limits.extend(
+            site.blueprint
+                .postgres
+                .iter()
+                .filter_map(|cluster| pool_limit(site, cluster, load, scaling)),
+        );
     }
     for cluster in sites.iter().take(1).flat_map(|site| &site.blueprint.postgres) {
         if sites.iter().any(|site| cluster.role(site.plan.region).is_some()) {
@@ -176,20 +226,35 @@ pub(crate) fn capacity_limits(sites: &[&DamagedRegion<'_>], load: Load) -> Vec<L
         }
     }
     let factor = |limit: &Limit| limit.factor.least.unwrap_or(f64::INFINITY);
-    limits.sort_by(|a, b| factor(a).total_cmp(&factor(b)).then(a.missing.is_empty().cmp(&b.missing.is_empty())));
+    limits.sort_by(|a, b| {
+        factor(a)
+            .total_cmp(&factor(b))
+            .then(a.missing.is_empty().cmp(&b.missing.is_empty()))
+    });
     limits
 }
 
 /// The fewest and the most pods that a service asks for.
 fn replica_range(site: &DamagedRegion<'_>, service: &Service) -> CountRange {
     let (min, max) = service.replicas(site.plan.region);
-    CountRange::new(min.into(), if service.autoscaled(site.plan.region) { max } else { min }.into())
+    CountRange::new(
+        min.into(),
+        if service.autoscaled(site.plan.region) { max } else { min }.into(),
+    )
 }
 
 fn pod_limit(site: &DamagedRegion<'_>, service: &Service, load: Load) -> Option<Limit> {
     let on_cloud_run = service.spec.platform == raw::ServicePlatform::CloudRun;
-    let tally = if on_cloud_run { None } else { Some(site.tally(Kind::Service, &service.name)?) };
-    let asked = if on_cloud_run { CountRange::exact(service.max().into()) } else { replica_range(site, service) };
+    let tally = if on_cloud_run {
+        None
+    } else {
+        Some(site.tally(Kind::Service, &service.name)?)
+    };
+    let asked = if on_cloud_run {
+        CountRange::exact(service.max().into())
+    } else {
+        replica_range(site, service)
+    };
     let at = ItemRef::Service(&service.name).to_string();
     let mut demand = Demand::default();
     match service.spec.load {
@@ -201,10 +266,17 @@ fn pod_limit(site: &DamagedRegion<'_>, service: &Service, load: Load) -> Option<
     }
     let short = tally.filter(|tally| site.schedule.nodes.is_some() && tally.running.least < tally.before);
     let (field, available) = if let Some(tally) = short {
-        let most = if tally.running.most < tally.before { tally.running.most } else { asked.most };
+        let most = if tally.running.most < tally.before {
+            tally.running.most
+        } else {
+            asked.most
+        };
         (
             site.nodes_field(),
-            Count::from_span(CountRange::new(tally.running.least, most), "the pods that can be scheduled (X-K8-13)"),
+            Count::from_span(
+                CountRange::new(tally.running.least, most),
+                "the pods that can be scheduled (X-K8-13)",
+            ),
         )
     } else if on_cloud_run || service.autoscaled(site.plan.region) {
         (
@@ -212,10 +284,22 @@ fn pod_limit(site: &DamagedRegion<'_>, service: &Service, load: Load) -> Option<
             Count::from_span(CountRange::exact(asked.most), format!("replicas.max {}", asked.most)),
         )
     } else {
-        (format!("{at}.replicas.min"), Count::from_span(asked, format!("{asked} pods without autoscale")))
+        (
+            format!("{at}.replicas.min"),
+            Count::from_span(asked, format!("{asked} pods without autoscale")),
+        )
     };
     let name = format!("pods of {}", service.name);
-    Some(Supply { name, region: Some(site.name()), field, unit: Measure::Pods, available }.check_demand(&demand, load))
+    Some(
+        Supply {
+            name,
+            region: Some(site.name()),
+            field,
+            unit: Measure::Pods,
+            available,
+        }
+        .check_demand(&demand, load),
+    )
 }
 
 /// A pod needs all of its room on one node, so large pods run out of places before the nodes are full.
@@ -231,7 +315,9 @@ pub(super) fn packing_limit(
     let pod = ResourceRequest::for_service(service, site.plan.region);
     let fitting = |count: u64| {
         let amounts = [(node.cpu, pod.cpu), (node.memory, pod.memory)].into_iter();
-        amounts.filter_map(|(has, each)| has.saturating_mul(count).checked_div(each)).min()
+        amounts
+            .filter_map(|(has, each)| has.saturating_mul(count).checked_div(each))
+            .min()
     };
     let per_node = fitting(1)?;
     let mut demand = Demand::new("pods", scaling);
@@ -241,13 +327,26 @@ pub(super) fn packing_limit(
         let available = Count::from_span(places, format!("{left} nodes × {per_node} whole pods (R-K8-14)"));
         let name = format!("places for pods of {}", service.name);
         let field = site.nodes_field();
-        Supply { name, region: Some(site.name()), field, unit: Measure::Pods, available }.check_demand(&demand, load)
+        Supply {
+            name,
+            region: Some(site.name()),
+            field,
+            unit: Measure::Pods,
+            available,
+        }
+        .check_demand(&demand, load)
     })
 }
 
 pub(super) fn node_limits(site: &DamagedRegion<'_>, load: Load, scaling: Scaling) -> impl Iterator<Item = Limit> {
     let cpu = node_limit(site, ("CPU", Measure::Millicores), |request| request.cpu, load, scaling);
-    cpu.into_iter().chain(node_limit(site, ("memory", Measure::Bytes), |request| request.memory, load, scaling))
+    cpu.into_iter().chain(node_limit(
+        site,
+        ("memory", Measure::Bytes),
+        |request| request.memory,
+        load,
+        scaling,
+    ))
 }
 
 fn node_limit(
@@ -262,7 +361,11 @@ fn node_limit(
     for (workload, outcome) in site.workload_outcomes() {
         let component = workload.component;
         let each = get(workload.request);
-        match site.blueprint.service(component.item()).filter(|_| component.id.kind == Kind::Service) {
+        match site
+            .blueprint
+            .service(component.item())
+            .filter(|_| component.id.kind == Kind::Service)
+        {
             Some(service) => demand.per_pod(site, service, each),
             None if workload.is_rescheduled() => demand.fixed = demand.fixed + CountRange::exact(workload.pods) * each,
             None => demand.fixed = demand.fixed + outcome.left * each,
@@ -271,7 +374,11 @@ fn node_limit(
     let field = site.nodes_field();
     let available = match site.schedule.nodes.zip(site.plan.region.spec.nodes) {
         Some((left, raw::Nodes { cpu, memory, .. })) => {
-            let per_node = if unit == Measure::Bytes { memory.to_string() } else { cpu.to_string() };
+            let per_node = if unit == Measure::Bytes {
+                memory.to_string()
+            } else {
+                cpu.to_string()
+            };
             Count::from_span(
                 left * get(ResourceRequest::new(cpu, memory)),
                 format!("{left} nodes × {per_node} (R-K8-14)"),
@@ -280,7 +387,16 @@ fn node_limit(
         None => Count::missing(&field),
     };
     let name = format!("{what} of the nodes");
-    Some(Supply { name, region: Some(site.name()), field, unit, available }.check_demand(&demand, load))
+    Some(
+        Supply {
+            name,
+            region: Some(site.name()),
+            field,
+            unit,
+            available,
+        }
+        .check_demand(&demand, load),
+    )
 }
 
 const fn is_pooled(connection: &Connection) -> bool {
@@ -289,7 +405,11 @@ const fn is_pooled(connection: &Connection) -> bool {
 
 pub(super) fn pooled_services<'a>(site: &DamagedRegion<'a>, cluster: &Postgres) -> impl Iterator<Item = &'a Service> {
     let reaches = |connection: &Connection| is_pooled(connection) && connection.need.name == cluster.name;
-    site.plan.clients.iter().filter(move |client| client.connections.iter().any(reaches)).map(|client| client.service)
+    site.plan
+        .clients
+        .iter()
+        .filter(move |client| client.connections.iter().any(reaches))
+        .map(|client| client.service)
 }
 
 pub(super) fn pool_limit(site: &DamagedRegion<'_>, cluster: &Postgres, load: Load, scaling: Scaling) -> Option<Limit> {
@@ -319,20 +439,30 @@ pub(super) fn connection_limit(
         PostgresRuntime::Patroni | PostgresRuntime::External if cluster.on_kubernetes() => sites.len(),
         PostgresRuntime::Patroni | PostgresRuntime::External | PostgresRuntime::Cnpg => 1,
     };
-    let pools = sites.iter().filter_map(|site| site.tally(Kind::Pool, &cluster.name)).take(leading);
+    let pools = sites
+        .iter()
+        .filter_map(|site| site.tally(Kind::Pool, &cluster.name))
+        .take(leading);
     let pools: CountRange = pools.map(|tally| tally.running).sum();
     let size = cluster.spec.pool.size();
-    let mut demand =
-        Demand::new(format!("{pools} pools × {size} + Σ direct pods × poolSize + {RESERVED} reserved"), scaling);
+    let mut demand = Demand::new(
+        format!("{pools} pools × {size} + Σ direct pods × poolSize + {RESERVED} reserved"),
+        scaling,
+    );
     demand.fixed = pools * size.into() + CountRange::exact(RESERVED);
     for site in sites {
-        demand
-            .add_connections(site, cluster, |connection| !is_pooled(connection) && !reads_copy(site, &connection.need));
+        demand.add_connections(site, cluster, |connection| {
+            !is_pooled(connection) && !reads_copy(site, &connection.need)
+        });
     }
     let field = format!("postgres.{}.parameters.max_connections", cluster.name);
     // A provider has its own default.
-    let known =
-        cluster.is_self_hosted() || cluster.spec.parameters.keys().any(|name| name.as_str() == "max_connections");
+    let known = cluster.is_self_hosted()
+        || cluster
+            .spec
+            .parameters
+            .keys()
+            .any(|name| name.as_str() == "max_connections");
     let available = match Budget::of(&[], cluster, &[]).filter(|_| known) {
         Some(Budget { most, .. }) => {
             Count::from_span(CountRange::exact(most), format!("max_connections {most} (X-PG-6)"))
@@ -340,7 +470,14 @@ pub(super) fn connection_limit(
         None => Count::missing(&field),
     };
     let name = format!("connections of {}", cluster.name);
-    Supply { name, region: None, field, unit: Measure::Connections, available }.check_demand(&demand, load)
+    Supply {
+        name,
+        region: None,
+        field,
+        unit: Measure::Connections,
+        available,
+    }
+    .check_demand(&demand, load)
 }
 
 /// Standbys fall behind for good once the primary writes faster than they replay.
@@ -355,15 +492,32 @@ fn wal_replay_limit(sites: &[&DamagedRegion<'_>], cluster: &Postgres, load: Load
     match data.and_then(|data| data.wal_per_hour) {
         Some(wal) => {
             demand.formula = format!("load × walPerHour {wal}");
-            demand.terms.push(DemandTerm { base: wal.get(), per: 1, within: DemandTerm::OPEN, each: 1 });
+            demand.terms.push(DemandTerm {
+                base: wal.get(),
+                per: 1,
+                within: DemandTerm::OPEN,
+                each: 1,
+            });
         }
         None => demand.add_unknown(format!("{at}.walPerHour"), DemandTerm::OPEN),
     }
     let field = format!("{at}.replayThroughput");
     let available = match data.and_then(|data| data.replay_throughput) {
-        Some(replay) => Count::from_span(CountRange::exact(replay.per_hour()), format!("replayThroughput {replay}")),
+        Some(replay) => Count::from_span(
+            CountRange::exact(replay.per_hour()),
+            format!("replayThroughput {replay}"),
+        ),
         None => Count::missing(&field),
     };
     let name = format!("WAL replay of {}", cluster.name);
-    Some(Supply { name, region: None, field, unit: Measure::BytesPerHour, available }.check_demand(&demand, load))
+    Some(
+        Supply {
+            name,
+            region: None,
+            field,
+            unit: Measure::BytesPerHour,
+            available,
+        }
+        .check_demand(&demand, load),
+    )
 }

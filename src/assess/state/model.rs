@@ -22,12 +22,18 @@ pub(crate) struct State {
 impl State {
     /// All limits if a load was asked for, and otherwise those that the losses break.
     pub(crate) fn deciding_limits(&self) -> impl Iterator<Item = &Limit> {
-        self.limits.iter().filter(|limit| self.load.is_some() || limit.outcome > limit.before.max(Survival::Unknown))
+        self.limits
+            .iter()
+            .filter(|limit| self.load.is_some() || limit.outcome > limit.before.max(Survival::Unknown))
     }
 
     /// The worst outcome.
     pub(crate) fn outcome(&self) -> Survival {
-        let items = self.regions.iter().flat_map(|region| &region.items).map(|item| item.outcome);
+        let items = self
+            .regions
+            .iter()
+            .flat_map(|region| &region.items)
+            .map(|item| item.outcome);
         let unjudged = (self.load.is_some() && self.limits.is_empty()).then_some(Survival::Unknown);
         let limits = self.deciding_limits().map(|limit| limit.outcome).chain(unjudged);
         items.chain(limits).max().unwrap_or(Survival::Holds)
@@ -198,11 +204,19 @@ pub(crate) struct Count {
 
 impl Count {
     pub(super) fn from_span(span: CountRange, source: impl Into<String>) -> Self {
-        Self { least: Some(span.least), most: Some(span.most), source: source.into() }
+        Self {
+            least: Some(span.least),
+            most: Some(span.most),
+            source: source.into(),
+        }
     }
 
     pub(super) fn missing(field: &str) -> Self {
-        Self { least: None, most: None, source: format!("{field} is not set") }
+        Self {
+            least: None,
+            most: None,
+            source: format!("{field} is not set"),
+        }
     }
 
     /// In a larger unit, with at most two decimals.

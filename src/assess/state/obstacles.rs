@@ -24,10 +24,23 @@ pub(super) fn find_obstacle(
         return None;
     }
     let region = damage.region;
-    let lost_zones: Vec<_> =
-        region.spec.zones.iter().map(String::as_str).filter(|it| damage.is_zone_lost(it)).collect();
-    let site = PodSite { profile, region, lost_zones: &lost_zones, lost_nodes: 0 };
-    let site = PodSite { lost_nodes: site.live_zones().map(|zone| damage.lost_nodes(zone)).sum(), ..site };
+    let lost_zones: Vec<_> = region
+        .spec
+        .zones
+        .iter()
+        .map(String::as_str)
+        .filter(|it| damage.is_zone_lost(it))
+        .collect();
+    let site = PodSite {
+        profile,
+        region,
+        lost_zones: &lost_zones,
+        lost_nodes: 0,
+    };
+    let site = PodSite {
+        lost_nodes: site.live_zones().map(|zone| damage.lost_nodes(zone)).sum(),
+        ..site
+    };
     let fault = site.fault()?;
     let zones = site.live_zones().count() as u64;
     // Limits are worst cases. They are exact only for whole zones, of which the counts are known.
@@ -37,15 +50,21 @@ pub(super) fn find_obstacle(
             RequirementStatus::Lost if is_exact && profile.skew(PodDomain::Zone) == 1 => left.most.max(limit),
             _ => pods,
         };
-        PodObstacle { running: CountRange::new(left.least.max(limit), most.min(pods)), reason: need.reason }
+        PodObstacle {
+            running: CountRange::new(left.least.max(limit), most.min(pods)),
+            reason: need.reason,
+        }
     };
     let claims = profile.volumes.iter().filter(|volume| !volume.origin.is_local());
-    let volumes = claims.map(|volume| volume_requirement(volume, fault)).filter(Requirement::is_unmet);
+    let volumes = claims
+        .map(|volume| volume_requirement(volume, fault))
+        .filter(Requirement::is_unmet);
     let occupied = (profile.is_exclusive(PodDomain::Zone) && site.lost_nodes > 0).then(|| PodObstacle {
         running: CountRange::new(left.least.max(zones.saturating_sub(site.lost_nodes)), pods),
         reason: "a lost pod blocks new pods in its zone".to_owned(),
     });
     let limits = site.limits().into_iter().map(|limit| obstacle(limit.pods, limit.need));
     let all = volumes.map(|need| obstacle(0, need)).chain(limits).chain(occupied);
-    all.filter(|it| it.running.least < pods).min_by_key(|it| (it.running.least, it.running.most))
+    all.filter(|it| it.running.least < pods)
+        .min_by_key(|it| (it.running.least, it.running.most))
 }

@@ -52,10 +52,16 @@ impl Loss {
     pub(crate) fn check(&self, plan: &Plan<'_>) -> Result<(), String> {
         let regions = plan.regions.iter();
         let (what, name, known): (_, _, BTreeSet<&String>) = match self {
-            Self::Region(name) => ("region", name, regions.map(|region_plan| &region_plan.region.name).collect()),
-            Self::Zone(name) => {
-                ("zone", name, regions.flat_map(|region_plan| &region_plan.region.spec.zones).collect())
-            }
+            Self::Region(name) => (
+                "region",
+                name,
+                regions.map(|region_plan| &region_plan.region.name).collect(),
+            ),
+            Self::Zone(name) => (
+                "zone",
+                name,
+                regions.flat_map(|region_plan| &region_plan.region.spec.zones).collect(),
+            ),
             Self::Host(name) => ("host", name, plan.components().filter_map(host_name).collect()),
             Self::Node(zone) => {
                 let zones = regions
@@ -68,8 +74,15 @@ impl Loss {
             return Ok(());
         }
         let known: Vec<&str> = known.into_iter().map(String::as_str).collect();
-        let has = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
-        Err(format!("there is no {what} `{}` in the input, which has {has}", name.escape_debug()))
+        let has = if known.is_empty() {
+            "none".to_owned()
+        } else {
+            known.join(", ")
+        };
+        Err(format!(
+            "there is no {what} `{}` in the input, which has {has}",
+            name.escape_debug()
+        ))
     }
 }
 
@@ -102,7 +115,9 @@ impl FromStr for Load {
         let (whole, decimals) = number.split_once('.').unwrap_or((number, ""));
         let hundredths = format!("{whole}{decimals:0<2}").parse().ok();
         let valid = hundredths.filter(|value| decimals.len() <= 2 && (1..=Self::MOST.0).contains(value));
-        valid.map(Self).ok_or("write a factor from 0.01x to 1000000x with at most two decimals, such as 10x")
+        valid
+            .map(Self)
+            .ok_or("write a factor from 0.01x to 1000000x with at most two decimals, such as 10x")
     }
 }
 
@@ -141,12 +156,18 @@ impl Damage<'_> {
 
     /// The number of individually lost nodes in a zone.
     pub(crate) fn lost_nodes(&self, zone: &str) -> u64 {
-        self.losses.iter().filter(|loss| matches!(loss, Loss::Node(name) if name == zone)).count() as u64
+        self.losses
+            .iter()
+            .filter(|loss| matches!(loss, Loss::Node(name) if name == zone))
+            .count() as u64
     }
 
     /// Counts a host if it is left. A host without a zone may be in any.
     pub(crate) fn host_survival(&self, host: &str, zone: Option<&String>) -> CountRange {
-        let named = self.losses.iter().any(|loss| matches!(loss, Loss::Host(name) if name == host));
+        let named = self
+            .losses
+            .iter()
+            .any(|loss| matches!(loss, Loss::Host(name) if name == host));
         let zones = zone.map_or(self.region.spec.zones.as_slice(), std::slice::from_ref);
         let left = |zone: &String| !named && !self.is_zone_lost(zone);
         CountRange::new(zones.iter().all(left).into(), zones.iter().any(left).into())

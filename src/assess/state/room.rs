@@ -46,7 +46,10 @@ fn nodes_path(region: &Region) -> Path {
 
 /// The room in a region that does not declare its nodes.
 pub(crate) fn assumed_room(region: &Region) -> Requirement {
-    Capacity.assumed(&nodes_path(region), format!("the nodes of {} have room for new pods", region.name))
+    Capacity.assumed(
+        &nodes_path(region),
+        format!("the nodes of {} have room for new pods", region.name),
+    )
 }
 
 fn missing_room(region: &Region, is_certain: bool) -> Requirement {
@@ -76,8 +79,14 @@ pub(crate) fn job_room_requirement(job: &Service, region: &Region) -> Option<Req
 fn record_shortages(all: &mut Shortages, workloads: &[ScheduledWorkload<'_>], schedule: &RegionSchedule) {
     for (workload, outcome) in workloads.iter().zip(&schedule.outcomes) {
         if workload.component.id.kind == Kind::Service && workload.is_rescheduled() && outcome.room < workload.pods {
-            let shortage = Shortage { pods: outcome.room, is_certain: schedule.short, evictable: outcome.evictable };
-            all.entry(workload.component.id.name.clone()).or_default().push(shortage);
+            let shortage = Shortage {
+                pods: outcome.room,
+                is_certain: schedule.short,
+                evictable: outcome.evictable,
+            };
+            all.entry(workload.component.id.name.clone())
+                .or_default()
+                .push(shortage);
         }
     }
 }
@@ -122,8 +131,11 @@ impl RegionShortages {
     pub(crate) fn by_region(plan: &Plan<'_>) -> BTreeMap<String, Self> {
         let blueprint = plan.blueprint;
         let reserves = storage::reserve_regions(&plan.blueprint.spec);
-        let mut all: Vec<_> =
-            plan.regions.iter().map(|it| (it.region, workloads::region_workloads(blueprint, it))).collect();
+        let mut all: Vec<_> = plan
+            .regions
+            .iter()
+            .map(|it| (it.region, workloads::region_workloads(blueprint, it)))
+            .collect();
         // The scenarios go on until people have released the pods that Kubernetes holds.
         for workload in all.iter_mut().flat_map(|(_, workloads)| workloads) {
             workload.is_held = workload.profile.kind == WorkloadKind::DaemonSet;
@@ -145,7 +157,17 @@ impl RegionShortages {
         let after = |choices: &mut dyn Iterator<Item = Vec<Loss>>| {
             let mut all = Shortages::new();
             for losses in choices {
-                record_shortages(&mut all, workloads, &schedule_pods(workloads, Damage { region, losses: &losses }));
+                record_shortages(
+                    &mut all,
+                    workloads,
+                    &schedule_pods(
+                        workloads,
+                        Damage {
+                            region,
+                            losses: &losses,
+                        },
+                    ),
+                );
             }
             all
         };
@@ -173,7 +195,12 @@ impl RegionShortages {
             zones => &self.zones[usize::from(zones > 1)],
         };
         let matters = |it: &&Shortage| it.pods < needed && (left < needed || it.is_certain || it.evictable);
-        let is_certain = all.get(&service.name)?.iter().filter(matters).map(|it| it.is_certain).max()?;
+        let is_certain = all
+            .get(&service.name)?
+            .iter()
+            .filter(matters)
+            .map(|it| it.is_certain)
+            .max()?;
         Some(missing_room(site.region, is_certain))
     }
 

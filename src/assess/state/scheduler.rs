@@ -79,16 +79,26 @@ struct ZoneDemands(Vec<PodDemand>, PodDemand);
 pub(crate) fn schedule_pods(workloads: &[ScheduledWorkload<'_>], damage: Damage<'_>) -> RegionSchedule {
     let cluster = SchedulerCluster::new(damage);
     let overfull = cluster.count > 0 && !cluster.fit_before_loss(workloads);
-    let left = workloads.iter().map(|workload| CountRange::exact(workload.pods) - cluster.lost_pods(workload));
+    let left = workloads
+        .iter()
+        .map(|workload| CountRange::exact(workload.pods) - cluster.lost_pods(workload));
     fill_cluster(&cluster, workloads, left, overfull)
 }
 
 /// Derives how far the workloads of an intact region can grow from the pods that are `running`.
 pub(crate) fn schedule_growth(workloads: &[ScheduledWorkload<'_>], running: &[u64], region: &Region) -> RegionSchedule {
     let cluster = SchedulerCluster::new(Damage { region, losses: &[] });
-    let before = workloads.iter().zip(running).map(|(item, pods)| ScheduledWorkload { pods: *pods, ..item.clone() });
+    let before = workloads.iter().zip(running).map(|(item, pods)| ScheduledWorkload {
+        pods: *pods,
+        ..item.clone()
+    });
     let overfull = !cluster.fit_before_loss(&before.collect::<Vec<_>>());
-    fill_cluster(&cluster, workloads, running.iter().copied().map(CountRange::exact), overfull)
+    fill_cluster(
+        &cluster,
+        workloads,
+        running.iter().copied().map(CountRange::exact),
+        overfull,
+    )
 }
 
 /// Starts the pods that each workload lacks.
@@ -100,8 +110,18 @@ fn fill_cluster(
 ) -> RegionSchedule {
     let outcome = |(workload, left): (&ScheduledWorkload<'_>, CountRange)| {
         let left = if overfull { CountRange::new(0, left.most) } else { left };
-        let running = if cluster.replaces(workload) { CountRange::new(left.least, workload.pods) } else { left };
-        SchedulingOutcome { left, running, room: workload.pods, has_obstacle: false, evictable: false }
+        let running = if cluster.replaces(workload) {
+            CountRange::new(left.least, workload.pods)
+        } else {
+            left
+        };
+        SchedulingOutcome {
+            left,
+            running,
+            room: workload.pods,
+            has_obstacle: false,
+            evictable: false,
+        }
     };
     let mut outcomes: Vec<SchedulingOutcome> = workloads.iter().zip(left).map(outcome).collect();
     let nodes = (cluster.count > 0).then(|| cluster.remaining_nodes());
@@ -109,18 +129,41 @@ fn fill_cluster(
         cluster.set_lower_bounds(workloads, &mut outcomes);
     }
     let mut stuck = 0;
-    for (workload, SchedulingOutcome { left, running, has_obstacle, .. }) in workloads.iter().zip(&mut outcomes) {
+    for (
+        workload,
+        SchedulingOutcome {
+            left,
+            running,
+            has_obstacle,
+            ..
+        },
+    ) in workloads.iter().zip(&mut outcomes)
+    {
         if let Some(limit) = find_obstacle(&workload.profile, cluster.damage, *left, workload.pods) {
             *has_obstacle = true;
-            *running = CountRange::new(running.least.min(limit.running.least), running.most.min(limit.running.most));
+            *running = CountRange::new(
+                running.least.min(limit.running.least),
+                running.most.min(limit.running.most),
+            );
         }
         stuck += workload.pods - running.most;
     }
-    let at_least = nodes.map_or(0, |nodes| cluster.set_upper_bounds(workloads, &mut outcomes, nodes.most));
-    let each: CountRange =
-        workloads.iter().zip(&outcomes).map(|(item, outcome)| CountRange::exact(item.pods) - outcome.running).sum();
+    let at_least = nodes.map_or(0, |nodes| {
+        cluster.set_upper_bounds(workloads, &mut outcomes, nodes.most)
+    });
+    let each: CountRange = workloads
+        .iter()
+        .zip(&outcomes)
+        .map(|(item, outcome)| CountRange::exact(item.pods) - outcome.running)
+        .sum();
     let unplaced = CountRange::new(each.least.max(at_least), each.most);
-    RegionSchedule { short: at_least > stuck, outcomes, nodes, unplaced, overfull }
+    RegionSchedule {
+        short: at_least > stuck,
+        outcomes,
+        nodes,
+        unplaced,
+        overfull,
+    }
 }
 
 impl<'a> SchedulerCluster<'a> {
@@ -137,8 +180,16 @@ impl<'a> SchedulerCluster<'a> {
                 nodes,
             }
         };
-        let node = spec.nodes.map(|nodes| ResourceRequest::new(nodes.cpu, nodes.memory)).unwrap_or_default();
-        Self { damage, zones: spec.zones.iter().map(zone).collect(), count, node }
+        let node = spec
+            .nodes
+            .map(|nodes| ResourceRequest::new(nodes.cpu, nodes.memory))
+            .unwrap_or_default();
+        Self {
+            damage,
+            zones: spec.zones.iter().map(zone).collect(),
+            count,
+            node,
+        }
     }
 
     fn live_zones(&self) -> impl Iterator<Item = &SchedulerZone<'a>> + Clone {
@@ -162,7 +213,9 @@ impl<'a> SchedulerCluster<'a> {
 
     /// The number of zones that certainly have a node for a workload.
     fn spread_domains(&self, workload: &ScheduledWorkload<'_>) -> u64 {
-        let usable = self.live_zones().filter(|it| self.allows(workload, it) && Self::usable_nodes(workload, it) > 0);
+        let usable = self
+            .live_zones()
+            .filter(|it| self.allows(workload, it) && Self::usable_nodes(workload, it) > 0);
         (usable.count() as u64).max(1)
     }
 
@@ -178,9 +231,16 @@ impl<'a> SchedulerCluster<'a> {
     fn free_slots(&self, nodes: u64, taken: ResourceRequest, pod: ResourceRequest) -> u64 {
         let by_resource = |get: fn(ResourceRequest) -> u64| {
             let free = nodes.saturating_mul(get(self.node)).saturating_sub(get(taken));
-            Some(free.checked_div(get(pod))?.min(nodes.saturating_mul(get(self.node) / get(pod))))
+            Some(
+                free.checked_div(get(pod))?
+                    .min(nodes.saturating_mul(get(self.node) / get(pod))),
+            )
         };
-        RESOURCES.into_iter().filter_map(by_resource).min().unwrap_or(if nodes == 0 { 0 } else { u64::MAX })
+        RESOURCES
+            .into_iter()
+            .filter_map(by_resource)
+            .min()
+            .unwrap_or(if nodes == 0 { 0 } else { u64::MAX })
     }
 
     /// Whether all pods can have run before the losses.
@@ -222,7 +282,9 @@ impl<'a> SchedulerCluster<'a> {
     fn pods_on_node(&self, workload: &ScheduledWorkload<'_>) -> CountRange {
         let profile = &workload.profile;
         let region = self.damage.region;
-        let nodes = profile.nodes_in(region, profile.usable_zones(region)).unwrap_or(self.count);
+        let nodes = profile
+            .nodes_in(region, profile.usable_zones(region))
+            .unwrap_or(self.count);
         let share = CountRange::even_share(workload.pods, nodes);
         CountRange::new(if profile.subset.is_some() { 0 } else { share.least }, share.most)
     }
@@ -278,7 +340,11 @@ impl<'a> SchedulerCluster<'a> {
     ) -> ZoneDemands {
         let demand_in = |zone: Option<&SchedulerZone<'_>>| {
             let mut demand = PodDemand::default();
-            for (workload, outcome) in workloads.iter().zip(outcomes).filter(|(item, _)| item.priority >= priority) {
+            for (workload, outcome) in workloads
+                .iter()
+                .zip(outcomes)
+                .filter(|(item, _)| item.priority >= priority)
+            {
                 let pods = zone.map_or(outcome.running.most, |zone| self.max_pods_after(workload, zone));
                 let each = workload.request;
                 demand.request.add(pods, each);
@@ -311,7 +377,11 @@ impl<'a> SchedulerCluster<'a> {
                 get(taken) / ((get(self.node) - get(pod)) / grain * grain).saturating_add(grain)
             };
             let by_shares = (demand.shares - (wanted - placed) * share) / (WHOLE - share + 1);
-            let allowed = if workload.apart { nodes.saturating_sub(placed).max(doubles.into()) } else { nodes };
+            let allowed = if workload.apart {
+                nodes.saturating_sub(placed).max(doubles.into())
+            } else {
+                nodes
+            };
             by_shares.min(RESOURCES.into_iter().map(filled).fold(0, u64::saturating_add)) >= allowed
         })
     }
@@ -323,7 +393,10 @@ impl<'a> SchedulerCluster<'a> {
         left: CountRange,
         ZoneDemands(zones, region): &ZoneDemands,
     ) -> u64 {
-        let usable = self.live_zones().zip(zones).filter(|(zone, _)| self.allows(workload, zone));
+        let usable = self
+            .live_zones()
+            .zip(zones)
+            .filter(|(zone, _)| self.allows(workload, zone));
         let in_zones = usable.map(|(zone, demand)| {
             let wanted = self.max_pods_after(workload, zone);
             // A zone without nodes drops out of a spread, so one node is the worse case.
@@ -333,11 +406,13 @@ impl<'a> SchedulerCluster<'a> {
         let fits = in_zones.clone().map(|(_, fit)| fit);
         match workload.zones {
             _ if self.remaining_nodes().least == 0 => 0,
-            _ if !self.replaces(workload) => {
-                left.least.saturating_sub(in_zones.map(|(wanted, fit)| wanted - fit).sum())
-            }
+            _ if !self.replaces(workload) => left
+                .least
+                .saturating_sub(in_zones.map(|(wanted, fit)| wanted - fit).sum()),
             // A pod waits only if the zone with the fewest pods is full.
-            Zones::Even => workload.pods.min(fits.min().unwrap_or(0) * self.spread_domains(workload)),
+            Zones::Even => workload
+                .pods
+                .min(fits.min().unwrap_or(0) * self.spread_domains(workload)),
             _ if workload.profile.stays_in_zone() => fits.min().unwrap_or(0),
             _ if workload.profile.subset.is_some() => fits.max().unwrap_or(0),
             _ => self.guaranteed_fit(workload, workload.pods, region, self.remaining_nodes().least),
@@ -347,8 +422,10 @@ impl<'a> SchedulerCluster<'a> {
     /// Sets how many pods run at least.
     fn set_lower_bounds(&self, workloads: &[ScheduledWorkload<'_>], outcomes: &mut [SchedulingOutcome]) {
         let priorities: BTreeSet<u64> = workloads.iter().map(|item| item.priority).chain([0]).collect();
-        let demands: BTreeMap<_, _> =
-            priorities.into_iter().map(|item| (item, self.zone_demands(workloads, outcomes, item))).collect();
+        let demands: BTreeMap<_, _> = priorities
+            .into_iter()
+            .map(|item| (item, self.zone_demands(workloads, outcomes, item)))
+            .collect();
         let replaced = workloads
             .iter()
             .zip(&*outcomes)
@@ -359,8 +436,9 @@ impl<'a> SchedulerCluster<'a> {
         for (workload, outcome) in workloads.iter().zip(outcomes) {
             outcome.evictable = workload.priority < evicts_below;
             let stay = if outcome.evictable { 0 } else { outcome.left.least };
-            outcome.running.least =
-                self.guaranteed_pods(workload, outcome.left, &demands[&workload.priority]).max(stay);
+            outcome.running.least = self
+                .guaranteed_pods(workload, outcome.left, &demands[&workload.priority])
+                .max(stay);
             if self.replaces(workload) {
                 outcome.room = outcome.running.least;
             }
@@ -374,10 +452,17 @@ impl<'a> SchedulerCluster<'a> {
         outcomes: &mut [SchedulingOutcome],
         nodes: u64,
     ) -> u64 {
-        let sure: ResourceRequest =
-            workloads.iter().zip(&*outcomes).map(|(item, outcome)| (outcome.running.least, item.request)).sum();
+        let sure: ResourceRequest = workloads
+            .iter()
+            .zip(&*outcomes)
+            .map(|(item, outcome)| (outcome.running.least, item.request))
+            .sum();
         for (workload, SchedulingOutcome { running, .. }) in workloads.iter().zip(&mut *outcomes) {
-            let room = self.free_slots(nodes, subtract_pods(sure, running.least, workload.request), workload.request);
+            let room = self.free_slots(
+                nodes,
+                subtract_pods(sure, running.least, workload.request),
+                workload.request,
+            );
             *running = CountRange::new(running.least, running.most.min(room));
         }
         let all = || workloads.iter().zip(&*outcomes);
@@ -386,7 +471,11 @@ impl<'a> SchedulerCluster<'a> {
         let excess = |get: fn(ResourceRequest) -> u64| {
             let doubtful = all().filter(|(_, outcome)| outcome.running.least < outcome.running.most);
             let largest = doubtful.map(|(item, _)| get(item.request)).max()?;
-            Some(get(most).saturating_sub(nodes.saturating_mul(get(self.node))).div_ceil(largest.max(1)))
+            Some(
+                get(most)
+                    .saturating_sub(nodes.saturating_mul(get(self.node)))
+                    .div_ceil(largest.max(1)),
+            )
         };
         let known: u64 = all().map(|(item, outcome)| item.pods - outcome.running.most).sum();
         known.saturating_add(RESOURCES.into_iter().filter_map(excess).max().unwrap_or(0))

@@ -16,8 +16,9 @@ pub(super) type ServingByName = BTreeMap<String, Serving>;
 /// The data stores, proxies and services of a region that is not lost, each as if all that it calls were there.
 pub(super) fn own_states(site: &DamagedRegion<'_>) -> ServingByName {
     let mut all = stores::store_states(site);
-    for (workload, scheduling) in
-        site.workload_outcomes().filter(|(it, _)| matches!(it.component.id.kind, Kind::Service | Kind::Proxy))
+    for (workload, scheduling) in site
+        .workload_outcomes()
+        .filter(|(it, _)| matches!(it.component.id.kind, Kind::Service | Kind::Proxy))
     {
         let name = workload.component.origin.to_string();
         let loses_all = workload.profile.places.is_some() && scheduling.left.most == 0;
@@ -33,7 +34,9 @@ pub(super) fn own_states(site: &DamagedRegion<'_>) -> ServingByName {
                 Some(_) if scheduling.evictable => "has too little room, and pods of a higher tier go first",
                 Some(_) => "has too little room",
             };
-            let why = site.shortage_reason(workload, scheduling).unwrap_or(format!("{} {why}", site.nodes_field()));
+            let why = site
+                .shortage_reason(workload, scheduling)
+                .unwrap_or(format!("{} {why}", site.nodes_field()));
             because = if loses_all { why } else { format!("{because}: {why}") };
         } else if loses_all {
             "it loses every pod, and Kubernetes then starts new ones".clone_into(&mut because);
@@ -42,7 +45,11 @@ pub(super) fn own_states(site: &DamagedRegion<'_>) -> ServingByName {
         }
         all.push(Serving::new(name, outcome, because));
     }
-    let elsewhere = site.blueprint.services.iter().filter(|service| !service.on_kubernetes());
+    let elsewhere = site
+        .blueprint
+        .services
+        .iter()
+        .filter(|service| !service.on_kubernetes());
     all.extend(elsewhere.map(|service| Serving::placed_by_others(ItemRef::Service(&service.name).to_string())));
     let mut items: ServingByName = all.into_iter().map(|item| (item.name.clone(), item)).collect();
     for service in &site.blueprint.services {
@@ -74,7 +81,11 @@ pub(super) fn spread_to_callers(
         Some((node, outcome))
     };
     let failures: Vec<_> = graph.names().iter().enumerate().filter_map(failure).collect();
-    for (name, reached) in graph.names().iter().zip(graph.spread(&failures, Some((site.blueprint, site.plan.region)))) {
+    for (name, reached) in graph
+        .names()
+        .iter()
+        .zip(graph.spread(&failures, Some((site.blueprint, site.plan.region))))
+    {
         if let Some((item, reached)) = items.get_mut(name).zip(reached)
             && let Some(dependency) = reached.dependency
         {
@@ -86,7 +97,11 @@ pub(super) fn spread_to_callers(
 /// Whether a connection to PostgreSQL ends at the copy in its own region, not at the writer.
 pub(crate) fn reads_copy(site: &DamagedRegion<'_>, need: &Need) -> bool {
     let region = site.plan.region;
-    let has_copy = || site.blueprint.postgres(&need.name).is_some_and(|cluster| cluster.role(region).is_some());
+    let has_copy = || {
+        site.blueprint
+            .postgres(&need.name)
+            .is_some_and(|cluster| cluster.role(region).is_some())
+    };
     !region.is_primary() && need.spec.read == Some(ReadFrom::Local) && has_copy()
 }
 
@@ -101,18 +116,31 @@ fn weakest_link(site: &DamagedRegion<'_>, items: &ServingByName, need: &Need) ->
     let leads = site.plan.region.is_primary()
         || copy.is_some()
         || site.blueprint.postgres(&need.name).is_some_and(Postgres::on_kubernetes);
-    let pools = site.tally(Kind::Pool, &need.name).filter(|_| leads && calls::through_pool(site.blueprint, need));
-    copy.max(pools.map(|pools| (Survival::from_count(pools.running, 1), format!("{}.pool", need.reference))))
+    let pools = site
+        .tally(Kind::Pool, &need.name)
+        .filter(|_| leads && calls::through_pool(site.blueprint, need));
+    copy.max(pools.map(|pools| {
+        (
+            Survival::from_count(pools.running, 1),
+            format!("{}.pool", need.reference),
+        )
+    }))
 }
 
 /// The records that go on sending clients to a lost region.
 pub(super) fn stuck_records(plan: &Plan<'_>, lost: &Region, left: &[&DamagedRegion<'_>]) -> ServingByName {
     let mut all = ServingByName::new();
     for record in &plan.records {
-        let mut answers =
-            record.answers.iter().filter(|entry| entry.order.first().is_some_and(|entry| entry.name == lost.name));
+        let mut answers = record
+            .answers
+            .iter()
+            .filter(|entry| entry.order.first().is_some_and(|entry| entry.name == lost.name));
         let stuck = answers.find_map(|answer| {
-            match answer.order.iter().position(|next| left.iter().any(|site| site.name() == next.name)) {
+            match answer
+                .order
+                .iter()
+                .position(|next| left.iter().any(|site| site.name() == next.name))
+            {
                 None => Some("none of its failover regions is left"),
                 Some(at) => (0..at)
                     .any(|at| record.is_gated(&answer.order, at))

@@ -25,7 +25,9 @@ pub(crate) struct Shortfalls {
 }
 
 fn service_items<'a>(services: impl Iterator<Item = &'a Service>) -> Vec<String> {
-    services.map(|service| ItemRef::Service(&service.name).to_string()).collect()
+    services
+        .map(|service| ItemRef::Service(&service.name).to_string())
+        .collect()
 }
 
 /// Whether a loss can break a limit at the declared load. If not, the scenarios need no plan.
@@ -43,18 +45,38 @@ impl Shortfalls {
     /// For the clients of one region. Above the declared load, its services get the pods that they need.
     pub(crate) fn new(plan: &Plan<'_>, region: &Region, choices: &[Vec<Loss>], load: Load) -> Self {
         let blueprint = plan.blueprint;
-        let intact: Vec<_> = plan.regions.iter().map(|region| DamagedRegion::new(blueprint, region, &[])).collect();
-        let scaling = if load == Load::BASE { Scaling::AsWritten } else { Scaling::Raised };
+        let intact: Vec<_> = plan
+            .regions
+            .iter()
+            .map(|region| DamagedRegion::new(blueprint, region, &[]))
+            .collect();
+        let scaling = if load == Load::BASE {
+            Scaling::AsWritten
+        } else {
+            Scaling::Raised
+        };
         let mut all = Self::default();
         for losses in choices {
-            let left = intact.iter().filter(|site| !Damage { region: site.plan.region, losses }.is_total());
-            let Some(own) = left.clone().find(|site| site.name() == region.name) else { continue };
+            let left = intact.iter().filter(|site| {
+                !Damage {
+                    region: site.plan.region,
+                    losses,
+                }
+                .is_total()
+            });
+            let Some(own) = left.clone().find(|site| site.name() == region.name) else {
+                continue;
+            };
             let site = DamagedRegion::new(blueprint, own.plan, losses);
-            let sites: Vec<_> = left.map(|other| if other.name() == region.name { &site } else { other }).collect();
+            let sites: Vec<_> = left
+                .map(|other| if other.name() == region.name { &site } else { other })
+                .collect();
             all.add_connections(&site, &sites, load, scaling);
             if region.spec.nodes.is_some() {
                 all.add_nodes(&site, load, scaling);
-                let stopped = own_states(&site).into_values().filter(|item| item.outcome == Survival::Fails);
+                let stopped = own_states(&site)
+                    .into_values()
+                    .filter(|item| item.outcome == Survival::Fails);
                 all.stopped.extend(stopped.map(|item| (item.name, item.because)));
             }
         }
@@ -79,22 +101,25 @@ impl Shortfalls {
             }
             let limit = connection_limit(all, cluster, load, scaling);
             let field = at.key("parameters").key("max_connections");
-            self.add(&limit, limit_requirement(&limit, &field, "shrink the pools"), || vec![at.to_string()]);
+            self.add(&limit, limit_requirement(&limit, &field, "shrink the pools"), || {
+                vec![at.to_string()]
+            });
         }
     }
 
     fn add_nodes(&mut self, site: &DamagedRegion<'_>, load: Load, scaling: Scaling) {
         let at = path!["regions", site.name(), "nodes"];
         let lacks_pods = |service: &&Service| {
-            site.tally(Kind::Service, &service.name).is_some_and(|pods| match service.spec.load {
-                // At the declared load, the service's own effect counts the pods that it needs.
-                Some(_) if scaling == Scaling::AsWritten => false,
-                Some(own) => {
-                    let carried = u128::from(pods.running.least) * u128::from(own.per_pod.per_minute());
-                    u128::from(load.0) * u128::from(own.base.per_minute()) > carried * u128::from(Load::BASE.0)
-                }
-                None => scaling == Scaling::Raised || pods.running.least < pods.before,
-            })
+            site.tally(Kind::Service, &service.name)
+                .is_some_and(|pods| match service.spec.load {
+                    // At the declared load, the service's own effect counts the pods that it needs.
+                    Some(_) if scaling == Scaling::AsWritten => false,
+                    Some(own) => {
+                        let carried = u128::from(pods.running.least) * u128::from(own.per_pod.per_minute());
+                        u128::from(load.0) * u128::from(own.base.per_minute()) > carried * u128::from(Load::BASE.0)
+                    }
+                    None => scaling == Scaling::Raised || pods.running.least < pods.before,
+                })
         };
         for service in site.blueprint.services.iter().filter(|_| scaling == Scaling::Raised) {
             if let Some(limit) = packing_limit(site, service, load, scaling) {
@@ -108,7 +133,9 @@ impl Shortfalls {
             } else {
                 Some(Capacity.assumed(&at, "some pods cannot be scheduled, but the others carry the load"))
             };
-            self.add(&limit, need, || service_items(site.blueprint.services.iter().filter(lacks_pods)));
+            self.add(&limit, need, || {
+                service_items(site.blueprint.services.iter().filter(lacks_pods))
+            });
         }
     }
 }
@@ -120,7 +147,11 @@ fn limit_requirement(limit: &Limit, at: &Path, other_fix: &str) -> Option<Requir
         Survival::MayFail => Some(Capacity.assumed(at, format!("the limit on the {name} is not exceeded"))),
         Survival::Fails => {
             let [needed, has] = [&limit.needed, &limit.available].map(|count| limit.unit.format(count));
-            let needed = if limit.needed.least.is_some() { needed } else { "higher".to_owned() };
+            let needed = if limit.needed.least.is_some() {
+                needed
+            } else {
+                "higher".to_owned()
+            };
             let reason =
                 format!("the limit on the {name} is exceeded: the demand is {needed}, and the capacity is {has}");
             Some(Capacity.lost(at, reason, format!("raise `{at}`, or {other_fix}")))

@@ -41,13 +41,20 @@ pub(super) fn expected_pods(
     outcome: &SchedulingOutcome,
 ) -> CountRange {
     let is_assumed = schedule.nodes.is_none() && workload.is_rescheduled() && !outcome.has_obstacle;
-    if is_assumed { CountRange::exact(outcome.running.most) } else { outcome.running }
+    if is_assumed {
+        CountRange::exact(outcome.running.most)
+    } else {
+        outcome.running
+    }
 }
 
 impl<'a> DamagedRegion<'a> {
     /// Applies the losses to a region.
     pub(crate) fn new(blueprint: &'a Blueprint, plan: &'a RegionPlan<'a>, losses: &'a [Loss]) -> Self {
-        let damage = Damage { region: plan.region, losses };
+        let damage = Damage {
+            region: plan.region,
+            losses,
+        };
         let workloads = workloads::region_workloads(blueprint, plan);
         let mut schedule = schedule_pods(&workloads, damage);
         let placed_reasons = apply_places(blueprint, &workloads, damage, &mut schedule);
@@ -62,9 +69,20 @@ impl<'a> DamagedRegion<'a> {
         let mut tallies = BTreeMap::new();
         for (component, before, running) in pods.chain(hosts) {
             let tally: &mut Tally = tallies.entry((component.id.kind, component.item())).or_default();
-            *tally = Tally { before: tally.before + before, running: tally.running + running };
+            *tally = Tally {
+                before: tally.before + before,
+                running: tally.running + running,
+            };
         }
-        Self { blueprint, plan, damage, schedule, workloads, tallies, placed_reasons }
+        Self {
+            blueprint,
+            plan,
+            damage,
+            schedule,
+            workloads,
+            tallies,
+            placed_reasons,
+        }
     }
 
     pub(crate) fn name(&self) -> &'a str {
@@ -104,7 +122,10 @@ impl<'a> DamagedRegion<'a> {
             return self.placed_reasons.get(workload.component.item()).cloned();
         }
         let obstacle = find_obstacle(&workload.profile, self.damage, outcome.left, workload.pods);
-        let held = workload.profile.hold_reason().filter(|_| outcome.left.least < workload.pods);
+        let held = workload
+            .profile
+            .hold_reason()
+            .filter(|_| outcome.left.least < workload.pods);
         obstacle.map(|obstacle| obstacle.reason).or(held.map(str::to_owned))
     }
 
@@ -112,7 +133,10 @@ impl<'a> DamagedRegion<'a> {
     pub(crate) fn unplaced_pods(&self) -> Option<Count> {
         self.workloads.first()?;
         let field = self.nodes_field();
-        if self.workload_outcomes().any(|(workload, outcome)| self.is_undetermined(workload, outcome)) {
+        if self
+            .workload_outcomes()
+            .any(|(workload, outcome)| self.is_undetermined(workload, outcome))
+        {
             return Some(Count::missing(&field));
         }
         let source = match self.schedule.nodes {
@@ -132,33 +156,63 @@ impl<'a> DamagedRegion<'a> {
             .iter()
             .filter(|entry| host_name(entry).is_some() && entry.id.kind != Kind::Job)
             .collect();
-        let hosts = on_hosts.chunk_by(|a, b| a.origin == b.origin).map(|alike| self.host_replicas(alike));
+        let hosts = on_hosts
+            .chunk_by(|a, b| a.origin == b.origin)
+            .map(|alike| self.host_replicas(alike));
         hosts
-            .chain(self.workload_outcomes().map(|(workload, outcome)| self.pod_replicas(workload, outcome, load)))
+            .chain(
+                self.workload_outcomes()
+                    .map(|(workload, outcome)| self.pod_replicas(workload, outcome, load)),
+            )
             .collect()
     }
 
     fn host_replicas(&self, alike: &[&Component]) -> Replicas {
         let name = alike[0].origin.to_string();
         let tally = self.tally(alike[0].id.kind, alike[0].item()).unwrap_or_default();
-        let source = match alike.iter().find(|entry| entry.zones.is_empty()).and_then(|entry| host_name(entry)) {
+        let source = match alike
+            .iter()
+            .find(|entry| entry.zones.is_empty())
+            .and_then(|entry| host_name(entry))
+        {
             Some(host) => format!("the hosts that may be left, because the host {host} has no `zone`"),
             None => "the hosts that are left".to_owned(),
         };
         let left = Count::from_span(tally.running, source);
         let before = Count::from_span(CountRange::exact(tally.before), format!("the hosts of {name}"));
         let (object, unplaced, headroom, capacity) = Default::default();
-        Replicas { name, object, before, running: left.clone(), left, unplaced, headroom, capacity }
+        Replicas {
+            name,
+            object,
+            before,
+            running: left.clone(),
+            left,
+            unplaced,
+            headroom,
+            capacity,
+        }
     }
 
     fn pod_replicas(&self, workload: &ScheduledWorkload<'_>, outcome: &SchedulingOutcome, load: Load) -> Replicas {
-        let ScheduledWorkload { component, pods, budget, .. } = workload;
+        let ScheduledWorkload {
+            component,
+            pods,
+            budget,
+            ..
+        } = workload;
         let nodes = self.nodes_field();
         let mut name = component.origin.to_string();
         if component.id.kind == Kind::RedisNode {
-            let earlier = self.workloads.iter().take_while(|entry| entry.component.id != component.id);
-            name =
-                format!("{name} shard {}", earlier.filter(|entry| entry.component.origin == component.origin).count());
+            let earlier = self
+                .workloads
+                .iter()
+                .take_while(|entry| entry.component.id != component.id);
+            name = format!(
+                "{name} shard {}",
+                earlier
+                    .filter(|entry| entry.component.origin == component.origin)
+                    .count()
+            );
         }
         let spread = match workload.zones {
             _ if workload.profile.places.is_some() => "the places of its ready pods",
@@ -184,14 +238,24 @@ impl<'a> DamagedRegion<'a> {
         let placed = self.shortage_reason(workload, outcome).unwrap_or(placed);
         let unplaced = Count::from_span(CountRange::exact(*pods) - outcome.running, &placed);
         let headroom = outcome.running - CountRange::exact(pods.saturating_sub(*budget));
-        let service = self.blueprint.service(component.item()).filter(|_| component.id.kind == Kind::Service);
+        let service = self
+            .blueprint
+            .service(component.item())
+            .filter(|_| component.id.kind == Kind::Service);
         let capacity = service.and_then(|service| {
-            let Some(own) = service.spec.load else { return Some(Count::missing(&format!("{name}.load"))) };
+            let Some(own) = service.spec.load else {
+                return Some(Count::missing(&format!("{name}.load")));
+            };
             let carried = outcome.left * own.per_pod.per_minute() * 10_000;
             let base_load = own.base.per_minute();
-            let percent =
-                CountRange::new(carried.least.checked_div(base_load)? / load.0, carried.most / base_load / load.0);
-            Some(Count::from_span(percent, format!("left × {} / ({load} {}), from {name}.load", own.per_pod, own.base)))
+            let percent = CountRange::new(
+                carried.least.checked_div(base_load)? / load.0,
+                carried.most / base_load / load.0,
+            );
+            Some(Count::from_span(
+                percent,
+                format!("left × {} / ({load} {}), from {name}.load", own.per_pod, own.base),
+            ))
         });
         Replicas {
             object: Some(component.id.name.clone()),

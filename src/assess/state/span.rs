@@ -18,12 +18,18 @@ pub(crate) struct CountRange {
 impl CountRange {
     /// A range. The upper bound wins if the two cross.
     pub(crate) fn new(least: u64, most: u64) -> Self {
-        Self { least: least.min(most), most }
+        Self {
+            least: least.min(most),
+            most,
+        }
     }
 
     /// One number.
     pub(crate) const fn exact(count: u64) -> Self {
-        Self { least: count, most: count }
+        Self {
+            least: count,
+            most: count,
+        }
     }
 
     /// The share of one place if `all` are spread evenly.
@@ -47,7 +53,10 @@ impl Add for CountRange {
     type Output = Self;
 
     fn add(self, other: Self) -> Self {
-        Self::new(self.least.saturating_add(other.least), self.most.saturating_add(other.most))
+        Self::new(
+            self.least.saturating_add(other.least),
+            self.most.saturating_add(other.most),
+        )
     }
 }
 
@@ -55,7 +64,10 @@ impl Sub for CountRange {
     type Output = Self;
 
     fn sub(self, other: Self) -> Self {
-        Self::new(self.least.saturating_sub(other.most), self.most.saturating_sub(other.least))
+        Self::new(
+            self.least.saturating_sub(other.most),
+            self.most.saturating_sub(other.least),
+        )
     }
 }
 
@@ -89,7 +101,11 @@ pub(crate) fn bisect_first(end: u64, reached: impl Fn(u64) -> bool) -> u64 {
     let mut high = end;
     while low < high {
         let middle = low + (high - low) / 2;
-        if reached(middle) { high = middle } else { low = middle + 1 }
+        if reached(middle) {
+            high = middle
+        } else {
+            low = middle + 1
+        }
     }
     low
 }

@@ -13,10 +13,19 @@ use crate::plan::Kind;
 pub(crate) fn store_states(site: &DamagedRegion<'_>) -> Vec<Serving> {
     let blueprint = site.blueprint;
     let region = site.plan.region;
-    let clusters =
-        blueprint.postgres.iter().filter(|store| store.role(region).is_some()).map(|store| postgres_state(site, store));
+    let clusters = blueprint
+        .postgres
+        .iter()
+        .filter(|store| store.role(region).is_some())
+        .map(|store| postgres_state(site, store));
     clusters
-        .chain(blueprint.redis.iter().filter(|store| store.in_region(region)).map(|store| redis_state(site, store)))
+        .chain(
+            blueprint
+                .redis
+                .iter()
+                .filter(|store| store.in_region(region))
+                .map(|store| redis_state(site, store)),
+        )
         .collect()
 }
 
@@ -37,7 +46,13 @@ fn managed_postgres_state(site: &DamagedRegion<'_>, name: String) -> Serving {
 fn check_quorum(store: &mut Serving, voters: &'static str, Tally { before, running }: Tally) -> Survival {
     let needed = majority(before as usize) as u64;
     let left = Count::from_span(running, format!("the {voters} of {} that are left", store.name));
-    store.quorum = Some(Quorum { voters, before, needed, left, source: format!("⌊{before}/2⌋ + 1") });
+    store.quorum = Some(Quorum {
+        voters,
+        before,
+        needed,
+        left,
+        source: format!("⌊{before}/2⌋ + 1"),
+    });
     Survival::from_count(running, needed)
 }
 
@@ -47,21 +62,35 @@ fn postgres_state(site: &DamagedRegion<'_>, cluster: &Postgres) -> Serving {
     let Some(Tally { before, running }) = site.tally(Kind::Member, &cluster.name) else {
         return managed_postgres_state(site, name);
     };
-    let mut store = Serving::new(name, Survival::from_count(running, 1), running.describe_running(before, "member"));
+    let mut store = Serving::new(
+        name,
+        Survival::from_count(running, 1),
+        running.describe_running(before, "member"),
+    );
     if !site.plan.region.is_primary() {
         store.because += ", as a read replica";
     }
     let pool = DatabaseNodes::new(site.blueprint, cluster).filter(|_| running.least < before);
-    if let Some(need) = pool.map(|nodes| nodes.after_loss(site.plan.region, &[], 0)).filter(|need| need.is_unmet()) {
+    if let Some(need) = pool
+        .map(|nodes| nodes.after_loss(site.plan.region, &[], 0))
+        .filter(|need| need.is_unmet())
+    {
         store.degrade_to(Survival::Unknown, need.reason);
     }
     if let Some(etcd) = site.tally(Kind::Etcd, &cluster.name) {
         let quorum = check_quorum(&mut store, "etcd members", etcd);
-        let failsafe = if spec.failover.failsafe { Survival::from_count(running, before) } else { Survival::Fails };
+        let failsafe = if spec.failover.failsafe {
+            Survival::from_count(running, before)
+        } else {
+            Survival::Fails
+        };
         if quorum != Survival::Holds && failsafe == Survival::Holds {
             store.because += "; failover.failsafe keeps the leader without etcd, but nothing fails over (F-PT-08)";
         }
-        store.degrade_to(quorum.min(failsafe), "Patroni has no leader without a majority of etcd (F-PT-08)");
+        store.degrade_to(
+            quorum.min(failsafe),
+            "Patroni has no leader without a majority of etcd (F-PT-08)",
+        );
     }
     if spec.replication.is_synchronous() && cluster.role(site.plan.region) != Some(PostgresRole::Standby) {
         if spec.replication == Replication::SynchronousStrict {
@@ -85,7 +114,10 @@ fn postgres_state(site: &DamagedRegion<'_>, cluster: &Postgres) -> Serving {
         }
     }
     if let Some(Tally { before, running }) = site.tally(Kind::Router, &cluster.name) {
-        store.degrade_to(Survival::from_count(running, 1), running.describe_running(before, "router"));
+        store.degrade_to(
+            Survival::from_count(running, 1),
+            running.describe_running(before, "router"),
+        );
     }
     store
 }
@@ -100,10 +132,12 @@ struct ShardSurvival<'a> {
 
 impl<'a> ShardSurvival<'a> {
     fn new(site: &DamagedRegion<'_>, all: &'a [Node], primary: &Node) -> Self {
-        let mut shards =
-            site.workload_outcomes().filter(|(candidate, _)| candidate.component.id.kind == Kind::RedisNode);
-        let outcome =
-            shards.find(|(candidate, _)| candidate.component.id.name == primary.name).map(|(_, outcome)| outcome);
+        let mut shards = site
+            .workload_outcomes()
+            .filter(|(candidate, _)| candidate.component.id.kind == Kind::RedisNode);
+        let outcome = shards
+            .find(|(candidate, _)| candidate.component.id.name == primary.name)
+            .map(|(_, outcome)| outcome);
         let runs = |node: &Node| match outcome {
             None => site.damage.host_survival(&node.name, Some(&node.zone)),
             Some(_) if site.damage.is_zone_lost(&node.zone) => CountRange::exact(0),
@@ -128,10 +162,22 @@ impl<'a> ShardSurvival<'a> {
     /// Counts its primary if that ends up in this zone. Any replica may win an election (F-RD-05).
     fn leads_in(&self, zone: &str, quorum: Survival) -> CountRange {
         let stays = self.nodes[0].1.least == 1;
-        let candidates = if stays || quorum == Survival::Fails { &self.nodes[..1] } else { &self.nodes };
-        let here = || candidates.iter().filter(|(_, runs)| runs.most > 0).map(|(node, _)| node.zone == zone);
+        let candidates = if stays || quorum == Survival::Fails {
+            &self.nodes[..1]
+        } else {
+            &self.nodes
+        };
+        let here = || {
+            candidates
+                .iter()
+                .filter(|(_, runs)| runs.most > 0)
+                .map(|(node, _)| node.zone == zone)
+        };
         let led = stays || (quorum == Survival::Holds && self.copies.least > 0);
-        CountRange::new((led && here().all(|matches| matches)).into(), here().any(|matches| matches).into())
+        CountRange::new(
+            (led && here().all(|matches| matches)).into(),
+            here().any(|matches| matches).into(),
+        )
     }
 }
 
@@ -139,17 +185,28 @@ fn redis_state(site: &DamagedRegion<'_>, redis: &Redis) -> Serving {
     let name = ItemRef::Redis(&redis.name).to_string();
     let spec = &redis.spec;
     let region = site.plan.region;
-    let Some(all) = site.tally(Kind::RedisNode, &redis.name) else { return Serving::placed_by_others(name) };
+    let Some(all) = site.tally(Kind::RedisNode, &redis.name) else {
+        return Serving::placed_by_others(name);
+    };
     let nodes = redis.nodes(region);
-    let shards: Vec<_> =
-        nodes.iter().filter(|entry| entry.is_primary()).map(|entry| ShardSurvival::new(site, &nodes, entry)).collect();
-    let primaries = Tally { before: shards.len() as u64, running: shards.iter().map(|entry| entry.nodes[0].1).sum() };
+    let shards: Vec<_> = nodes
+        .iter()
+        .filter(|entry| entry.is_primary())
+        .map(|entry| ShardSurvival::new(site, &nodes, entry))
+        .collect();
+    let primaries = Tally {
+        before: shards.len() as u64,
+        running: shards.iter().map(|entry| entry.nodes[0].1).sum(),
+    };
     let mut store = Serving::new(name, Survival::Holds, all.running.describe_running(all.before, "node"));
     let quorum;
     if spec.is_sentinel() {
         let sentinels = site.tally(Kind::Sentinel, &redis.name).unwrap_or(all);
         quorum = check_quorum(&mut store, "sentinels", sentinels);
-        store.degrade_to(Survival::from_count(sentinels.running, 1), "clients need a sentinel to find the primary");
+        store.degrade_to(
+            Survival::from_count(sentinels.running, 1),
+            "clients need a sentinel to find the primary",
+        );
         let because = "only a majority of the sentinels replaces a lost primary (F-RD-18)";
         store.degrade_to(quorum.min(Survival::from_count(primaries.running, 1)), because);
     } else {
@@ -171,8 +228,14 @@ fn redis_state(site: &DamagedRegion<'_>, redis: &Redis) -> Serving {
     }
     for zone in region.spec.zones.iter().filter(|zone| !site.damage.is_zone_lost(zone)) {
         let count = shards.iter().map(|shard| shard.leads_in(zone, quorum)).sum();
-        let count = Count::from_span(count, "the declared primaries and the replicas that can take over (X-RD-6)");
-        store.primaries.push(Primaries { zone: zone.clone(), count });
+        let count = Count::from_span(
+            count,
+            "the declared primaries and the replicas that can take over (X-RD-6)",
+        );
+        store.primaries.push(Primaries {
+            zone: zone.clone(),
+            count,
+        });
     }
     store
 }

@@ -50,7 +50,13 @@ impl AccountProvider {
     }
 
     fn of_region(name: &str) -> Option<Self> {
-        is_cloud_region(name).then(|| if crate::blueprint::is_aws_region(name) { Self::Aws } else { Self::Google })
+        is_cloud_region(name).then(|| {
+            if crate::blueprint::is_aws_region(name) {
+                Self::Aws
+            } else {
+                Self::Google
+            }
+        })
     }
 
     fn of_destination(destination: &Destination) -> Option<Self> {
@@ -105,8 +111,10 @@ impl LostAccount<'_> {
         let elsewhere = "send copies to a destination in another account, and write `otherAccount: true` in it";
         let place = match (is_outside, self.fault) {
             (Some(true), AccountFault::Deleted) => Backup.met(&at, format!("{owner} is outside the account")),
-            (Some(true), AccountFault::Encrypted) => Backup
-                .assumed(&at, format!("the credential that writes to {owner} cannot destroy its previous versions")),
+            (Some(true), AccountFault::Encrypted) => Backup.assumed(
+                &at,
+                format!("the credential that writes to {owner} cannot destroy its previous versions"),
+            ),
             (Some(false), AccountFault::Deleted) => Backup.lost(
                 &owner,
                 format!("{owner} is deleted with the account, and no lock prevents that"),
@@ -125,9 +133,12 @@ impl LostAccount<'_> {
         };
         let period = destination.immutable.filter(|_| self.fault == AccountFault::Encrypted);
         let lock = period.and_then(|period| {
-            [self.lock_mode(name, destination), self.lock_period(name, period, full_gap)]
-                .into_iter()
-                .max_by_key(|need| need.status)
+            [
+                self.lock_mode(name, destination),
+                self.lock_period(name, period, full_gap),
+            ]
+            .into_iter()
+            .max_by_key(|need| need.status)
         });
         lock.into_iter().chain([place]).min_by_key(|need| need.status)
     }
@@ -138,15 +149,20 @@ impl LostAccount<'_> {
         let platform = &self.blueprint.spec.platform;
         let firm = format!("nobody can lift the lock of backup.{name}");
         let fix = "make the lock permanent at the provider, and write `lock: compliance`";
-        match (written.lock, AccountProvider::of_destination(destination).filter(|_| !written.is_in_other_account())) {
+        match (
+            written.lock,
+            AccountProvider::of_destination(destination).filter(|_| !written.is_in_other_account()),
+        ) {
             (Some(LockMode::Compliance), _) => Backup.met(&at, firm),
             (Some(LockMode::Governance), _) => {
                 Backup.lost(&at, format!("an administrator can lift the lock of backup.{name}"), fix)
             }
             (None, Some(AccountProvider::Aws)) if platform.aws.is_some() => Backup.met(&at, firm),
-            (None, Some(AccountProvider::Google)) if platform.google.is_some() => {
-                Backup.unknown(&at, format!("Terraform leaves the retention policy of backup.{name} unlocked"), fix)
-            }
+            (None, Some(AccountProvider::Google)) if platform.google.is_some() => Backup.unknown(
+                &at,
+                format!("Terraform leaves the retention policy of backup.{name} unlocked"),
+                fix,
+            ),
             (None, _) => Backup.assumed(&at, firm),
         }
     }
@@ -162,12 +178,16 @@ impl LostAccount<'_> {
         let notice = self.blueprint.spec.operations.notice_corruption;
         let needed = Duration::from_millis(gap.millis().saturating_add(notice.map_or(1, |time| time.millis())));
         if period < needed {
-            let unnoticed =
-                notice.map(|time| format!(", and the attack may go unnoticed for {time:#}")).unwrap_or_default();
+            let unnoticed = notice
+                .map(|time| format!(", and the attack may go unnoticed for {time:#}"))
+                .unwrap_or_default();
             return Backup.lost(
                 &at,
                 format!("{lock} lasts {period:#}, but the last full copy may be {gap:#} old at the attack{unnoticed}"),
-                format!("raise `immutable` to `{}d` or more", needed.millis().div_ceil(86_400_000)),
+                format!(
+                    "raise `immutable` to `{}d` or more",
+                    needed.millis().div_ceil(86_400_000)
+                ),
             );
         }
         if notice.is_some() {
@@ -187,10 +207,19 @@ impl LostAccount<'_> {
             Encryption::Aes256Cbc => {
                 let subject = format!("the passphrase of backup.{name}");
                 let kept = self.source_requirements(Secrets, SourceContent::Secrets);
-                Some(match kept.into_iter().min_by_key(|need| need.status).filter(Requirement::is_unmet) {
-                    Some(need) => Requirement { reason: format!("{subject} is a secret, and {}", need.reason), ..need },
-                    None => Secrets.assumed(&at, format!("{subject} has a copy outside the account")),
-                })
+                Some(
+                    match kept
+                        .into_iter()
+                        .min_by_key(|need| need.status)
+                        .filter(Requirement::is_unmet)
+                    {
+                        Some(need) => Requirement {
+                            reason: format!("{subject} is a secret, and {}", need.reason),
+                            ..need
+                        },
+                        None => Secrets.assumed(&at, format!("{subject} has a copy outside the account")),
+                    },
+                )
             }
         }
     }
@@ -202,11 +231,22 @@ impl LostAccount<'_> {
             let copies = source.to.iter().map(|to| (to.parts().1, gap));
             let copies = copies.chain(source.destination_name().map(|own| (own, None)));
             let copies = copies.filter_map(|(destination, gap)| self.destination_requirement(destination, gap));
-            let best = self.original_requirement(name, source).into_iter().chain(copies).min_by_key(|it| it.status)?;
+            let best = self
+                .original_requirement(name, source)
+                .into_iter()
+                .chain(copies)
+                .min_by_key(|it| it.status)?;
             Some(Requirement { resource, ..best })
         };
-        let sources = self.blueprint.spec.sources.iter().filter(|(_, source)| source.holds == content);
-        sources.filter_map(|(name, source)| best_copy(name.as_str(), source)).collect()
+        let sources = self
+            .blueprint
+            .spec
+            .sources
+            .iter()
+            .filter(|(_, source)| source.holds == content);
+        sources
+            .filter_map(|(name, source)| best_copy(name.as_str(), source))
+            .collect()
     }
 
     /// `None` for a source that lies in a destination, which decides for it.
@@ -218,7 +258,10 @@ impl LostAccount<'_> {
         let at = path!["sources", name, "otherAccount"];
         let subject = format!("{owner} ({})", source.holds.display_name());
         let is_outside = (source.other_account)
-            .or(self.provider.and(registry_region(&source.at)).map(|_| !self.holds_registry(&source.at)))
+            .or(self
+                .provider
+                .and(registry_region(&source.at))
+                .map(|_| !self.holds_registry(&source.at)))
             .or_else(|| {
                 // Supabase's regions have the names of AWS, so they show nothing.
                 let own = self.provider.filter(|own| *own != AccountProvider::Hosted)?;

@@ -21,7 +21,10 @@ fn archive_parameter<'a>(cluster: &'a Postgres, name: &str) -> Option<&'a str> {
 /// The parameter that turns archiving off, and its effect.
 pub(crate) fn disabled_archiving(cluster: &Postgres) -> Option<(&'static str, &'static str)> {
     if archive_parameter(cluster, "archive_mode").and_then(parse_bool) == Some(false) {
-        return Some(("archive_mode", "nothing is archived: every backup fails, and none can be rolled forward"));
+        return Some((
+            "archive_mode",
+            "nothing is archived: every backup fails, and none can be rolled forward",
+        ));
     }
     let command = archive_parameter(cluster, "archive_command")?;
     let effect = match command {
@@ -65,16 +68,25 @@ fn missing_backup(at: &Path) -> Requirement {
 
 /// For how long a provider keeps its own backups, if the blueprint shows that.
 pub(crate) fn provider_retention(blueprint: &Blueprint, store: &ManagedStore<'_>) -> Option<Duration> {
-    let project = blueprint.spec.platform.supabase.as_ref().filter(|_| store.vendor == Vendor::Supabase);
-    store.retention().or(project.map(|project| Duration::from_secs(project.plan.backup_retention_days() * DAY)))
+    let project = blueprint
+        .spec
+        .platform
+        .supabase
+        .as_ref()
+        .filter(|_| store.vendor == Vendor::Supabase);
+    store
+        .retention()
+        .or(project.map(|project| Duration::from_secs(project.plan.backup_retention_days() * DAY)))
 }
 
 pub(crate) fn provider_backup(blueprint: &Blueprint, store: &ManagedStore<'_>) -> Requirement {
     let at = store.retention_field();
     match provider_retention(blueprint, store) {
-        Some(kept) if kept.millis() == 0 => {
-            Backup.lost(&at, "the provider keeps no backups", "buy its backups, or add a `backup`")
-        }
+        Some(kept) if kept.millis() == 0 => Backup.lost(
+            &at,
+            "the provider keeps no backups",
+            "buy its backups, or add a `backup`",
+        ),
         None if !store.vendor.offer().always_backs_up => Backup.assumed(&at, "the provider's store has backups"),
         Some(_) | None => Backup.met(&at, "the provider keeps backups"),
     }
@@ -95,11 +107,20 @@ pub(crate) fn postgres_backup(blueprint: &Blueprint, cluster: &Postgres) -> Requ
     } else if cluster.spec.backup.is_none() {
         missing_backup(&at)
     } else if let Some((name, _)) = disabled_archiving(cluster) {
-        broken(name, format!("`{name}` turns the WAL archive off, so no backup can be restored"))
+        broken(
+            name,
+            format!("`{name}` turns the WAL archive off, so no backup can be restored"),
+        )
     } else if let Some(other) = foreign_archive(cluster) {
-        broken("archive_command", format!("the WAL goes to {other}, where a restore does not look for it"))
+        broken(
+            "archive_command",
+            format!("the WAL goes to {other}, where a restore does not look for it"),
+        )
     } else if archive_parameter(cluster, "archive_command").map(parse_archiver) == Some(Archiver::Unknown) {
-        Backup.assumed(&parameter_path(cluster, "archive_command"), "your `archive_command` calls pgBackRest")
+        Backup.assumed(
+            &parameter_path(cluster, "archive_command"),
+            "your `archive_command` calls pgBackRest",
+        )
     } else {
         Backup.met(&at, "backups are scheduled, and the WAL is archived")
     }
@@ -144,19 +165,23 @@ pub(crate) fn retention_requirement(
             format!("the last good copy expires after {kept:#}, and damage may go unnoticed for {notice:#}"),
             notice,
         ),
-        (Some(kept), _) if expires_unnoticed(kept, response) => {
-            expired(format!("the last good copy expires after {kept:#}, before people start the restore"), response)
-        }
-        (Some(kept), Some(notice)) => {
-            Backup.met(at, format!("copies are kept for {kept:#}, and damage is noticed within {notice:#}"))
-        }
+        (Some(kept), _) if expires_unnoticed(kept, response) => expired(
+            format!("the last good copy expires after {kept:#}, before people start the restore"),
+            response,
+        ),
+        (Some(kept), Some(notice)) => Backup.met(
+            at,
+            format!("copies are kept for {kept:#}, and damage is noticed within {notice:#}"),
+        ),
         (None, Some(notice)) => Backup.unknown(
             at,
             format!("damage may go unnoticed for {notice:#}, and the retention of the backups is not declared"),
             format!("write `{at}`"),
         ),
-        (_, None) => Backup
-            .assumed(&path!["operations", "noticeCorruption"], "damage is noticed before the last good backup expires"),
+        (_, None) => Backup.assumed(
+            &path!["operations", "noticeCorruption"],
+            "damage is noticed before the last good backup expires",
+        ),
     }
 }
 
@@ -183,12 +208,25 @@ pub(crate) fn outlives_machines(blueprint: &Blueprint, to: &[Reference]) -> Opti
 
 /// Whether the passphrase of a destination survives. Without it, the backups there are lost, too.
 pub(crate) fn passphrase_requirement(lost: LostRegions<'_>, name: &str) -> Option<Requirement> {
-    lost.blueprint.spec.backup.get(name)?.passphrase.as_ref().filter(|_| !lost.regions.is_empty())?;
+    lost.blueprint
+        .spec
+        .backup
+        .get(name)?
+        .passphrase
+        .as_ref()
+        .filter(|_| !lost.regions.is_empty())?;
     let stores = control_plane::content_requirements(lost, SourceContent::Secrets, true).into_iter();
     Some(match stores.min_by_key(|need| need.status) {
         Some(need) if need.is_unmet() => {
-            let reason = format!("backup.{name} cannot be read without its passphrase, and {}", need.reason);
-            Requirement { resource: Secrets, reason, ..need }
+            let reason = format!(
+                "backup.{name} cannot be read without its passphrase, and {}",
+                need.reason
+            );
+            Requirement {
+                resource: Secrets,
+                reason,
+                ..need
+            }
         }
         Some(_) | None => Secrets.assumed(
             &path!["backup", name, "passphrase"],

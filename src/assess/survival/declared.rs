@@ -46,7 +46,12 @@ pub(crate) fn stated_or(usual: Term, at: &Path, value: Option<Duration>) -> Term
     if value.is_none() && usual.time.bound == Bound::Known {
         return usual;
     }
-    let stated = Term::new(usual.id, usual.what, value.map(Time::up_to).unwrap_or_default(), DECLARED);
+    let stated = Term::new(
+        usual.id,
+        usual.what,
+        value.map(Time::up_to).unwrap_or_default(),
+        DECLARED,
+    );
     Term { by: usual.by, ..stated }.require_input(at, value)
 }
 
@@ -55,12 +60,20 @@ pub(crate) fn declared_recovery(lost: LostRegions<'_>, name: &str, store: &Decla
         return DeclaredRecovery::Unaffected;
     }
     let fault = VolumeFault::Regions(lost);
-    let search = CopySearch { blueprint: lost.blueprint, name, store, fault, lost_zones: &[] };
+    let search = CopySearch {
+        blueprint: lost.blueprint,
+        name,
+        store,
+        fault,
+        lost_zones: &[],
+    };
     match (search.best_standby(), search.best_copy()) {
         (Some(standby), _) => DeclaredRecovery::Promote(standby),
         _ if store.cache => DeclaredRecovery::StartEmpty,
         (None, Ok(backup)) => DeclaredRecovery::Restore(backup),
-        (None, Err(need)) => search.claim_copy().map_or(DeclaredRecovery::Gone(need), DeclaredRecovery::Restore),
+        (None, Err(need)) => search
+            .claim_copy()
+            .map_or(DeclaredRecovery::Gone(need), DeclaredRecovery::Restore),
     }
 }
 
@@ -82,7 +95,12 @@ impl CopySearch<'_> {
 
     /// The best backup after so many better ones are gone.
     pub(crate) fn ranked_backup(&self, rank: usize) -> Result<StoreCopy, Requirement> {
-        let mut all = Vec::from_iter(self.store.backups.iter().map(|(name, it)| self.backup_copy(name.as_str(), it)));
+        let mut all = Vec::from_iter(
+            self.store
+                .backups
+                .iter()
+                .map(|(name, it)| self.backup_copy(name.as_str(), it)),
+        );
         all.sort_by_key(|copy| (copy.need.status.bound(), copy.loss.time, copy.work.time));
         match all.into_iter().nth(rank) {
             Some(copy) if copy.need.status == RequirementStatus::Lost => Err(copy.need),
@@ -95,7 +113,10 @@ impl CopySearch<'_> {
     fn claim_copy(&self) -> Option<StoreCopy> {
         let writer = self.blueprint.service(self.store.services.first()?.as_str())?;
         let mut copies = Vec::new();
-        for volume in pod_volumes(self.blueprint, writer).iter().filter(|volume| !volume.claim.scratch) {
+        for volume in pod_volumes(self.blueprint, writer)
+            .iter()
+            .filter(|volume| !volume.claim.scratch)
+        {
             let age = Time::up_to(volume.claim.backup.as_ref()?.max_age?);
             copies.push(StoreCopy {
                 name: volume.field_path("backup").to_string(),
@@ -115,7 +136,11 @@ impl CopySearch<'_> {
         } else {
             format!("no {backup} of {name} was found")
         };
-        Backup.lost(&at, reason, format!("list a backup under `{at}`, or write `cache: true` if it may start empty"))
+        Backup.lost(
+            &at,
+            reason,
+            format!("list a backup under `{at}`, or write `cache: true` if it may start empty"),
+        )
     }
 
     fn constant_term(&self, constant: Constant) -> Term {
@@ -123,16 +148,23 @@ impl CopySearch<'_> {
     }
 
     fn best_standby(&self) -> Option<StoreCopy> {
-        let VolumeFault::Regions(lost) = self.fault else { return None };
+        let VolumeFault::Regions(lost) = self.fault else {
+            return None;
+        };
         let left = self.store.standbys.iter().filter(|(region, _)| !lost.contains(region));
-        left.map(|(region, it)| self.standby_copy(region, it)).min_by_key(|copy| (copy.loss.time, copy.work.time))
+        left.map(|(region, it)| self.standby_copy(region, it))
+            .min_by_key(|copy| (copy.loss.time, copy.work.time))
     }
 
     fn standby_copy(&self, region: &str, standby: &StoreStandby) -> StoreCopy {
         let name = self.name;
         let at = path!["stores", self.name, "standbys", region];
         let is_aurora = self.store.run_by == Some(RunBy::Aurora);
-        let lag = self.constant_term(if is_aurora { constant::AURORA_REGION_LAG } else { constant::REGION_LAG });
+        let lag = self.constant_term(if is_aurora {
+            constant::AURORA_REGION_LAG
+        } else {
+            constant::REGION_LAG
+        });
         let what = format!("people promote the standby of {name} in {region}");
         StoreCopy {
             name: region.to_owned(),
@@ -144,7 +176,10 @@ impl CopySearch<'_> {
 
     fn backup_copy(&self, name: &str, backup: &DeclaredBackup) -> StoreCopy {
         let at = path!["stores", self.name, "backups", name];
-        let is_home = backup.region.as_ref().is_none_or(|it| self.store.home_region(self.blueprint).is_called(it));
+        let is_home = backup
+            .region
+            .as_ref()
+            .is_none_or(|it| self.store.home_region(self.blueprint).is_called(it));
         let is_providers_log = backup.point_in_time && is_home && self.store.vendor().is_some();
         let age = if is_providers_log {
             self.constant_term(constant::LOG_UPLOAD)
@@ -152,8 +187,14 @@ impl CopySearch<'_> {
             Term::new("backup-age", "", Time::open_ended(Bound::Unknown), DECLARED)
         };
         let age = age.with_description(format!("the backup {name} of {} lacks the latest writes", self.name));
-        let work = if self.store.services.is_empty() { constant::PROVIDER_RESTORE } else { constant::VOLUME_RESTORE };
-        let work = self.constant_term(work).with_description(format!("people restore {} from {name}", self.name));
+        let work = if self.store.services.is_empty() {
+            constant::PROVIDER_RESTORE
+        } else {
+            constant::VOLUME_RESTORE
+        };
+        let work = self
+            .constant_term(work)
+            .with_description(format!("people restore {} from {name}", self.name));
         let subject = format!("the backup {name} of {}", self.name);
         let mut need = self.backup_requirement(&subject, &at, backup);
         if !need.is_unmet() && !backup.point_in_time && backup.max_age.or(backup.restore_time).is_none() {
@@ -178,12 +219,22 @@ impl CopySearch<'_> {
         }
         if let Some((kept, age)) = backup.retention.zip(backup.max_age).filter(|(kept, age)| kept < age) {
             let reason = format!("{subject} expires after {kept:#}, but the next copy may take {age:#}");
-            return Backup.lost(&at.key("retention"), reason, format!("keep each copy for longer than {age:#}"));
+            return Backup.lost(
+                &at.key("retention"),
+                reason,
+                format!("keep each copy for longer than {age:#}"),
+            );
         }
         let is_local = backup.in_cluster || backup.claim.is_some();
         let (survives, place, field, fix) = match self.fault {
             VolumeFault::Corruption => {
-                let decision = self.blueprint.spec.operations.decision.restore.unwrap_or(Duration::from_secs(0));
+                let decision = self
+                    .blueprint
+                    .spec
+                    .operations
+                    .decision
+                    .restore
+                    .unwrap_or(Duration::from_secs(0));
                 return retention_requirement(self.blueprint, &at.key("retention"), backup.retention, decision);
             }
             _ if backup.unlocated && backup.region.is_none() => return unlocated_backup(subject, at),
@@ -192,7 +243,10 @@ impl CopySearch<'_> {
             VolumeFault::Regions(lost) => {
                 let location = self.store.vendor().map(|vendor| vendor.offer().backup_location);
                 let is_home = is_local || location == Some(BackupLocation::StoreRegion);
-                let claim = backup.claim.as_deref().and_then(|name| self.blueprint.extensions().claims.get(name));
+                let claim = backup
+                    .claim
+                    .as_deref()
+                    .and_then(|name| self.blueprint.extensions().claims.get(name));
                 let survives = match &backup.region {
                     Some(region) => lost.spares(region),
                     None if claim.is_some_and(|claim| claim.scope == Some(VolumeScope::Global)) => Some(true),
@@ -206,7 +260,9 @@ impl CopySearch<'_> {
                 (survives, "region", "region", fix)
             }
             VolumeFault::Account => {
-                let survives = backup.isolated.or((is_local || self.store.vendor().is_some()).then_some(false));
+                let survives = backup
+                    .isolated
+                    .or((is_local || self.store.vendor().is_some()).then_some(false));
                 let fix = format!("make it immutable or keep it in another account, and write `{at}.isolated: true`");
                 (survives, "account", "isolated", fix)
             }
@@ -229,10 +285,20 @@ impl CopySearch<'_> {
             }
             return Backup.assumed(at, format!("{subject} does not depend on one {place}"));
         };
-        let claim = self.blueprint.extensions().claims.get(name.as_str()).cloned().unwrap_or_default();
+        let claim = self
+            .blueprint
+            .extensions()
+            .claims
+            .get(name.as_str())
+            .cloned()
+            .unwrap_or_default();
         let at = at.key("claim");
         let subject = format!("{subject} is on the claim {name}");
-        let only = if let [zone] = claim.zones.as_slice() { Some(zone.as_str()) } else { None };
+        let only = if let [zone] = claim.zones.as_slice() {
+            Some(zone.as_str())
+        } else {
+            None
+        };
         match claim.zone.as_deref().or(only).filter(|_| !self.lost_zones.is_empty()) {
             _ if claim.scope > Some(reach) => {
                 Backup.met(&at, format!("{subject}, which survives the loss of a {place}"))
@@ -250,7 +316,11 @@ impl CopySearch<'_> {
     }
 
     fn holds_data(&self, claim: &str) -> bool {
-        let writer = self.store.services.first().and_then(|name| self.blueprint.service(name.as_str()));
+        let writer = self
+            .store
+            .services
+            .first()
+            .and_then(|name| self.blueprint.service(name.as_str()));
         writer.is_some_and(|it| matches!(pod_volumes(self.blueprint, it).as_slice(), [only] if only.name == claim))
     }
 }

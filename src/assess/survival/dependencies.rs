@@ -15,10 +15,16 @@ use crate::path;
 
 /// The lost region that a text names, unless it also names a surviving one.
 fn named_region<'a>(lost: LostRegions<'a>, text: &str) -> Option<&'a Region> {
-    let named = lost.regions.iter().copied().find(|region| mentions_region(text, region))?;
+    let named = lost
+        .regions
+        .iter()
+        .copied()
+        .find(|region| mentions_region(text, region))?;
     // A survivor called `west` is not meant by `eu-west-1`.
     let rest = text.replace(named.aws_region(), "");
-    lost.survivors().all(|region| !mentions_region(&rest, region)).then_some(named)
+    lost.survivors()
+        .all(|region| !mentions_region(&rest, region))
+        .then_some(named)
 }
 
 /// A provider's name is evidence of the place. A name such as `main` may be chance.
@@ -31,16 +37,29 @@ fn url_host(url: &str) -> &str {
 }
 
 fn has_own_promotion(blueprint: &Blueprint) -> bool {
-    blueprint.spec.operations.recovery.steps.iter().any(|step| step.phase == OwnPhase::Promote)
+    blueprint
+        .spec
+        .operations
+        .recovery
+        .steps
+        .iter()
+        .any(|step| step.phase == OwnPhase::Promote)
 }
 
 /// Whether an external service may wait for the team's own promotion. Such a step does not say what it promotes.
 pub(crate) fn awaits_own_promotion(lost: LostRegions<'_>, name: &str) -> bool {
     let blueprint = lost.blueprint;
     lost.includes(blueprint.primary())
-        && blueprint.spec.external.get(name).is_some_and(|external| external.critical)
+        && blueprint
+            .spec
+            .external
+            .get(name)
+            .is_some_and(|external| external.critical)
         && has_own_promotion(blueprint)
-        && blueprint.extensions().external_region(name).is_none_or(|place| lost.contains(place))
+        && blueprint
+            .extensions()
+            .external_region(name)
+            .is_none_or(|place| lost.contains(place))
 }
 
 pub(crate) fn external_requirement(lost: LostRegions<'_>, name: &str, external: &External) -> Requirement {
@@ -56,9 +75,10 @@ pub(crate) fn external_requirement(lost: LostRegions<'_>, name: &str, external: 
         is_cloud_region(place) || blueprint.region(place).is_some() || spec.reserve_regions.contains_key(place)
     };
     match (blueprint.extensions().external_region(name), named_region(lost, host)) {
-        (Some(place), _) if is_promoted => {
-            Dependency.assumed(&at, format!("your own steps in the `promote` phase move {item} out of {place}"))
-        }
+        (Some(place), _) if is_promoted => Dependency.assumed(
+            &at,
+            format!("your own steps in the `promote` phase move {item} out of {place}"),
+        ),
         (Some(place), _) if lost.contains(place) => Dependency.lost(&at, format!("{item} is in {place}"), replace()),
         (Some(GLOBAL), _) => Dependency.met(&at, format!("{item} depends on none of your regions")),
         (Some(place), _) if is_known(place) => Dependency.met(&at, format!("{item} is in {place}")),
@@ -68,9 +88,11 @@ pub(crate) fn external_requirement(lost: LostRegions<'_>, name: &str, external: 
             format!("{item} is in {}, as its host name shows", region.name),
             replace(),
         ),
-        (None, Some(region)) => {
-            Dependency.unknown(&at, format!("the host name of {item} contains {}", region.name), locate())
-        }
+        (None, Some(region)) => Dependency.unknown(
+            &at,
+            format!("the host name of {item} contains {}", region.name),
+            locate(),
+        ),
         (None, None) => Dependency.assumed(&at, format!("{item} answers without the lost region")),
     }
 }
@@ -83,9 +105,15 @@ fn kubernetes_settings(fields: PodFields<'_>) -> Vec<ContainerSetting<'_>> {
     for (container, at) in fields.containers() {
         for key in ["env", "command", "args"] {
             for (index, entry) in container.list(key).iter().enumerate() {
-                let Some(text) = entry.get("value").unwrap_or(entry).as_str() else { continue };
+                let Some(text) = entry.get("value").unwrap_or(entry).as_str() else {
+                    continue;
+                };
                 let name = entry["name"].as_str().map(|name| format!("the variable {name}"));
-                all.push((text, fields.source(&at.key(key).index(index)), name.unwrap_or("an argument".to_owned())));
+                all.push((
+                    text,
+                    fields.source(&at.key(key).index(index)),
+                    name.unwrap_or("an argument".to_owned()),
+                ));
             }
         }
     }
@@ -103,9 +131,18 @@ fn container_settings<'a>(service: &'a Service, region: &Region) -> Vec<Containe
         all.push((text.as_str(), at.key("files").key(name), format!("the file {name}")));
     }
     for (key, words) in [("command", &spec.command), ("args", &spec.args)] {
-        all.extend(words.iter().map(|Verbatim(word)| (word.as_str(), at.key(key), "an argument".to_owned())));
+        all.extend(
+            words
+                .iter()
+                .map(|Verbatim(word)| (word.as_str(), at.key(key), "an argument".to_owned())),
+        );
     }
-    all.extend(service.pod_fields(Some(region)).into_iter().flat_map(kubernetes_settings));
+    all.extend(
+        service
+            .pod_fields(Some(region))
+            .into_iter()
+            .flat_map(kubernetes_settings),
+    );
     all
 }
 
@@ -166,14 +203,21 @@ pub(crate) fn setting_requirements(
     service: &Service,
     target: Option<&Region>,
 ) -> Vec<Requirement> {
-    let externals = || service.needs.iter().filter_map(|need| lost.blueprint.spec.external.get(need.name.as_str()));
+    let externals = || {
+        service
+            .needs
+            .iter()
+            .filter_map(|need| lost.blueprint.spec.external.get(need.name.as_str()))
+    };
     let mut needs = own_address_requirements(lost, service);
     let judged = Vec::from_iter(needs.iter().map(|need| need.at.clone()));
     let settings = container_settings(service, target.unwrap_or(lost.blueprint.primary()));
     for (text, at, name) in settings.into_iter().filter(|(_, at, _)| !judged.contains(at)) {
         // A declared service has a requirement of its own.
         let value = externals().fold(text.to_owned(), |rest, it| rest.replace(url_host(it.url.as_str()), ""));
-        let Some(region) = named_region(lost, &value) else { continue };
+        let Some(region) = named_region(lost, &value) else {
+            continue;
+        };
         // A host has dots. An ARN and the connection name of Cloud SQL have colons.
         let is_address = (value.split(['/', ',', ' ', '=', '"', '\n']))
             .any(|word| (word.contains('.') || word.matches(':').count() > 1) && has_provider_name(word, region));
@@ -184,7 +228,10 @@ pub(crate) fn setting_requirements(
                 "remove the address, or declare what it points to in `external` and `needs`",
             )
         } else {
-            Dependency.assumed(&at, format!("{name} mentions {0}, but needs nothing there", region.name))
+            Dependency.assumed(
+                &at,
+                format!("{name} mentions {0}, but needs nothing there", region.name),
+            )
         });
     }
     needs
@@ -199,9 +246,16 @@ pub(crate) fn address_requirement(lost: LostRegions<'_>, item: &str, target: &Re
         let address = broker.endpoints.get(&target.name)?;
         let is_shared =
             broker.mirror.is_some() && lost_regions.any(|it| broker.endpoints.get(&it.name) == Some(address));
-        (address.as_str(), path!["brokers", name, "endpoints", target.name], is_shared)
+        (
+            address.as_str(),
+            path!["brokers", name, "endpoints", target.name],
+            is_shared,
+        )
     } else {
-        let store = lost.blueprint.managed_store(item).filter(|store| store.in_region(target))?;
+        let store = lost
+            .blueprint
+            .managed_store(item)
+            .filter(|store| store.in_region(target))?;
         let Some(address) = store.address_in(target) else {
             // Without any address in the blueprint, the services get theirs from elsewhere.
             let had_address = lost_regions.any(|region| store.in_region(region) && store.address_in(region).is_some());

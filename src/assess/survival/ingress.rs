@@ -45,15 +45,21 @@ pub(crate) fn ingress_requirements(
     }
     if let Some(Region { name, spec }) = survivor {
         let at = path!["regions", name, "loadBalancer"];
-        needs.push(match spec.load_balancer.as_ref().filter(|balancer| !balancer.is_placeholder()) {
-            Some(_) => ingress.met(&at, format!("{name} has a load balancer")),
-            None if record.is_some() => ingress.unknown(
-                &at,
-                format!("the blueprint names no load balancer in {name} that a record could point to"),
-                format!("create one, and write its `dnsName` in `{at}`"),
-            ),
-            None => ingress.assumed(&at, format!("{name} has a load balancer")),
-        });
+        needs.push(
+            match spec
+                .load_balancer
+                .as_ref()
+                .filter(|balancer| !balancer.is_placeholder())
+            {
+                Some(_) => ingress.met(&at, format!("{name} has a load balancer")),
+                None if record.is_some() => ingress.unknown(
+                    &at,
+                    format!("the blueprint names no load balancer in {name} that a record could point to"),
+                    format!("create one, and write its `dnsName` in `{at}`"),
+                ),
+                None => ingress.assumed(&at, format!("{name} has a load balancer")),
+            },
+        );
     }
     if let Some(location) = manual_certificate_location(blueprint).filter(|_| service.on_kubernetes()) {
         let assumption = format!("the region that takes over has a valid certificate {location}");

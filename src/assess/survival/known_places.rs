@@ -50,9 +50,19 @@ impl<'a> PodSite<'a> {
     pub(crate) fn holder_clause(self, service: &Service, lost: u64, all: u64) -> String {
         let is_zone = !self.lost_zones.is_empty();
         let (kind, reach, count, names) = if is_zone {
-            ("zone", VolumeScope::Zone, self.lost_zones.len() as u64, self.lost_zones.join(" and "))
+            (
+                "zone",
+                VolumeScope::Zone,
+                self.lost_zones.len() as u64,
+                self.lost_zones.join(" and "),
+            )
         } else {
-            ("node", VolumeScope::Node, self.lost_nodes, format!("node {}", self.worst_nodes().join(" and ")))
+            (
+                "node",
+                VolumeScope::Node,
+                self.lost_nodes,
+                format!("node {}", self.worst_nodes().join(" and ")),
+            )
         };
         let holder = match (self.is_exact() || (!is_zone && self.knows_places()), count) {
             (true, 1) => format!("{names} holds"),
@@ -62,7 +72,12 @@ impl<'a> PodSite<'a> {
             (false, _) => format!("{count} {kind}s may hold"),
         };
         let is_lost = |it: &&PodVolume| !it.origin.is_local() && it.claim.scope.is_some_and(|scope| scope <= reach);
-        let volume = self.profile.volumes.iter().filter(is_lost).max_by_key(|volume| volume.is_common());
+        let volume = self
+            .profile
+            .volumes
+            .iter()
+            .filter(is_lost)
+            .max_by_key(|volume| volume.is_common());
         let is_short = all < u64::from(service.spec.replicas.min) && self.profile.places.is_some();
         let pod = if is_short { "ready pod" } else { "pod" };
         let pods = describe_share(lost, all, pod);
@@ -79,7 +94,11 @@ impl<'a> PodSite<'a> {
 
     /// The assumptions that stand in for the places that an import did not see.
     pub(crate) fn assumptions(self, blueprint: &Blueprint, service: &Service, pods: u64) -> Vec<Requirement> {
-        let guessed = self.profile.volumes.iter().filter(|volume| volume.claim.assumed_scope.is_some());
+        let guessed = self
+            .profile
+            .volumes
+            .iter()
+            .filter(|volume| volume.claim.assumed_scope.is_some());
         let mut all = Vec::from_iter(guessed.map(|volume| {
             // The usual guess names no claim, so that the report lists it once.
             let assumption = match volume.worst_scope() {
@@ -91,9 +110,17 @@ impl<'a> PodSite<'a> {
         }));
         if service.block.is_some() && self.profile.subset.is_some() && self.region.spec.nodes.is_some() {
             let at = path!["regions", &self.region.name, "nodes"];
-            all.push(Placement.assumed(&at, format!("all node pools of {} have one node size", self.region.name)));
+            all.push(Placement.assumed(
+                &at,
+                format!("all node pools of {} have one node size", self.region.name),
+            ));
         }
-        let Some(cluster) = blueprint.extensions().cluster.as_ref().filter(|_| self.region.is_primary()) else {
+        let Some(cluster) = blueprint
+            .extensions()
+            .cluster
+            .as_ref()
+            .filter(|_| self.region.is_primary())
+        else {
             return all;
         };
         let is_zone = !self.lost_zones.is_empty();
@@ -104,7 +131,11 @@ impl<'a> PodSite<'a> {
             };
             all.push(Placement.assumed(&path!["cluster", "zonesAssumed"], assumption));
         }
-        let assumption = match if is_zone { service.spec.spread.zone } else { service.spec.spread.node } {
+        let assumption = match if is_zone {
+            service.spec.spread.zone
+        } else {
+            service.spec.spread.node
+        } {
             _ if pods < 2 || self.knows_places() || self.profile.kind == WorkloadKind::DaemonSet => None,
             SpreadMode::None => Some("pods without a spread rule may share a zone or a node"),
             SpreadMode::Soft => Some("the scheduler has followed the preferred spread of the pods"),

@@ -13,12 +13,18 @@ pub(crate) fn load_shortfall(service: &Service, region: &Region) -> Option<Term>
     let most = if service.on_kubernetes() {
         running_pods(service, region)
     } else {
-        (service.spec.platform == ServicePlatform::CloudRun).then(|| service.max())?.into()
+        (service.spec.platform == ServicePlatform::CloudRun)
+            .then(|| service.max())?
+            .into()
     };
     let needed = needed_pods(service, region);
     (service.spec.load.is_some() && most < needed).then(|| {
         let at = path!["services", service.name, "replicas", "max"];
-        let need = Capacity.lost(&at, "even all pods cannot carry `load.base`", format!("run {needed} pods or more"));
+        let need = Capacity.lost(
+            &at,
+            "even all pods cannot carry `load.base`",
+            format!("run {needed} pods or more"),
+        );
         Term::new("capacity", "the pods carry the load", Time::default(), "R-K8-13")
             .with_input(&at, service.max())
             .requiring([need])

@@ -43,7 +43,10 @@ impl<'a> LostRegions<'a> {
 
     /// The regions that still run.
     pub(crate) fn survivors(self) -> impl Iterator<Item = &'a Region> {
-        self.blueprint.regions.iter().filter(move |region| !self.includes(region))
+        self.blueprint
+            .regions
+            .iter()
+            .filter(move |region| !self.includes(region))
     }
 }
 

@@ -52,8 +52,14 @@ pub(super) struct PlacedWorkload {
 
 impl PlacedWorkload {
     fn new(blueprint: &Blueprint, service: &Service) -> Option<Self> {
-        const SCHEDULING: [&str; 6] =
-            ["affinity", "nodeName", "nodeSelector", "priorityClassName", "tolerations", "topologySpreadConstraints"];
+        const SCHEDULING: [&str; 6] = [
+            "affinity",
+            "nodeName",
+            "nodeSelector",
+            "priorityClassName",
+            "tolerations",
+            "topologySpreadConstraints",
+        ];
         let rest = service.spec.adopted.as_ref().filter(|rest| rest.places.is_some())?;
         let profile = PodProfile::new(blueprint, service, blueprint.primary());
         let request = ResourceRequest::for_service(service, blueprint.primary());
@@ -63,7 +69,10 @@ impl PlacedWorkload {
             places: profile.places.as_ref()?.pods.clone(),
             profile,
             pod: Fields(
-                SCHEDULING.iter().filter_map(|&key| Some((key.into(), rest.pod.0.get(key)?.clone()))).collect(),
+                SCHEDULING
+                    .iter()
+                    .filter_map(|&key| Some((key.into(), rest.pod.0.get(key)?.clone())))
+                    .collect(),
             ),
             request: [request.cpu, request.memory.div_ceil(1 << 20), 1],
             device: limits.and_then(|limits| limits.keys().find(|key| key.contains('/')).cloned()),
@@ -102,7 +111,11 @@ pub(super) struct PodNeighbours {
 }
 
 fn label_pairs(labels: &Value) -> impl Iterator<Item = String> {
-    labels.as_object().into_iter().flatten().map(|(key, value)| format!("{key}={value}"))
+    labels
+        .as_object()
+        .into_iter()
+        .flatten()
+        .map(|(key, value)| format!("{key}={value}"))
 }
 
 fn topology_key(term: &Value) -> &str {
@@ -110,14 +123,24 @@ fn topology_key(term: &Value) -> &str {
 }
 
 fn node_domains<'n>(nodes: &[&'n ObservedNode], key: &str) -> BTreeSet<&'n str> {
-    nodes.iter().map(|&node| node.label(key).unwrap_or(&node.name)).collect()
+    nodes
+        .iter()
+        .map(|&node| node.label(key).unwrap_or(&node.name))
+        .collect()
 }
 
 impl PodNeighbours {
     pub(super) fn new(blueprint: &Blueprint, nodes: &[ObservedNode]) -> Self {
         let nodes = nodes.iter().map(|node| (node.name.clone(), node.clone())).collect();
-        let mut all = Self { nodes, ..Self::default() };
-        for workload in blueprint.services.iter().filter_map(|service| PlacedWorkload::new(blueprint, service)) {
+        let mut all = Self {
+            nodes,
+            ..Self::default()
+        };
+        for workload in blueprint
+            .services
+            .iter()
+            .filter_map(|service| PlacedWorkload::new(blueprint, service))
+        {
             for pair in label_pairs(&workload.labels) {
                 all.by_label.entry(pair).or_default().push(workload.name.clone());
             }
@@ -187,10 +210,18 @@ impl PodNeighbours {
         for spread in spreads.filter(|spread| spread["whenUnsatisfiable"] == "DoNotSchedule") {
             limits.extend(self.spread_limit(own, spread, lost, &nodes));
         }
-        if let Some(rule) = own.profile.rules.iter().rfind(|rule| rule.kind == DomainRuleKind::Exclusive) {
+        if let Some(rule) = own
+            .profile
+            .rules
+            .iter()
+            .rfind(|rule| rule.kind == DomainRuleKind::Exclusive)
+        {
             nodes.retain(|node| own.places.iter().all(|pod| pod.node.as_ref() != Some(&node.name)));
             let reason = format!("each remaining node can run only one pod of {}", own.name);
-            limits.push(PodLimit { pods: nodes.len() as u64, need: Placement.lost(&rule.at, reason, "add a node") });
+            limits.push(PodLimit {
+                pods: nodes.len() as u64,
+                need: Placement.lost(&rule.at, reason, "add a node"),
+            });
         }
         (nodes, limits)
     }
@@ -214,7 +245,10 @@ impl PodNeighbours {
         let at = own.pod_path("affinity").key("podAffinity");
         let fix = "make that affinity preferred instead of required";
         let tie = |to: &str| format!("a required affinity ties {} to {to}", own.name);
-        let need = match (others.iter().find(|it| it.name != own.name && it.may_move(lost)), others.first()) {
+        let need = match (
+            others.iter().find(|it| it.name != own.name && it.may_move(lost)),
+            others.first(),
+        ) {
             (Some(other), _) => Placement.unknown(&at, tie(&format!("{}, which must move first", other.name)), fix),
             (None, Some(other)) => Placement.lost(&at, tie(&format!("the lost pods of {}", other.name)), fix),
             (None, None) => Placement.unknown(&at, tie("pods whose location is unknown"), fix),
@@ -233,25 +267,39 @@ impl PodNeighbours {
         let mut contested = BTreeMap::new();
         let fix = "add nodes, or make that anti-affinity preferred instead of required";
         for PodRepulsion { other, topology, at } in self.repulsions.get(&own.name).into_iter().flatten() {
-            let Some(workload) = self.workloads.get(other).filter(|_| !nodes.is_empty()) else { continue };
+            let Some(workload) = self.workloads.get(other).filter(|_| !nodes.is_empty()) else {
+                continue;
+            };
             // The scenario has people delete its own lost pods where those block a zone.
             let taken = self.count_pods(&[workload], topology, |pod| *other != own.name || !lost.takes_pod(pod));
             nodes.retain(|node| node.label(topology).is_none_or(|domain| !taken.contains_key(domain)));
             if *other == own.name || nodes.is_empty() {
-                let reason =
-                    format!("a required anti-affinity to {other} leaves no node for a new pod of {}", own.name);
+                let reason = format!(
+                    "a required anti-affinity to {other} leaves no node for a new pod of {}",
+                    own.name
+                );
                 let pods = node_domains(nodes, topology).len() as u64;
-                limits.push(PodLimit { pods, need: Placement.lost(at, reason, fix) });
+                limits.push(PodLimit {
+                    pods,
+                    need: Placement.lost(at, reason, fix),
+                });
             } else if workload.may_move(lost) {
                 rivals.insert(other, workload.places.iter().filter(|pod| lost.takes_pod(pod)).count());
                 contested.insert(topology, (other, at));
             }
         }
         for (topology, (other, at)) in contested {
-            let pods = node_domains(nodes, topology).len().saturating_sub(rivals.values().sum()) as u64;
-            let reason =
-                format!("{other} may take the last node that a required anti-affinity allows for {}", own.name);
-            limits.push(PodLimit { pods, need: Placement.unknown(at, reason, fix) });
+            let pods = node_domains(nodes, topology)
+                .len()
+                .saturating_sub(rivals.values().sum()) as u64;
+            let reason = format!(
+                "{other} may take the last node that a required anti-affinity allows for {}",
+                own.name
+            );
+            limits.push(PodLimit {
+                pods,
+                need: Placement.unknown(at, reason, fix),
+            });
         }
         limits
     }
@@ -279,18 +327,35 @@ impl PodNeighbours {
         let pods = self.count_pods(&group, key, |pod| !lost.takes_pod(pod));
         let pods_in = |domain: &&str| pods.get(*domain).copied().unwrap_or(0);
         let has_too_few = spread["minDomains"].as_u64() > Some(counted.len() as u64);
-        let floor = if has_too_few { Some(0) } else { counted.difference(&open).map(pods_in).min() };
-        let Some(floor) = floor.filter(|_| !group.is_empty()) else { return Vec::new() };
+        let floor = if has_too_few {
+            Some(0)
+        } else {
+            counted.difference(&open).map(pods_in).min()
+        };
+        let Some(floor) = floor.filter(|_| !group.is_empty()) else {
+            return Vec::new();
+        };
         let most = floor + spread["maxSkew"].as_u64().unwrap_or(1).min(10_000);
         let room: u64 = open.iter().map(|domain| most.saturating_sub(pods_in(domain))).sum();
-        let rivals = group.iter().filter(|other| other.name != own.name && other.may_move(lost));
-        let rivals = rivals.flat_map(|other| &other.places).filter(|pod| lost.takes_pod(pod)).count() as u64;
+        let rivals = group
+            .iter()
+            .filter(|other| other.name != own.name && other.may_move(lost));
+        let rivals = rivals
+            .flat_map(|other| &other.places)
+            .filter(|pod| lost.takes_pod(pod))
+            .count() as u64;
         let at = own.pod_path("topologySpreadConstraints");
         let fix = "write `nodeTaintsPolicy: Honor` and no `minDomains`";
         let reason = format!("the hard spread of {} limits the pods per `{key}` to {most}", own.name);
         vec![
-            PodLimit { pods: room, need: Placement.lost(&at, &reason, fix) },
-            PodLimit { pods: room.saturating_sub(rivals), need: Placement.unknown(&at, reason, fix) },
+            PodLimit {
+                pods: room,
+                need: Placement.lost(&at, &reason, fix),
+            },
+            PodLimit {
+                pods: room.saturating_sub(rivals),
+                need: Placement.unknown(&at, reason, fix),
+            },
         ]
     }
 }

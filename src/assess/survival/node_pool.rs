@@ -17,11 +17,17 @@ impl<'a> DatabaseNodes<'a> {
     pub(crate) fn new(blueprint: &'a Blueprint, cluster: &Postgres) -> Option<Self> {
         let block = blueprint.extensions().cnpg_block(&cluster.name)?;
         let is_narrowed = !block.spec.affinity.node_selector.is_empty() || !block.eligible_nodes.is_empty();
-        is_narrowed.then(|| Self { block, item: path!["postgres", &cluster.name] })
+        is_narrowed.then(|| Self {
+            block,
+            item: path!["postgres", &cluster.name],
+        })
     }
 
     pub(crate) fn assumed_room(&self) -> Requirement {
-        let assumption = format!("the node pool of {} has room for its pods, wherever they start", self.item);
+        let assumption = format!(
+            "the node pool of {} has room for its pods, wherever they start",
+            self.item
+        );
         Capacity.assumed(&self.item.key("kubernetes"), assumption)
     }
 
@@ -29,7 +35,10 @@ impl<'a> DatabaseNodes<'a> {
     pub(crate) fn after_loss(&self, region: &Region, lost_zones: &[&str], lost_nodes: usize) -> Requirement {
         let at = self.item.key("kubernetes").key("eligibleNodes");
         let Some(mut counted) = self.block.counted_nodes(region) else {
-            let reason = format!("it is unknown which nodes of {} the members of {} may use", region.name, self.item);
+            let reason = format!(
+                "it is unknown which nodes of {} the members of {} may use",
+                region.name, self.item
+            );
             let zones = region.spec.zones.join(", ");
             return Placement.unknown(&at, reason, format!("write their number for each of {zones} in `{at}`"));
         };

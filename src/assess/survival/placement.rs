@@ -27,18 +27,32 @@ pub(crate) struct PodLimit {
 
 impl<'a> PodSite<'a> {
     pub(crate) const fn intact(profile: &'a PodProfile, region: &'a Region) -> Self {
-        Self { profile, region, lost_zones: &[], lost_nodes: 0 }
+        Self {
+            profile,
+            region,
+            lost_zones: &[],
+            lost_nodes: 0,
+        }
     }
 
     /// The zones that are left of those in which the pods ran.
     pub(crate) fn live_zones(self) -> impl Iterator<Item = &'a str> {
-        self.profile.usable_zones(self.region).filter(move |zone| !self.lost_zones.contains(zone))
+        self.profile
+            .usable_zones(self.region)
+            .filter(move |zone| !self.lost_zones.contains(zone))
     }
 
     /// The widest fault that may reach a pod.
     pub(crate) fn fault(self) -> Option<VolumeFault<'static>> {
-        let loses_zone = self.lost_zones.iter().any(|zone| self.profile.may_occupy(self.region, zone));
-        if loses_zone { Some(VolumeFault::Zone) } else { (self.lost_nodes > 0).then_some(VolumeFault::Node) }
+        let loses_zone = self
+            .lost_zones
+            .iter()
+            .any(|zone| self.profile.may_occupy(self.region, zone));
+        if loses_zone {
+            Some(VolumeFault::Zone)
+        } else {
+            (self.lost_nodes > 0).then_some(VolumeFault::Node)
+        }
     }
 
     /// The zones that are left for new pods. A restored volume may lie in any of them.
@@ -48,7 +62,11 @@ impl<'a> PodSite<'a> {
     }
 
     fn open_nodes(self) -> Option<u64> {
-        Some(self.profile.nodes_in(self.region, self.open_zones())?.saturating_sub(self.lost_nodes))
+        Some(
+            self.profile
+                .nodes_in(self.region, self.open_zones())?
+                .saturating_sub(self.lost_nodes),
+        )
     }
 
     /// Whether the lost nodes may be all that a zone has.
@@ -62,14 +80,27 @@ impl<'a> PodSite<'a> {
             // `PlacedCluster` judges these pods node by node.
             return Vec::new();
         }
-        let selected = self.profile.subset.as_ref().and_then(|subset| self.subset_requirement(subset));
-        let closed = selected.into_iter().chain(self.volume_node_requirement()).map(|need| PodLimit { pods: 0, need });
-        closed.chain(self.profile.rules.iter().filter_map(|rule| self.rule_limit(rule))).collect()
+        let selected = self
+            .profile
+            .subset
+            .as_ref()
+            .and_then(|subset| self.subset_requirement(subset));
+        let closed = selected
+            .into_iter()
+            .chain(self.volume_node_requirement())
+            .map(|need| PodLimit { pods: 0, need });
+        closed
+            .chain(self.profile.rules.iter().filter_map(|rule| self.rule_limit(rule)))
+            .collect()
     }
 
     /// The unmet and the assumed needs of so many pods.
     pub(crate) fn requirements(self, pods: u64) -> Vec<Requirement> {
-        self.limits().into_iter().filter(|limit| limit.pods < pods).map(|limit| limit.need).collect()
+        self.limits()
+            .into_iter()
+            .filter(|limit| limit.pods < pods)
+            .map(|limit| limit.need)
+            .collect()
     }
 
     fn subset_requirement(self, subset: &NodeSubset) -> Option<Requirement> {
@@ -85,7 +116,10 @@ impl<'a> PodSite<'a> {
             return Some(Placement.lost(at, reason, format!("remove it, or let it match nodes in {place}")));
         }
         let has_spare = subset.named.is_some() && self.lost_zones.is_empty();
-        let missing = subset.missing.as_ref().filter(|_| !has_spare && (is_hit || !self.region.is_primary()))?;
+        let missing = subset
+            .missing
+            .as_ref()
+            .filter(|_| !has_spare && (is_hit || !self.region.is_primary()))?;
         let reason = format!("it is unknown which nodes of {region} match `{at}`");
         Some(Placement.unknown(missing, reason, format!("write their zones in `{missing}`")))
     }
@@ -110,7 +144,11 @@ impl<'a> PodSite<'a> {
         let emptied = (self.open_zones().filter(|zone| self.may_empty(zone)).count() as u64).min(self.lost_nodes);
         let (place, domains, loses_one) = match rule.domain {
             PodDomain::Node => ("node", self.open_nodes(), is_hit),
-            PodDomain::Zone => ("zone", Some(zones - emptied), emptied > 0 || (is_hit && !self.lost_zones.is_empty())),
+            PodDomain::Zone => (
+                "zone",
+                Some(zones - emptied),
+                emptied > 0 || (is_hit && !self.lost_zones.is_empty()),
+            ),
         };
         // Undeclared nodes are at least one in each zone.
         let least = domains.unwrap_or(zones.saturating_sub(self.lost_nodes).max(1));
@@ -121,12 +159,15 @@ impl<'a> PodSite<'a> {
                 return is_hit.then_some(PodLimit { pods: 0, need });
             }
             DomainRuleKind::Exclusive => (1, format!("add a {place}, or let pods share one")),
-            DomainRuleKind::Spread { skew, min_domains, .. } if least < min_domains => {
-                (skew, "remove `minDomains`, and write `nodeTaintsPolicy: Honor`".to_owned())
-            }
-            DomainRuleKind::Spread { skew, counts_lost: true, .. } if loses_one => {
-                (skew, "write `nodeTaintsPolicy: Honor`".to_owned())
-            }
+            DomainRuleKind::Spread { skew, min_domains, .. } if least < min_domains => (
+                skew,
+                "remove `minDomains`, and write `nodeTaintsPolicy: Honor`".to_owned(),
+            ),
+            DomainRuleKind::Spread {
+                skew,
+                counts_lost: true,
+                ..
+            } if loses_one => (skew, "write `nodeTaintsPolicy: Honor`".to_owned()),
             DomainRuleKind::Spread { .. } => return None,
         };
         let reason = format!("`{at}` limits the pods per {place} to {each}");
@@ -139,8 +180,15 @@ impl<'a> PodSite<'a> {
             )
         } else {
             let nodes = path!["regions", &self.region.name, "nodes"];
-            Placement.unknown(&nodes, format!("{reason}, and the nodes are not declared"), format!("write `{nodes}`"))
+            Placement.unknown(
+                &nodes,
+                format!("{reason}, and the nodes are not declared"),
+                format!("write `{nodes}`"),
+            )
         };
-        Some(PodLimit { pods: least * each, need })
+        Some(PodLimit {
+            pods: least * each,
+            need,
+        })
     }
 }

@@ -29,9 +29,14 @@ impl StartupLimit {
             (None, _) => (None, STARTUP),
         };
         let limit = Self {
-            delay: probe.and_then(|probe| probe.initial_delay).map_or(0, |delay| delay.secs()),
+            delay: probe
+                .and_then(|probe| probe.initial_delay)
+                .map_or(0, |delay| delay.secs()),
             period: probe.map_or(default.period.into(), |probe| probe.period.secs().max(1)),
-            failures: probe.and_then(|probe| probe.failures).unwrap_or(default.failures).into(),
+            failures: probe
+                .and_then(|probe| probe.failures)
+                .unwrap_or(default.failures)
+                .into(),
         };
         limit.ends_before(start.secs()).then_some(limit)
     }
@@ -79,13 +84,23 @@ pub(crate) fn start_step(service: &Service, rounds: u32) -> Term {
     let start = spec.start.unwrap_or(START);
     let step = |each: u64, formula: &str| {
         let time = Time::between(0, each.saturating_mul(rounds.into()));
-        Term::new("", "", time, format!("{rounds} × {formula}, on nodes that exist (X-RC-3)"))
+        Term::new(
+            "",
+            "",
+            time,
+            format!("{rounds} × {formula}, on nodes that exist (X-RC-3)"),
+        )
     };
     let probes = [("startup", &spec.probes.startup), ("readiness", &spec.probes.readiness)];
     let waits = probes.into_iter().filter_map(|(name, probe)| {
         let probe = probe.as_ref()?;
         let delay = probe.initial_delay.unwrap_or(Duration::from_secs(0));
-        Some((delay.millis().saturating_add(probe.period.millis()), name, delay, probe.period))
+        Some((
+            delay.millis().saturating_add(probe.period.millis()),
+            name,
+            delay,
+            probe.period,
+        ))
     });
     if let Some((wait, name, delay, period)) = waits.max().filter(|(wait, ..)| *wait > start.millis()) {
         let probe = at.key("probes").key(name);
@@ -94,5 +109,9 @@ pub(crate) fn start_step(service: &Service, rounds: u32) -> Term {
             .with_input(&probe.key("period"), period);
     }
     let term = step(start.millis(), "start").with_input(&at.key("start"), start);
-    if spec.start.is_none() { term.mark_assumed("the default") } else { term }
+    if spec.start.is_none() {
+        term.mark_assumed("the default")
+    } else {
+        term
+    }
 }

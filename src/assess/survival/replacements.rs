@@ -43,27 +43,43 @@ fn add_amounts(sum: RoomAmounts, more: RoomAmounts) -> RoomAmounts {
 /// The pods with this request that fit on a node.
 fn free_slots(node: &ObservedNode, request: RoomAmounts) -> u64 {
     let free = node.free.into_iter().flat_map(NodeRoom::amounts);
-    free.zip(request).filter_map(|(free, each)| free.checked_div(each)).min().unwrap_or(u32::MAX.into())
+    free.zip(request)
+        .filter_map(|(free, each)| free.checked_div(each))
+        .min()
+        .unwrap_or(u32::MAX.into())
 }
 
 /// The most nodes that rivals can fill so far that a pod with this request no longer fits.
 fn fillable_nodes(nodes: &[&ObservedNode], request: RoomAmounts, rivals: RoomAmounts) -> u64 {
     let by_resource = |at: usize| {
-        let mut slack: Vec<u64> =
-            nodes.iter().filter_map(|node| Some(node.free?.amounts()[at].saturating_sub(request[at]))).collect();
+        let mut slack: Vec<u64> = nodes
+            .iter()
+            .filter_map(|node| Some(node.free?.amounts()[at].saturating_sub(request[at])))
+            .collect();
         slack.sort_unstable();
-        let filled = slack.into_iter().scan(rivals[at], |rest, slack| rest.checked_sub(slack + 1).map(|it| *rest = it));
+        let filled = slack.into_iter().scan(rivals[at], |rest, slack| {
+            rest.checked_sub(slack + 1).map(|it| *rest = it)
+        });
         filled.count() as u64
     };
-    (0..3).filter(|at| request[*at] > 0).map(by_resource).sum::<u64>().min(rivals[2])
+    (0..3)
+        .filter(|at| request[*at] > 0)
+        .map(by_resource)
+        .sum::<u64>()
+        .min(rivals[2])
 }
 
 fn shared_claims(blueprint: &Blueprint) -> BTreeMap<String, (String, String)> {
     let mut first_users = BTreeMap::new();
     let mut all = BTreeMap::new();
     for service in &blueprint.services {
-        for volume in pod_volumes(blueprint, service).into_iter().filter(|it| it.is_common() && it.is_attached()) {
-            let first: &String = first_users.entry(volume.name.clone()).or_insert_with(|| service.name.clone());
+        for volume in pod_volumes(blueprint, service)
+            .into_iter()
+            .filter(|it| it.is_common() && it.is_attached())
+        {
+            let first: &String = first_users
+                .entry(volume.name.clone())
+                .or_insert_with(|| service.name.clone());
             if *first != service.name {
                 all.insert(first.clone(), (volume.name.clone(), service.name.clone()));
                 all.insert(service.name.clone(), (volume.name, first.clone()));
@@ -77,13 +93,17 @@ impl PlacedCluster {
     pub(crate) fn new(blueprint: &Blueprint) -> Self {
         let mut cluster = blueprint.extensions().cluster.clone().unwrap_or_default();
         for node in &mut cluster.nodes {
-            node.zone = node.zone.take().filter(|zone| blueprint.primary().spec.zones.contains(zone));
+            node.zone = node
+                .zone
+                .take()
+                .filter(|zone| blueprint.primary().spec.zones.contains(zone));
         }
         let neighbours = PodNeighbours::new(blueprint, &cluster.nodes);
         let mut all = Self::default();
         let mut pools = BTreeMap::new();
         for workload in neighbours.workloads.values() {
-            all.zones_with_pods.extend(workload.places.iter().filter_map(|pod| pod.zone.clone()));
+            all.zones_with_pods
+                .extend(workload.places.iter().filter_map(|pod| pod.zone.clone()));
             if workload.profile.hold_reason().is_some() {
                 continue;
             }
@@ -98,12 +118,20 @@ impl PlacedCluster {
                 *sum = add_amounts(*sum, workload.request);
             }
         }
-        Self { cluster, neighbours, shared_claims: shared_claims(blueprint), ..all }
+        Self {
+            cluster,
+            neighbours,
+            shared_claims: shared_claims(blueprint),
+            ..all
+        }
     }
 
     /// The limits on the `wanted` new pods of a service.
     pub(crate) fn limits(&self, service: &str, lost: LostPlaces<'_>, wanted: u64) -> Vec<PodLimit> {
-        let doubts = self.shared_claim_need(service).into_iter().chain(self.unseen_zone_need(lost));
+        let doubts = self
+            .shared_claim_need(service)
+            .into_iter()
+            .chain(self.unseen_zone_need(lost));
         let doubts = doubts.chain(self.control_plane_need(lost));
         let mut limits = Vec::from_iter(doubts.map(|need| PodLimit { pods: 0, need }));
         if let Some(workload) = self.neighbours.workloads.get(service)
@@ -138,7 +166,11 @@ impl PlacedCluster {
     fn shared_claim_need(&self, service: &str) -> Option<Requirement> {
         let (claim, other) = self.shared_claims.get(service)?;
         let reason = format!("only one node can mount the claim `{claim}`, which {other} may take to another node");
-        Some(Volume.unknown(&path!["claims", claim, "accessMode"], reason, "use a ReadWriteMany volume"))
+        Some(Volume.unknown(
+            &path!["claims", claim, "accessMode"],
+            reason,
+            "use a ReadWriteMany volume",
+        ))
     }
 
     /// Pods that all run in one zone suggest that the cluster has no other.
@@ -172,13 +204,23 @@ impl PlacedCluster {
             return Ok(limits);
         }
         // Lower requests gain nothing on a node that runs out of pods first.
-        let is_at_pod_limit = nodes.iter().all(|node| free_slots(node, request) == free_slots(node, [0, 0, 1]));
-        let first = self.cluster.nodes.iter().position(|node| node.name == nodes[0].name).unwrap_or_default();
+        let is_at_pod_limit = nodes
+            .iter()
+            .all(|node| free_slots(node, request) == free_slots(node, [0, 0, 1]));
+        let first = self
+            .cluster
+            .nodes
+            .iter()
+            .position(|node| node.name == nodes[0].name)
+            .unwrap_or_default();
         let pod_limit = path!["cluster", "nodes"].index(first).key("free").key("pods");
         nodes.retain(|node| free_slots(node, request) > 0);
         let requests = path!["services", name, "resources", "requests"];
         let (field, fix) = if is_at_pod_limit {
-            (&pod_limit, "add nodes, or raise their pod limit (the kubelet's `maxPods`)")
+            (
+                &pod_limit,
+                "add nodes, or raise their pod limit (the kubelet's `maxPods`)",
+            )
         } else {
             (&requests, "add nodes, or lower the requests")
         };
@@ -198,15 +240,24 @@ impl PlacedCluster {
         };
         limits.extend((0..wanted.min(slots)).find(is_doubtful).map(|pods| {
             let reason = format!("other displaced pods may take the room for {pod}");
-            PodLimit { pods, need: Capacity.unknown(field, reason, fix) }
+            PodLimit {
+                pods,
+                need: Capacity.unknown(field, reason, fix),
+            }
         }));
         limits.extend(workload.device.as_ref().map(|device| {
             let reason = format!("{name} requests `{device}`, which hagen does not count");
-            PodLimit { pods: 0, need: Capacity.unknown(&requests, reason, "run a pod in each of two zones") }
+            PodLimit {
+                pods: 0,
+                need: Capacity.unknown(&requests, reason, "run a pod in each of two zones"),
+            }
         }));
         if self.cluster.room_assumed || nodes.iter().any(|node| node.free.is_none()) {
             let assumption = "pods of other namespaces, which hagen did not read, leave room on the nodes";
-            limits.push(PodLimit { pods: 0, need: Capacity.assumed(&path!["cluster", "roomAssumed"], assumption) });
+            limits.push(PodLimit {
+                pods: 0,
+                need: Capacity.assumed(&path!["cluster", "roomAssumed"], assumption),
+            });
         }
         Ok(limits)
     }
@@ -224,9 +275,17 @@ impl PlacedCluster {
                     sum = add_amounts(sum, *requests);
                 }
             }
-            own += workload.places.iter().filter(|pod| pod.node.as_ref() == Some(&node.name)).count() as u64;
+            own += workload
+                .places
+                .iter()
+                .filter(|pod| pod.node.as_ref() == Some(&node.name))
+                .count() as u64;
         }
-        let own = if workload.profile.hold_reason().is_some() { 0 } else { own };
+        let own = if workload.profile.hold_reason().is_some() {
+            0
+        } else {
+            own
+        };
         [0, 1, 2].map(|at| sum[at].saturating_sub(workload.request[at].saturating_mul(own)))
     }
 }
@@ -246,13 +305,17 @@ fn allowed_nodes<'n>(
     let selection = NodeSelection::from_pod(&workload.pod.0);
     let selected = keep_nodes(nodes.clone(), |node| node.is_selected(&selection)).ok_or_else(|| {
         let passing = |key, accepts: &dyn Fn(Option<&str>) -> bool| nodes.iter().any(|node| accepts(node.label(key)));
-        let narrowest = selection.conditions().min_by_key(|it| passing(it.key, &|label| it.accepts(label)));
+        let narrowest = selection
+            .conditions()
+            .min_by_key(|it| passing(it.key, &|label| it.accepts(label)));
         let field = narrowest.map_or("nodeSelector", |condition| condition.field);
         let reason = format!("the {field} of {name} matches none of the remaining nodes");
         Placement.lost(&workload.pod_path(field), reason, "let it match nodes in several zones")
     })?;
     let tolerations = workload.pod.field("tolerations");
-    let example = selected.first().and_then(|&node| Some((node.name.as_str(), node.repelling_taint(tolerations)?)));
+    let example = selected
+        .first()
+        .and_then(|&node| Some((node.name.as_str(), node.repelling_taint(tolerations)?)));
     keep_nodes(selected, |node| node.repelling_taint(tolerations).is_none()).ok_or_else(|| {
         let (node, taint) = example.unwrap_or_default();
         let reason = format!("every remaining node for {name} is cordoned or tainted ({node} has `{taint}`)");
@@ -270,21 +333,34 @@ fn nodes_near_volumes<'n>(
     lost: LostPlaces<'_>,
     mut nodes: Vec<&'n ObservedNode>,
 ) -> Result<Vec<&'n ObservedNode>, Box<Requirement>> {
-    for volume in workload.profile.volumes.iter().filter(|volume| !volume.origin.is_local()) {
-        let of_pods = workload.places.iter().filter(|pod| lost.takes_pod(pod)).filter_map(|pod| pod.zone.as_deref());
+    for volume in workload
+        .profile
+        .volumes
+        .iter()
+        .filter(|volume| !volume.origin.is_local())
+    {
+        let of_pods = workload
+            .places
+            .iter()
+            .filter(|pod| lost.takes_pod(pod))
+            .filter_map(|pod| pod.zone.as_deref());
         let mut zones: Vec<&str> = match volume.claim.scope {
             Some(VolumeScope::Zone) => Vec::from_iter(of_pods.collect::<BTreeSet<_>>()),
             Some(VolumeScope::Region) => volume.claim.zones.iter().map(String::as_str).collect(),
             Some(VolumeScope::Node | VolumeScope::Global) | None => continue,
         };
         zones.retain(|zone| !lost.zones.contains(zone));
-        nodes = keep_nodes(nodes, |node| zones.is_empty() || may_lie_in(node.zone.as_deref(), &zones)).ok_or_else(
-            || {
-                let zones = zones.join(" or ");
-                let reason = format!("the claim `{}` is in {zones}, where no node is left for its pod", volume.name);
-                Placement.lost(&path!["cluster", "nodes"], reason, format!("add a node in {zones}"))
-            },
-        )?;
+        nodes = keep_nodes(nodes, |node| {
+            zones.is_empty() || may_lie_in(node.zone.as_deref(), &zones)
+        })
+        .ok_or_else(|| {
+            let zones = zones.join(" or ");
+            let reason = format!(
+                "the claim `{}` is in {zones}, where no node is left for its pod",
+                volume.name
+            );
+            Placement.lost(&path!["cluster", "nodes"], reason, format!("add a node in {zones}"))
+        })?;
     }
     Ok(nodes)
 }

@@ -18,14 +18,21 @@ pub(crate) fn wal_replay_time(cluster: &Postgres, period: Duration, source: &str
     let data = cluster.spec.data.as_ref();
     let at = path!["postgres", cluster.name, "data"];
     let wal = data.and_then(|data| data.wal_per_hour);
-    let rate = data.and_then(|data| data.replay_throughput).filter(|rate| rate.per_hour() > 0);
-    let millis = wal
-        .zip(rate)
-        .map_or(0, |(wal, rate)| u128::from(wal.get()) * u128::from(period.millis()) / u128::from(rate.per_hour()));
+    let rate = data
+        .and_then(|data| data.replay_throughput)
+        .filter(|rate| rate.per_hour() > 0);
+    let millis = wal.zip(rate).map_or(0, |(wal, rate)| {
+        u128::from(wal.get()) * u128::from(period.millis()) / u128::from(rate.per_hour())
+    });
     let longest = Time::between(0, u64::try_from(millis).unwrap_or(u64::MAX));
-    Term::new("replay", format!("up to {period:#} of WAL is replayed"), longest, source)
-        .require_input(&at.key("walPerHour"), wal)
-        .require_input(&at.key("replayThroughput"), rate)
+    Term::new(
+        "replay",
+        format!("up to {period:#} of WAL is replayed"),
+        longest,
+        source,
+    )
+    .require_input(&at.key("walPerHour"), wal)
+    .require_input(&at.key("replayThroughput"), rate)
 }
 
 /// A delayed standby replays what it has held back before it takes writes.
@@ -39,11 +46,19 @@ pub(crate) fn delayed_replay_time(cluster: &Postgres) -> Option<Term> {
 
 fn replay_requirement(cluster: &Postgres) -> Requirement {
     let at = path!["postgres", cluster.name, "data", "replayThroughput"];
-    match cluster.spec.data.as_ref().and_then(|data| data.wal_per_hour.zip(data.replay_throughput)) {
+    match cluster
+        .spec
+        .data
+        .as_ref()
+        .and_then(|data| data.wal_per_hour.zip(data.replay_throughput))
+    {
         Some((wal, rate)) if wal.get() > rate.per_hour() => Standby.lost(
             &at,
             format!("a standby that replays {rate} never catches up with {wal} of WAL an hour"),
-            format!("replay at least {}MiB/s, or write less WAL", wal.get().div_ceil(3600 << 20)),
+            format!(
+                "replay at least {}MiB/s, or write less WAL",
+                wal.get().div_ceil(3600 << 20)
+            ),
         ),
         Some((wal, rate)) => Standby.met(&at, format!("{rate} is enough to replay {wal} of WAL an hour")),
         None => Standby.assumed(&at, "standbys replay WAL as fast as the primary writes it"),
@@ -55,13 +70,20 @@ pub(crate) fn local_standby(cluster: &Postgres) -> Requirement {
     const COMMIT: &str = "synchronous_commit";
     let waits = parameter_value(cluster, COMMIT).is_some_and(|value| value.eq_ignore_ascii_case("remote_apply"));
     if waits && cluster.spec.replication.is_synchronous() {
-        return Standby.met(&parameter_path(cluster, COMMIT), "each commit waits until a standby has replayed it");
+        return Standby.met(
+            &parameter_path(cluster, COMMIT),
+            "each commit waits until a standby has replayed it",
+        );
     }
     replay_requirement(cluster)
 }
 
 pub(crate) fn is_logical(cluster: &Postgres) -> bool {
-    cluster.spec.cross_region.as_ref().is_some_and(|cross| cross.mode == CrossRegionMode::Logical)
+    cluster
+        .spec
+        .cross_region
+        .as_ref()
+        .is_some_and(|cross| cross.mode == CrossRegionMode::Logical)
 }
 
 /// The `wal_level`, if it is too low for the cluster's subscribers.

@@ -29,9 +29,11 @@ const UNREAD: Reliance = Reliance::Unneeded("but a workload without secrets in t
 impl Reliance {
     fn apply_to(self, need: Requirement) -> Requirement {
         match self {
-            Self::Possible(why) if need.status == RequirementStatus::Lost => {
-                Requirement { status: RequirementStatus::Unknown, reason: format!("{}, {why}", need.reason), ..need }
-            }
+            Self::Possible(why) if need.status == RequirementStatus::Lost => Requirement {
+                status: RequirementStatus::Unknown,
+                reason: format!("{}, {why}", need.reason),
+                ..need
+            },
             Self::Unneeded(why) if need.is_unmet() => {
                 need.resource.assumed(&need.at, format!("{}, {why}", need.reason))
             }
@@ -55,7 +57,13 @@ impl<'a> StartupSources<'a> {
     pub(crate) fn new(lost: LostRegions<'a>, target: Option<&'a Region>) -> Self {
         let survivor = target.and_then(|target| lost.survivors().find(|region| region.name == target.name));
         let model = target.unwrap_or(lost.blueprint.primary());
-        Self { lost, survivor, model, registries: RegistryAccess::new(lost, target), secrets: store_requirement(lost) }
+        Self {
+            lost,
+            survivor,
+            model,
+            registries: RegistryAccess::new(lost, target),
+            secrets: store_requirement(lost),
+        }
     }
 
     pub(crate) fn service_needs(&self, service: &Service) -> Vec<Requirement> {
@@ -72,7 +80,11 @@ impl<'a> StartupSources<'a> {
             (ServicePlatform::CloudRun, Some(_)) | (_, None) => (Reliance::Certain, Reliance::Certain),
         };
         let is_spared = self.secrets.is_unmet() && !reads_secrets(blueprint, service, Some(self.model));
-        self.requirements(&service.images(Some(self.model)), images, if is_spared { UNREAD } else { secrets })
+        self.requirements(
+            &service.images(Some(self.model)),
+            images,
+            if is_spared { UNREAD } else { secrets },
+        )
     }
 
     /// The reliance of pods on their registry and on the secret store.
@@ -111,16 +123,19 @@ impl<'a> StartupSources<'a> {
                     needs
                 })
             }),
-            Some(ItemRef::Redis(name)) => blueprint.redis(name).filter(|store| store.is_self_hosted()).map(|store| {
-                let (images, secrets) = match self.survivor.filter(|region| store.in_region(region)) {
-                    Some(_) => (RUNS, KEPT),
-                    None if store.spec.auth.enabled || store.spec.tls.is_some() => {
-                        (Reliance::Certain, Reliance::Certain)
-                    }
-                    None => (Reliance::Certain, UNREAD),
-                };
-                self.requirements(&blueprint.redis_images(store), images, secrets)
-            }),
+            Some(ItemRef::Redis(name)) => blueprint
+                .redis(name)
+                .filter(|store| store.is_self_hosted())
+                .map(|store| {
+                    let (images, secrets) = match self.survivor.filter(|region| store.in_region(region)) {
+                        Some(_) => (RUNS, KEPT),
+                        None if store.spec.auth.enabled || store.spec.tls.is_some() => {
+                            (Reliance::Certain, Reliance::Certain)
+                        }
+                        None => (Reliance::Certain, UNREAD),
+                    };
+                    self.requirements(&blueprint.redis_images(store), images, secrets)
+                }),
             _ => None,
         };
         needs.unwrap_or_default()
@@ -130,10 +145,14 @@ impl<'a> StartupSources<'a> {
         if self.lost.regions.is_empty() {
             return Vec::new();
         }
-        let pulls = images.iter().map(|(image, _)| (on_images, self.registries.pull_requirement(image)));
+        let pulls = images
+            .iter()
+            .map(|(image, _)| (on_images, self.registries.pull_requirement(image)));
         // Nothing starts while the primary region goes on, so only a loss is worth a mention.
         let moves = self.lost.includes(self.lost.blueprint.primary());
-        let needs = pulls.chain([(on_secrets, self.secrets.clone())]).filter(|(_, need)| moves || need.is_unmet());
+        let needs = pulls
+            .chain([(on_secrets, self.secrets.clone())])
+            .filter(|(_, need)| moves || need.is_unmet());
         let mut needs: Vec<Requirement> = needs.map(|(reliance, need)| reliance.apply_to(need)).collect();
         needs.sort();
         needs.dedup();

@@ -40,15 +40,20 @@ pub(crate) fn volume_requirement(volume: &PodVolume, fault: VolumeFault<'_>) -> 
         }
     };
     // A claim belongs to one cluster, whatever its class.
-    let widest = if volume.origin == VolumeOrigin::Inline { VolumeScope::Global } else { VolumeScope::Region };
+    let widest = if volume.origin == VolumeOrigin::Inline {
+        VolumeScope::Global
+    } else {
+        VolumeScope::Region
+    };
     match volume.claim.scope {
         Some(scope) if scope > reach => Volume.met(&at, format!("{subject} survives the loss of a {place}")),
         None if volume.claim.replicated && reach == VolumeScope::Node => {
             Volume.met(&at, format!("{subject} has copies on several nodes"))
         }
-        None if volume.worst_scope() > reach => {
-            Volume.assumed(&at, format!("{subject}, which several nodes mount, survives the loss of any of them"))
-        }
+        None if volume.worst_scope() > reach => Volume.assumed(
+            &at,
+            format!("{subject}, which several nodes mount, survives the loss of any of them"),
+        ),
         None if widest > reach => Volume.unknown(
             &at,
             format!("{subject} may be lost with its {place}"),
@@ -78,12 +83,18 @@ pub(crate) fn volume_backup_requirement(volume: &PodVolume, fault: VolumeFault<'
     let backup = volume.claim.backup.as_ref()?;
     let at = volume.field_path("backup");
     let subject = format!("the backup of the claim `{}`", volume.name);
-    let is_within =
-        |lost: LostRegions<'_>| backup.region.as_ref().map_or(!lost.regions.is_empty(), |region| lost.contains(region));
+    let is_within = |lost: LostRegions<'_>| {
+        backup
+            .region
+            .as_ref()
+            .map_or(!lost.regions.is_empty(), |region| lost.contains(region))
+    };
     Some(match fault {
-        _ if backup.max_age.is_none() => {
-            Backup.unknown(&at.key("maxAge"), format!("{subject} may hold no copy"), format!("write `{at}.maxAge`"))
-        }
+        _ if backup.max_age.is_none() => Backup.unknown(
+            &at.key("maxAge"),
+            format!("{subject} may hold no copy"),
+            format!("write `{at}.maxAge`"),
+        ),
         VolumeFault::Node | VolumeFault::Zone | VolumeFault::Regions(_) | VolumeFault::Account
             if backup.unlocated && backup.region.is_none() =>
         {
@@ -93,8 +104,17 @@ pub(crate) fn volume_backup_requirement(volume: &PodVolume, fault: VolumeFault<'
             let fix = format!("copy it to another region, and name that in `{at}.region`");
             Backup.lost(&at.key("region"), format!("{subject} is lost with the region"), fix)
         }
-        VolumeFault::Regions(lost) if backup.region.as_ref().is_some_and(|region| lost.spares(region).is_none()) => {
-            Backup.unknown(&at.key("region"), format!("{subject} may be lost with the region"), LOCATE_CLUSTER)
+        VolumeFault::Regions(lost)
+            if backup
+                .region
+                .as_ref()
+                .is_some_and(|region| lost.spares(region).is_none()) =>
+        {
+            Backup.unknown(
+                &at.key("region"),
+                format!("{subject} may be lost with the region"),
+                LOCATE_CLUSTER,
+            )
         }
         VolumeFault::Account if !backup.isolated => {
             let fix = format!("make it immutable or keep it in another account, and write `{at}.isolated: true`");

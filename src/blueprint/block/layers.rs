@@ -13,7 +13,12 @@ use crate::kubernetes::tree::array_or_empty;
 use crate::path;
 
 const ELIGIBLE_NODES: &str = "eligibleNodes";
-const DEPLOYMENT_SPEC: [&str; 4] = ["minReadySeconds", "progressDeadlineSeconds", "revisionHistoryLimit", "strategy"];
+const DEPLOYMENT_SPEC: [&str; 4] = [
+    "minReadySeconds",
+    "progressDeadlineSeconds",
+    "revisionHistoryLimit",
+    "strategy",
+];
 const CRON_JOB_SPEC: [&str; 6] = [
     "failedJobsHistoryLimit",
     "jobTemplate",
@@ -42,7 +47,10 @@ pub(crate) fn merge_value(base: &mut Value, layer: &Value) {
         (Value::Array(base), Value::Array(layer)) => {
             let earlier = base.len();
             for item in layer {
-                match base[..earlier].iter_mut().find(|own| item_identity(own) == item_identity(item)) {
+                match base[..earlier]
+                    .iter_mut()
+                    .find(|own| item_identity(own) == item_identity(item))
+                {
                     Some(own) => own.clone_from(item),
                     None => base.push(item.clone()),
                 }
@@ -60,8 +68,9 @@ fn intersect_terms(earlier: &Value, later: &Value) -> Value {
         for mut term in array_or_empty(later).iter().cloned() {
             for list in ["matchExpressions", "matchFields"] {
                 let own = array_or_empty(&term[list]);
-                let others =
-                    array_or_empty(&inherited[list]).iter().filter(|it| own.iter().all(|own| own["key"] != it["key"]));
+                let others = array_or_empty(&inherited[list])
+                    .iter()
+                    .filter(|it| own.iter().all(|own| own["key"] != it["key"]));
                 let all = Vec::from_iter(own.iter().chain(others).cloned());
                 if all.len() > own.len() && term.is_object() && term.get(list).is_none_or(Value::is_array) {
                     term[list] = all.into();
@@ -92,9 +101,20 @@ pub(crate) struct BlockLayers {
 
 impl BlockLayers {
     pub(crate) fn new(at: &Path, block: &RegionalBlock) -> Self {
-        let layer = |at: Path, fields: &BlockFields| Arc::new(BlockLayer { at, value: json!(fields) });
-        let regions = block.regions.iter().map(|(name, own)| (name.clone(), layer(at.key("regions").key(name), own)));
-        Self { common: layer(at.clone(), &block.common), regions: regions.collect() }
+        let layer = |at: Path, fields: &BlockFields| {
+            Arc::new(BlockLayer {
+                at,
+                value: json!(fields),
+            })
+        };
+        let regions = block
+            .regions
+            .iter()
+            .map(|(name, own)| (name.clone(), layer(at.key("regions").key(name), own)));
+        Self {
+            common: layer(at.clone(), &block.common),
+            regions: regions.collect(),
+        }
     }
 
     fn in_region(&self, region: Option<&str>) -> impl Iterator<Item = &Arc<BlockLayer>> {
@@ -122,13 +142,24 @@ impl MergedBlock {
         remove_unsuited_defaults(&mut value, spec);
         let default_pool = node_pool(&value);
         layers.extend(own.in_region(region).cloned());
-        layers[inherited..].iter().for_each(|layer| merge_value(&mut value, &layer.value));
+        layers[inherited..]
+            .iter()
+            .for_each(|layer| merge_value(&mut value, &layer.value));
         // The platform's count says nothing about another pool.
-        let counting = if node_pool(&value) == default_pool { &layers[..] } else { &layers[inherited..] };
+        let counting = if node_pool(&value) == default_pool {
+            &layers[..]
+        } else {
+            &layers[inherited..]
+        };
         let counts = counting.iter().rev().find_map(|layer| layer.value.get(ELIGIBLE_NODES));
         value[ELIGIBLE_NODES] = counts.cloned().unwrap_or_default();
         let eligible_nodes = serde_json::from_value(value[ELIGIBLE_NODES].clone()).unwrap_or_default();
-        Self { value, eligible_nodes, layers, own: own.common.at.clone() }
+        Self {
+            value,
+            eligible_nodes,
+            layers,
+            own: own.common.at.clone(),
+        }
     }
 
     /// The merged value at a path below the block, or null.
@@ -140,7 +171,12 @@ impl MergedBlock {
     pub(crate) fn source(&self, field: &Path) -> Path {
         let steps = field.steps();
         for length in (1..=steps.len()).rev() {
-            if let Some(found) = self.layers.iter().rev().find_map(|layer| self.locate(layer, &steps[..length])) {
+            if let Some(found) = self
+                .layers
+                .iter()
+                .rev()
+                .find_map(|layer| self.locate(layer, &steps[..length]))
+            {
                 return found.join(&steps[length..]);
             }
         }
@@ -177,7 +213,10 @@ fn child_value<'a>(parent: &'a Value, step: &Step) -> &'a Value {
 fn node_pool(block: &Value) -> [Value; 2] {
     let mut selector = block["pod"]["nodeSelector"].as_object().cloned().unwrap_or_default();
     selector.retain(|key, value| key != "kubernetes.io/os" || value != "linux");
-    [selector.into(), block["pod"]["affinity"]["nodeAffinity"][REQUIRED].clone()]
+    [
+        selector.into(),
+        block["pod"]["affinity"]["nodeAffinity"][REQUIRED].clone(),
+    ]
 }
 
 /// One set of defaults serves services, workers and jobs, so each takes only the fields that it has.
@@ -219,10 +258,15 @@ impl ResolvedBlock {
         security: SecurityExtensions,
     ) -> Self {
         let own = BlockLayers::new(&path!["services", name, "kubernetes"], &written.fields);
-        let names = defaults.iter().flat_map(|it| it.regions.keys()).chain(own.regions.keys());
+        let names = defaults
+            .iter()
+            .flat_map(|it| it.regions.keys())
+            .chain(own.regions.keys());
         Self {
             common: MergedBlock::new(spec, defaults, &own, None),
-            regions: names.map(|name| (name.clone(), MergedBlock::new(spec, defaults, &own, Some(name)))).collect(),
+            regions: names
+                .map(|name| (name.clone(), MergedBlock::new(spec, defaults, &own, Some(name))))
+                .collect(),
             keep: written.keep,
             unread: written.unread,
             security,

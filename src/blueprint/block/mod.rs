@@ -71,7 +71,10 @@ pub(crate) struct ServiceBlock {
     pub keep: BTreeSet<KeptPart>,
     /// The references that `hagen import` could not follow, so `needs` may be incomplete. `hagen assess` lists the
     /// workload and its callers as not judged until this list is empty.
-    #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "super::raw::prose::joined")]
+    #[serde(
+        skip_serializing_if = "Vec::is_empty",
+        deserialize_with = "super::raw::prose::joined"
+    )]
     #[schemars(extend("examples" = [["Secret web-env was not read, and may hold an address"]]))]
     pub unread: Vec<String>,
 }

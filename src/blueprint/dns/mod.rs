@@ -42,7 +42,10 @@ pub struct Answer<'a> {
 impl Answer<'_> {
     /// The percentage of these clients that the first region gets, if the primary region gets the rest.
     pub(crate) fn traffic_share(&self) -> Option<u64> {
-        self.order.first().map(|region| region.traffic_percent()).filter(|percent| *percent < 100)
+        self.order
+            .first()
+            .map(|region| region.traffic_percent())
+            .filter(|percent| *percent < 100)
     }
 }
 
@@ -63,15 +66,24 @@ impl Record<'_> {
     /// The regions that it can lead to, each once: the primary first, the others by name.
     /// A region that DNS leaves out counts once it has a load balancer, so that it can be tested under its own name.
     pub fn regions<'a>(&'a self, all: &'a [Region]) -> Vec<&'a Region> {
-        let used: BTreeSet<&str> =
-            self.answers.iter().flat_map(|a| a.order.iter().map(|region| region.name.as_str())).collect();
+        let used: BTreeSet<&str> = self
+            .answers
+            .iter()
+            .flat_map(|a| a.order.iter().map(|region| region.name.as_str()))
+            .collect();
         let shared = self.answers.iter().any(|answer| answer.traffic_share().is_some());
         let waits = |region: &Region| {
             region.traffic_percent() == 0
                 && (region.is_primary() || self.spec.routing != Routing::Simple)
-                && region.spec.load_balancer.as_ref().is_some_and(|balancer| !balancer.is_placeholder())
+                && region
+                    .spec
+                    .load_balancer
+                    .as_ref()
+                    .is_some_and(|balancer| !balancer.is_placeholder())
         };
-        all.iter().filter(|it| used.contains(it.name.as_str()) || waits(it) || (shared && it.is_primary())).collect()
+        all.iter()
+            .filter(|it| used.contains(it.name.as_str()) || waits(it) || (shared && it.is_primary()))
+            .collect()
     }
 
     /// Whether the alias at a location passes on the health of what it leads to.
@@ -88,7 +100,9 @@ impl Record<'_> {
 
     /// Whether some clients reach no living region until somebody changes the record.
     pub(crate) fn needs_edit(&self, is_lost: impl Fn(&Region) -> bool) -> bool {
-        self.answers.iter().any(|answer| answer.order.iter().all(|region| is_lost(region)))
+        self.answers
+            .iter()
+            .any(|answer| answer.order.iter().all(|region| is_lost(region)))
     }
 
     /// Whether failing over from `order[at]` waits for an operator. Only leaving the primary does.
@@ -100,7 +114,10 @@ impl Record<'_> {
 /// The records of a blueprint. `regions` has the primary first.
 pub fn records<'a>(spec: &'a raw::Blueprint, regions: &'a [Region]) -> Vec<Record<'a>> {
     let Some(dns) = spec.route53() else { return Vec::new() };
-    dns.records.iter().map(|(label, record)| build_record(spec, regions, label, record)).collect()
+    dns.records
+        .iter()
+        .map(|(label, record)| build_record(spec, regions, label, record))
+        .collect()
 }
 
 fn build_record<'a>(
@@ -109,12 +126,18 @@ fn build_record<'a>(
     label: &'a str,
     record: &'a raw::Record,
 ) -> Record<'a> {
-    let host = spec.route53().map_or_else(String::new, |dns| names::record_host(label, dns.zone.as_str()));
+    let host = spec
+        .route53()
+        .map_or_else(String::new, |dns| names::record_host(label, dns.zone.as_str()));
     let failover = failover(spec, record, &host);
     let failover = if regions.len() < 2 { DnsFailover::None } else { failover };
     let order = |head: &'a Region| {
-        let others = regions.iter().filter(|other| other.name != head.name && failover != DnsFailover::None);
-        std::iter::once(head).chain(others.filter(|other| other.traffic_percent() > 0)).collect::<Vec<_>>()
+        let others = regions
+            .iter()
+            .filter(|other| other.name != head.name && failover != DnsFailover::None);
+        std::iter::once(head)
+            .chain(others.filter(|other| other.traffic_percent() > 0))
+            .collect::<Vec<_>>()
     };
     let mut answers = Vec::new();
     if record.routing == Routing::Geolocation {
@@ -123,26 +146,48 @@ fn build_record<'a>(
             let Some(geo) = &region.spec.geo else { continue };
             // Geolocation applies only if every region serves traffic. Otherwise all leaves point to the primary, which
             // alone serves.
-            let head = if steers && region.traffic_percent() > 0 { Some(region) } else { regions.first() };
+            let head = if steers && region.traffic_percent() > 0 {
+                Some(region)
+            } else {
+                regions.first()
+            };
             let Some(head) = head else { continue };
             let continents = geo.continents.iter().map(|c| Location::Continent(*c));
             let countries = geo.countries.iter().map(|c| Location::Country(c.clone()));
             let default = geo.default.then_some(Location::Default);
             let locations = default.into_iter().chain(continents).chain(countries);
-            answers.extend(locations.map(|location| Answer { location, order: order(head) }));
+            answers.extend(locations.map(|location| Answer {
+                location,
+                order: order(head),
+            }));
         }
         answers.sort_by(|a, b| a.location.cmp(&b.location));
     } else if let Some(primary) = regions.first() {
-        answers.push(Answer { location: Location::Anywhere, order: order(primary) });
+        answers.push(Answer {
+            location: Location::Anywhere,
+            order: order(primary),
+        });
     }
     answers.retain(|answer| answer.traffic_share() != Some(0));
     let mut led_to = answers.iter().flat_map(|a| &a.order);
     // Absent regions count too: AAAA records that appeared during a recovery would stay behind after it.
-    let waiting = regions.iter().filter(|region| region.traffic_percent() == 0).map(|region| &region.spec);
-    let mut absent = waiting.chain(spec.lost_regions.values()).filter_map(|region| region.load_balancer.as_ref());
+    let waiting = regions
+        .iter()
+        .filter(|region| region.traffic_percent() == 0)
+        .map(|region| &region.spec);
+    let mut absent = waiting
+        .chain(spec.lost_regions.values())
+        .filter_map(|region| region.load_balancer.as_ref());
     let dual_stack = led_to.all(|region| region.spec.load_balancer.as_ref().is_some_and(|b| b.dual_stack))
         && (record.routing == Routing::Simple || absent.all(|balancer| balancer.dual_stack));
-    Record { label, host, spec: record, failover, answers, dual_stack }
+    Record {
+        label,
+        host,
+        spec: record,
+        failover,
+        answers,
+        dual_stack,
+    }
 }
 
 /// The failover mode of a record. By default it is gated if an operator must first promote a data store behind the
@@ -153,7 +198,11 @@ pub fn failover(spec: &raw::Blueprint, record: &raw::Record, host: &str) -> DnsF
     }
     record.failover.unwrap_or_else(|| {
         let gated = strategy::for_host(spec, host) != raw::Strategy::ActiveActive && writes_postgres(spec, host);
-        if gated { DnsFailover::Gated } else { DnsFailover::Automatic }
+        if gated {
+            DnsFailover::Gated
+        } else {
+            DnsFailover::Automatic
+        }
     })
 }
 
@@ -196,15 +245,22 @@ pub struct Answered<'a> {
 /// Falls back to larger locations, as Route 53 does (F-DN-05). `None` means no answer.
 pub fn answer<'a>(record: &Record<'a>, location: &Location, down: Option<&str>) -> Option<Answered<'a>> {
     let answer_for = |wanted: &Location| record.answers.iter().find(|answer| answer.location == *wanted);
-    let found =
-        answer_for(&Location::Anywhere).or_else(|| answer_for(location)).or_else(|| answer_for(&Location::Default))?;
+    let found = answer_for(&Location::Anywhere)
+        .or_else(|| answer_for(location))
+        .or_else(|| answer_for(&Location::Default))?;
     let (&first, _) = found.order.split_first()?;
     let Some(at) = found.order.iter().position(|region| Some(region.name.as_str()) != down) else {
         // Nothing else is left: Route 53 answers with what is unhealthy (F-DN-04).
-        return Some(Answered { region: &first.name, until_gate_opens: None });
+        return Some(Answered {
+            region: &first.name,
+            until_gate_opens: None,
+        });
     };
     let gated = (0..at).any(|step| record.is_gated(&found.order, step));
-    Some(Answered { region: &found.order[at].name, until_gate_opens: gated.then_some(&first.name) })
+    Some(Answered {
+        region: &found.order[at].name,
+        until_gate_opens: gated.then_some(&first.name),
+    })
 }
 
 #[cfg(test)]

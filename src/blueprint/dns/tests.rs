@@ -28,8 +28,14 @@ dns:
 "
     );
     let spec: raw::Blueprint = serde_yaml::from_str(&text).unwrap();
-    let mut regions: Vec<Region> =
-        spec.regions.iter().map(|(name, spec)| Region { name: name.clone(), spec: spec.clone() }).collect();
+    let mut regions: Vec<Region> = spec
+        .regions
+        .iter()
+        .map(|(name, spec)| Region {
+            name: name.clone(),
+            spec: spec.clone(),
+        })
+        .collect();
     regions.sort_by_key(|region| (!region.is_primary(), region.name.clone()));
     (spec, regions)
 }
@@ -40,7 +46,10 @@ fn resolve_region(strategy: &str, record: &str, location: &Location, down: Optio
     let records = records(&spec, &regions);
     answer(&records[0], location, down).map_or_else(
         || "nobody".to_owned(),
-        |a| a.until_gate_opens.map_or_else(|| a.region.to_owned(), |first| format!("{}<{first}", a.region)),
+        |a| {
+            a.until_gate_opens
+                .map_or_else(|| a.region.to_owned(), |first| format!("{}<{first}", a.region))
+        },
     )
 }
 
@@ -52,7 +61,10 @@ fn geography_steers_where_every_region_serves() {
     let geo = "{routing: geolocation}";
     assert_eq!(resolve_region("active-active", geo, &EU, None), "eu-1");
     assert_eq!(resolve_region("active-active", geo, &SA, None), "us-1");
-    assert_eq!(resolve_region("active-active", geo, &Location::Country("AU".to_owned()), None), "ap-1");
+    assert_eq!(
+        resolve_region("active-active", geo, &Location::Country("AU".to_owned()), None),
+        "ap-1"
+    );
     assert_eq!(resolve_region("active-active", geo, &EU, Some("eu-1")), "us-1");
     assert_eq!(resolve_region("active-active", geo, &SA, Some("us-1")), "ap-1");
     assert_eq!(resolve_region("active-active", geo, &EU, Some("us-1")), "eu-1");
@@ -64,7 +76,15 @@ fn elsewhere_every_leaf_leads_to_the_primary_and_people_open_the_gate() {
     assert_eq!(resolve_region("active-passive", geo, &EU, None), "us-1");
     assert_eq!(resolve_region("active-passive", geo, &EU, Some("us-1")), "ap-1<us-1");
     assert_eq!(resolve_region("active-passive", geo, &EU, Some("eu-1")), "us-1");
-    assert_eq!(resolve_region("active-passive", "{routing: failover, failover: automatic}", &EU, Some("us-1")), "ap-1");
+    assert_eq!(
+        resolve_region(
+            "active-passive",
+            "{routing: failover, failover: automatic}",
+            &EU,
+            Some("us-1")
+        ),
+        "ap-1"
+    );
 }
 
 #[test]
@@ -76,8 +96,19 @@ fn only_leaving_the_primary_is_gated() {
 
 #[test]
 fn records_without_failover_keep_their_region() {
-    assert_eq!(resolve_region("active-active", "{routing: geolocation, failover: none}", &EU, Some("eu-1")), "eu-1");
-    assert_eq!(resolve_region("active-active", "{routing: simple}", &EU, Some("us-1")), "us-1");
+    assert_eq!(
+        resolve_region(
+            "active-active",
+            "{routing: geolocation, failover: none}",
+            &EU,
+            Some("eu-1")
+        ),
+        "eu-1"
+    );
+    assert_eq!(
+        resolve_region("active-active", "{routing: simple}", &EU, Some("us-1")),
+        "us-1"
+    );
 }
 
 #[test]
@@ -96,7 +127,10 @@ fn the_default_follows_the_strategy_and_what_is_behind_the_host() {
         let (spec, _) = three_region_spec(strategy, "{}");
         failover(&spec, &spec.dns.as_ref().unwrap().records["api"], host)
     };
-    assert_eq!(failover_mode("active-active", "api.example.com"), DnsFailover::Automatic);
+    assert_eq!(
+        failover_mode("active-active", "api.example.com"),
+        DnsFailover::Automatic
+    );
     assert_eq!(failover_mode("active-passive", "api.example.com"), DnsFailover::Gated);
     let (mut spec, _) = three_region_spec("active-passive", "{}");
     spec.services.remove("back");

@@ -60,15 +60,24 @@ mod tests {
     #[test]
     fn the_table_is_sorted_and_ids_are_unique() {
         assert!(ZONES.is_sorted_by(|a, b| a.0 < b.0));
-        let ids: Vec<&str> = ZONES.iter().flat_map(|(_, alb, nlb)| std::iter::once(*alb).chain(*nlb)).collect();
+        let ids: Vec<&str> = ZONES
+            .iter()
+            .flat_map(|(_, alb, nlb)| std::iter::once(*alb).chain(*nlb))
+            .collect();
         let distinct: std::collections::BTreeSet<&str> = ids.iter().copied().collect();
         assert_eq!(ids.len(), distinct.len());
     }
 
     #[test]
     fn a_region_is_found_by_kind() {
-        assert_eq!(load_balancer("eu-west-1", LoadBalancerKind::Application), Some("Z32O12XQLNTSW2"));
-        assert_eq!(load_balancer("eu-west-1", LoadBalancerKind::Network), Some("Z2IFOLAFXWLO4F"));
+        assert_eq!(
+            load_balancer("eu-west-1", LoadBalancerKind::Application),
+            Some("Z32O12XQLNTSW2")
+        );
+        assert_eq!(
+            load_balancer("eu-west-1", LoadBalancerKind::Network),
+            Some("Z2IFOLAFXWLO4F")
+        );
         assert_eq!(load_balancer("eu-west-3", LoadBalancerKind::Network), None);
         assert_eq!(load_balancer("mars-1", LoadBalancerKind::Application), None);
         assert_eq!(owner("Z2IFOLAFXWLO4F"), Some(("eu-west-1", LoadBalancerKind::Network)));

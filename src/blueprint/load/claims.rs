@@ -53,10 +53,22 @@ pub(crate) struct Claim {
 impl Claim {
     /// A claim that another value of its field resolves.
     pub(crate) fn new(name: impl Into<String>, at: Path, other_value: &str) -> Self {
-        let keys = at.steps().iter().filter_map(|step| if let Step::Key(key) = step { Some(key) } else { None });
+        let keys = at
+            .steps()
+            .iter()
+            .filter_map(|step| if let Step::Key(key) = step { Some(key) } else { None });
         let keys: Vec<&str> = keys.map(String::as_str).collect();
-        let patch = format!("{}: {other_value}{}", keys.join(": {"), "}".repeat(keys.len().saturating_sub(1)));
-        Self { name: name.into(), at, patch, retention: None }
+        let patch = format!(
+            "{}: {other_value}{}",
+            keys.join(": {"),
+            "}".repeat(keys.len().saturating_sub(1))
+        );
+        Self {
+            name: name.into(),
+            at,
+            patch,
+            retention: None,
+        }
     }
 }
 
@@ -92,11 +104,25 @@ impl Claims {
     pub(crate) fn add_backups(&mut self, blueprint: &Blueprint, set: &BackupSet<'_>) {
         for directory in &set.directories {
             let at = path!["backup", directory.destination];
-            let base =
-                blueprint.spec.backup.get(directory.destination).and_then(|destination| destination.path.as_ref());
+            let base = blueprint
+                .spec
+                .backup
+                .get(directory.destination)
+                .and_then(|destination| destination.path.as_ref());
             let base = base.map_or("", |path| path.as_str()).trim_end_matches('/');
-            let claim = Claim::new(&directory.path, at, &format!("{{path: {base}/{}}}", environment_name(blueprint)));
-            self.add(ClaimKind::Backup, &directory.service, Claim { retention: Some(set.retention), ..claim });
+            let claim = Claim::new(
+                &directory.path,
+                at,
+                &format!("{{path: {base}/{}}}", environment_name(blueprint)),
+            );
+            self.add(
+                ClaimKind::Backup,
+                &directory.service,
+                Claim {
+                    retention: Some(set.retention),
+                    ..claim
+                },
+            );
         }
     }
 }
@@ -108,14 +134,22 @@ pub(crate) fn environment_name(blueprint: &Blueprint) -> &str {
 
 /// Whether any service, job or store has pods.
 pub(super) fn has_pods(blueprint: &Blueprint) -> bool {
-    blueprint.services.iter().chain(&blueprint.jobs).any(Service::on_kubernetes)
+    blueprint
+        .services
+        .iter()
+        .chain(&blueprint.jobs)
+        .any(Service::on_kubernetes)
         || blueprint.postgres_on_kubernetes().next().is_some()
         || blueprint.redis.iter().any(|store| store.on_kubernetes())
 }
 
 /// The services and jobs that a rendered file deploys, on any platform.
 fn deployed_services(blueprint: &Blueprint) -> impl Iterator<Item = &Service> {
-    let pods = blueprint.services.iter().chain(&blueprint.jobs).filter(|service| service.on_kubernetes());
+    let pods = blueprint
+        .services
+        .iter()
+        .chain(&blueprint.jobs)
+        .filter(|service| service.on_kubernetes());
     pods.chain(blueprint.cloud_run()).chain(blueprint.hosted_services())
 }
 
@@ -134,53 +168,109 @@ fn claim_public_names(blueprint: &Blueprint, claims: &mut Claims) {
             let host = names::record_host(label, dns.zone.as_str());
             let claim = Claim::new(host, path!["dns", "zone"], &format!("{environment}.{}", dns.zone));
             // The same name in another hosted zone is another record: of a private zone, for one.
-            claims.add(ClaimKind::Record, &dns.hosted_zone_id, Claim { at: path!["dns", "records", label], ..claim });
+            claims.add(
+                ClaimKind::Record,
+                &dns.hosted_zone_id,
+                Claim {
+                    at: path!["dns", "records", label],
+                    ..claim
+                },
+            );
         }
     }
     for service in deployed_services(blueprint).filter(|service| service.is_public()) {
         let Some(host) = &service.host else { continue };
         let at = path!["services", &service.name, "route", "host"];
-        claims.add(ClaimKind::Host, "", Claim::new(host, at, &format!("{environment}.{host}")));
+        claims.add(
+            ClaimKind::Host,
+            "",
+            Claim::new(host, at, &format!("{environment}.{host}")),
+        );
     }
 }
 
 /// Claims the ports of stores on machines, and of their etcd, routers and sentinels where those have their own hosts.
 fn claim_machines(blueprint: &Blueprint, claims: &mut Claims) {
     let mut add = |address: &str, port: u16, part: &[&str], host: &str| {
-        let at = part.iter().fold(Path::default(), |at, key| at.key(*key)).key("hosts").key(host).key("address");
-        claims.add(ClaimKind::Machine, "", Claim::new(format!("{}:{port}", address.to_ascii_lowercase()), at, "HOST"));
+        let at = part
+            .iter()
+            .fold(Path::default(), |at, key| at.key(*key))
+            .key("hosts")
+            .key(host)
+            .key("address");
+        claims.add(
+            ClaimKind::Machine,
+            "",
+            Claim::new(format!("{}:{port}", address.to_ascii_lowercase()), at, "HOST"),
+        );
     };
     for region in &blueprint.regions {
         let on_hosts = |platform| platform == raw::StorePlatform::Hosts;
-        for cluster in blueprint.postgres.iter().filter(|p| p.uses_patroni() && on_hosts(p.spec.platform)) {
+        for cluster in blueprint
+            .postgres
+            .iter()
+            .filter(|p| p.uses_patroni() && on_hosts(p.spec.platform))
+        {
             let name = cluster.name.as_str();
             let spec = &cluster.spec;
             for member in cluster.members(region) {
-                add(&member.address, member.ports.postgres, &["postgres", name], &member.name);
+                add(
+                    &member.address,
+                    member.ports.postgres,
+                    &["postgres", name],
+                    &member.name,
+                );
             }
             for member in cluster.etcd(region).iter().filter(|_| !spec.consensus.hosts.is_empty()) {
-                add(&member.address, member.ports.client, &["postgres", name, "consensus"], &member.name);
+                add(
+                    &member.address,
+                    member.ports.client,
+                    &["postgres", name, "consensus"],
+                    &member.name,
+                );
             }
             for router in cluster.routers(region).iter().filter(|_| !spec.router.hosts.is_empty()) {
-                add(&router.address, spec.router.port, &["postgres", name, "router"], &router.name);
+                add(
+                    &router.address,
+                    spec.router.port,
+                    &["postgres", name, "router"],
+                    &router.name,
+                );
             }
         }
-        for cluster in blueprint.redis.iter().filter(|r| on_hosts(r.spec.platform) && r.in_region(region)) {
+        for cluster in blueprint
+            .redis
+            .iter()
+            .filter(|r| on_hosts(r.spec.platform) && r.in_region(region))
+        {
             let name = cluster.name.as_str();
             for node in cluster.nodes(region) {
-                node.address.iter().for_each(|address| add(address, node.ports.redis, &["redis", name], &node.name));
+                node.address
+                    .iter()
+                    .for_each(|address| add(address, node.ports.redis, &["redis", name], &node.name));
             }
-            let apart = cluster.spec.sentinel.as_ref().is_some_and(|sentinel| !sentinel.hosts.is_empty());
+            let apart = cluster
+                .spec
+                .sentinel
+                .as_ref()
+                .is_some_and(|sentinel| !sentinel.hosts.is_empty());
             for sentinel_host in cluster.sentinels(region).iter().filter(|_| apart) {
                 sentinel_host.address.iter().for_each(|address| {
-                    add(address, sentinel_host.port, &["redis", name, "sentinel"], &sentinel_host.name)
+                    add(
+                        address,
+                        sentinel_host.port,
+                        &["redis", name, "sentinel"],
+                        &sentinel_host.name,
+                    )
                 });
             }
         }
     }
     for cluster in &blueprint.postgres {
         for region in &blueprint.regions {
-            let Some(address) = cluster.virtual_address(&region.name) else { continue };
+            let Some(address) = cluster.virtual_address(&region.name) else {
+                continue;
+            };
             let at = path!["postgres", cluster.name, "router", "virtualAddress", region.name];
             claims.add(ClaimKind::Database, "", Claim::new(address.to_string(), at, "ADDRESS"));
         }
@@ -189,8 +279,11 @@ fn claim_machines(blueprint: &Blueprint, claims: &mut Claims) {
 
 /// Claims the buckets of `storage`. One at Supabase belongs to its project.
 fn claim_buckets(blueprint: &Blueprint, claims: &mut Claims) {
-    for (name, entry) in
-        blueprint.spec.storage.iter().filter(|(_, storage)| storage.kind != raw::ObjectStorageKind::Supabase)
+    for (name, entry) in blueprint
+        .spec
+        .storage
+        .iter()
+        .filter(|(_, storage)| storage.kind != raw::ObjectStorageKind::Supabase)
     {
         for (field, bucket) in [("bucket", &entry.bucket), ("replicaBucket", &entry.replica_bucket)] {
             let Some(bucket) = bucket else { continue };
@@ -204,12 +297,20 @@ fn claim_buckets(blueprint: &Blueprint, claims: &mut Claims) {
 /// Claims the addresses that services get: those of other regions, and of stores that others run.
 fn claim_databases(blueprint: &Blueprint, claims: &mut Claims) {
     let mut add = |address: &str, at: Path, other_value: &str| {
-        let Some((host, name)) = addresses::parse_location(address) else { return };
+        let Some((host, name)) = addresses::parse_location(address) else {
+            return;
+        };
         // A default port means the same as none.
         let identity = format!("{name}/").replacen(":5432/", "/", 1).replacen(":6379/", "/", 1);
         for scope in name_scopes(blueprint, &host) {
-            let key = (ClaimKind::Database, format!("{} {scope}", identity.trim_end_matches('/')));
-            claims.0.entry(key).or_insert_with(|| Claim::new(&name, at.clone(), other_value));
+            let key = (
+                ClaimKind::Database,
+                format!("{} {scope}", identity.trim_end_matches('/')),
+            );
+            claims
+                .0
+                .entry(key)
+                .or_insert_with(|| Claim::new(&name, at.clone(), other_value));
         }
     };
     let spec = &blueprint.spec;
@@ -228,15 +329,27 @@ fn claim_databases(blueprint: &Blueprint, claims: &mut Claims) {
         )
     });
     for (at, [endpoint, reader], by_region) in postgres.chain(redis) {
-        endpoint.iter().for_each(|host| add(host.as_str(), at.key("endpoint"), "HOST"));
-        reader.iter().for_each(|host| add(host.as_str(), at.key("readerEndpoint"), "HOST"));
+        endpoint
+            .iter()
+            .for_each(|host| add(host.as_str(), at.key("endpoint"), "HOST"));
+        reader
+            .iter()
+            .for_each(|host| add(host.as_str(), at.key("readerEndpoint"), "HOST"));
         for (region, host) in by_region.into_iter().flatten() {
-            add(host.as_str(), at.key("crossRegion").key("endpoints").key(region), "HOST");
+            add(
+                host.as_str(),
+                at.key("crossRegion").key("endpoints").key(region),
+                "HOST",
+            );
         }
     }
     for (name, cluster) in &spec.postgres {
         for (region, host) in cluster.cross_region.iter().flat_map(|cross| &cross.pool_endpoints) {
-            add(host.as_str(), path!["postgres", name, "crossRegion", "poolEndpoints", region], "HOST");
+            add(
+                host.as_str(),
+                path!["postgres", name, "crossRegion", "poolEndpoints", region],
+                "HOST",
+            );
         }
     }
     for (name, broker) in &spec.brokers {
@@ -248,11 +361,18 @@ fn claim_databases(blueprint: &Blueprint, claims: &mut Claims) {
         let stores = |need: &&Need| matches!(need.target, NeedTarget::Postgres | NeedTarget::Redis);
         for (variable, address) in &service.spec.env {
             let variable = variable.as_str();
-            let of_need =
-                service.needs.iter().filter(stores).any(|need| addresses::is_store_address(variable, &need.name));
+            let of_need = service
+                .needs
+                .iter()
+                .filter(stores)
+                .any(|need| addresses::is_store_address(variable, &need.name));
             if of_need || addresses::store_kind(variable).is_some() {
                 let other_value = if address.0.contains("://") { "URL" } else { "HOST" };
-                add(&address.0, path!["services", &service.name, "env", variable], other_value);
+                add(
+                    &address.0,
+                    path!["services", &service.name, "env", variable],
+                    other_value,
+                );
             }
         }
     }
@@ -271,8 +391,12 @@ fn claim_secret_addresses(blueprint: &Blueprint, claims: &mut Claims) {
         return;
     };
     let run_by_others = |need: &&Need| match need.target {
-        NeedTarget::Postgres => blueprint.postgres(&need.name).is_some_and(|cluster| !cluster.is_self_hosted()),
-        NeedTarget::Redis => blueprint.redis(&need.name).is_some_and(|cluster| !cluster.is_self_hosted()),
+        NeedTarget::Postgres => blueprint
+            .postgres(&need.name)
+            .is_some_and(|cluster| !cluster.is_self_hosted()),
+        NeedTarget::Redis => blueprint
+            .redis(&need.name)
+            .is_some_and(|cluster| !cluster.is_self_hosted()),
         _ => false,
     };
     let other = format!("{store}-{}", environment_name(blueprint));
@@ -286,7 +410,9 @@ fn claim_secret_addresses(blueprint: &Blueprint, claims: &mut Claims) {
             if !service.needs.iter().filter(run_by_others).any(is_address) {
                 continue;
             }
-            let Some(place) = blueprint.remote_ref(entry) else { continue };
+            let Some(place) = blueprint.remote_ref(entry) else {
+                continue;
+            };
             for region in &blueprint.regions {
                 let name = format!("the one named by {place} in the store {store}");
                 let key = (ClaimKind::Database, format!("{name} {:?}", region.spec.kube_context));
@@ -311,19 +437,30 @@ fn claim_instances(blueprint: &Blueprint, claims: &mut Claims) {
                 Some(Cloud::Google) => (project, region.name.as_str()),
                 None => continue,
             };
-            let location = if store.vendor.offer().has_global_ids { "" } else { location };
+            let location = if store.vendor.offer().has_global_ids {
+                ""
+            } else {
+                location
+            };
             // A default identifier in an unknown account is no evidence of sharing.
             if owner.is_none() && store.instance().is_none() {
                 continue;
             }
             let at = store.blueprint_path().key("instance");
             let id = store.id_in(region);
-            let claim = if store.instance().is_some_and(|instance| instance.ids.contains_key(&region.name)) {
+            let claim = if store
+                .instance()
+                .is_some_and(|instance| instance.ids.contains_key(&region.name))
+            {
                 Claim::new(&id, at.key("ids").key(&region.name), &format!("{id}-{environment}"))
             } else {
                 Claim::new(id, at.key("id"), &format!("{}-{environment}", store.base_id()))
             };
-            claims.add(ClaimKind::Instance, &format!("{:?} {owner:?} {location}", store.vendor), claim);
+            claims.add(
+                ClaimKind::Instance,
+                &format!("{:?} {owner:?} {location}", store.vendor),
+                claim,
+            );
         }
     }
 }
@@ -331,14 +468,26 @@ fn claim_instances(blueprint: &Blueprint, claims: &mut Claims) {
 fn claim_projects(blueprint: &Blueprint, claims: &mut Claims) {
     let platform = &blueprint.spec.platform;
     let claim = |provider: &str, project: &str| Claim::new(project, path!["platform", provider, "project"], "PROJECT");
-    if let Some(google) = platform.google.as_ref().filter(|_| blueprint.cloud_run().next().is_some()) {
-        claims.add(ClaimKind::GoogleProject, &blueprint.name, claim("google", google.project.as_str()));
+    if let Some(google) = platform
+        .google
+        .as_ref()
+        .filter(|_| blueprint.cloud_run().next().is_some())
+    {
+        claims.add(
+            ClaimKind::GoogleProject,
+            &blueprint.name,
+            claim("google", google.project.as_str()),
+        );
     }
     if let Some(supabase) = &platform.supabase {
         claims.add(ClaimKind::SupabaseProject, "", claim("supabase", &supabase.project));
     }
     if let Some((vercel, _)) = blueprint.on_vercel() {
-        claims.add(ClaimKind::VercelProject, &vercel.team, claim("vercel", vercel.project.as_str()));
+        claims.add(
+            ClaimKind::VercelProject,
+            &vercel.team,
+            claim("vercel", vercel.project.as_str()),
+        );
     }
 }
 
@@ -349,5 +498,9 @@ fn name_scopes(blueprint: &Blueprint, host: &str) -> Vec<String> {
         return vec![String::new()];
     }
     let namespace = if is_short { blueprint.namespace.as_str() } else { "" };
-    blueprint.regions.iter().map(|region| format!("{:?} {namespace}", region.spec.kube_context)).collect()
+    blueprint
+        .regions
+        .iter()
+        .map(|region| format!("{:?} {namespace}", region.spec.kube_context))
+        .collect()
 }

@@ -21,12 +21,23 @@ pub fn apply(root: &mut Node, name: &str, merge: &mut Merge) {
         }
         Some(_) => {}
         None => {
-            let known: Vec<&str> =
-                environments.iter().filter_map(Node::map).flatten().map(|entry| &*entry.key).collect();
-            let place =
-                root.entry("environments").map_or(Span { end: root.span.start, ..root.span }, |entry| entry.key_span);
+            let known: Vec<&str> = environments
+                .iter()
+                .filter_map(Node::map)
+                .flatten()
+                .map(|entry| &*entry.key)
+                .collect();
+            let place = root.entry("environments").map_or(
+                Span {
+                    end: root.span.start,
+                    ..root.span
+                },
+                |entry| entry.key_span,
+            );
             let title = format!("there is no environment `{}`", name.escape_debug());
-            merge.problems.push(Diagnostic::error("BP025", Place::Span(place), title).fix(instead(name, &known)));
+            merge
+                .problems
+                .push(Diagnostic::error("BP025", Place::Span(place), title).fix(instead(name, &known)));
         }
     }
 }
@@ -44,8 +55,12 @@ fn unset_paths(root: &mut Node, paths: &Node, merge: &mut Merge) {
         let path = item.scalar().and_then(|scalar| scalar.text.parse::<Path>().ok());
         if path.and_then(|path| remove_path(root, path.steps())).is_none() {
             merge.problems.push(
-                Diagnostic::error("BP004", Place::Span(item.span), "`unset` names a field that does not exist")
-                    .fix("write the path of a field, such as `regions.eu-west-1`, or leave it out"),
+                Diagnostic::error(
+                    "BP004",
+                    Place::Span(item.span),
+                    "`unset` names a field that does not exist",
+                )
+                .fix("write the path of a field, such as `regions.eu-west-1`, or leave it out"),
             );
         }
     }
@@ -53,15 +68,25 @@ fn unset_paths(root: &mut Node, paths: &Node, merge: &mut Merge) {
 
 /// Takes the value at a path out of its map.
 fn remove_path(node: &mut Node, steps: &[Step]) -> Option<Node> {
-    let NodeKind::Map(entries) = &mut node.kind else { return None };
-    let [Step::Key(key), rest @ ..] = steps else { return None };
+    let NodeKind::Map(entries) = &mut node.kind else {
+        return None;
+    };
+    let [Step::Key(key), rest @ ..] = steps else {
+        return None;
+    };
     let at = entries.iter().position(|entry| *entry.key == **key)?;
-    if rest.is_empty() { Some(entries.remove(at).value) } else { remove_path(&mut entries[at].value, rest) }
+    if rest.is_empty() {
+        Some(entries.remove(at).value)
+    } else {
+        remove_path(&mut entries[at].value, rest)
+    }
 }
 
 /// Leaves out the patches of all other environments.
 pub fn leave(root: &mut Node, name: &str) {
-    let NodeKind::Map(sections) = &mut root.kind else { return };
+    let NodeKind::Map(sections) = &mut root.kind else {
+        return;
+    };
     let environments = sections.iter_mut().find(|section| &*section.key == "environments");
     if let Some(NodeKind::Map(patches)) = environments.map(|section| &mut section.value.kind) {
         patches.retain(|patch| &*patch.key == name);
@@ -91,7 +116,13 @@ impl Target {
         let namespace = text(root.get("platform").and_then(|platform| platform.get("namespace")))
             .or_else(|| text(root.get("metadata").and_then(|metadata| metadata.get("name"))));
         let regions = root.get("regions").and_then(Node::map).unwrap_or_default();
-        Self { namespace, contexts: regions.iter().map(|region| text(region.value.get("kubeContext"))).collect() }
+        Self {
+            namespace,
+            contexts: regions
+                .iter()
+                .map(|region| text(region.value.get("kubeContext")))
+                .collect(),
+        }
     }
 }
 

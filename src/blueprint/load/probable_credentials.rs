@@ -20,7 +20,13 @@ enum NameOrigin {
 pub(super) fn find_warnings(root: &Node, errors: &[Diagnostic]) -> Vec<Diagnostic> {
     let mut found = Vec::new();
     visit_node(root, &Path::root(), "", NameOrigin::Language, &mut found);
-    let span = |item: &Diagnostic| if let Place::Span(span) = item.primary.place { Some(span) } else { None };
+    let span = |item: &Diagnostic| {
+        if let Place::Span(span) = item.primary.place {
+            Some(span)
+        } else {
+            None
+        }
+    };
     let mut reported: HashSet<_> = errors.iter().filter(|error| error.id == "BP014").map(span).collect();
     found.retain(|warning| reported.insert(span(warning)));
     found
@@ -29,7 +35,10 @@ pub(super) fn find_warnings(root: &Node, errors: &[Diagnostic]) -> Vec<Diagnosti
 fn visit_node(node: &Node, path: &Path, name: &str, origin: NameOrigin, found: &mut Vec<Diagnostic>) {
     match &node.kind {
         NodeKind::Map(entries) => {
-            let variable = entries.iter().find(|entry| &*entry.key == "name").and_then(|entry| entry.value.scalar());
+            let variable = entries
+                .iter()
+                .find(|entry| &*entry.key == "name")
+                .and_then(|entry| entry.value.scalar());
             for entry in entries {
                 let (inner, origin) = match (name, &*entry.key, variable) {
                     (_, "value", Some(variable)) => (&*variable.text, NameOrigin::Variable),
@@ -43,7 +52,11 @@ fn visit_node(node: &Node, path: &Path, name: &str, origin: NameOrigin, found: &
         NodeKind::List(items) if matches!(name, "args" | "command") => {
             let word = |item: &Node| item.scalar().map(|word| word.text.to_string()).unwrap_or_default();
             let ranges = secrets::find_in_args(&items.iter().map(word).collect::<Vec<_>>());
-            let secret = items.iter().enumerate().zip(ranges).filter(|(_, ranges)| !ranges.is_empty());
+            let secret = items
+                .iter()
+                .enumerate()
+                .zip(ranges)
+                .filter(|(_, ranges)| !ranges.is_empty());
             found.extend(secret.map(|((index, item), _)| build_warning(item, &path.index(index))));
         }
         NodeKind::List(items) => {
@@ -71,10 +84,14 @@ fn visit_node(node: &Node, path: &Path, name: &str, origin: NameOrigin, found: &
 }
 
 fn build_warning(node: &Node, path: &Path) -> Diagnostic {
-    Diagnostic::warning("BP027", Place::Span(node.span), format!("`{path}` may contain a credential"))
-        .because("a secret in a blueprint would be copied into every clone and every rendered file (R-PG-22)")
-        .fix(
-            "put it into a Secret and refer to it: `{secret: NAME, key: KEY}` (for a service under `secrets`); if it \
+    Diagnostic::warning(
+        "BP027",
+        Place::Span(node.span),
+        format!("`{path}` may contain a credential"),
+    )
+    .because("a secret in a blueprint would be copied into every clone and every rendered file (R-PG-22)")
+    .fix(
+        "put it into a Secret and refer to it: `{secret: NAME, key: KEY}` (for a service under `secrets`); if it \
              is public, waive BP027",
-        )
+    )
 }

@@ -21,17 +21,19 @@ const fn check_id(kind: ClaimKind) -> &'static str {
 /// The conflict and its consequence, in words.
 const fn describe_conflict(kind: ClaimKind) -> (&'static str, &'static str) {
     match kind {
-        ClaimKind::Record => {
-            ("write the same DNS records", "the one that is applied last receives the traffic of both")
-        }
+        ClaimKind::Record => (
+            "write the same DNS records",
+            "the one that is applied last receives the traffic of both",
+        ),
         ClaimKind::Host => (
             "serve the same public hosts",
             "a name points to only one of them; a controller that creates DNS records from routes picks the one \
              applied last",
         ),
-        ClaimKind::Machine => {
-            ("run on the same machines", "they would overwrite each other's files and data directories")
-        }
+        ClaimKind::Machine => (
+            "run on the same machines",
+            "they would overwrite each other's files and data directories",
+        ),
         ClaimKind::Backup => (
             "store their backups in the same location",
             "each deletes the other's backups by its own retention, and a restore may return the other's data",
@@ -41,23 +43,27 @@ const fn describe_conflict(kind: ClaimKind) -> (&'static str, &'static str) {
             "use the same identifier at the provider",
             "within one account it names one store, so Terraform, a drill or a recovery would change the other's",
         ),
-        ClaimKind::GoogleProject => {
-            ("use the same Google Cloud project", "their services and stores have the same names there")
-        }
-        ClaimKind::SupabaseProject => {
-            ("use the same Supabase project", "it has one database, so each can change or delete the other's data")
-        }
-        ClaimKind::VercelProject => {
-            ("use the same Vercel project", "each replaces the other's variables and deployments")
-        }
+        ClaimKind::GoogleProject => (
+            "use the same Google Cloud project",
+            "their services and stores have the same names there",
+        ),
+        ClaimKind::SupabaseProject => (
+            "use the same Supabase project",
+            "it has one database, so each can change or delete the other's data",
+        ),
+        ClaimKind::VercelProject => (
+            "use the same Vercel project",
+            "each replaces the other's variables and deployments",
+        ),
         ClaimKind::Bucket => ("use the same bucket", "each can change or delete the other's objects"),
         ClaimKind::TerraformResource => (
             "create the same resource with Terraform",
             "the second apply fails; after an import, each replaces the other's expiry rules or permissions",
         ),
-        ClaimKind::StoreEntry | ClaimKind::ProjectSecret => {
-            ("read the same secrets", "the name of an entry has no environment in it, so both get the same credentials")
-        }
+        ClaimKind::StoreEntry | ClaimKind::ProjectSecret => (
+            "read the same secrets",
+            "the name of an entry has no environment in it, so both get the same credentials",
+        ),
         ClaimKind::Namespace => (
             "use the same namespace",
             "no `kubeContext` separates their clusters, so applying one overwrites the other",
@@ -107,7 +113,9 @@ pub(crate) fn find_conflicts(
     let recorded = &ours.hosts_with_records() & &theirs.hosts_with_records();
     let mut shared: BTreeMap<ClaimKind, Vec<(&Claim, &Claim)>> = BTreeMap::new();
     for (key @ (kind, _), claim) in &ours.claims.0 {
-        let Some(rival) = theirs.claims.0.get(key) else { continue };
+        let Some(rival) = theirs.claims.0.get(key) else {
+            continue;
+        };
         let conflicts = match kind {
             ClaimKind::Host if recorded.contains(claim.name.as_str()) => false,
             ClaimKind::Namespace if ours.replaces_base || theirs.replaces_base => false,
@@ -122,7 +130,10 @@ pub(crate) fn find_conflicts(
             shared.entry(*kind).or_default().push((claim, rival));
         }
     }
-    shared.into_iter().filter_map(|(kind, pairs)| report_conflict(own, other, kind, &pairs)).collect()
+    shared
+        .into_iter()
+        .filter_map(|(kind, pairs)| report_conflict(own, other, kind, &pairs))
+        .collect()
 }
 
 fn report_conflict(own: &Loaded, other: &Loaded, kind: ClaimKind, pairs: &[(&Claim, &Claim)]) -> Option<Diagnostic> {
@@ -130,9 +141,20 @@ fn report_conflict(own: &Loaded, other: &Loaded, kind: ClaimKind, pairs: &[(&Cla
     let (claim, rival) = pairs.first()?;
     let id = check_id(kind);
     let (conflict, consequence) = describe_conflict(kind);
-    let whom = other.environment.as_ref().map_or_else(|| "the base".to_owned(), |other| format!("`{other}`"));
-    let count = pairs.iter().map(|(claim, _)| &claim.name).collect::<BTreeSet<_>>().len();
-    let more = if count > 1 { format!(" and {} more", count - 1) } else { String::new() };
+    let whom = other
+        .environment
+        .as_ref()
+        .map_or_else(|| "the base".to_owned(), |other| format!("`{other}`"));
+    let count = pairs
+        .iter()
+        .map(|(claim, _)| &claim.name)
+        .collect::<BTreeSet<_>>()
+        .len();
+    let more = if count > 1 {
+        format!(" and {} more", count - 1)
+    } else {
+        String::new()
+    };
     let title = format!("`{name}` and {whom} would {conflict}: {}{more}", claim.name);
     let problem = Diagnostic::warning(id, Place::Key(path!["environments", name]), title).because(consequence);
     let here = own.document.span(&Place::Value(claim.at.clone()));
@@ -140,7 +162,9 @@ fn report_conflict(own: &Loaded, other: &Loaded, kind: ClaimKind, pairs: &[(&Cla
     let problem = if here == there {
         problem.also(Place::Span(here), "both inherit this value")
     } else {
-        problem.also(Place::Span(here), format!("used by `{name}`")).also(Place::Span(there), format!("used by {whom}"))
+        problem
+            .also(Place::Span(here), format!("used by `{name}`"))
+            .also(Place::Span(there), format!("used by {whom}"))
     };
     let next_step = match kind {
         ClaimKind::StoreEntry => ", and create that ClusterSecretStore on another account, path or prefix",

@@ -15,11 +15,22 @@ pub(super) fn add_stopped_regions(files: &Files, base: &Node, blueprint: &mut Bl
     let environment = blueprint.environment.as_deref();
     let mut problems = Vec::new();
     for name in blueprint.spec.lost_regions.keys() {
-        let Some(root) = last_root_with(name, files, base, environment) else { continue };
-        match resolve_former(&Document { sources: files.sources.clone(), root }, environment) {
+        let Some(root) = last_root_with(name, files, base, environment) else {
+            continue;
+        };
+        match resolve_former(
+            &Document {
+                sources: files.sources.clone(),
+                root,
+            },
+            environment,
+        ) {
             // A reserve has never run anything.
             Ok(former) if former.region(name).is_none() => {}
-            Ok(former) => blueprint.stopped.push(StoppedRegion { name: name.clone(), former }),
+            Ok(former) => blueprint.stopped.push(StoppedRegion {
+                name: name.clone(),
+                former,
+            }),
             Err(errors) => problems.push(invalid_former(name, &errors)),
         }
     }
@@ -36,7 +47,10 @@ fn last_root_with(region: &str, files: &Files, base: &Node, environment: Option<
         if let Some(name) = environment {
             environment::apply(&mut view, name, &mut merge);
         }
-        let fields = view.get("regions").and_then(|regions| regions.get(region)).map(plain::json);
+        let fields = view
+            .get("regions")
+            .and_then(|regions| regions.get(region))
+            .map(plain::json);
         if merge.problems.is_empty() && fields.is_some_and(|fields| fields["lost"] != true) {
             last = Some(view);
         }
@@ -56,9 +70,13 @@ fn resolve_former(document: &Document, environment: Option<&str>) -> Result<Blue
 
 fn invalid_former(region: &str, errors: &[Diagnostic]) -> Diagnostic {
     let first = errors.iter().find(|problem| problem.level == Level::Error);
-    let detail = first.map(|problem| format!(": {} ({})", problem.title, problem.id)).unwrap_or_default();
+    let detail = first
+        .map(|problem| format!(": {} ({})", problem.title, problem.id))
+        .unwrap_or_default();
     let title = "no files keep this region stopped, so it starts again if it returns";
     Diagnostic::warning("BP545", Place::Value(path!["regions", region, "lost"]), title)
-        .because(format!("hagen renders them from the inputs before this overlay, which are not valid alone{detail}"))
+        .because(format!(
+            "hagen renders them from the inputs before this overlay, which are not valid alone{detail}"
+        ))
         .fix("run `hagen validate` without this overlay and the later ones, and correct what it reports")
 }

@@ -130,8 +130,13 @@ impl JsonSchema for Fields {
 /// The strength of the anti-affinity between pods with these labels, for the topology `key`.
 pub(crate) fn anti_affinity_mode(pod: &Map<String, Value>, labels: &Value, key: &str) -> SpreadMode {
     let selects_self = |term: &Value| has_topology(term, key) && selects_labels(&term["labelSelector"], labels);
-    let Some(rules) = pod.get("affinity").map(|entry| &entry["podAntiAffinity"]) else { return SpreadMode::None };
-    if array_or_empty(&rules["requiredDuringSchedulingIgnoredDuringExecution"]).iter().any(selects_self) {
+    let Some(rules) = pod.get("affinity").map(|entry| &entry["podAntiAffinity"]) else {
+        return SpreadMode::None;
+    };
+    if array_or_empty(&rules["requiredDuringSchedulingIgnoredDuringExecution"])
+        .iter()
+        .any(selects_self)
+    {
         SpreadMode::Hard
     } else if array_or_empty(&rules["preferredDuringSchedulingIgnoredDuringExecution"])
         .iter()

@@ -22,14 +22,26 @@ impl Destination {
     /// The replica in this region if there is one, otherwise the destination itself.
     pub fn near(&self, region: &str) -> Near<'_> {
         match (&self.replica_bucket, &self.replicate_to) {
-            (Some(bucket), Some(to)) if to == region => Near { bucket: Some(bucket), region: Some(to) },
-            _ => Near { bucket: self.bucket.as_deref().or(self.container.as_deref()), region: self.region.as_deref() },
+            (Some(bucket), Some(to)) if to == region => Near {
+                bucket: Some(bucket),
+                region: Some(to),
+            },
+            _ => Near {
+                bucket: self.bucket.as_deref().or(self.container.as_deref()),
+                region: self.region.as_deref(),
+            },
         }
     }
 }
 
 /// Identifies a location: kind, endpoint, account, bucket, path.
-type DestinationKey<'a> = (DestinationKind, Option<&'a str>, Option<&'a str>, Option<&'a str>, &'a str);
+type DestinationKey<'a> = (
+    DestinationKind,
+    Option<&'a str>,
+    Option<&'a str>,
+    Option<&'a str>,
+    &'a str,
+);
 
 impl Destination {
     /// The location that a cluster in this region writes to; `None` if the bucket or directory is missing.
@@ -39,7 +51,10 @@ impl Destination {
             return Some((self.kind, None, None, None, path?));
         }
         let bucket = Some(self.near(region).bucket?);
-        let endpoint = self.endpoint.as_ref().map(|endpoint| endpoint.as_str().trim_end_matches(":443"));
+        let endpoint = self
+            .endpoint
+            .as_ref()
+            .map(|endpoint| endpoint.as_str().trim_end_matches(":443"));
         Some((self.kind, endpoint, self.account.as_deref(), bucket, path.unwrap_or("")))
     }
 }

@@ -89,7 +89,8 @@ impl Broker {
     /// The region whose broker the services of a region use, with its address.
     pub(crate) fn endpoint_for(&self, from: &str, primary: &str) -> Option<(&String, &String)> {
         let own = self.endpoints.get_key_value(from).filter(|_| self.mirror.is_none());
-        own.or_else(|| self.endpoints.get_key_value(primary)).or_else(|| self.endpoints.iter().next())
+        own.or_else(|| self.endpoints.get_key_value(primary))
+            .or_else(|| self.endpoints.iter().next())
     }
 
     /// The hosts and ports in one of its addresses. A port is `None` if TCP has no such number.

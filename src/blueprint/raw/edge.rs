@@ -36,7 +36,9 @@ impl Edge {
 
     /// Whether pods join the mesh without sidecars; a waypoint then applies the settings of calls between services.
     pub fn is_ambient(&self) -> bool {
-        self.mesh.as_ref().is_some_and(|mesh| mesh.data_plane == DataPlane::Ambient)
+        self.mesh
+            .as_ref()
+            .is_some_and(|mesh| mesh.data_plane == DataPlane::Ambient)
     }
 
     /// Checks that the mesh counts a service's requests.
@@ -141,7 +143,10 @@ fn default_name() -> Name {
 
 impl Default for Gateway {
     fn default() -> Self {
-        Self { class: default_class(), name: default_name() }
+        Self {
+            class: default_class(),
+            name: default_name(),
+        }
     }
 }
 

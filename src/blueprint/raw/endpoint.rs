@@ -44,6 +44,10 @@ impl Destination {
     /// The endpoint as part of a URL, where an IPv6 address needs brackets.
     pub(crate) fn url_authority(&self) -> Option<String> {
         let endpoint = self.endpoint.as_ref()?.as_str();
-        Some(if endpoint.parse::<Ipv6Addr>().is_ok() { format!("[{endpoint}]") } else { endpoint.to_owned() })
+        Some(if endpoint.parse::<Ipv6Addr>().is_ok() {
+            format!("[{endpoint}]")
+        } else {
+            endpoint.to_owned()
+        })
     }
 }

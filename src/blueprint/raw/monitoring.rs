@@ -93,14 +93,19 @@ fn default_alertmanager() -> String {
 
 impl Default for Alertmanager {
     fn default() -> Self {
-        Self { version: default_alertmanager() }
+        Self {
+            version: default_alertmanager(),
+        }
     }
 }
 
 impl Alertmanager {
     /// The minor version.
     pub fn minor(&self) -> u32 {
-        self.version.split_once('.').and_then(|(_, minor)| minor.parse().ok()).unwrap_or(35)
+        self.version
+            .split_once('.')
+            .and_then(|(_, minor)| minor.parse().ok())
+            .unwrap_or(35)
     }
 }
 
@@ -122,7 +127,10 @@ fn thirty_days() -> Duration {
 
 impl Default for Slo {
     fn default() -> Self {
-        Self { window: thirty_days(), burn_rates: BurnRates::default() }
+        Self {
+            window: thirty_days(),
+            burn_rates: BurnRates::default(),
+        }
     }
 }
 

@@ -129,18 +129,40 @@ struct WrittenDecision {
 
 impl Serialize for Decision {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let written = |time: Duration| if self.automatic { AUTOMATIC.to_owned() } else { time.to_string() };
-        WrittenDecision { region_failover: self.region_failover.map(written), restore: self.restore }
-            .serialize(serializer)
+        let written = |time: Duration| {
+            if self.automatic {
+                AUTOMATIC.to_owned()
+            } else {
+                time.to_string()
+            }
+        };
+        WrittenDecision {
+            region_failover: self.region_failover.map(written),
+            restore: self.restore,
+        }
+        .serialize(serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for Decision {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let WrittenDecision { region_failover, restore } = WrittenDecision::deserialize(deserializer)?;
+        let WrittenDecision {
+            region_failover,
+            restore,
+        } = WrittenDecision::deserialize(deserializer)?;
         let automatic = region_failover.as_deref() == Some(AUTOMATIC);
-        let time = region_failover.map(|text| if automatic { Ok(Duration::from_secs(0)) } else { text.parse() });
-        Ok(Self { region_failover: time.transpose().map_err(serde::de::Error::custom)?, restore, automatic })
+        let time = region_failover.map(|text| {
+            if automatic {
+                Ok(Duration::from_secs(0))
+            } else {
+                text.parse()
+            }
+        });
+        Ok(Self {
+            region_failover: time.transpose().map_err(serde::de::Error::custom)?,
+            restore,
+            automatic,
+        })
     }
 }
 
@@ -288,7 +310,9 @@ const DRILL_INTERVAL: &str =
 
 /// Runbooks and alerts print the interval, so cron's words become plain ones.
 fn drill_interval<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
-    Ok(String::deserialize(deserializer)?.trim_start_matches('@').replace("annually", "yearly"))
+    Ok(String::deserialize(deserializer)?
+        .trim_start_matches('@')
+        .replace("annually", "yearly"))
 }
 
 impl DrillInterval {

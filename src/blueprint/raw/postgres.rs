@@ -390,7 +390,10 @@ pub struct EtcdPorts {
 
 impl Default for EtcdPorts {
     fn default() -> Self {
-        Self { client: 2379, peer: 2380 }
+        Self {
+            client: 2379,
+            peer: 2380,
+        }
     }
 }
 
@@ -509,7 +512,12 @@ pub struct PostgresPorts {
 
 impl Default for PostgresPorts {
     fn default() -> Self {
-        Self { postgres: 5432, rest: 8008, exporter: 9187, backup: 8432 }
+        Self {
+            postgres: 5432,
+            rest: 8008,
+            exporter: 9187,
+            backup: 8432,
+        }
     }
 }
 
@@ -548,7 +556,13 @@ fn default_log() -> AbsolutePath {
 
 impl Default for PostgresDirectories {
     fn default() -> Self {
-        Self { data: None, bin: None, config: default_config(), run: default_run(), log: default_log() }
+        Self {
+            data: None,
+            bin: None,
+            config: default_config(),
+            run: default_run(),
+            log: default_log(),
+        }
     }
 }
 

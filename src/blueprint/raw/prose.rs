@@ -30,7 +30,11 @@ impl JoinLines for String {
         if !self.contains(SEPARATORS) {
             return self;
         }
-        self.split(SEPARATORS).map(str::trim_ascii).filter(|line| !line.is_empty()).collect::<Vec<_>>().join(" ")
+        self.split(SEPARATORS)
+            .map(str::trim_ascii)
+            .filter(|line| !line.is_empty())
+            .collect::<Vec<_>>()
+            .join(" ")
     }
 }
 

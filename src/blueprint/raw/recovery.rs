@@ -42,7 +42,13 @@ fn ten_minutes() -> Duration {
 
 impl Default for Recovery {
     fn default() -> Self {
-        Self { witness: two_minutes(), watch: ten_minutes(), prometheus: None, allow_drills: false, steps: Vec::new() }
+        Self {
+            witness: two_minutes(),
+            watch: ten_minutes(),
+            prometheus: None,
+            allow_drills: false,
+            steps: Vec::new(),
+        }
     }
 }
 
@@ -66,7 +72,9 @@ impl SmokeTest {
     /// The program and its arguments for one region.
     pub(crate) fn command_line(&self, region: &str, context: &str, namespace: &str) -> Vec<String> {
         let fill = |word: &String| {
-            word.replace("{region}", region).replace("{context}", context).replace("{namespace}", namespace)
+            word.replace("{region}", region)
+                .replace("{context}", context)
+                .replace("{namespace}", namespace)
         };
         self.run.iter().map(fill).collect()
     }

@@ -126,12 +126,15 @@ const fn one() -> u32 {
 impl Redis {
     /// The number of primaries: as written, three in a cluster (F-RD-07), otherwise one.
     pub fn shards(&self) -> u32 {
-        self.shards.unwrap_or(if self.topology == Topology::Cluster { 3 } else { 1 })
+        self.shards
+            .unwrap_or(if self.topology == Topology::Cluster { 3 } else { 1 })
     }
 
     /// Whether it has copies in other regions, or had some before their regions were lost.
     pub(crate) fn is_replicated(&self) -> bool {
-        self.cross_region.as_ref().is_some_and(|cross| !cross.to.is_empty() || cross.lost_copies > 0)
+        self.cross_region
+            .as_ref()
+            .is_some_and(|cross| !cross.to.is_empty() || cross.lost_copies > 0)
     }
 
     /// Whether a region has this store or a copy of it.
@@ -190,7 +193,10 @@ fn default_failover_timeout() -> Duration {
 
 impl Default for RedisSentinel {
     fn default() -> Self {
-        Self { hosts: BTreeMap::new(), failover_timeout: default_failover_timeout() }
+        Self {
+            hosts: BTreeMap::new(),
+            failover_timeout: default_failover_timeout(),
+        }
     }
 }
 
@@ -215,7 +221,10 @@ fn default_snapshots() -> Vec<String> {
 
 impl Default for Persistence {
     fn default() -> Self {
-        Self { append_fsync: AppendFsync::default(), snapshots: default_snapshots() }
+        Self {
+            append_fsync: AppendFsync::default(),
+            snapshots: default_snapshots(),
+        }
     }
 }
 
@@ -353,7 +362,12 @@ const fn default_sentinel() -> u16 {
 
 impl Default for RedisPorts {
     fn default() -> Self {
-        Self { redis: default_port(), bus: None, exporter: default_exporter(), sentinel: default_sentinel() }
+        Self {
+            redis: default_port(),
+            bus: None,
+            exporter: default_exporter(),
+            sentinel: default_sentinel(),
+        }
     }
 }
 
@@ -378,7 +392,10 @@ fn default_config() -> AbsolutePath {
 
 impl Default for RedisDirectories {
     fn default() -> Self {
-        Self { data: default_data(), config: default_config() }
+        Self {
+            data: default_data(),
+            config: default_config(),
+        }
     }
 }
 

@@ -30,7 +30,10 @@ pub struct Region {
     pub provider: Provider,
     /// The zones, as in the node label `topology.kubernetes.io/zone`; required where pods or hosts run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(length(min = 1), inner(regex(pattern = r"^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$")))]
+    #[schemars(
+        length(min = 1),
+        inner(regex(pattern = r"^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$"))
+    )]
     #[schemars(extend("examples" = [["zone-a", "zone-b", "zone-c"]]))]
     pub zones: Vec<String>,
     /// The kubeconfig context of this region's cluster. hagen uses it in the commands that it prints and runs.
@@ -129,7 +132,8 @@ pub struct Geo {
 impl Geo {
     /// Adds the locations of another region.
     pub(crate) fn add_locations(&mut self, other: &Self) {
-        self.continents.retain(|continent| !other.continents.contains(continent));
+        self.continents
+            .retain(|continent| !other.continents.contains(continent));
         self.continents.extend(&other.continents);
         self.countries.retain(|country| !other.countries.contains(country));
         self.countries.extend(other.countries.iter().cloned());
@@ -280,14 +284,20 @@ fn default_kubernetes_version() -> String {
 
 impl Default for Kubernetes {
     fn default() -> Self {
-        Self { version: default_kubernetes_version(), domain: default_cluster_domain() }
+        Self {
+            version: default_kubernetes_version(),
+            domain: default_cluster_domain(),
+        }
     }
 }
 
 impl Kubernetes {
     /// The minor version.
     pub fn minor(&self) -> u32 {
-        self.version.rsplit_once('.').and_then(|(_, minor)| minor.parse().ok()).unwrap_or(36)
+        self.version
+            .rsplit_once('.')
+            .and_then(|(_, minor)| minor.parse().ok())
+            .unwrap_or(36)
     }
 }
 
@@ -366,7 +376,10 @@ fn default_monitoring_namespace() -> Name {
 
 impl Default for MonitoringAccess {
     fn default() -> Self {
-        Self { namespace: default_monitoring_namespace(), labels: BTreeMap::new() }
+        Self {
+            namespace: default_monitoring_namespace(),
+            labels: BTreeMap::new(),
+        }
     }
 }
 

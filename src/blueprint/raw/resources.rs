@@ -37,13 +37,17 @@ impl Resources {
     /// The CPU that is reserved.
     pub fn cpu(&self) -> Cpu {
         let default = default_cpu();
-        self.requests.cpu.unwrap_or_else(|| self.limits.cpu.map_or(default, |limit| limit.min(default)))
+        self.requests
+            .cpu
+            .unwrap_or_else(|| self.limits.cpu.map_or(default, |limit| limit.min(default)))
     }
 
     /// The memory that is reserved.
     pub fn memory(&self) -> Bytes {
         let default = default_memory();
-        self.requests.memory.unwrap_or_else(|| self.limits.memory.map_or(default, |limit| limit.min(default)))
+        self.requests
+            .memory
+            .unwrap_or_else(|| self.limits.memory.map_or(default, |limit| limit.min(default)))
     }
 
     /// The written memory limit, or else the written request. There is no default: it would kill pods unexpectedly.
@@ -74,7 +78,10 @@ fn default_memory() -> Bytes {
 
 impl Default for Requests {
     fn default() -> Self {
-        Self { cpu: default_cpu(), memory: default_memory() }
+        Self {
+            cpu: default_cpu(),
+            memory: default_memory(),
+        }
     }
 }
 

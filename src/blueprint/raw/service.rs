@@ -239,7 +239,10 @@ const fn three() -> u32 {
 
 impl Default for Replicas {
     fn default() -> Self {
-        Self { min: three(), max: None }
+        Self {
+            min: three(),
+            max: None,
+        }
     }
 }
 
@@ -371,7 +374,10 @@ pub struct Shutdown {
 
 impl Default for Shutdown {
     fn default() -> Self {
-        Self { drain: ten_seconds(), grace: None }
+        Self {
+            drain: ten_seconds(),
+            grace: None,
+        }
     }
 }
 
@@ -397,7 +403,10 @@ fn soft() -> SpreadMode {
 
 impl Default for Spread {
     fn default() -> Self {
-        Self { zone: hard(), node: soft() }
+        Self {
+            zone: hard(),
+            node: soft(),
+        }
     }
 }
 
@@ -427,7 +436,10 @@ pub struct Rollout {
 
 impl Default for Rollout {
     fn default() -> Self {
-        Self { max_unavailable: 1, max_surge: 1 }
+        Self {
+            max_unavailable: 1,
+            max_surge: 1,
+        }
     }
 }
 
@@ -500,7 +512,10 @@ fn default_writable() -> Vec<AbsolutePath> {
 
 impl Default for Security {
     fn default() -> Self {
-        Self { run_as_user: default_user(), writable: default_writable() }
+        Self {
+            run_as_user: default_user(),
+            writable: default_writable(),
+        }
     }
 }
 
@@ -548,6 +563,13 @@ fn code_label() -> String {
 
 impl Default for Metrics {
     fn default() -> Self {
-        Self { path: metrics_path(), port: None, requests: None, code: code_label(), durations: None, fallbacks: None }
+        Self {
+            path: metrics_path(),
+            port: None,
+            requests: None,
+            code: code_label(),
+            durations: None,
+            fallbacks: None,
+        }
     }
 }

@@ -86,6 +86,8 @@ impl SourceContent {
 impl Source {
     /// The name of the destination that it lies in, if `at` is one.
     pub(crate) fn destination_name(&self) -> Option<&str> {
-        self.at.strip_prefix("backup.").filter(|name| !name.contains(['.', '/', ':', ' ']))
+        self.at
+            .strip_prefix("backup.")
+            .filter(|name| !name.contains(['.', '/', ':', ' ']))
     }
 }

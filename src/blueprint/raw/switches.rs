@@ -73,7 +73,9 @@ impl Switch {
     pub(crate) fn fails_with(&self, spec: &super::Blueprint) -> Option<&str> {
         let home = self.lives_in.as_ref()?.as_str();
         let service = ItemRef::service_name(home).and_then(|name| spec.services.get(name));
-        service.is_none_or(|service| service.platform != super::ServicePlatform::Vercel).then_some(home)
+        service
+            .is_none_or(|service| service.platform != super::ServicePlatform::Vercel)
+            .then_some(home)
     }
 
     pub(crate) fn commands_by_field(&self) -> [(&'static str, &str); 3] {

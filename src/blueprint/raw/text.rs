@@ -175,8 +175,10 @@ text!(
 
 /// hagen reads no version from the image of a service, so it needs no tag.
 pub(super) fn service_image_schema(generator: &mut SchemaGenerator) -> Schema {
-    const PATTERN: &str =
-        concat!("^[a-z0-9]([-a-zA-Z0-9._:/]*[a-zA-Z0-9])?(:[A-Za-z0-9_][-A-Za-z0-9_.]*)?", "(@sha256:[0-9a-f]{64})?$");
+    const PATTERN: &str = concat!(
+        "^[a-z0-9]([-a-zA-Z0-9._:/]*[a-zA-Z0-9])?(:[A-Za-z0-9_][-A-Za-z0-9_.]*)?",
+        "(@sha256:[0-9a-f]{64})?$"
+    );
     let mut schema = Image::json_schema(generator);
     schema.insert("pattern".to_owned(), PATTERN.into());
     schema
@@ -254,6 +256,8 @@ pub struct SecretRef {
 impl Host {
     /// The address as programs print it. IPv6 addresses have many spellings, and programs compare them as text.
     pub fn canonical(&self) -> String {
-        self.as_str().parse::<std::net::IpAddr>().map_or_else(|_| self.to_string(), |address| address.to_string())
+        self.as_str()
+            .parse::<std::net::IpAddr>()
+            .map_or_else(|_| self.to_string(), |address| address.to_string())
     }
 }

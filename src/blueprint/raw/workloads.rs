@@ -81,9 +81,9 @@ impl<'de> Visitor<'de> for VariableVisitor {
     fn visit_newtype_struct<D: Deserializer<'de>>(self, deserializer: D) -> Result<Variable, D::Error> {
         match serde_json::Value::deserialize(deserializer)? {
             serde_json::Value::String(text) => self.visit_str(&text),
-            map @ serde_json::Value::Object(_) => {
-                Composed::deserialize(map).map(Variable::Composed).map_err(de::Error::custom)
-            }
+            map @ serde_json::Value::Object(_) => Composed::deserialize(map)
+                .map(Variable::Composed)
+                .map_err(de::Error::custom),
             other => self.visit_str(&other.to_string()),
         }
     }

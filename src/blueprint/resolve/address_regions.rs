@@ -11,7 +11,9 @@ use crate::path;
 
 /// The region in a host name of AWS: `db.abc.eu-west-1.rds.amazonaws.com`.
 fn region_of(host: &str) -> Option<&str> {
-    let own = host.strip_suffix(".amazonaws.com").or_else(|| host.strip_suffix(".on.aws"))?;
+    let own = host
+        .strip_suffix(".amazonaws.com")
+        .or_else(|| host.strip_suffix(".on.aws"))?;
     // The first label is the user's own word, which may look like a region.
     own.split('.').skip(1).find(|label| is_aws_region(label))
 }
@@ -26,7 +28,9 @@ impl Resolver<'_> {
                 found.extend(host.and_then(|host| check_host_region(store.address_field(region), host, region)));
             }
             for (name, broker) in &spec.brokers {
-                let Some(address) = broker.endpoints.get(&region.name) else { continue };
+                let Some(address) = broker.endpoints.get(&region.name) else {
+                    continue;
+                };
                 let at = path!["brokers", name, "endpoints", &region.name];
                 found.extend(
                     broker
@@ -37,14 +41,21 @@ impl Resolver<'_> {
             }
         }
         for store in vendor::managed_stores(spec) {
-            let all = store.endpoints().into_iter().flatten().map(|(region, host)| (region, host.as_str()));
+            let all = store
+                .endpoints()
+                .into_iter()
+                .flatten()
+                .map(|(region, host)| (region, host.as_str()));
             found.extend(find_duplicate_address(
                 &store.blueprint_path().key("crossRegion").key("endpoints"),
                 all.filter(|(_, host)| is_fixed_host(host)),
             ));
         }
         for (name, broker) in spec.brokers.iter().filter(|(_, broker)| broker.mirror.is_some()) {
-            let all = broker.endpoints.iter().map(|(region, address)| (region, address.as_str()));
+            let all = broker
+                .endpoints
+                .iter()
+                .map(|(region, address)| (region, address.as_str()));
             found.extend(find_duplicate_address(&path!["brokers", name, "endpoints"], all));
         }
         self.problems.extend(found);
@@ -56,7 +67,10 @@ fn check_host_region(at: Path, host: &str, region: &Region) -> Option<Diagnostic
     let title = format!("this address lies in {named}, but stands for {}", region.name);
     Some(
         Diagnostic::warning("BP434", Place::Value(at), title)
-            .because(format!("it fails with {named}, and the recovery times assume that it fails with {}", region.name))
+            .because(format!(
+                "it fails with {named}, and the recovery times assume that it fails with {}",
+                region.name
+            ))
             .fix(format!("use the address in {}", region.aws_region())),
     )
 }
@@ -68,9 +82,13 @@ fn find_duplicate_address<'a>(
     let mut seen = BTreeMap::new();
     let (region, other) = addresses.find_map(|(region, address)| Some((region, seen.insert(address, region)?)))?;
     Some(
-        Diagnostic::warning("BP434", Place::Value(at.key(region)), format!("{region} has the address of {other}"))
-            .also(Place::Value(at.key(other)), "the same address")
-            .because("after a failover, services would still use the lost region's address")
-            .fix("give each region its own address"),
+        Diagnostic::warning(
+            "BP434",
+            Place::Value(at.key(region)),
+            format!("{region} has the address of {other}"),
+        )
+        .also(Place::Value(at.key(other)), "the same address")
+        .because("after a failover, services would still use the lost region's address")
+        .fix("give each region its own address"),
     )
 }

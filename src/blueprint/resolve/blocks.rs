@@ -13,7 +13,11 @@ use crate::path;
 
 /// An `emptyDir` would hide the image's own `/tmp`.
 pub(super) fn remove_default_mounts(spec: &mut raw::Blueprint, extensions: &Extensions) {
-    for (name, own) in extensions.services.iter().filter(|(_, own)| own.security.follows_image()) {
+    for (name, own) in extensions
+        .services
+        .iter()
+        .filter(|(_, own)| own.security.follows_image())
+    {
         if let Some(service) = spec.services.get_mut(name) {
             service.security.writable = own.security.writable.clone().unwrap_or_default();
         }
@@ -30,11 +34,22 @@ impl Resolver<'_> {
             defaults = Some(BlockLayers::new(&at, block));
         }
         for service in services {
-            let own = extensions.services.get(service.name.as_str()).cloned().unwrap_or_default();
+            let own = extensions
+                .services
+                .get(service.name.as_str())
+                .cloned()
+                .unwrap_or_default();
             let is_written = own.kubernetes.is_some() || own.security.follows_image();
             let is_managed = service.on_kubernetes() && service.spec.adopted.is_none();
             if is_written && !is_managed {
-                self.report_unused_block(service, if own.kubernetes.is_some() { "kubernetes" } else { "security" });
+                self.report_unused_block(
+                    service,
+                    if own.kubernetes.is_some() {
+                        "kubernetes"
+                    } else {
+                        "security"
+                    },
+                );
             } else if is_managed && (is_written || defaults.is_some()) {
                 let written = own.kubernetes.unwrap_or_default();
                 self.check_block_regions(&path!["services", service.name, "kubernetes"], &written.fields);
@@ -47,14 +62,25 @@ impl Resolver<'_> {
 
     /// [`Service::keeps`] for a service that is not resolved yet.
     pub(super) fn service_keeps(&self, name: &str, part: KeptPart) -> bool {
-        let block = self.extensions.services.get(name).and_then(|own| own.kubernetes.as_ref());
+        let block = self
+            .extensions
+            .services
+            .get(name)
+            .and_then(|own| own.kubernetes.as_ref());
         block.is_some_and(|block| block.keep.contains(&part))
-            || self.spec.services.get(name).is_some_and(|service| service.adopted.is_some())
+            || self
+                .spec
+                .services
+                .get(name)
+                .is_some_and(|service| service.adopted.is_some())
     }
 
     fn report_unused_block(&mut self, service: &Service, field: &str) {
         let (place, fix) = if service.on_kubernetes() {
-            ("beside `adopted`", "move the fields of `adopted` to `kubernetes`, or write them all in `adopted`")
+            (
+                "beside `adopted`",
+                "move the fields of `adopted` to `kubernetes`, or write them all in `adopted`",
+            )
         } else {
             ("outside Kubernetes", "leave it out")
         };
@@ -64,7 +90,11 @@ impl Resolver<'_> {
 
     fn check_block_regions(&mut self, at: &Path, block: &RegionalBlock) {
         let spec = self.spec;
-        let known = spec.regions.keys().chain(spec.lost_regions.keys()).chain(spec.reserve_regions.keys());
+        let known = spec
+            .regions
+            .keys()
+            .chain(spec.lost_regions.keys())
+            .chain(spec.reserve_regions.keys());
         let known: Vec<&str> = known.map(String::as_str).collect();
         for name in block.regions.keys().filter(|name| !known.contains(&name.as_str())) {
             let fix = match nearest(name, known.iter().copied()) {

@@ -29,7 +29,13 @@ impl Resolver<'_> {
             if broker.endpoints.is_empty() && spec.lost_regions.is_empty() {
                 let region = self.regions.first().map_or("REGION", |region| region.name.as_str());
                 let example = format!("{{{region}: \"{}\"}}", example_address(broker.kind, region));
-                self.report_missing(&at, "endpoints", &example, "services need the broker's address", at.key("kind"));
+                self.report_missing(
+                    &at,
+                    "endpoints",
+                    &example,
+                    "services need the broker's address",
+                    at.key("kind"),
+                );
                 continue;
             }
             for (region, address) in &broker.endpoints {
@@ -48,23 +54,35 @@ impl Resolver<'_> {
         let scheme = UrlParts::split(address).scheme;
         let servers = broker.parse_servers(address);
         let (fits, what) = match broker.kind {
-            BrokerKind::Sqs => {
-                (matches!(scheme, Some("https" | "http")) && servers.len() == 1, "the URL of an SQS queue")
-            }
-            BrokerKind::Kafka => (scheme.is_none() && !address.contains('/'), "a list of Kafka's bootstrap servers"),
-            BrokerKind::Rabbitmq => (matches!(scheme, Some("amqp" | "amqps")) && servers.len() == 1, "an AMQP URL"),
+            BrokerKind::Sqs => (
+                matches!(scheme, Some("https" | "http")) && servers.len() == 1,
+                "the URL of an SQS queue",
+            ),
+            BrokerKind::Kafka => (
+                scheme.is_none() && !address.contains('/'),
+                "a list of Kafka's bootstrap servers",
+            ),
+            BrokerKind::Rabbitmq => (
+                matches!(scheme, Some("amqp" | "amqps")) && servers.len() == 1,
+                "an AMQP URL",
+            ),
         };
         if !fits || servers.iter().any(|(_, port)| port.is_none()) {
             self.problems.push(
                 Diagnostic::error("BP432", Place::Value(at), format!("this is not {what}"))
                     .because("services get it unchanged, and the NetworkPolicies open its ports")
-                    .fix(format!("write something like `{}`", example_address(broker.kind, region))),
+                    .fix(format!(
+                        "write something like `{}`",
+                        example_address(broker.kind, region)
+                    )),
             );
         }
     }
 
     fn check_mirror(&mut self, at: &Path, broker: &Broker) {
-        let Some(primary) = self.regions.first().map(|region| region.name.clone()) else { return };
+        let Some(primary) = self.regions.first().map(|region| region.name.clone()) else {
+            return;
+        };
         let title = if !broker.endpoints.contains_key(&primary) {
             format!("the mirror has no source, because `{primary}` has no endpoint")
         } else if broker.endpoints.len() < 2 && self.spec.lost_regions.is_empty() {

@@ -16,7 +16,11 @@ fn changed_fields<T: serde::Serialize + Default>(value: &T) -> Vec<String> {
         _ => serde_json::Map::new(),
     };
     let default = fields(&T::default());
-    fields(value).into_iter().filter(|(name, value)| default.get(name) != Some(value)).map(|(name, _)| name).collect()
+    fields(value)
+        .into_iter()
+        .filter(|(name, value)| default.get(name) != Some(value))
+        .map(|(name, _)| name)
+        .collect()
 }
 
 impl Resolver<'_> {
@@ -42,15 +46,30 @@ impl Resolver<'_> {
             (
                 "crossRegion",
                 "poolEndpoints",
-                spec.cross_region.as_ref().is_some_and(|settings| !settings.pool_endpoints.is_empty()),
+                spec.cross_region
+                    .as_ref()
+                    .is_some_and(|settings| !settings.pool_endpoints.is_empty()),
             ),
-            ("backup", "restoreRegion", backup.is_some_and(|settings| settings.restore_region.is_some())),
-            ("backup", "restoreUntil", backup.is_some_and(|settings| settings.restore_until.is_some())),
+            (
+                "backup",
+                "restoreRegion",
+                backup.is_some_and(|settings| settings.restore_region.is_some()),
+            ),
+            (
+                "backup",
+                "restoreUntil",
+                backup.is_some_and(|settings| settings.restore_until.is_some()),
+            ),
         ];
         for (section, field, _) in fields.into_iter().filter(|(.., is_written)| *is_written) {
             let title = format!("`{field}` needs `manager: cloudnative-pg` with `storage`");
             let problem = Diagnostic::error("BP400", Place::Key(at.key(section).key(field)), title);
-            self.problems.push(problem.rests_on(at.key("manager")).rests_on(at.key("storage")).fix("leave it out"));
+            self.problems.push(
+                problem
+                    .rests_on(at.key("manager"))
+                    .rests_on(at.key("storage"))
+                    .fix("leave it out"),
+            );
         }
     }
 
@@ -58,7 +77,11 @@ impl Resolver<'_> {
         let field = at.to_string();
         let field = field.splitn(3, '.').last().unwrap_or_default();
         let title = format!("`{field}` has no effect under CloudNativePG");
-        self.problems.push(Diagnostic::warning("BP401", Place::Key(at), title).because(why).fix(fix));
+        self.problems.push(
+            Diagnostic::warning("BP401", Place::Key(at), title)
+                .because(why)
+                .fix(fix),
+        );
     }
 
     fn check_cnpg_ignored(&mut self, at: &Path, spec: &raw::Postgres) {
@@ -68,26 +91,45 @@ impl Resolver<'_> {
                 changed_fields(&spec.consensus),
                 "the operator elects the primary through the Kubernetes API",
             ),
-            ("router", changed_fields(&spec.router), "the operator's Services lead to the primary"),
+            (
+                "router",
+                changed_fields(&spec.router),
+                "the operator's Services lead to the primary",
+            ),
             (
                 "failover",
                 changed_fields(&spec.failover),
                 "these are Patroni's settings, and the operator has its own times",
             ),
             ("ports", changed_fields(&spec.ports), "the operator's ports are fixed"),
-            ("directories", changed_fields(&spec.directories), "the operator's directories are fixed"),
+            (
+                "directories",
+                changed_fields(&spec.directories),
+                "the operator's directories are fixed",
+            ),
         ];
         for (section, _, why) in sections.into_iter().filter(|(_, fields, _)| !fields.is_empty()) {
             self.warn_cnpg_ignores(at.key(section), why, "leave it out");
         }
         if ![raw::Pool::default().port, PORT].contains(&spec.pool.port) {
-            self.warn_cnpg_ignores(at.key("pool").key("port"), "the operator's pool listens on 5432", "leave it out");
+            self.warn_cnpg_ignores(
+                at.key("pool").key("port"),
+                "the operator's pool listens on 5432",
+                "leave it out",
+            );
         }
         if !spec.hosts.is_empty() {
-            self.warn_cnpg_ignores(at.key("hosts"), "the members are pods", "leave it out, and write `members`");
+            self.warn_cnpg_ignores(
+                at.key("hosts"),
+                "the members are pods",
+                "leave it out, and write `members`",
+            );
         }
         let is_used = |role: &str| role == "application" || role == "replication" && spec.cross_region.is_some();
-        for role in changed_fields(&spec.credentials).into_iter().filter(|role| !is_used(role)) {
+        for role in changed_fields(&spec.credentials)
+            .into_iter()
+            .filter(|role| !is_used(role))
+        {
             let why = "the operator logs in with certificates and through the member's socket";
             self.warn_cnpg_ignores(at.key("credentials").key(role), why, "leave it out");
         }
@@ -95,7 +137,10 @@ impl Resolver<'_> {
 
     fn check_cnpg_ignored_backup(&mut self, at: &Path, spec: &raw::Postgres) {
         let Some(backup) = &spec.backup else { return };
-        for (field, time) in [("differential", &backup.differential), ("incremental", &backup.incremental)] {
+        for (field, time) in [
+            ("differential", &backup.differential),
+            ("incremental", &backup.incremental),
+        ] {
             if time.is_some() {
                 let why = "the Barman Cloud plugin takes only full backups, so a restore replays all WAL since the \
                            last one (F-CN-123)";
@@ -107,7 +152,11 @@ impl Resolver<'_> {
             }
         }
         if backup.tool != raw::BackupTool::default() {
-            self.warn_cnpg_ignores(at.key("tool"), "the Barman Cloud plugin takes the backups", "leave it out");
+            self.warn_cnpg_ignores(
+                at.key("tool"),
+                "the Barman Cloud plugin takes the backups",
+                "leave it out",
+            );
         }
         for (index, reference) in backup.to.iter().enumerate().skip(1) {
             let title = format!("no backup goes to `{reference}`");
@@ -122,7 +171,9 @@ impl Resolver<'_> {
     /// A Pooler reaches only its own Cluster, so services of a standby region need an address of the primary region's
     /// pool.
     fn check_pool_endpoints(&mut self, at: &Path, cluster: &Postgres, services: &[Service]) {
-        let Some(cross) = &cluster.spec.cross_region else { return };
+        let Some(cross) = &cluster.spec.cross_region else {
+            return;
+        };
         let at = at.key("crossRegion");
         let regions: Vec<&String> = std::iter::once(&cluster.primary_region).chain(&cross.to).collect();
         let mut taken: Vec<&raw::Host> = cross.endpoints.values().collect();
@@ -143,17 +194,28 @@ impl Resolver<'_> {
             self.problems.push(problem.rests_on(at.clone()).fix(fix));
         }
         let writes = |service: &&Service| {
-            let mut needs =
-                service.needs.iter().filter(|item| item.target == NeedTarget::Postgres && item.name == cluster.name);
+            let mut needs = service
+                .needs
+                .iter()
+                .filter(|item| item.target == NeedTarget::Postgres && item.name == cluster.name);
             needs.any(|item| item.spec.via != Some(raw::Via::Direct) && item.spec.read != Some(raw::ReadFrom::Local))
         };
-        let runs =
-            |service: &&Service| self.regions.iter().any(|item| !item.is_primary() && !service.is_scaled_to_zero(item));
-        let client = services.iter().filter(|service| service.on_kubernetes()).filter(writes).find(runs);
+        let runs = |service: &&Service| {
+            self.regions
+                .iter()
+                .any(|item| !item.is_primary() && !service.is_scaled_to_zero(item))
+        };
+        let client = services
+            .iter()
+            .filter(|service| service.on_kubernetes())
+            .filter(writes)
+            .find(runs);
         let missing = regions.iter().any(|region| !cross.pool_endpoints.contains_key(*region));
         if let Some(client) = client.filter(|_| cluster.has_pool() && missing) {
-            let all: Vec<String> =
-                regions.iter().map(|region| format!("{region}: pool.{region}.example.com")).collect();
+            let all: Vec<String> = regions
+                .iter()
+                .map(|region| format!("{region}: pool.{region}.example.com"))
+                .collect();
             let title = format!("`{}` bypasses the pool when it writes from another region", client.name);
             self.problems.push(
                 Diagnostic::warning("BP404", Place::Key(at.clone()), title)
@@ -163,7 +225,10 @@ impl Resolver<'_> {
                          region's pool, every pod opens its connections at the primary, and `max_connections` does \
                          not count them",
                     )
-                    .fix(format!("write `poolEndpoints: {{{}}}`, with names of your own", all.join(", "))),
+                    .fix(format!(
+                        "write `poolEndpoints: {{{}}}`, with names of your own",
+                        all.join(", ")
+                    )),
             );
         }
     }
@@ -189,9 +254,16 @@ impl Resolver<'_> {
             self.record_derived(&at.key("replication"), "asynchronous", "a single member has no standby");
             spec.replication = raw::Replication::Asynchronous;
         }
-        self.record_derived(&at.key("pool").key("port"), PORT, "the operator's pool listens on this port");
+        self.record_derived(
+            &at.key("pool").key("port"),
+            PORT,
+            "the operator's pool listens on this port",
+        );
         spec.pool.port = PORT;
-        spec.consensus = raw::Consensus { kind: raw::ConsensusKind::Kubernetes, ..raw::Consensus::default() };
+        spec.consensus = raw::Consensus {
+            kind: raw::ConsensusKind::Kubernetes,
+            ..raw::Consensus::default()
+        };
         (spec.router, spec.failover, spec.ports, spec.hosts) = Default::default();
         if let Some(backup) = &mut spec.backup {
             (backup.differential, backup.incremental, backup.tool) = Default::default();
@@ -199,7 +271,10 @@ impl Resolver<'_> {
         }
         let login = |own: &Option<raw::SecretRef>, role: &str| {
             let secret = raw::ObjectName::new(format!("{object}-{role}"));
-            own.clone().unwrap_or(raw::SecretRef { secret, key: PASSWORD.to_owned() })
+            own.clone().unwrap_or(raw::SecretRef {
+                secret,
+                key: PASSWORD.to_owned(),
+            })
         };
         cluster.credentials.application = login(&spec.credentials.application, "app");
         // `-replication` is the operator's own Secret, with the certificate that members replicate with.

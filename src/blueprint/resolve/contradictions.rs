@@ -61,16 +61,20 @@ impl Resolver<'_> {
             return;
         }
         self.problems.push(
-            Diagnostic::warning("BP265", Place::Key(at.key("pool")), "prepared statements may fail through this pool")
-                .because(
-                    "in `transaction` mode the next statement may use another server connection. PgBouncer can keep \
+            Diagnostic::warning(
+                "BP265",
+                Place::Key(at.key("pool")),
+                "prepared statements may fail through this pool",
+            )
+            .because(
+                "in `transaction` mode the next statement may use another server connection. PgBouncer can keep \
                      prepared statements since 1.21 and does so by default since 1.24. Versions before 1.21 do not \
                      start with the setting, so hagen does not render it here",
-                )
-                .fix(
-                    "write `pool.preparedStatements: 200` for PgBouncer 1.21 or newer, or `0` if no driver prepares \
+            )
+            .fix(
+                "write `pool.preparedStatements: 200` for PgBouncer 1.21 or newer, or `0` if no driver prepares \
                      statements",
-                ),
+            ),
         );
     }
 
@@ -89,11 +93,13 @@ impl Resolver<'_> {
         for (name, region) in &spec.regions {
             if region.warm.is_some_and(|warm| warm > Percent::whole(100)) {
                 self.problems.push(
-                    Diagnostic::error("BP163", Place::Value(path!["regions", name, "warm"]), "`warm` is above 100%")
-                        .because(
-                            "`warm` is a share of the primary region's replicas, and would be silently capped at 100%",
-                        )
-                        .fix("write `100%` or less"),
+                    Diagnostic::error(
+                        "BP163",
+                        Place::Value(path!["regions", name, "warm"]),
+                        "`warm` is above 100%",
+                    )
+                    .because("`warm` is a share of the primary region's replicas, and would be silently capped at 100%")
+                    .fix("write `100%` or less"),
                 );
             }
         }
@@ -107,7 +113,11 @@ impl Resolver<'_> {
     fn check_scenario_targets(&mut self, at: &Path, scenarios: &BTreeMap<raw::Scenario, raw::Target>) {
         for (scenario, target) in scenarios {
             let name = serde_json::to_value(scenario).unwrap_or_default();
-            self.check_target(&at.key("scenarios").key(name.as_str().unwrap_or_default()), None, target.rto);
+            self.check_target(
+                &at.key("scenarios").key(name.as_str().unwrap_or_default()),
+                None,
+                target.rto,
+            );
         }
     }
 
@@ -146,10 +156,19 @@ impl Resolver<'_> {
         let cpu = resources.cpu();
         let memory = resources.memory();
         let pairs = [
-            ("cpu", limits.cpu.filter(|limit| *limit < cpu).map(|limit| (limit.to_string(), cpu.to_string()))),
+            (
+                "cpu",
+                limits
+                    .cpu
+                    .filter(|limit| *limit < cpu)
+                    .map(|limit| (limit.to_string(), cpu.to_string())),
+            ),
             (
                 "memory",
-                limits.memory.filter(|limit| *limit < memory).map(|limit| (limit.to_string(), memory.to_string())),
+                limits
+                    .memory
+                    .filter(|limit| *limit < memory)
+                    .map(|limit| (limit.to_string(), memory.to_string())),
             ),
         ];
         for (field, pair) in pairs {
@@ -161,9 +180,14 @@ impl Resolver<'_> {
                     Place::Value(at.key("limits").key(field)),
                     format!("the limit is below the request: {limit} < {request}"),
                 )
-                .also(Place::Value(at.key("requests").key(field)), format!("the request is {request}"))
+                .also(
+                    Place::Value(at.key("requests").key(field)),
+                    format!("the request is {request}"),
+                )
                 .because("Kubernetes rejects such a pod")
-                .fix(format!("write `{field}: {request}` or more as the limit, or lower the request")),
+                .fix(format!(
+                    "write `{field}: {request}` or more as the limit, or lower the request"
+                )),
             );
         }
     }
@@ -176,7 +200,10 @@ impl Resolver<'_> {
             let mut problem = Diagnostic::warning(
                 "BP154",
                 Place::Key(at.key("autoscale")),
-                format!("this autoscaler cannot scale: its range is {} to {0} replicas", replicas.min),
+                format!(
+                    "this autoscaler cannot scale: its range is {} to {0} replicas",
+                    replicas.min
+                ),
             )
             .rests_on(at_max.clone())
             .because("`replicas.max` defaults to `replicas.min`")
@@ -230,7 +257,10 @@ impl Resolver<'_> {
                         "the timeout of one try is longer than the timeout of the whole call",
                     )
                     .label(format!("{per_try:#} > {timeout:#}"))
-                    .also(Place::Value(at.key("timeout")), "the timeout of the whole call, including retries")
+                    .also(
+                        Place::Value(at.key("timeout")),
+                        "the timeout of the whole call, including retries",
+                    )
                     .because("the call would time out before its first try does (R-RT-04)")
                     .fix(format!("write `perTry: {timeout}` or less, or raise `timeout`")),
                 );
@@ -239,23 +269,36 @@ impl Resolver<'_> {
     }
 
     fn check_self_conflicts(&mut self, at: &Path, name: &raw::Name, service: &raw::Service) {
-        for reference in
-            service.needs.keys().filter(|reference| ItemRef::service_name(reference.as_str()) == Some(name.as_str()))
+        for reference in service
+            .needs
+            .keys()
+            .filter(|reference| ItemRef::service_name(reference.as_str()) == Some(name.as_str()))
         {
             self.problems.push(
-                Diagnostic::error("BP160", Place::Key(at.key("needs").key(reference)), "a service cannot need itself")
-                    .because("the service would wait for itself to become available")
-                    .fix("leave it out; replicas of one service can reach each other without it"),
+                Diagnostic::error(
+                    "BP160",
+                    Place::Key(at.key("needs").key(reference)),
+                    "a service cannot need itself",
+                )
+                .because("the service would wait for itself to become available")
+                .fix("leave it out; replicas of one service can reach each other without it"),
             );
         }
-        for variable in service.secrets.keys().filter(|variable| service.env.contains_key(variable.as_str())) {
+        for variable in service
+            .secrets
+            .keys()
+            .filter(|variable| service.env.contains_key(variable.as_str()))
+        {
             self.problems.push(
                 Diagnostic::error(
                     "BP161",
                     Place::Key(at.key("secrets").key(variable)),
                     format!("`{variable}` is set twice"),
                 )
-                .also(Place::Key(at.key("env").key(variable)), "also set here, to a plain value")
+                .also(
+                    Place::Key(at.key("env").key(variable)),
+                    "also set here, to a plain value",
+                )
                 .because("an environment variable has one value, and it is undefined which of the two applies")
                 .fix("keep one of them"),
             );
@@ -267,12 +310,20 @@ impl Resolver<'_> {
         let primary_zones: Vec<&String> = self.regions.first().into_iter().flat_map(|r| &r.spec.zones).collect();
         let on_hosts = cluster.platform == raw::StorePlatform::Hosts;
         let members = if on_hosts {
-            cluster.hosts.values().filter(|host| primary_zones.contains(&&host.zone)).count()
+            cluster
+                .hosts
+                .values()
+                .filter(|host| primary_zones.contains(&&host.zone))
+                .count()
         } else {
             cluster.member_count() as usize
         };
         if cluster.replication.is_synchronous() && members > 1 && cluster.synchronous_nodes as usize >= members {
-            let (place, what) = if on_hosts { (at.key("hosts"), "hosts") } else { (at.key("members"), "members") };
+            let (place, what) = if on_hosts {
+                (at.key("hosts"), "hosts")
+            } else {
+                (at.key("members"), "members")
+            };
             self.problems.push(
                 Diagnostic::error(
                     "BP156",
@@ -286,7 +337,10 @@ impl Resolver<'_> {
                 .also(Place::Key(place.clone()), "one of these is the primary")
                 .rests_on(place)
                 .because("a commit would wait for a standby that does not exist")
-                .fix(format!("write `synchronousNodes: {}` or less, or add {what}", members - 1)),
+                .fix(format!(
+                    "write `synchronousNodes: {}` or less, or add {what}",
+                    members - 1
+                )),
             );
         }
         if cluster.consensus.kind != raw::ConsensusKind::Etcd {
@@ -344,7 +398,10 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP249",
                         Place::Value(at.key("parameters").key(name)),
-                        format!("`{name}: {}` conflicts with the rendered configuration", value.0.escape_debug()),
+                        format!(
+                            "`{name}: {}` conflicts with the rendered configuration",
+                            value.0.escape_debug()
+                        ),
                     )
                     .because(why)
                     .fix(fix),
@@ -361,15 +418,27 @@ impl Resolver<'_> {
         let mut routers = Vec::new();
         let mut nodes = Vec::new();
         let mut sentinels = Vec::new();
-        for (name, cluster) in spec.postgres.iter().filter(|(_, c)| c.platform == raw::StorePlatform::Hosts) {
+        for (name, cluster) in spec
+            .postgres
+            .iter()
+            .filter(|(_, c)| c.platform == raw::StorePlatform::Hosts)
+        {
             let at = path!["postgres", name];
             members.extend(cluster.hosts.iter().map(|(host, facts)| {
                 let ports = facts.ports.unwrap_or(cluster.ports);
-                (at.key("hosts").key(host), facts.address.as_str(), vec![ports.postgres, ports.rest])
+                (
+                    at.key("hosts").key(host),
+                    facts.address.as_str(),
+                    vec![ports.postgres, ports.rest],
+                )
             }));
             etcd.extend(cluster.consensus.hosts.iter().map(|(host, facts)| {
                 let ports = facts.ports.unwrap_or(cluster.consensus.ports);
-                (at.key("consensus").key("hosts").key(host), facts.address.as_str(), vec![ports.client, ports.peer])
+                (
+                    at.key("consensus").key("hosts").key(host),
+                    facts.address.as_str(),
+                    vec![ports.client, ports.peer],
+                )
             }));
             routers.extend(cluster.router.hosts.iter().map(|(host, facts)| {
                 let mut ports = vec![cluster.router.port, cluster.router.replica_port];
@@ -377,17 +446,33 @@ impl Resolver<'_> {
                 (at.key("router").key("hosts").key(host), facts.address.as_str(), ports)
             }));
         }
-        for (name, cluster) in spec.redis.iter().filter(|(_, c)| c.platform == raw::StorePlatform::Hosts) {
+        for (name, cluster) in spec
+            .redis
+            .iter()
+            .filter(|(_, c)| c.platform == raw::StorePlatform::Hosts)
+        {
             nodes.extend(cluster.hosts.iter().map(|(host, facts)| {
                 let ports = facts.ports.unwrap_or(cluster.ports);
-                (path!["redis", name, "hosts", host], facts.address.as_str(), vec![ports.redis])
+                (
+                    path!["redis", name, "hosts", host],
+                    facts.address.as_str(),
+                    vec![ports.redis],
+                )
             }));
         }
-        for (name, cluster) in spec.redis.iter().filter(|(_, c)| c.platform == raw::StorePlatform::Hosts) {
+        for (name, cluster) in spec
+            .redis
+            .iter()
+            .filter(|(_, c)| c.platform == raw::StorePlatform::Hosts)
+        {
             let hosts = cluster.sentinel.iter().flat_map(|sentinel| &sentinel.hosts);
             sentinels.extend(hosts.map(|(host, facts)| {
                 let ports = facts.ports.unwrap_or(cluster.ports);
-                (path!["redis", name, "sentinel", "hosts", host], facts.address.as_str(), vec![ports.sentinel])
+                (
+                    path!["redis", name, "sentinel", "hosts", host],
+                    facts.address.as_str(),
+                    vec![ports.sentinel],
+                )
             }));
         }
         for family in [members, etcd, routers, nodes, sentinels] {
@@ -416,7 +501,9 @@ impl Resolver<'_> {
                 );
             }
             let plain = address.trim_start_matches('[').trim_end_matches(']');
-            let Ok(ip) = plain.parse::<std::net::IpAddr>() else { continue };
+            let Ok(ip) = plain.parse::<std::net::IpAddr>() else {
+                continue;
+            };
             let broadcast = matches!(ip, std::net::IpAddr::V4(v4) if v4.is_broadcast());
             if ip.is_unspecified() || ip.is_multicast() || broadcast {
                 self.problems.push(
@@ -437,7 +524,9 @@ impl Resolver<'_> {
     fn check_duplicate_listeners(&mut self, hosts: Vec<(Path, &str, Vec<u16>)>) {
         let mut seen: BTreeMap<(&str, u16), Path> = BTreeMap::new();
         for (at, address, ports) in hosts {
-            let taken = ports.iter().find_map(|port| Some((*port, seen.get(&(address, *port))?.clone())));
+            let taken = ports
+                .iter()
+                .find_map(|port| Some((*port, seen.get(&(address, *port))?.clone())));
             if let Some((port, other)) = taken {
                 self.problems.push(
                     Diagnostic::error(
@@ -459,7 +548,9 @@ impl Resolver<'_> {
 /// The reason and fix if a parameter conflicts with the rendered configuration. Rules cover those that Patroni ignores
 /// or that lose data (R-PG-03, R-PG-09).
 fn parameter_conflict(cluster: &raw::Postgres, name: &str, value: &str) -> Option<(&'static str, &'static str)> {
-    let no = ["off", "false", "no", "0"].iter().any(|word| value.trim().eq_ignore_ascii_case(word));
+    let no = ["off", "false", "no", "0"]
+        .iter()
+        .any(|word| value.trim().eq_ignore_ascii_case(word));
     match name {
         "ssl" if no && cluster.tls.is_some() => Some((
             "all logins would fail: with `tls`, pg_hba has `hostssl` lines, which match no connection while `ssl` is \

@@ -13,8 +13,12 @@ impl Resolver<'_> {
         let Some(name) = store.backups_to() else { return };
         let at = store.backups_to_field();
         if let Some((what, fix)) = replication_obstacle(store) {
-            let problem = Diagnostic::error("BP575", Place::Key(at), format!("`backupsTo` does not work with {what}"))
-                .because("only an RDS instance replicates its automated backups to another region (F-MS-180)");
+            let problem = Diagnostic::error(
+                "BP575",
+                Place::Key(at),
+                format!("`backupsTo` does not work with {what}"),
+            )
+            .because("only an RDS instance replicates its automated backups to another region (F-MS-180)");
             self.problems.push(problem.rests_on(store.blueprint_path()).fix(fix));
         } else if let Some((title, fix)) = self.backup_region_fault(name) {
             let problem = Diagnostic::error("BP575", Place::Value(at), title)
@@ -28,7 +32,10 @@ impl Resolver<'_> {
 
     /// The title and the fix, if the backups cannot go to this region.
     fn backup_region_fault(&self, name: &str) -> Option<(String, String)> {
-        let primary = self.regions.first().filter(|_| !self.spec.lost_regions.contains_key(name))?;
+        let primary = self
+            .regions
+            .first()
+            .filter(|_| !self.spec.lost_regions.contains_key(name))?;
         let reserves = storage::reserve_regions(self.spec);
         let regions = || self.regions.iter().chain(&reserves);
         let Some(region) = regions().find(|region| region.name == name) else {
@@ -43,9 +50,15 @@ impl Resolver<'_> {
         let (fault, fix) = if region.aws_region() == primary.aws_region() {
             ("holds the database itself", "name a secondary or a reserve region")
         } else if !region.has_aws_name() {
-            ("is no region of AWS", "give that region or its zones their names at AWS")
+            (
+                "is no region of AWS",
+                "give that region or its zones their names at AWS",
+            )
         } else if partition(region) != partition(primary) {
-            ("lies in another partition of AWS", "name a region of the database's own partition")
+            (
+                "lies in another partition of AWS",
+                "name a region of the database's own partition",
+            )
         } else {
             return None;
         };
@@ -78,7 +91,10 @@ fn replication_obstacle(store: &ManagedStore<'_>) -> Option<(&'static str, &'sta
     let name = store.vendor.offer().name;
     match store.vendor {
         Vendor::Rds => (store.standby_count() > 1).then_some(("a Multi-AZ cluster of three members", DUMPS)),
-        Vendor::Aurora => Some((name, "use `crossRegion` for a global database, or send dumps there with `backup`")),
+        Vendor::Aurora => Some((
+            name,
+            "use `crossRegion` for a global database, or send dumps there with `backup`",
+        )),
         Vendor::CloudSql | Vendor::Supabase => Some((name, DUMPS)),
         Vendor::Elasticache | Vendor::Memorydb => Some((name, "leave it out, and keep a copy with `crossRegion.to`")),
         Vendor::Memorystore | Vendor::Other => Some((name, "leave it out")),

@@ -11,7 +11,10 @@ use crate::path;
 impl Resolver<'_> {
     pub(super) fn resolve_postgres(&mut self) -> Vec<Postgres> {
         let spec = self.spec;
-        spec.postgres.iter().map(|(name, cluster)| self.resolve_postgres_cluster(name.as_str(), cluster)).collect()
+        spec.postgres
+            .iter()
+            .map(|(name, cluster)| self.resolve_postgres_cluster(name.as_str(), cluster))
+            .collect()
     }
 
     fn resolve_postgres_cluster(&mut self, name: &str, spec: &raw::Postgres) -> Postgres {
@@ -46,7 +49,11 @@ impl Resolver<'_> {
                 self.check_backup_source(&at, spec, backup);
             }
             for (index, reference) in backup.to.iter().enumerate() {
-                self.check_reference(&at.key("backup").key("to").index(index), reference.as_str(), &["backup"]);
+                self.check_reference(
+                    &at.key("backup").key("to").index(index),
+                    reference.as_str(),
+                    &["backup"],
+                );
             }
         }
         let object = names::postgres(name);
@@ -79,7 +86,15 @@ impl Resolver<'_> {
         let user = or_derived(&spec.user, "user");
         let targets = self.item_targets(&spec.objectives, spec.tier.as_ref());
         let primary_region = self.regions.first().map(|r| r.name.clone()).unwrap_or_default();
-        Postgres { name: name.to_owned(), spec: spec.clone(), targets, database, user, credentials, primary_region }
+        Postgres {
+            name: name.to_owned(),
+            spec: spec.clone(),
+            targets,
+            database,
+            user,
+            credentials,
+            primary_region,
+        }
     }
 
     fn check_patroni_pods(&mut self, at: &Path, spec: &raw::Postgres) {
@@ -87,11 +102,26 @@ impl Resolver<'_> {
         let pool = spec.pool.kind == raw::PoolKind::Pgbouncer;
         let images = [
             (spec.image.is_none(), at.key("image"), "members"),
-            (etcd && spec.consensus.image.is_none(), at.key("consensus").key("image"), "etcd"),
-            (pool && spec.pool.image.is_none(), at.key("pool").key("image"), "the pool"),
-            (etcd && spec.router.image.is_none(), at.key("router").key("image"), "the router"),
+            (
+                etcd && spec.consensus.image.is_none(),
+                at.key("consensus").key("image"),
+                "etcd",
+            ),
+            (
+                pool && spec.pool.image.is_none(),
+                at.key("pool").key("image"),
+                "the pool",
+            ),
+            (
+                etcd && spec.router.image.is_none(),
+                at.key("router").key("image"),
+                "the router",
+            ),
         ];
-        let missing: Vec<_> = images.iter().filter(|(missing, path, _)| *missing && !self.is_dropped(path)).collect();
+        let missing: Vec<_> = images
+            .iter()
+            .filter(|(missing, path, _)| *missing && !self.is_dropped(path))
+            .collect();
         if let Some((_, first, _)) = missing.first() {
             let what: Vec<&str> = missing.iter().map(|(_, _, what)| *what).collect();
             let paths: Vec<&Path> = missing.iter().map(|(_, path, _)| path).collect();
@@ -121,10 +151,14 @@ impl Resolver<'_> {
         }
         if !spec.hosts.is_empty() {
             self.problems.push(
-                Diagnostic::error("BP043", Place::Key(at.key("hosts")), "`hosts` requires `platform: hosts`")
-                    .rests_on(at.key("platform"))
-                    .also(Place::Value(at.key("platform")), "this cluster runs on Kubernetes")
-                    .fix("write `platform: hosts`, or `members: 3` instead of the hosts"),
+                Diagnostic::error(
+                    "BP043",
+                    Place::Key(at.key("hosts")),
+                    "`hosts` requires `platform: hosts`",
+                )
+                .rests_on(at.key("platform"))
+                .also(Place::Value(at.key("platform")), "this cluster runs on Kubernetes")
+                .fix("write `platform: hosts`, or `members: 3` instead of the hosts"),
             );
         }
         if spec.failover.watchdog == raw::Watchdog::Required {
@@ -145,7 +179,10 @@ impl Resolver<'_> {
         for (index, reference) in to {
             let destination = self.spec.backup.get(reference.parts().1);
             if let Some((kind, identity)) = destination.and_then(|d| Some((d.kind, d.workload_identity.as_deref()?))) {
-                if identities.iter().any(|(other, former)| *other == kind && *former != identity) {
+                if identities
+                    .iter()
+                    .any(|(other, former)| *other == kind && *former != identity)
+                {
                     self.problems.push(
                         Diagnostic::error(
                             "BP255",
@@ -204,9 +241,13 @@ impl Resolver<'_> {
         self.check_region_hosts(at, spec);
         if spec.tls.as_ref().is_some_and(|tls| tls.certificates.is_none()) {
             self.problems.push(
-                Diagnostic::error("BP084", Place::Key(at.key("tls")), "the certificate directory is missing")
-                    .because("a cluster on hosts cannot read certificates from a Kubernetes Secret")
-                    .fix("write `certificates: /etc/hagen/tls`, the directory with tls.crt, tls.key and ca.crt"),
+                Diagnostic::error(
+                    "BP084",
+                    Place::Key(at.key("tls")),
+                    "the certificate directory is missing",
+                )
+                .because("a cluster on hosts cannot read certificates from a Kubernetes Secret")
+                .fix("write `certificates: /etc/hagen/tls`, the directory with tls.crt, tls.key and ca.crt"),
             );
         }
         for (name, host) in &spec.hosts {
@@ -223,7 +264,9 @@ impl Resolver<'_> {
     fn check_member_names(&mut self, name: &str, at: &Path, spec: &raw::Postgres) {
         // A subscriber is a cluster of its own, which no commit of another region waits for.
         let streams = |cross: &&raw::CrossRegion| cross.mode == raw::CrossRegionMode::StreamingStandby;
-        let Some(cross) = spec.cross_region.as_ref().filter(streams) else { return };
+        let Some(cross) = spec.cross_region.as_ref().filter(streams) else {
+            return;
+        };
         if spec.consensus.kind == raw::ConsensusKind::Kubernetes {
             self.problems.push(
                 Diagnostic::error(
@@ -241,16 +284,26 @@ impl Resolver<'_> {
             );
         }
         let pod = format!("{}-{}", names::postgres(name), spec.members.unwrap_or(3));
-        let regions = cross.to.iter().map(String::as_str).chain(self.regions.first().map(|r| r.name.as_str()));
-        let longest = regions.map(|region| names::patroni_member(&pod, Some(region))).max_by_key(String::len);
+        let regions = cross
+            .to
+            .iter()
+            .map(String::as_str)
+            .chain(self.regions.first().map(|r| r.name.as_str()));
+        let longest = regions
+            .map(|region| names::patroni_member(&pod, Some(region)))
+            .max_by_key(String::len);
         if let Some(member) = longest.filter(|member| member.len() > 63) {
             self.problems.push(
-                Diagnostic::error("BP192", Place::Key(at.clone()), format!("the member name `{member}` is too long"))
-                    .because(
-                        "PostgreSQL truncates application names to 63 characters, so a commit would wait for a name \
+                Diagnostic::error(
+                    "BP192",
+                    Place::Key(at.clone()),
+                    format!("the member name `{member}` is too long"),
+                )
+                .because(
+                    "PostgreSQL truncates application names to 63 characters, so a commit would wait for a name \
                          that no standby has",
-                    )
-                    .fix("give the cluster a shorter name"),
+                )
+                .fix("give the cluster a shorter name"),
             );
         }
     }
@@ -300,10 +353,16 @@ impl Resolver<'_> {
             }
         };
         for (index, reference) in backup.to.iter().enumerate().take(used) {
-            let Some(destination) = self.spec.backup.get(reference.parts().1) else { continue };
+            let Some(destination) = self.spec.backup.get(reference.parts().1) else {
+                continue;
+            };
             let lost = |to: &&String| {
                 let here = regions.iter().find(|region| region.name == **to);
-                here.is_some_and(|here| here.near(destination).region.is_some_and(|region| first.is_called(region)))
+                here.is_some_and(|here| {
+                    here.near(destination)
+                        .region
+                        .is_some_and(|region| first.is_called(region))
+                })
             };
             if let Some(to) = cross.to.iter().find(lost) {
                 let fix = if destination.kind == raw::DestinationKind::Directory {
@@ -336,11 +395,20 @@ impl Resolver<'_> {
         let holds = |region: &crate::blueprint::Region| {
             region.is_primary() || spec.cross_region.as_ref().is_some_and(|c| c.to.contains(&region.name))
         };
-        let primary = self.regions.first().map(|region| region.name.clone()).unwrap_or_default();
+        let primary = self
+            .regions
+            .first()
+            .map(|region| region.name.clone())
+            .unwrap_or_default();
         for region in self.regions.clone() {
             let here = |zone: &String| region.spec.zones.contains(zone);
             let or_primary = |zone: Option<&String>| zone.map_or(region.is_primary(), here);
-            let members: Vec<_> = spec.hosts.iter().filter(|(_, h)| here(&h.zone)).map(|(name, _)| name).collect();
+            let members: Vec<_> = spec
+                .hosts
+                .iter()
+                .filter(|(_, h)| here(&h.zone))
+                .map(|(name, _)| name)
+                .collect();
             if !holds(&region) {
                 for name in members {
                     self.problems.push(
@@ -383,7 +451,10 @@ impl Resolver<'_> {
                                 "each region needs its own consensus and routing, so that it works when the other \
                                  region is down",
                             )
-                            .fix(format!("add a host in one of its zones: {}", region.spec.zones.join(", "))),
+                            .fix(format!(
+                                "add a host in one of its zones: {}",
+                                region.spec.zones.join(", ")
+                            )),
                     );
                 }
             }
@@ -394,11 +465,14 @@ impl Resolver<'_> {
     fn check_backup_schedules(&mut self, at: &Path, backup: &raw::PostgresBackup) {
         let schedule = |time: &raw::Cron| Schedule::parse(time.as_str()).unwrap_or_default();
         let mut larger = vec![("full", &backup.full)];
-        for (field, time) in
-            [("differential", backup.differential.as_ref()), ("incremental", backup.incremental.as_ref())]
-        {
+        for (field, time) in [
+            ("differential", backup.differential.as_ref()),
+            ("incremental", backup.incremental.as_ref()),
+        ] {
             let Some(time) = time else { continue };
-            let left = larger.iter().fold(schedule(time), |left, (_, other)| left.without(&schedule(other)));
+            let left = larger
+                .iter()
+                .fold(schedule(time), |left, (_, other)| left.without(&schedule(other)));
             if left.boxes.is_empty() {
                 let mut problem =
                     Diagnostic::error("BP083", Place::Value(at.key(field)), "this backup would never run")
@@ -420,7 +494,11 @@ impl Resolver<'_> {
         }
         let place = Place::Value(at.key("backup").key("from"));
         let on_hosts = spec.platform == raw::StorePlatform::Hosts;
-        let zones = self.regions.first().map(|region| region.spec.zones.clone()).unwrap_or_default();
+        let zones = self
+            .regions
+            .first()
+            .map(|region| region.spec.zones.clone())
+            .unwrap_or_default();
         let members = if on_hosts {
             spec.hosts.values().filter(|host| zones.contains(&host.zone)).count()
         } else {
@@ -428,7 +506,10 @@ impl Resolver<'_> {
         };
         if members < 2 {
             let (field, fix) = if on_hosts {
-                ("hosts", "add another host in a zone of the primary region, or leave `from` out")
+                (
+                    "hosts",
+                    "add another host in a zone of the primary region, or leave `from` out",
+                )
             } else {
                 ("members", "write `members: 3`, or leave `from` out")
             };
@@ -452,11 +533,20 @@ impl Resolver<'_> {
     }
 
     pub(super) fn check_host_zone(&mut self, at: &Path, zone: &str) {
-        let zones: Vec<&str> = self.regions.iter().flat_map(|r| r.spec.zones.iter().map(String::as_str)).collect();
+        let zones: Vec<&str> = self
+            .regions
+            .iter()
+            .flat_map(|r| r.spec.zones.iter().map(String::as_str))
+            .collect();
         if !zones.contains(&zone) {
-            let fix = nearest(zone, zones.iter().copied())
-                .map_or_else(|| format!("use one of: {}", zones.join(", ")), |near| format!("did you mean `{near}`?"));
-            let all = self.regions.iter().map(|region| path!["regions", &region.name, "zones"]);
+            let fix = nearest(zone, zones.iter().copied()).map_or_else(
+                || format!("use one of: {}", zones.join(", ")),
+                |near| format!("did you mean `{near}`?"),
+            );
+            let all = self
+                .regions
+                .iter()
+                .map(|region| path!["regions", &region.name, "zones"]);
             self.problems.push(
                 all.fold(
                     Diagnostic::error(
@@ -475,7 +565,11 @@ impl Resolver<'_> {
     /// Patroni refuses or silently changes times that do not fit (F-PT-01, F-PT-02).
     fn check_failover_times(&mut self, at: &Path, spec: &raw::Postgres) {
         let f = &spec.failover;
-        let floors = [("ttl", f.ttl, 20), ("loopWait", f.loop_wait, 1), ("retryTimeout", f.retry_timeout, 3)];
+        let floors = [
+            ("ttl", f.ttl, 20),
+            ("loopWait", f.loop_wait, 1),
+            ("retryTimeout", f.retry_timeout, 3),
+        ];
         for (field, value, floor) in floors {
             if value.millis() < floor * 1000 || !value.millis().is_multiple_of(1000) {
                 self.problems.push(
@@ -493,15 +587,19 @@ impl Resolver<'_> {
         if sum > f.ttl.millis() {
             let place = |field: &str| Place::Value(at.key("failover").key(field));
             self.problems.push(
-                Diagnostic::error("BP048", place("ttl"), "the leader key can expire while Patroni is still retrying")
-                    .label(format!("{:#} < {:#} + 2 × {:#}", f.ttl, f.loop_wait, f.retry_timeout))
-                    .also(place("loopWait"), "loopWait")
-                    .also(place("retryTimeout"), "retryTimeout")
-                    .because(
-                        "Patroni requires loopWait + 2 × retryTimeout ≤ ttl; since 3.2 it adjusts the values itself \
+                Diagnostic::error(
+                    "BP048",
+                    place("ttl"),
+                    "the leader key can expire while Patroni is still retrying",
+                )
+                .label(format!("{:#} < {:#} + 2 × {:#}", f.ttl, f.loop_wait, f.retry_timeout))
+                .also(place("loopWait"), "loopWait")
+                .also(place("retryTimeout"), "retryTimeout")
+                .because(
+                    "Patroni requires loopWait + 2 × retryTimeout ≤ ttl; since 3.2 it adjusts the values itself \
                          and only logs the change (F-PT-02, R-PG-01)",
-                    )
-                    .fix(format!("write `ttl: {}s` or more", sum.div_ceil(1000))),
+                )
+                .fix(format!("write `ttl: {}s` or more", sum.div_ceil(1000))),
             );
         }
     }
@@ -529,7 +627,8 @@ impl Resolver<'_> {
                 } else {
                     format!("there is no region `{}`", region.escape_debug())
                 };
-                self.problems.push(Diagnostic::error("BP013", Place::Value(here), title).fix(fix));
+                self.problems
+                    .push(Diagnostic::error("BP013", Place::Value(here), title).fix(fix));
             }
         }
         // A store that Terraform creates has no address before the first apply (BP286).
@@ -538,7 +637,11 @@ impl Resolver<'_> {
         }
         for region in std::iter::once(primary).chain(known) {
             // One address for several regions is reported at that address (BP531).
-            let is_virtual = spec.router.virtual_address.as_ref().is_some_and(|all| all.of(region).is_some());
+            let is_virtual = spec
+                .router
+                .virtual_address
+                .as_ref()
+                .is_some_and(|all| all.of(region).is_some());
             if !cross.endpoints.contains_key(region) && !is_virtual {
                 self.problems.push(
                     Diagnostic::error(
@@ -614,12 +717,22 @@ pub(super) fn image_fix(cluster: &Path, image: &Path) -> String {
 fn images_fix(cluster: &Path, images: &[&Path]) -> String {
     let snippet = |image: &&Path| {
         let inner = &image.steps()[cluster.steps().len()..];
-        let nested = inner.iter().rev().fold("REGISTRY/NAME:TAG@sha256:DIGEST".to_owned(), |inside, step| {
-            let Step::Key(key) = step else { return inside };
-            if inside.starts_with("REGISTRY") { format!("{key}: {inside}") } else { format!("{key}: {{{inside}}}") }
-        });
+        let nested = inner
+            .iter()
+            .rev()
+            .fold("REGISTRY/NAME:TAG@sha256:DIGEST".to_owned(), |inside, step| {
+                let Step::Key(key) = step else { return inside };
+                if inside.starts_with("REGISTRY") {
+                    format!("{key}: {inside}")
+                } else {
+                    format!("{key}: {{{inside}}}")
+                }
+            });
         format!("`{nested}`")
     };
     let all: Vec<String> = images.iter().map(snippet).collect();
-    format!("write {} under `{cluster}`; `crane digest IMAGE` prints the digest", all.join(", "))
+    format!(
+        "write {} under `{cluster}`; `crane digest IMAGE` prints the digest",
+        all.join(", ")
+    )
 }

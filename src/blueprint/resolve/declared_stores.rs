@@ -29,7 +29,8 @@ impl Resolver<'_> {
                     (Some(_), None) => continue,
                 };
                 let problem = Diagnostic::error("BP610", Place::Value(at), title).rests_on(path!["services", service]);
-                self.problems.push(problem.fix("list the keys of `services` whose pods hold the data, each once"));
+                self.problems
+                    .push(problem.fix("list the keys of `services` whose pods hold the data, each once"));
             }
         }
         store_by_service
@@ -52,12 +53,19 @@ impl Resolver<'_> {
         };
         let zones = &home.spec.zones;
         for (index, place) in store.places.iter().enumerate() {
-            if let Some(zone) = place.zone.as_ref().filter(|zone| !zones.is_empty() && !zones.contains(zone)) {
+            if let Some(zone) = place
+                .zone
+                .as_ref()
+                .filter(|zone| !zones.is_empty() && !zones.contains(zone))
+            {
                 let title = format!("`{zone}` is no zone of {}", home.name);
                 self.problems.push(
                     Diagnostic::warning("BP612", Place::Value(at.key("places").index(index).key("zone")), title)
                         .because("a misspelled zone would hide that two members share one")
-                        .fix(format!("add it to the region's `zones`, or use one of: {}", zones.join(", "))),
+                        .fix(format!(
+                            "add it to the region's `zones`, or use one of: {}",
+                            zones.join(", ")
+                        )),
                 );
             }
         }
@@ -65,20 +73,39 @@ impl Resolver<'_> {
 }
 
 fn find_ignored_fields(at: &Path, store: &DeclaredStore) -> Vec<Diagnostic> {
-    let in_pods = (!store.services.is_empty(), "with `services`", "write it on the first of those services");
+    let in_pods = (
+        !store.services.is_empty(),
+        "with `services`",
+        "write it on the first of those services",
+    );
     let is_sync = store.replication == Some(ReplicationMode::Sync);
-    let not_sync = (!is_sync, "without `replication: sync`", "write `replication: sync`, or remove it");
+    let not_sync = (
+        !is_sync,
+        "without `replication: sync`",
+        "write `replication: sync`, or remove it",
+    );
     let fields = [
         ("tier", store.tier.is_some(), in_pods),
         ("objectives", store.objectives.is_some(), in_pods),
-        ("places", !store.places.is_empty(), (in_pods.0, in_pods.1, "write `adopted.places` on those services")),
+        (
+            "places",
+            !store.places.is_empty(),
+            (in_pods.0, in_pods.1, "write `adopted.places` on those services"),
+        ),
         ("syncStandbys", store.sync_standbys.is_some(), not_sync),
         ("strict", store.strict, not_sync),
     ];
-    let ignored = fields.into_iter().filter(|(_, is_written, (applies, ..))| *is_written && *applies);
+    let ignored = fields
+        .into_iter()
+        .filter(|(_, is_written, (applies, ..))| *is_written && *applies);
     ignored
         .map(|(field, _, (_, when, fix))| {
-            Diagnostic::warning("BP613", Place::Key(at.key(field)), format!("`{field}` has no effect {when}")).fix(fix)
+            Diagnostic::warning(
+                "BP613",
+                Place::Key(at.key(field)),
+                format!("`{field}` has no effect {when}"),
+            )
+            .fix(fix)
         })
         .collect()
 }

@@ -28,7 +28,11 @@ impl Resolver<'_> {
                 continue;
             }
             if cluster.members.is_none() {
-                self.record_derived(&at.key("members"), cluster.member_count(), "one for each of three zones");
+                self.record_derived(
+                    &at.key("members"),
+                    cluster.member_count(),
+                    "one for each of three zones",
+                );
             }
             if cluster.consensus.members.is_none() && cluster.consensus.kind == raw::ConsensusKind::Etcd {
                 let members = cluster.consensus.member_count();
@@ -40,7 +44,10 @@ impl Resolver<'_> {
             }
         }
         for (name, cluster) in &spec.redis {
-            let rendered = matches!(cluster.platform, raw::StorePlatform::Kubernetes | raw::StorePlatform::Hosts);
+            let rendered = matches!(
+                cluster.platform,
+                raw::StorePlatform::Kubernetes | raw::StorePlatform::Hosts
+            );
             if cluster.shards.is_none() && rendered {
                 let because = if cluster.is_sentinel() {
                     "Sentinel: one primary"
@@ -51,7 +58,11 @@ impl Resolver<'_> {
             }
             if cluster.platform == raw::StorePlatform::Kubernetes && cluster.resources.is_none() {
                 let at = path!["redis", name, "resources"];
-                self.record_derived(&at.key("cpu"), Cpu::from_millis(Redis::CPU), "the minimum that a node needs");
+                self.record_derived(
+                    &at.key("cpu"),
+                    Cpu::from_millis(Redis::CPU),
+                    "the minimum that a node needs",
+                );
                 let because = "`memory` / 0.6: pages that change during a fork are copied (R-RD-15)";
                 self.record_derived(&at.key("memory"), Redis::node_memory(cluster), because);
             }
@@ -91,9 +102,24 @@ impl Resolver<'_> {
         let probes = &service.probes;
         let liveness = probes.liveness.as_ref();
         let all = [
-            ("readiness", probes.readiness.is_some(), READINESS, "a TCP connection to the port: no probe is set"),
-            ("liveness", liveness.is_some(), LIVENESS, "a TCP connection to the port, slower than readiness (R-K8-16)"),
-            ("startup", probes.startup.is_some(), STARTUP, "the liveness check, retried for five minutes (R-K8-17)"),
+            (
+                "readiness",
+                probes.readiness.is_some(),
+                READINESS,
+                "a TCP connection to the port: no probe is set",
+            ),
+            (
+                "liveness",
+                liveness.is_some(),
+                LIVENESS,
+                "a TCP connection to the port, slower than readiness (R-K8-16)",
+            ),
+            (
+                "startup",
+                probes.startup.is_some(),
+                STARTUP,
+                "the liveness check, retried for five minutes (R-K8-17)",
+            ),
         ];
         for (name, probe, default) in [
             ("readiness", &probes.readiness, READINESS),

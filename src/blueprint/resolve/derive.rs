@@ -10,7 +10,10 @@ impl Resolver<'_> {
         let objectives = &self.spec.objectives;
         let tier = tier.and_then(|name| objectives.tiers.get(name));
         Targets {
-            availability: own.availability.or_else(|| tier.and_then(|t| t.availability)).or(objectives.availability),
+            availability: own
+                .availability
+                .or_else(|| tier.and_then(|t| t.availability))
+                .or(objectives.availability),
             rto: own.rto.or_else(|| tier.and_then(|t| t.rto)).or(objectives.rto),
             rpo: own.rpo.or_else(|| tier.and_then(|t| t.rpo)).or(objectives.rpo),
         }

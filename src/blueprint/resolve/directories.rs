@@ -69,7 +69,11 @@ impl HostDirectory {
 
     /// Groups conflicts for reporting. One field moves all of a store's configuration.
     fn report_group(&self) -> &'static str {
-        if self.role == DirectoryRole::Config { "configuration" } else { self.label }
+        if self.role == DirectoryRole::Config {
+            "configuration"
+        } else {
+            self.label
+        }
     }
 
     fn path_components(&self) -> impl Iterator<Item = &str> {
@@ -117,20 +121,30 @@ impl Resolver<'_> {
             for outer in above.iter().filter(|outer| outer.conflicts_with(inner)) {
                 let mut key = [outer, inner].map(|dir| (dir.store.to_string(), dir.report_group()));
                 key.sort_unstable();
-                let (first, clash) =
-                    clashes.entry(key).or_insert((order, Clash { outer, inner, machines: Vec::new() }));
+                let (first, clash) = clashes.entry(key).or_insert((
+                    order,
+                    Clash {
+                        outer,
+                        inner,
+                        machines: Vec::new(),
+                    },
+                ));
                 *first = (*first).min(order);
                 if !clash.machines.contains(&inner.machine.as_str()) {
                     clash.machines.push(&inner.machine);
                 }
             }
-            if !above.iter().any(|outer| outer.path == inner.path && outer.label == inner.label) {
+            if !above
+                .iter()
+                .any(|outer| outer.path == inner.path && outer.label == inner.label)
+            {
                 above.push(inner);
             }
         }
         let mut ordered: Vec<_> = clashes.into_values().collect();
         ordered.sort_by_key(|(order, _)| *order);
-        self.problems.extend(ordered.into_iter().map(|(_, clash)| clash.to_diagnostic()));
+        self.problems
+            .extend(ordered.into_iter().map(|(_, clash)| clash.to_diagnostic()));
     }
 }
 
@@ -153,15 +167,23 @@ impl Clash<'_> {
             .because("one would overwrite or delete the files of the other")
             .fix("give one of them its own `directories`")
         } else {
-            Diagnostic::error("BP251", place, format!("{} would be inside {} on one machine", inner.path, outer.path))
-                .because("emptying, replacing or moving the outer directory also affects the inner one")
-                .fix(format!("move one of them to its own directory, outside {}", outer.path))
+            Diagnostic::error(
+                "BP251",
+                place,
+                format!("{} would be inside {} on one machine", inner.path, outer.path),
+            )
+            .because("emptying, replacing or moving the outer directory also affects the inner one")
+            .fix(format!("move one of them to its own directory, outside {}", outer.path))
         };
         // Suppress the finding if an address or directory was invalid.
         let problem = [inner, outer].into_iter().fold(problem, |problem, item| {
-            problem.rests_on(item.host.key("address")).rests_on(item.store.key("directories"))
+            problem
+                .rests_on(item.host.key("address"))
+                .rests_on(item.store.key("directories"))
         });
-        problem.label(format!("{}, on {on}", inner.label)).also(Place::Value(outer.at.clone()), outer.label)
+        problem
+            .label(format!("{}, on {on}", inner.label))
+            .also(Place::Value(outer.at.clone()), outer.label)
     }
 }
 
@@ -179,7 +201,11 @@ pub(super) fn collect_postgres(
     };
     for member in cluster.members(region) {
         let host = store.key("hosts").key(&member.name);
-        let own = cluster.spec.hosts.iter().any(|(name, h)| name.as_str() == member.name && h.directories.is_some());
+        let own = cluster
+            .spec
+            .hosts
+            .iter()
+            .any(|(name, h)| name.as_str() == member.name && h.directories.is_some());
         let at = |field: &str, written: bool| match (own, written) {
             (true, _) => host.key("directories").key(field),
             (false, true) => store.key("directories").key(field),
@@ -188,14 +214,35 @@ pub(super) fn collect_postgres(
         let default = raw::PostgresDirectories::default();
         let machine = &member.address;
         let data = at("data", shared.data.is_some());
-        add(machine, &member.data, (DirectoryRole::ExclusiveData, "data of PostgreSQL"), &host, data.clone());
+        add(
+            machine,
+            &member.data,
+            (DirectoryRole::ExclusiveData, "data of PostgreSQL"),
+            &host,
+            data.clone(),
+        );
         // Temporary directories that scripts create next to the data.
-        for beside in ["look", "verify", "spool"].iter().filter(|_| cluster.spec.backup.is_some()) {
+        for beside in ["look", "verify", "spool"]
+            .iter()
+            .filter(|_| cluster.spec.backup.is_some())
+        {
             let path = format!("{}-{beside}", trim_slashes(&member.data));
-            add(machine, &path, (DirectoryRole::ExclusiveData, "data of PostgreSQL"), &host, data.clone());
+            add(
+                machine,
+                &path,
+                (DirectoryRole::ExclusiveData, "data of PostgreSQL"),
+                &host,
+                data.clone(),
+            );
         }
         let config = at("config", shared.config != default.config);
-        add(machine, &member.config, (DirectoryRole::Config, "configuration of PostgreSQL"), &host, config);
+        add(
+            machine,
+            &member.config,
+            (DirectoryRole::Config, "configuration of PostgreSQL"),
+            &host,
+            config,
+        );
         add(
             machine,
             &member.run,
@@ -215,7 +262,13 @@ pub(super) fn collect_postgres(
         {
             let path = cluster.repository(spec.metadata.name.as_str(), region, destination);
             let at = path!["backup", name, "path"];
-            add(machine, &path, (DirectoryRole::Backups, "backups of PostgreSQL"), &host, at);
+            add(
+                machine,
+                &path,
+                (DirectoryRole::Backups, "backups of PostgreSQL"),
+                &host,
+                at,
+            );
         }
     }
     let consensus = store.key("consensus");
@@ -223,17 +276,37 @@ pub(super) fn collect_postgres(
     // directory.
     let own = !cluster.spec.consensus.hosts.is_empty();
     for member in cluster.etcd(region) {
-        let hosts = if own { consensus.key("hosts") } else { store.key("hosts") };
+        let hosts = if own {
+            consensus.key("hosts")
+        } else {
+            store.key("hosts")
+        };
         let host = hosts.key(&member.name);
         let machine = &member.address;
         let of_host = |field| if own { host.key(field) } else { consensus.key(field) };
-        add(machine, &member.data, (DirectoryRole::ExclusiveData, "data of etcd"), &host, of_host("data"));
+        add(
+            machine,
+            &member.data,
+            (DirectoryRole::ExclusiveData, "data of etcd"),
+            &host,
+            of_host("data"),
+        );
         if own {
-            add(machine, &member.config, (DirectoryRole::Config, "configuration of etcd"), &host, of_host("config"));
+            add(
+                machine,
+                &member.config,
+                (DirectoryRole::Config, "configuration of etcd"),
+                &host,
+                of_host("config"),
+            );
         }
     }
     let hosts = store.key("router").key("hosts");
-    for router in cluster.routers(region).iter().filter(|_| !cluster.spec.router.hosts.is_empty()) {
+    for router in cluster
+        .routers(region)
+        .iter()
+        .filter(|_| !cluster.spec.router.hosts.is_empty())
+    {
         let host = hosts.key(&router.name);
         add(
             &router.address,
@@ -256,8 +329,20 @@ pub(super) fn collect_redis(cluster: &Redis, spec: &raw::Blueprint, region: &Reg
         let directories_of = facts.directories.as_ref().unwrap_or(&cluster.spec.directories);
         let host = store.key("hosts").key(name);
         let machine = facts.address.canonical();
-        let at = |field| if facts.directories.is_some() { host.key("directories").key(field) } else { host.clone() };
-        add(&machine, directories_of.data.as_str(), (DirectoryRole::Data, "data of Redis"), &host, at("data"));
+        let at = |field| {
+            if facts.directories.is_some() {
+                host.key("directories").key(field)
+            } else {
+                host.clone()
+            }
+        };
+        add(
+            &machine,
+            directories_of.data.as_str(),
+            (DirectoryRole::Data, "data of Redis"),
+            &host,
+            at("data"),
+        );
         add(
             &machine,
             directories_of.config.as_str(),
@@ -268,18 +353,41 @@ pub(super) fn collect_redis(cluster: &Redis, spec: &raw::Blueprint, region: &Reg
         for (name, destination) in
             directory_destinations(spec, cluster.spec.backup.iter().flat_map(|backup| &backup.to))
         {
-            let path = format!("/{}", cluster.snapshots(spec.metadata.name.as_str(), region, destination));
+            let path = format!(
+                "/{}",
+                cluster.snapshots(spec.metadata.name.as_str(), region, destination)
+            );
             let at = path!["backup", name, "path"];
             add(&machine, &path, (DirectoryRole::Backups, "backups of Redis"), &host, at);
         }
     }
     for sentinel in cluster.sentinels(region) {
-        let own = cluster.spec.sentinel.as_ref().is_some_and(|sentinel| !sentinel.hosts.is_empty());
-        let hosts = if own { store.key("sentinel").key("hosts") } else { store.key("hosts") };
+        let own = cluster
+            .spec
+            .sentinel
+            .as_ref()
+            .is_some_and(|sentinel| !sentinel.hosts.is_empty());
+        let hosts = if own {
+            store.key("sentinel").key("hosts")
+        } else {
+            store.key("hosts")
+        };
         let host = hosts.key(&sentinel.name);
         let machine = sentinel.address.unwrap_or_default();
-        add(&machine, &sentinel.data, (DirectoryRole::Data, "state of Sentinel"), &host, host.clone());
-        add(&machine, &sentinel.config, (DirectoryRole::Config, "configuration of Sentinel"), &host, host.clone());
+        add(
+            &machine,
+            &sentinel.data,
+            (DirectoryRole::Data, "state of Sentinel"),
+            &host,
+            host.clone(),
+        );
+        add(
+            &machine,
+            &sentinel.config,
+            (DirectoryRole::Config, "configuration of Sentinel"),
+            &host,
+            host.clone(),
+        );
     }
 }
 

@@ -69,7 +69,9 @@ impl Resolver<'_> {
             );
         }
         let all = dns::records(self.spec, &regions);
-        let Some(built) = all.iter().find(|built| built.label == label) else { return };
+        let Some(built) = all.iter().find(|built| built.label == label) else {
+            return;
+        };
         let led_to = built.regions(&regions);
         let has = |region: &Region| region.spec.load_balancer.as_ref().is_some_and(|b| b.dual_stack);
         let with = led_to.iter().find(|region| has(region));
@@ -84,7 +86,10 @@ impl Resolver<'_> {
                     Place::Value(place(with).key("dualStack")),
                     format!("`{}` gets no AAAA records", built.host),
                 )
-                .also(Place::Key(place(without)), "the record can also point to this load balancer, which has no IPv6")
+                .also(
+                    Place::Key(place(without)),
+                    "the record can also point to this load balancer, which has no IPv6",
+                )
                 .because(
                     "if only some regions had AAAA records, IPv6 clients would reach other regions than IPv4 clients, \
                      or get no answer after a failover (R-DN-11)",
@@ -109,14 +114,22 @@ impl Resolver<'_> {
         }
         let mut paths = vec![(at.key("health").key("path"), health.path.as_str())];
         // Any region may become primary.
-        let longest = self.spec.regions.keys().max_by_key(|name| name.len()).map_or("", String::as_str);
+        let longest = self
+            .spec
+            .regions
+            .keys()
+            .max_by_key(|name| name.len())
+            .map_or("", String::as_str);
         let shut_out = record.gate.as_ref().map(|gate| gate.shut_out_path(longest));
         paths.extend(shut_out.as_deref().map(|path| (at.key("gate").key("path"), path)));
         for (place, path) in paths {
             if path.len() > CHECK_PATH {
                 self.problems.push(
                     Diagnostic::error("BP059", Place::Value(place), "this path is too long for a health check")
-                        .because(format!("Route 53 allows {CHECK_PATH} characters, but the path has {}", path.len()))
+                        .because(format!(
+                            "Route 53 allows {CHECK_PATH} characters, but the path has {}",
+                            path.len()
+                        ))
                         .fix("shorten it"),
                 );
             }
@@ -125,11 +138,20 @@ impl Resolver<'_> {
 
     fn check_record_failover(&mut self, at: &Path, label: &str, record: &raw::Record) {
         let spec = self.spec;
-        let Some(zone) = spec.route53().map(|dns| dns.zone.as_str()) else { return };
+        let Some(zone) = spec.route53().map(|dns| dns.zone.as_str()) else {
+            return;
+        };
         let failover = dns::failover(spec, record, &names::record_host(label, zone));
-        let primary = self.regions.first().map(|region| region.name.clone()).unwrap_or_default();
+        let primary = self
+            .regions
+            .first()
+            .map(|region| region.name.clone())
+            .unwrap_or_default();
         let recovered = spec.metadata.epoch > 0 || !spec.lost_regions.is_empty();
-        let wanted = matches!(record.failover, Some(raw::DnsFailover::Automatic | raw::DnsFailover::Gated));
+        let wanted = matches!(
+            record.failover,
+            Some(raw::DnsFailover::Automatic | raw::DnsFailover::Gated)
+        );
         if record.routing != raw::Routing::Simple
             && self.regions.len() == 1
             && !recovered
@@ -166,8 +188,11 @@ impl Resolver<'_> {
             return;
         }
         let Some(gate) = &record.gate else {
-            let place =
-                if record.failover.is_some() { Place::Value(at.key("failover")) } else { Place::Key(at.clone()) };
+            let place = if record.failover.is_some() {
+                Place::Value(at.key("failover"))
+            } else {
+                Place::Key(at.clone())
+            };
             self.problems.push(
                 Diagnostic::error("BP052", place, "gated failover needs a `gate`")
                     .rests_on(at.key("routing"))
@@ -188,15 +213,23 @@ impl Resolver<'_> {
         let inside = |label: &str| label == primary || label.ends_with(&format!("-{primary}"));
         if gate.host.as_str().split('.').any(inside) && self.regions.len() > 1 {
             // A failover makes the gate's region primary, and must not wait for another gate.
-            let report = if recovered { Diagnostic::warning } else { Diagnostic::error };
+            let report = if recovered {
+                Diagnostic::warning
+            } else {
+                Diagnostic::error
+            };
             self.problems.push(
-                report("BP074", Place::Value(at.key("gate").key("host")), "the gate is hosted in the primary region")
-                    .also(Place::Key(path!["regions", &primary]), "the primary region")
-                    .because(
-                        "if that region fails, you cannot delete the object, and the health check cannot tell a \
+                report(
+                    "BP074",
+                    Place::Value(at.key("gate").key("host")),
+                    "the gate is hosted in the primary region",
+                )
+                .also(Place::Key(path!["regions", &primary]), "the primary region")
+                .because(
+                    "if that region fails, you cannot delete the object, and the health check cannot tell a \
                          deleted object from an unreachable one",
-                    )
-                    .fix("host the object in another region"),
+                )
+                .fix("host the object in another region"),
             );
         }
     }
@@ -212,9 +245,9 @@ impl Resolver<'_> {
             .map(|(name, _)| name)
             .collect();
         if defaults.len() != 1 {
-            let place = defaults
-                .get(1)
-                .map_or(Place::Key(record.clone()), |name| Place::Value(path!["regions", name, "geo", "default"]));
+            let place = defaults.get(1).map_or(Place::Key(record.clone()), |name| {
+                Place::Value(path!["regions", name, "geo", "default"])
+            });
             self.problems.push(
                 Diagnostic::error("BP053", place, "geolocation needs exactly one default region")
                     .rests_on(record.key("routing"))
@@ -227,7 +260,12 @@ impl Resolver<'_> {
         for (name, region) in &spec.regions {
             let Some(geo) = &region.geo else { continue };
             let at = path!["regions", name, "geo"];
-            for (index, code) in geo.countries.iter().enumerate().filter(|(_, code)| !countries::is_country(code)) {
+            for (index, code) in geo
+                .countries
+                .iter()
+                .enumerate()
+                .filter(|(_, code)| !countries::is_country(code))
+            {
                 let hint = if code == "UK" { Some("GB") } else { None };
                 self.problems.push(
                     Diagnostic::error(
@@ -236,7 +274,10 @@ impl Resolver<'_> {
                         format!("`{code}` is not a country code"),
                     )
                     .because("Route 53 rejects a batch with a code that is not in ISO 3166-1")
-                    .fix(hint.map_or_else(|| "write a code such as `DE`".to_owned(), |code| format!("write `{code}`"))),
+                    .fix(hint.map_or_else(
+                        || "write a code such as `DE`".to_owned(),
+                        |code| format!("write `{code}`"),
+                    )),
                 );
             }
             let continents = geo
@@ -244,8 +285,11 @@ impl Resolver<'_> {
                 .iter()
                 .enumerate()
                 .map(|(i, c)| (format!("{c:?}").to_uppercase(), at.key("continents").index(i)));
-            let countries =
-                geo.countries.iter().enumerate().map(|(i, c)| (format!("country {c}"), at.key("countries").index(i)));
+            let countries = geo
+                .countries
+                .iter()
+                .enumerate()
+                .map(|(i, c)| (format!("country {c}"), at.key("countries").index(i)));
             for (place, here) in continents.chain(countries) {
                 if let Some((other, there)) = seen.insert(place.clone(), (name, here.clone())) {
                     self.problems.push(
@@ -290,21 +334,25 @@ impl Resolver<'_> {
                 .flatten();
             match (&balancer.hosted_zone_id, known) {
                 (None, None) if self.spec.route53().is_some() => self.problems.push(
-                    Diagnostic::error("BP056", Place::Key(at), "the hosted zone id of this load balancer is not known")
-                        .because(if region.spec.provider == raw::Provider::Aws {
-                            "Route 53 aliases need the id, and hagen has no built-in id for this kind of load \
+                    Diagnostic::error(
+                        "BP056",
+                        Place::Key(at),
+                        "the hosted zone id of this load balancer is not known",
+                    )
+                    .because(if region.spec.provider == raw::Provider::Aws {
+                        "Route 53 aliases need the id, and hagen has no built-in id for this kind of load \
                              balancer in this region"
-                        } else {
-                            "Route 53 aliases need the id, and hagen looks it up only if `provider` is aws"
-                        })
-                        .rests_on(path!["regions", &region.name, "provider"])
-                        .fix(if region.spec.provider == raw::Provider::Aws {
-                            "write `hostedZoneId: Z…`; `aws elbv2 describe-load-balancers` shows it as \
+                    } else {
+                        "Route 53 aliases need the id, and hagen looks it up only if `provider` is aws"
+                    })
+                    .rests_on(path!["regions", &region.name, "provider"])
+                    .fix(if region.spec.provider == raw::Provider::Aws {
+                        "write `hostedZoneId: Z…`; `aws elbv2 describe-load-balancers` shows it as \
                              CanonicalHostedZoneId"
-                        } else {
-                            "write `provider: aws` in this region; outside AWS, leave `dns` out, because records can \
+                    } else {
+                        "write `provider: aws` in this region; outside AWS, leave `dns` out, because records can \
                              point only to AWS load balancers"
-                        }),
+                    }),
                 ),
                 (Some(written), Some(known)) if written != known => self.problems.push(
                     Diagnostic::error(
@@ -344,7 +392,9 @@ impl Resolver<'_> {
                 format!("this is the name of a load balancer of kind `{other}`, not `{kind}`"),
             )
             .also(Place::Value(at.key("kind")), "the kind")
-            .fix(format!("write `kind: {other}`, or use the name of the `{kind}` load balancer"))
+            .fix(format!(
+                "write `kind: {other}`, or use the name of the `{kind}` load balancer"
+            ))
         } else {
             Diagnostic::error(
                 "BP055",
@@ -378,10 +428,18 @@ impl Resolver<'_> {
             let led_to = record.regions(&regions);
             if record.failover != raw::DnsFailover::None {
                 // One for each region, the gate, one for each region behind it, and two that shut the primary out.
-                checks += if record.failover == raw::DnsFailover::Gated { 2 * led_to.len() + 2 } else { led_to.len() };
+                checks += if record.failover == raw::DnsFailover::Gated {
+                    2 * led_to.len() + 2
+                } else {
+                    led_to.len()
+                };
             }
             let mut of_record = vec![record.host.clone()];
-            of_record.extend(led_to.iter().map(|region| names::regional_host(&record.host, &region.name)));
+            of_record.extend(
+                led_to
+                    .iter()
+                    .map(|region| names::regional_host(&record.host, &region.name)),
+            );
             let passed: Vec<&str> = regions.iter().map(|region| region.name.as_str()).collect();
             if let Some((last, passed)) = passed.split_last()
                 && led_to.len() > 1
@@ -423,7 +481,9 @@ impl Resolver<'_> {
                     Place::Key(path!["dns", "records"]),
                     format!("{checks} health checks are too many"),
                 )
-                .because(format!("an account is limited to {HEALTH_CHECKS} unless AWS raises the quota (F-DN-12)"))
+                .because(format!(
+                    "an account is limited to {HEALTH_CHECKS} unless AWS raises the quota (F-DN-12)"
+                ))
                 .fix("use fewer records or regions"),
             );
         }

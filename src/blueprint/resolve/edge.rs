@@ -33,7 +33,10 @@ impl Resolver<'_> {
             Diagnostic::error(
                 "BP130",
                 Place::Value(path!["edge", "gateway", "class"]),
-                format!("the namespace of the proxies for Gateway class `{}` is not set", edge.gateway.class),
+                format!(
+                    "the namespace of the proxies for Gateway class `{}` is not set",
+                    edge.gateway.class
+                ),
             )
             .because(
                 "the NetworkPolicies would block these proxies; hagen knows the namespace and labels only for the \
@@ -49,7 +52,9 @@ impl Resolver<'_> {
             return;
         }
         for region in &self.regions {
-            let Some(balancer) = &region.spec.load_balancer else { continue };
+            let Some(balancer) = &region.spec.load_balancer else {
+                continue;
+            };
             if region.spec.provider != raw::Provider::Aws || balancer.kind != raw::LoadBalancerKind::Application {
                 continue;
             }
@@ -77,8 +82,11 @@ impl Resolver<'_> {
     fn check_ingress_health(&mut self, services: &[&Service]) {
         let spec = self.spec;
         let regions = self.regions.clone();
-        let served =
-            |host: &str| services.iter().any(|service| service.is_public() && service.host.as_deref() == Some(host));
+        let served = |host: &str| {
+            services
+                .iter()
+                .any(|service| service.is_public() && service.host.as_deref() == Some(host))
+        };
         let records = dns::records(spec, &regions);
         let checked = |record: &&dns::Record<'_>| record.failover != raw::DnsFailover::None && served(&record.host);
         let mut by_tls = None;
@@ -88,7 +96,9 @@ impl Resolver<'_> {
             if health.protocol == raw::HealthProtocol::Https {
                 by_tls = by_tls.or(Some(path!["dns", "records", record.label]));
             }
-            let Some((field, title, because)) = health_check_problem(&spec.edge, health) else { continue };
+            let Some((field, title, because)) = health_check_problem(&spec.edge, health) else {
+                continue;
+            };
             self.problems.push(
                 Diagnostic::warning("BP271", Place::Value(at.key(field)), title)
                     .also(
@@ -121,8 +131,13 @@ impl Resolver<'_> {
         let names: BTreeSet<&str> = services.iter().map(|service| service.name.as_str()).collect();
         for service in services {
             for need in service.needs.iter().filter(|need| need.target == NeedTarget::Service) {
-                let written = [("retries", need.spec.retries.is_some()), ("perTry", need.spec.per_try.is_some())];
-                let Some((field, _)) = written.into_iter().find(|(_, written)| *written) else { continue };
+                let written = [
+                    ("retries", need.spec.retries.is_some()),
+                    ("perTry", need.spec.per_try.is_some()),
+                ];
+                let Some((field, _)) = written.into_iter().find(|(_, written)| *written) else {
+                    continue;
+                };
                 if !names.contains(need.name.as_str()) {
                     continue;
                 }
@@ -133,7 +148,10 @@ impl Resolver<'_> {
                         Place::Value(at.key(field)),
                         format!("`{field}` of `{}` has no effect without sidecars", need.reference),
                     )
-                    .also(Place::Value(path!["edge", "mesh", "dataPlane"]), "a waypoint applies only the timeout")
+                    .also(
+                        Place::Value(path!["edge", "mesh", "dataPlane"]),
+                        "a waypoint applies only the timeout",
+                    )
                     .because(
                         "the standard channel of the Gateway API has no field for it; Istio uses its default retries \
                          or `meshConfig.defaultHttpRetryPolicy` (F-IS-04, F-IS-09)",
@@ -158,7 +176,9 @@ impl Resolver<'_> {
             {
                 continue;
             }
-            let Some(why) = service.mesh_count_obstacle(edge, called.contains(service.name.as_str())) else { continue };
+            let Some(why) = service.mesh_count_obstacle(edge, called.contains(service.name.as_str())) else {
+                continue;
+            };
             self.problems.push(
                 Diagnostic::warning(
                     "BP133",
@@ -185,7 +205,9 @@ fn called_services<'a>(services: impl Iterator<Item = &'a raw::Service>) -> BTre
     let callers = services.filter(|service| service.platform == raw::ServicePlatform::Kubernetes);
     let needs = callers.flat_map(|service| &service.needs);
     let named = needs.flat_map(|(key, need)| std::iter::once(key).chain(&need.fallback));
-    named.filter_map(|named| ItemRef::service_name(named.as_str())).collect()
+    named
+        .filter_map(|named| ItemRef::service_name(named.as_str()))
+        .collect()
 }
 
 /// The field, title and reason for a health check that reaches no service.

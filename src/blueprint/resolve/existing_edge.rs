@@ -19,7 +19,13 @@ impl Resolver<'_> {
         let shared = path!["edge", "gateway", "namespace"];
         if added.is_plain && edge.namespace.is_none() {
             let why = "the NetworkPolicies must admit the pods of the ingress controller";
-            self.report_missing(&path!["edge"], "namespace", "kube-system", why, path!["edge", "ingress"]);
+            self.report_missing(
+                &path!["edge"],
+                "namespace",
+                "kube-system",
+                why,
+                path!["edge", "ingress"],
+            );
         }
         if added.ingress_class.is_some() && !matches!(edge.ingress, Ingress::Nginx | Ingress::Alb) {
             self.reject_ignored(class.clone(), path!["edge", "ingress"], "hagen renders no Ingress");
@@ -30,12 +36,25 @@ impl Resolver<'_> {
                 self.report_missing(&path!["edge", "gateway"], "namespace", "gateways", why, shared);
             }
         } else if edge.ingress != Ingress::GatewayApi {
-            let decides = if added.is_plain { class } else { path!["edge", "ingress"] };
+            let decides = if added.is_plain {
+                class
+            } else {
+                path!["edge", "ingress"]
+            };
             self.reject_ignored(shared, decides, "hagen renders no route for a Gateway");
         } else if edge.tls.secret.is_some() {
-            self.reject_ignored(path!["edge", "tls", "secret"], shared, "the Gateway has its own certificate");
+            self.reject_ignored(
+                path!["edge", "tls", "secret"],
+                shared,
+                "the Gateway has its own certificate",
+            );
         }
-        if self.spec.services.values().any(|service| service.exposure == Exposure::Public) {
+        if self
+            .spec
+            .services
+            .values()
+            .any(|service| service.exposure == Exposure::Public)
+        {
             self.check_proxy_identity();
             self.check_listener();
         }
@@ -45,7 +64,12 @@ impl Resolver<'_> {
     fn check_proxy_identity(&mut self) {
         let edge = &self.spec.edge;
         let added = &self.extensions.edge;
-        let at = if added.is_plain && added.ingress_class.as_ref().is_some_and(|class| class.as_str() == CILIUM) {
+        let at = if added.is_plain
+            && added
+                .ingress_class
+                .as_ref()
+                .is_some_and(|class| class.as_str() == CILIUM)
+        {
             path!["edge", "ingressClass"]
         } else if edge.ingress == Ingress::GatewayApi && edge.gateway.class.as_str() == CILIUM {
             path!["edge", "gateway", "class"]
@@ -53,15 +77,19 @@ impl Resolver<'_> {
             return;
         };
         self.problems.push(
-            Diagnostic::warning("BP666", Place::Value(at), "the NetworkPolicies do not admit Cilium's proxy")
-                .because(
-                    "it sends from the identity `ingress`, and not from a pod, so public services refuse every \
+            Diagnostic::warning(
+                "BP666",
+                Place::Value(at),
+                "the NetworkPolicies do not admit Cilium's proxy",
+            )
+            .because(
+                "it sends from the identity `ingress`, and not from a pod, so public services refuse every \
                      request (F-K8-24)",
-                )
-                .fix(
-                    "add a CiliumNetworkPolicy with `fromEntities: [ingress]` for the public services, as in hagen's \
+            )
+            .fix(
+                "add a CiliumNetworkPolicy with `fromEntities: [ingress]` for the public services, as in hagen's \
                      docs/platform.md, and then waive this warning",
-                ),
+            ),
         );
     }
 
@@ -74,10 +102,14 @@ impl Resolver<'_> {
         }
         let place = Place::Value(path!["edge", "gateway", "namespace"]);
         self.problems.push(
-            Diagnostic::warning("BP667", place, "the routes attach to every listener of this Gateway that admits them")
-                .rests_on(path!["edge", "gateway", "listener"])
-                .because("if that includes a listener for HTTP, the public services also answer without TLS")
-                .fix("set `edge.gateway.listener` to the name of the Gateway's listener for HTTPS"),
+            Diagnostic::warning(
+                "BP667",
+                place,
+                "the routes attach to every listener of this Gateway that admits them",
+            )
+            .rests_on(path!["edge", "gateway", "listener"])
+            .because("if that includes a listener for HTTP, the public services also answer without TLS")
+            .fix("set `edge.gateway.listener` to the name of the Gateway's listener for HTTPS"),
         );
     }
 
@@ -96,14 +128,21 @@ impl Resolver<'_> {
             let (fault, fix) = if service.host.as_deref() == Some(alias.as_str()) || aliases[..index].contains(alias) {
                 ("is a name of this route already", "remove it")
             } else if records.iter().any(|record| record.host == alias.as_str()) {
-                ("has its own entry in `dns.records`", "remove that record, and make the alias a CNAME of the host")
+                (
+                    "has its own entry in `dns.records`",
+                    "remove that record, and make the alias a CNAME of the host",
+                )
             } else if index == MAX_GATEWAY_ALIASES && self.spec.edge.ingress == Ingress::GatewayApi {
-                ("is one name too many for an HTTPRoute", "keep 14 aliases, and redirect the others")
+                (
+                    "is one name too many for an HTTPRoute",
+                    "keep 14 aliases, and redirect the others",
+                )
             } else {
                 continue;
             };
             let title = format!("`{alias}` {fault}");
-            self.problems.push(Diagnostic::error("BP661", Place::Value(at.index(index)), title).fix(fix));
+            self.problems
+                .push(Diagnostic::error("BP661", Place::Value(at.index(index)), title).fix(fix));
         }
     }
 }

@@ -21,7 +21,10 @@ impl Resolver<'_> {
             self.check_stabilization(service);
             self.check_variable_prefixes(service);
         }
-        for service in services.iter().filter(|service| self.spec.creates_cloud_run(&service.spec)) {
+        for service in services
+            .iter()
+            .filter(|service| self.spec.creates_cloud_run(&service.spec))
+        {
             self.check_variable_prefixes(service);
         }
         if self.spec.edge.ingress != raw::Ingress::None {
@@ -48,37 +51,57 @@ impl Resolver<'_> {
                 times.push((here.key("period"), probe.period, second, hour));
                 times.push((here.key("timeout"), probe.timeout, second, hour));
                 times.extend(
-                    probe.initial_delay.map(|delay| (here.key("initialDelay"), delay, Duration::from_secs(0), day)),
+                    probe
+                        .initial_delay
+                        .map(|delay| (here.key("initialDelay"), delay, Duration::from_secs(0), day)),
                 );
             }
             if let Some(route) = &service.route {
-                times.push((at.key("route").key("timeout"), route.timeout, Duration::from_millis(1), day));
+                times.push((
+                    at.key("route").key("timeout"),
+                    route.timeout,
+                    Duration::from_millis(1),
+                    day,
+                ));
             }
             for (reference, need) in &service.needs {
                 let here = at.key("needs").key(reference);
-                times.extend(need.timeout.map(|timeout| (here.key("timeout"), timeout, Duration::from_millis(1), day)));
+                times.extend(
+                    need.timeout
+                        .map(|timeout| (here.key("timeout"), timeout, Duration::from_millis(1), day)),
+                );
             }
         }
         if let Some(monitoring) = self.spec.any_monitoring() {
             let window = path!["monitoring", "slo", "window"];
             times.push((window, monitoring.slo.window, day, Duration::from_secs(366 * 86_400)));
         }
-        for (at, time, least, most) in times.into_iter().filter(|(_, time, least, most)| time < least || time > most) {
+        for (at, time, least, most) in times
+            .into_iter()
+            .filter(|(_, time, least, most)| time < least || time > most)
+        {
             self.problems.push(
                 Diagnostic::error("BP125", Place::Value(at.clone()), format!("`{at}` cannot be {time:#}"))
-                    .because(format!("the program that reads this value accepts {least:#} to {most:#}"))
+                    .because(format!(
+                        "the program that reads this value accepts {least:#} to {most:#}"
+                    ))
                     .fix(format!("write a duration between `{least}` and `{most}`")),
             );
         }
     }
 
     fn check_stabilization(&mut self, service: &Service) {
-        let Some(autoscale) = &service.spec.autoscale else { return };
+        let Some(autoscale) = &service.spec.autoscale else {
+            return;
+        };
         let windows = [
             ("scaleDownStabilization", autoscale.scale_down_stabilization),
             ("scaleUpStabilization", autoscale.scale_up_stabilization),
         ];
-        for (field, window) in windows.into_iter().filter(|(_, window)| window.secs() > LONGEST_STABILISATION) {
+        for (field, window) in windows
+            .into_iter()
+            .filter(|(_, window)| window.secs() > LONGEST_STABILISATION)
+        {
             let at = path!["services", &service.name, "autoscale", field];
             self.problems.push(
                 Diagnostic::error(
@@ -96,11 +119,16 @@ impl Resolver<'_> {
     pub(super) fn check_variable_prefixes(&mut self, service: &Service) {
         let mut prefixes: BTreeMap<String, &str> = BTreeMap::new();
         let at = path!["services", &service.name, "needs"];
-        let needed = service.needs.iter().map(|need| (need.reference.as_str(), at.key(&need.reference)));
-        let fallbacks = service
+        let needed = service
             .needs
             .iter()
-            .filter_map(|need| Some((need.spec.fallback.as_ref()?.as_str(), at.key(&need.reference).key("fallback"))));
+            .map(|need| (need.reference.as_str(), at.key(&need.reference)));
+        let fallbacks = service.needs.iter().filter_map(|need| {
+            Some((
+                need.spec.fallback.as_ref()?.as_str(),
+                at.key(&need.reference).key("fallback"),
+            ))
+        });
         // Such a workload already knows the address of a declared store.
         let needed = needed.filter(|(it, _)| !service.keeps(KeptPart::Variables) || ItemRef::store_name(it).is_none());
         for (reference, here) in needed.chain(fallbacks) {
@@ -125,7 +153,10 @@ impl Resolver<'_> {
     fn check_route_conflicts(&mut self, services: &[Service]) {
         let mut seen: BTreeMap<(&str, &str), &str> = BTreeMap::new();
         let mut hosts: BTreeMap<&str, Path> = BTreeMap::new();
-        for service in services.iter().filter(|service| service.on_kubernetes() && service.is_public()) {
+        for service in services
+            .iter()
+            .filter(|service| service.on_kubernetes() && service.is_public())
+        {
             let Some(route) = &service.spec.route else { continue };
             let Some(host) = service.host.as_deref() else { continue };
             let at = path!["services", &service.name, "route"];
@@ -146,7 +177,10 @@ impl Resolver<'_> {
                 let path = route.path.as_str();
                 // For a prefix `/v1` and `/v1/` are the same.
                 let prefix = path.strip_suffix('/').filter(|short| !short.is_empty()).unwrap_or(path);
-                if let Some(other) = seen.insert((host, prefix), &service.name).filter(|other| *other != service.name) {
+                if let Some(other) = seen
+                    .insert((host, prefix), &service.name)
+                    .filter(|other| *other != service.name)
+                {
                     self.problems.push(
                         Diagnostic::error(
                             "BP123",
@@ -176,21 +210,32 @@ impl Resolver<'_> {
         let records = dns::records(self.spec, &self.regions);
         let mut names = 0;
         let too_many = hosts.iter().find(|(host, _)| {
-            names += if records.iter().any(|record| record.host == **host) { 2 } else { 1 };
+            names += if records.iter().any(|record| record.host == **host) {
+                2
+            } else {
+                1
+            };
             names > MOST_NAMES
         });
         let Some((_, at)) = too_many else { return };
         self.problems.push(
-            Diagnostic::warning("BP124", Place::Key(at.clone()), "the certificate would have too many names")
-                .also(Place::Value(path!["edge", "tls", "issuer"]), "issues one certificate for all public hosts")
-                .because(format!(
-                    "public certificate authorities such as Let's Encrypt allow at most {MOST_NAMES} names per \
+            Diagnostic::warning(
+                "BP124",
+                Place::Key(at.clone()),
+                "the certificate would have too many names",
+            )
+            .also(
+                Place::Value(path!["edge", "tls", "issuer"]),
+                "issues one certificate for all public hosts",
+            )
+            .because(format!(
+                "public certificate authorities such as Let's Encrypt allow at most {MOST_NAMES} names per \
                      certificate (F-LB-11)"
-                ))
-                .fix(
-                    "route several services under one host by `path`, or provide a wildcard certificate in \
+            ))
+            .fix(
+                "route several services under one host by `path`, or provide a wildcard certificate in \
                      `edge.tls.secret`",
-                ),
+            ),
         );
     }
 }

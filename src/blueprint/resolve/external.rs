@@ -11,8 +11,18 @@ use crate::document::url::UrlParts;
 use crate::path;
 
 /// Labels that a name in a private network ends in: kept free for it (ICANN, RFC 6762, RFC 8375), or customary.
-const PRIVATE_TLDS: [&str; 10] =
-    ["internal", "local", "localdomain", "consul", "arpa", "lan", "home", "corp", "intranet", "private"];
+const PRIVATE_TLDS: [&str; 10] = [
+    "internal",
+    "local",
+    "localdomain",
+    "consul",
+    "arpa",
+    "lan",
+    "home",
+    "corp",
+    "intranet",
+    "private",
+];
 /// Labels inside of a name that lead to an address of one's own network: private endpoints of Azure and AWS, Services
 /// of Kubernetes.
 const PRIVATE_LABELS: [&str; 7] = ["internal", "intranet", "corp", "private", "privatelink", "vpce", "svc"];
@@ -30,7 +40,12 @@ fn looks_private(host: &str) -> bool {
     let labels: Vec<&str> = host.split('.').collect();
     match labels.as_slice() {
         [_] => true,
-        _ if AWS_PRIVATE_NAMES.iter().any(|(begin, end)| host.starts_with(begin) && host.ends_with(end)) => true,
+        _ if AWS_PRIVATE_NAMES
+            .iter()
+            .any(|(begin, end)| host.starts_with(begin) && host.ends_with(end)) =>
+        {
+            true
+        }
         [.., last] => PRIVATE_TLDS.contains(last) || labels.iter().any(|label| PRIVATE_LABELS.contains(label)),
         [] => false,
     }
@@ -44,7 +59,11 @@ impl Resolver<'_> {
         if names::default_port(scheme).is_none() && port.is_none() {
             let problem = Diagnostic::error("BP520", Place::Value(at), "this URL has no port");
             let why = format!("the NetworkPolicies open one port, and hagen knows no default for `{scheme}`");
-            self.problems.push(problem.because(why).fix(format!("add the port, as in `{scheme}://{host}:9000`")));
+            self.problems.push(
+                problem
+                    .because(why)
+                    .fix(format!("add the port, as in `{scheme}://{host}:9000`")),
+            );
         }
     }
 
@@ -53,7 +72,9 @@ impl Resolver<'_> {
         let spec = self.spec;
         let needs = spec.services.values().flat_map(|service| &service.needs);
         let named = needs.flat_map(|(key, need)| std::iter::once(key).chain(&need.fallback));
-        let needed: BTreeSet<&str> = named.filter_map(|named| ItemRef::external_name(named.as_str())).collect();
+        let needed: BTreeSet<&str> = named
+            .filter_map(|named| ItemRef::external_name(named.as_str()))
+            .collect();
         for (name, external) in &spec.external {
             self.check_url_port(external.url.as_str(), path!["external", name, "url"]);
             let (host, _) = names::host_and_port(external.url.as_str());
@@ -80,12 +101,21 @@ mod tests {
 
     #[test]
     fn private_names_are_recognised() {
-        for private in
-            ["ledger", "db.corp", "a.internal.example.com", "x.privatelink.database.windows.net", "pay.shop.svc"]
-        {
+        for private in [
+            "ledger",
+            "db.corp",
+            "a.internal.example.com",
+            "x.privatelink.database.windows.net",
+            "pay.shop.svc",
+        ] {
             assert!(looks_private(private), "{private}");
         }
-        for public in ["api.stripe.com", "internal-tools.example.com", "home.example.com", "localbank.com"] {
+        for public in [
+            "api.stripe.com",
+            "internal-tools.example.com",
+            "home.example.com",
+            "localbank.com",
+        ] {
             assert!(!looks_private(public), "{public}");
         }
     }

@@ -64,7 +64,9 @@ impl Resolver<'_> {
             });
         }
         for (name, cluster) in &spec.redis {
-            let Some(offer) = Vendor::for_redis(cluster).map(Vendor::offer) else { continue };
+            let Some(offer) = Vendor::for_redis(cluster).map(Vendor::offer) else {
+                continue;
+            };
             let at = path!["redis", name, "platform"];
             let manager = offer.name;
             let is_cluster = offer.is_always_cluster;
@@ -86,7 +88,11 @@ impl Resolver<'_> {
     }
 
     fn external_store_problem(&self, store: &UnrenderedStore<'_>, services: &[Service]) -> Option<Diagnostic> {
-        let section = if store.target == NeedTarget::Postgres { "postgres" } else { "redis" };
+        let section = if store.target == NeedTarget::Postgres {
+            "postgres"
+        } else {
+            "redis"
+        };
         let needs = |service: &&Service| {
             let named = |need: &crate::blueprint::Need| need.target == store.target && need.name == store.name;
             service.needs.iter().any(named)
@@ -103,24 +109,47 @@ impl Resolver<'_> {
         let lacks = lacks.unwrap_or_else(|| path![section, store.name, "endpoint"]);
         if store.managed.is_some_and(|managed_store| managed_store.is_created()) {
             // With an `endpoint`, Terraform would no longer hold a Memorystore instance.
-            let lacks = if store.managed.is_some_and(|managed_store| managed_store.instance_class().is_none()) {
-                path!["services", &unconfigured?.name, "env", format!("{}_HOST", names::env_prefix(store.name))]
+            let lacks = if store
+                .managed
+                .is_some_and(|managed_store| managed_store.instance_class().is_none())
+            {
+                path![
+                    "services",
+                    &unconfigured?.name,
+                    "env",
+                    format!("{}_HOST", names::env_prefix(store.name))
+                ]
             } else {
                 lacks
             };
-            let title = format!("`{}` does not get the address of `{section}.{}`", unconfigured?.name, store.name);
+            let title = format!(
+                "`{}` does not get the address of `{section}.{}`",
+                unconfigured?.name, store.name
+            );
             return Some(
                 Diagnostic::warning("BP286", place, title)
-                    .because(format!("{} assigns the address when Terraform creates the store", store.manager))
-                    .fix(format!("apply the rendered Terraform, and write the address that it prints as `{lacks}`"))
+                    .because(format!(
+                        "{} assigns the address when Terraform creates the store",
+                        store.manager
+                    ))
+                    .fix(format!(
+                        "apply the rendered Terraform, and write the address that it prints as `{lacks}`"
+                    ))
                     .rests_on(path!["services"]),
             );
         }
         let title = format!("`{section}.{}` is not rendered", store.name);
-        let level = if callers.is_empty() || unconfigured.is_some() || unclear { Level::Warning } else { Level::Info };
+        let level = if callers.is_empty() || unconfigured.is_some() || unclear {
+            Level::Warning
+        } else {
+            Level::Info
+        };
         let (why, fix) = match unconfigured {
             Some(service) => (
-                format!("{} manages it, and `{}` does not get its address", store.manager, service.name),
+                format!(
+                    "{} manages it, and `{}` does not get its address",
+                    store.manager, service.name
+                ),
                 format!(
                     "create it with the provider's tools, and write its address as `{lacks}`{}",
                     if store.topology_unknown {
@@ -131,11 +160,17 @@ impl Resolver<'_> {
                 ),
             ),
             None if unclear => (
-                format!("{} manages it, and services cannot tell whether it is a cluster", store.manager),
+                format!(
+                    "{} manages it, and services cannot tell whether it is a cluster",
+                    store.manager
+                ),
                 "write `topology: instance` if it is not a cluster; otherwise set the number of `shards`".to_owned(),
             ),
             None if callers.is_empty() => (
-                format!("{} manages it, so hagen renders neither the database nor its address", store.manager),
+                format!(
+                    "{} manages it, so hagen renders neither the database nor its address",
+                    store.manager
+                ),
                 "create it with the provider's tools; a service that lists it in `needs` gets the login settings"
                     .to_owned(),
             ),
@@ -144,12 +179,19 @@ impl Resolver<'_> {
                 "create it with the provider's tools; the blueprint needs no change".to_owned(),
             ),
         };
-        Some(Diagnostic::new("BP286", level, place, title).because(why).fix(fix).rests_on(path!["services"]))
+        Some(
+            Diagnostic::new("BP286", level, place, title)
+                .because(why)
+                .fix(fix)
+                .rests_on(path!["services"]),
+        )
     }
 
     /// The first region in which a store takes writes at an address that the blueprint lacks.
     fn region_without_address(&self, store: &ManagedStore<'_>) -> Option<&Region> {
-        self.regions.iter().find(|region| store.writes_in(region) && store.address_in(region).is_none())
+        self.regions
+            .iter()
+            .find(|region| store.writes_in(region) && store.address_in(region).is_none())
     }
 
     /// Whether a service has an address of a store: `crossRegion` names that of every region, or a variable of its own
@@ -177,11 +219,17 @@ impl Resolver<'_> {
         if let Some(managed) = &store.managed {
             return self.region_without_address(managed).is_none();
         }
-        let cluster = self.spec.postgres.get(store.name).filter(|_| store.target == NeedTarget::Postgres);
+        let cluster = self
+            .spec
+            .postgres
+            .get(store.name)
+            .filter(|_| store.target == NeedTarget::Postgres);
         if cluster.is_some_and(|cluster| cluster.endpoint.is_some()) {
             return true;
         }
-        let Some(cross) = cluster.and_then(|cluster| cluster.cross_region.as_ref()) else { return false };
+        let Some(cross) = cluster.and_then(|cluster| cluster.cross_region.as_ref()) else {
+            return false;
+        };
         let known = |region: Option<&Region>| region.is_some_and(|region| cross.endpoints.contains_key(&region.name));
         known(self.regions.first())
     }

@@ -13,9 +13,15 @@ impl Resolver<'_> {
             {
                 let at = path!["postgres", &cluster.name];
                 let title = format!("the fence cannot guard `{}`", cluster.name);
-                let problem = Diagnostic::error("BP540", Place::Key(at.key("fence")), title).because(why).fix(fix);
+                let problem = Diagnostic::error("BP540", Place::Key(at.key("fence")), title)
+                    .because(why)
+                    .fix(fix);
                 let fields = ["manager", "platform", "storage", "pool", "crossRegion"];
-                self.problems.push(fields.into_iter().fold(problem, |problem, field| problem.rests_on(at.key(field))));
+                self.problems.push(
+                    fields
+                        .into_iter()
+                        .fold(problem, |problem, field| problem.rests_on(at.key(field))),
+                );
             }
         }
     }

@@ -14,14 +14,27 @@ impl Resolver<'_> {
             if !self.check_reference(&at, reference.as_str(), &["postgres"]) {
                 continue;
             }
-            let Some(old) = clusters.iter().find(|old| old.name == reference.parts().1) else { continue };
+            let Some(old) = clusters.iter().find(|old| old.name == reference.parts().1) else {
+                continue;
+            };
             let (title, fix) = if !new.uses_cnpg() {
-                ("`follows` needs `manager: cloudnative-pg` with `storage`".to_owned(), "leave it out")
+                (
+                    "`follows` needs `manager: cloudnative-pg` with `storage`".to_owned(),
+                    "leave it out",
+                )
             } else if !old.uses_patroni() || !old.on_kubernetes() {
-                (format!("`{reference}` is no Patroni cluster on Kubernetes"), "leave it out, and subscribe by hand")
+                (
+                    format!("`{reference}` is no Patroni cluster on Kubernetes"),
+                    "leave it out, and subscribe by hand",
+                )
             } else if followed.contains(&old.name.as_str()) {
                 (format!("another cluster follows `{reference}` already"), "leave it out")
-            } else if new.spec.backup.as_ref().is_some_and(|backup| backup.restore_generation.is_some()) {
+            } else if new
+                .spec
+                .backup
+                .as_ref()
+                .is_some_and(|backup| backup.restore_generation.is_some())
+            {
                 (
                     "a cluster that starts from backups is not empty".to_owned(),
                     "leave `follows` or `restoreGeneration` out",
@@ -33,24 +46,42 @@ impl Resolver<'_> {
                 continue;
             };
             let problem = Diagnostic::error("BP420", Place::Value(at), title).fix(fix);
-            self.problems.push(problem.rests_on(path!["postgres", &new.name]).rests_on(path!["postgres", &old.name]));
+            self.problems.push(
+                problem
+                    .rests_on(path!["postgres", &new.name])
+                    .rests_on(path!["postgres", &old.name]),
+            );
         }
     }
 
     fn check_follow_source(&mut self, new: &Postgres, old: &Postgres) {
         let at = path!["postgres", &new.name];
         let source = path!["postgres", &old.name];
-        let level = old.spec.parameters.iter().find(|(name, _)| name.as_str() == "wal_level");
-        let publishes = old.spec.cross_region.as_ref().is_some_and(|cross| cross.mode == raw::CrossRegionMode::Logical);
+        let level = old
+            .spec
+            .parameters
+            .iter()
+            .find(|(name, _)| name.as_str() == "wal_level");
+        let publishes = old
+            .spec
+            .cross_region
+            .as_ref()
+            .is_some_and(|cross| cross.mode == raw::CrossRegionMode::Logical);
         let faults = [
             (
                 new.spec.version < old.spec.version,
-                format!("the schema of PostgreSQL {} may not load into {}", old.spec.version, new.spec.version),
+                format!(
+                    "the schema of PostgreSQL {} may not load into {}",
+                    old.spec.version, new.spec.version
+                ),
                 format!("write `version: {}` or higher under `{at}`", old.spec.version),
             ),
             (
                 new.user != old.user,
-                format!("the tables belong to `{}`, and the services would log in as `{}`", old.user, new.user),
+                format!(
+                    "the tables belong to `{}`, and the services would log in as `{}`",
+                    old.user, new.user
+                ),
                 format!("write `user: {}` under `{at}`", old.user),
             ),
             (
@@ -61,13 +92,17 @@ impl Resolver<'_> {
         ];
         for (_, title, fix) in faults.into_iter().filter(|(applies, ..)| *applies) {
             let problem = Diagnostic::error("BP421", Place::Value(at.key("follows")), title).fix(fix);
-            self.problems.push(problem.rests_on(at.clone()).rests_on(source.clone()));
+            self.problems
+                .push(problem.rests_on(at.clone()).rests_on(source.clone()));
         }
     }
 
     fn check_follower_clients(&mut self, new: &Postgres, old: &Postgres, services: &[Service]) {
         for service in services {
-            for need in service.needs.iter().filter(|need| need.target == NeedTarget::Postgres && need.name == new.name)
+            for need in service
+                .needs
+                .iter()
+                .filter(|need| need.target == NeedTarget::Postgres && need.name == new.name)
             {
                 let place = Place::Key(path!["services", &service.name, "needs", need.reference.to_string()]);
                 let title = format!("`{}` still follows `postgres.{}`", need.reference, old.name);

@@ -9,8 +9,13 @@ use crate::path;
 /// Reports the jobs whose `replicas` are written with the default value. Only the document tells that from none.
 pub(crate) fn check_written_replicas(spec: &raw::Blueprint, document: &Document) -> Vec<Diagnostic> {
     let is_usual = |item: &raw::Replicas| item.max.is_none() && item.min == raw::Replicas::default().min;
-    let jobs = spec.services.iter().filter(|(_, item)| item.is_job() && is_usual(&item.replicas));
-    let written = jobs.map(|(name, _)| path!["services", name, "replicas"]).filter(|at| document.root.locate(at).whole);
+    let jobs = spec
+        .services
+        .iter()
+        .filter(|(_, item)| item.is_job() && is_usual(&item.replicas));
+    let written = jobs
+        .map(|(name, _)| path!["services", name, "replicas"])
+        .filter(|at| document.root.locate(at).whole);
     let problem =
         |at| Diagnostic::error("BP510", Place::Key(at), "`replicas` has no effect on a job").fix("leave it out");
     written.map(problem).collect()
@@ -36,9 +41,15 @@ impl Resolver<'_> {
             ("port", job.port != 0),
             ("servicePort", job.service_port.is_some()),
             ("ports", !job.ports.is_empty()),
-            ("replicas", job.replicas.max.is_some() || ![1, usual.min].contains(&job.replicas.min)),
+            (
+                "replicas",
+                job.replicas.max.is_some() || ![1, usual.min].contains(&job.replicas.min),
+            ),
             ("autoscale", job.autoscale.is_some()),
-            ("probes", probes.readiness.is_some() || probes.liveness.is_some() || probes.startup.is_some()),
+            (
+                "probes",
+                probes.readiness.is_some() || probes.liveness.is_some() || probes.startup.is_some(),
+            ),
             ("exposure", job.exposure == raw::Exposure::Public),
             ("load", job.load.is_some()),
             ("latency", job.latency.is_some()),
@@ -46,7 +57,11 @@ impl Resolver<'_> {
             ("selector", !job.selector.is_empty()),
         ];
         for (field, _) in written.into_iter().filter(|(_, is_written)| *is_written) {
-            self.report_workload_conflict(at.key(field), format!("`{field}` has no effect on a job"), "leave it out");
+            self.report_workload_conflict(
+                at.key(field),
+                format!("`{field}` has no effect on a job"),
+                "leave it out",
+            );
         }
     }
 
@@ -58,9 +73,10 @@ impl Resolver<'_> {
                 "allow at least a second",
             );
         }
-        for (field, is_written) in
-            [("concurrency", settings.concurrency.is_some()), ("history", settings.history.is_some())]
-        {
+        for (field, is_written) in [
+            ("concurrency", settings.concurrency.is_some()),
+            ("history", settings.history.is_some()),
+        ] {
             if is_written && !is_timed {
                 self.report_workload_conflict(at.key(field), format!("`{field}` needs a `schedule`"), "leave it out");
             }

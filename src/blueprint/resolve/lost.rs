@@ -13,20 +13,34 @@ fn is_primary(region: &raw::Region) -> bool {
 /// The problem of a blueprint in which a region is lost and no other is primary. hagen never chooses the next primary.
 pub(super) fn check_surviving_primary(spec: &raw::Blueprint) -> Option<Diagnostic> {
     let (name, _) = spec.regions.iter().find(|(_, region)| region.lost)?;
-    spec.regions.values().all(|region| region.lost || !is_primary(region)).then(|| {
-        Diagnostic::error("BP020", Place::Value(path!["regions", name, "lost"]), "no surviving region is primary")
+    spec.regions
+        .values()
+        .all(|region| region.lost || !is_primary(region))
+        .then(|| {
+            Diagnostic::error(
+                "BP020",
+                Place::Value(path!["regions", name, "lost"]),
+                "no surviving region is primary",
+            )
             .rests_on(path!["regions"])
             .because("the role of a lost region no longer counts")
             .fix("write `role: primary` in the region that takes over; `hagen recover plan` writes the whole overlay")
-    })
+        })
 }
 
 /// Counts the hosts of the largest region while the lost ones are still there, so that a loss changes no parameter.
 fn count_hosts(spec: &mut raw::Blueprint) {
     for cluster in spec.postgres.values_mut() {
-        let Some(cross) = &mut cluster.cross_region else { continue };
-        let host_count =
-            |region: &raw::Region| cluster.hosts.values().filter(|host| region.zones.contains(&host.zone)).count();
+        let Some(cross) = &mut cluster.cross_region else {
+            continue;
+        };
+        let host_count = |region: &raw::Region| {
+            cluster
+                .hosts
+                .values()
+                .filter(|host| region.zones.contains(&host.zone))
+                .count()
+        };
         cross.most_hosts = spec.regions.values().map(host_count).fold(cross.most_hosts, usize::max);
     }
 }
@@ -35,11 +49,14 @@ fn count_hosts(spec: &mut raw::Blueprint) {
 /// it.
 pub(super) fn remove_lost_regions(spec: &mut raw::Blueprint) {
     count_hosts(spec);
-    let (lost, living): (BTreeMap<_, _>, _) =
-        std::mem::take(&mut spec.regions).into_iter().partition(|(_, region)| region.lost);
+    let (lost, living): (BTreeMap<_, _>, _) = std::mem::take(&mut spec.regions)
+        .into_iter()
+        .partition(|(_, region)| region.lost);
     spec.regions = living;
     let primary = spec.regions.iter_mut().find(|(_, region)| is_primary(region));
-    let Some((name, primary)) = primary.filter(|_| !lost.is_empty()) else { return };
+    let Some((name, primary)) = primary.filter(|_| !lost.is_empty()) else {
+        return;
+    };
     for geo in lost.values().filter_map(|region| region.geo.as_ref()) {
         primary.geo.get_or_insert_default().add_locations(geo);
     }
@@ -60,7 +77,9 @@ pub(super) fn remove_lost_regions(spec: &mut raw::Blueprint) {
         }
         if let Some(cross) = &mut cluster.cross_region {
             let copies = cross.to.len();
-            cross.to.retain(|region| !lost.contains_key(region) && *region != primary);
+            cross
+                .to
+                .retain(|region| !lost.contains_key(region) && *region != primary);
             cross.lost_copies = copies - cross.to.len();
             cross.endpoints.retain(|region, _| !lost.contains_key(region));
             cross.pool_endpoints.retain(|region, _| !lost.contains_key(region));
@@ -76,20 +95,28 @@ pub(super) fn remove_lost_regions(spec: &mut raw::Blueprint) {
         }
         if let Some(cross) = &mut cluster.cross_region {
             let copies = cross.to.len();
-            cross.to.retain(|region| !lost.contains_key(region) && *region != primary);
+            cross
+                .to
+                .retain(|region| !lost.contains_key(region) && *region != primary);
             cross.lost_copies = copies - cross.to.len();
             cross.endpoints.retain(|region, _| !lost.contains_key(region));
         }
     }
     let instances = spec.postgres.values_mut().map(|item| &mut item.instance);
-    for instance in instances.chain(spec.redis.values_mut().map(|item| &mut item.instance)).flatten() {
+    for instance in instances
+        .chain(spec.redis.values_mut().map(|item| &mut item.instance))
+        .flatten()
+    {
         instance.ids.retain(|region, _| !lost.contains_key(region));
     }
     for broker in spec.brokers.values_mut() {
         broker.endpoints.retain(|region, _| !lost.contains_key(region));
     }
     if let Some(monitoring) = &mut spec.monitoring {
-        monitoring.prometheus.endpoints.retain(|region, _| !lost.contains_key(region));
+        monitoring
+            .prometheus
+            .endpoints
+            .retain(|region, _| !lost.contains_key(region));
     }
     spec.lost_regions = lost;
 }

@@ -29,8 +29,19 @@ impl Resolver<'_> {
         let mut units_there = Vec::new();
         let mut add = |section: &str, name: &str, all: Vec<InstalledProgram>| {
             let store = path![section, name];
-            for InstalledProgram { address, program, ports, .. } in all {
-                for ListenPort { port, label: what, field } in ports {
+            for InstalledProgram {
+                address,
+                program,
+                ports,
+                ..
+            } in all
+            {
+                for ListenPort {
+                    port,
+                    label: what,
+                    field,
+                } in ports
+                {
                     listeners.push(MachinePort {
                         key: (address.clone(), port),
                         by: (what, field),
@@ -45,13 +56,17 @@ impl Resolver<'_> {
             }
         };
         for region in &self.regions {
-            for cluster in
-                postgres.iter().filter(|c| c.uses_patroni() && !c.on_kubernetes() && c.role(region).is_some())
+            for cluster in postgres
+                .iter()
+                .filter(|c| c.uses_patroni() && !c.on_kubernetes() && c.role(region).is_some())
             {
                 add("postgres", &cluster.name, programs::postgres_programs(cluster, region));
                 directories::collect_postgres(cluster, self.spec, region, &mut paths);
             }
-            for cluster in redis.iter().filter(|c| c.is_self_hosted() && !c.on_kubernetes() && c.in_region(region)) {
+            for cluster in redis
+                .iter()
+                .filter(|c| c.is_self_hosted() && !c.on_kubernetes() && c.in_region(region))
+            {
                 add("redis", &cluster.name, programs::redis_programs(cluster, region));
                 directories::collect_redis(cluster, self.spec, region, &mut paths);
             }

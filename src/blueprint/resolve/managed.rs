@@ -33,7 +33,12 @@ impl Resolver<'_> {
 
     /// Refuses a field that would have no effect. `decides` is the field that makes it so.
     pub(super) fn reject_managed_field(&mut self, at: Path, decides: Path, title: String, (why, fix): (&str, &str)) {
-        self.problems.push(Diagnostic::error("BP425", Place::Key(at), title).rests_on(decides).because(why).fix(fix));
+        self.problems.push(
+            Diagnostic::error("BP425", Place::Key(at), title)
+                .rests_on(decides)
+                .because(why)
+                .fix(fix),
+        );
     }
 
     /// Whether a region exists; a problem otherwise.
@@ -43,9 +48,10 @@ impl Resolver<'_> {
             return true;
         }
         let (title, fix) = match nearest(region, names()) {
-            _ if self.spec.reserve_regions.contains_key(region) => {
-                (format!("nothing runs in the reserve region `{region}`"), "leave it out".to_owned())
-            }
+            _ if self.spec.reserve_regions.contains_key(region) => (
+                format!("nothing runs in the reserve region `{region}`"),
+                "leave it out".to_owned(),
+            ),
             near => (
                 format!("there is no region `{}`", region.escape_debug()),
                 near.map_or_else(
@@ -54,7 +60,11 @@ impl Resolver<'_> {
                 ),
             ),
         };
-        self.problems.push(Diagnostic::error("BP013", place, title).rests_on(path!["regions"]).fix(fix));
+        self.problems.push(
+            Diagnostic::error("BP013", place, title)
+                .rests_on(path!["regions"])
+                .fix(fix),
+        );
         false
     }
 
@@ -62,7 +72,11 @@ impl Resolver<'_> {
         const WHY: &str = "hagen or an operator runs this store, so no provider assigns this";
         let spec = self.spec;
         let title = |field: &str| format!("`{field}` applies only to a store that a provider runs");
-        for (name, own) in spec.postgres.iter().filter(|(_, own)| Vendor::for_postgres(own).is_none()) {
+        for (name, own) in spec
+            .postgres
+            .iter()
+            .filter(|(_, own)| Vendor::for_postgres(own).is_none())
+        {
             // An operator's cluster without `storage` exists already, at an address that only the blueprint can tell.
             let is_self_hosted = own.is_self_hosted();
             let at = path!["postgres", name];
@@ -103,7 +117,12 @@ impl Resolver<'_> {
                     "without a provider, nothing would promote a replica or move the address",
                     "write `topology: sentinel`, or name the provider in `platform`",
                 );
-                self.reject_managed_field(at.key("topology"), at.key("platform"), title("topology: instance"), advice);
+                self.reject_managed_field(
+                    at.key("topology"),
+                    at.key("platform"),
+                    title("topology: instance"),
+                    advice,
+                );
             }
         }
     }
@@ -117,15 +136,23 @@ impl Resolver<'_> {
         if offer.longest_id == 0 && (instance.id.is_some() || !instance.ids.is_empty()) {
             let field = if instance.id.is_some() { "id" } else { "ids" };
             let title = format!("`instance.{field}` has no effect with {}", offer.name);
-            let advice = ("no rendered command or alert names this store by an identifier", "leave it out");
+            let advice = (
+                "no rendered command or alert names this store by an identifier",
+                "leave it out",
+            );
             return self.reject_managed_field(at.key(field), store.vendor_field(), title, advice);
         }
         for region in instance.ids.keys() {
             self.check_store_in_region(store, at.key("ids").key(region), region);
         }
         let is_refused = |id: &String| id.len() > offer.longest_id || id.contains("--");
-        let regions = self.regions.iter().filter(|region| store.in_region(region) && offer.longest_id > 0);
-        let Some((id, region)) = regions.map(|home| (store.id_in(home), &home.name)).find(|(id, _)| is_refused(id))
+        let regions = self
+            .regions
+            .iter()
+            .filter(|region| store.in_region(region) && offer.longest_id > 0);
+        let Some((id, region)) = regions
+            .map(|home| (store.id_in(home), &home.name))
+            .find(|(id, _)| is_refused(id))
         else {
             return;
         };
@@ -136,7 +163,10 @@ impl Resolver<'_> {
         };
         self.problems.push(
             Diagnostic::error("BP426", place, format!("{} refuses the identifier `{id}`", offer.name))
-                .because(format!("it may have at most {} characters, and no two hyphens in a row", offer.longest_id))
+                .because(format!(
+                    "it may have at most {} characters, and no two hyphens in a row",
+                    offer.longest_id
+                ))
                 .fix(format!("write a shorter `id`, or `ids: {{{region}: NAME}}`")),
         );
     }
@@ -153,7 +183,10 @@ impl Resolver<'_> {
                 .filter(|home| store.in_region(home))
                 .map(|home| (home.name.clone(), store.id_in(home)));
             let Some((id, other)) = ids.find_map(|(region, id)| {
-                Some((id.clone(), seen.insert((store.vendor, region, id), store.blueprint_path())?))
+                Some((
+                    id.clone(),
+                    seen.insert((store.vendor, region, id), store.blueprint_path())?,
+                ))
             }) else {
                 continue;
             };
@@ -173,13 +206,26 @@ impl Resolver<'_> {
     /// Terraform can create a store of AWS only in a region of AWS.
     fn check_aws_provider(&mut self, store: &ManagedStore<'_>) {
         let is_other = |region: &&Region| matches!(region.spec.provider, raw::Provider::Gcp | raw::Provider::Azure);
-        let Some(region) = self.regions.iter().filter(|home| store.in_region(home)).find(is_other) else { return };
+        let Some(region) = self.regions.iter().filter(|home| store.in_region(home)).find(is_other) else {
+            return;
+        };
         if store.vendor.is_aws() {
-            let title = format!("Terraform cannot create {} in `{}`", store.vendor.offer().name, region.name);
+            let title = format!(
+                "Terraform cannot create {} in `{}`",
+                store.vendor.offer().name,
+                region.name
+            );
             self.problems.push(
-                Diagnostic::error("BP429", Place::Key(store.blueprint_path().key("instance").key("class")), title)
-                    .also(Place::Value(path!["regions", &region.name, "provider"]), "another cloud")
-                    .fix("leave `class` out if the store exists elsewhere, or correct the region's `provider`"),
+                Diagnostic::error(
+                    "BP429",
+                    Place::Key(store.blueprint_path().key("instance").key("class")),
+                    title,
+                )
+                .also(
+                    Place::Value(path!["regions", &region.name, "provider"]),
+                    "another cloud",
+                )
+                .fix("leave `class` out if the store exists elsewhere, or correct the region's `provider`"),
             );
         }
     }
@@ -189,7 +235,10 @@ impl Resolver<'_> {
         let is_there = |region: &Region| region.name == name && store.in_region(region);
         if self.check_region_exists(Place::Key(at.clone()), name) && !self.regions.iter().any(is_there) {
             let title = format!("`{}` does not run in `{name}`", store.item_ref());
-            let advice = ("hagen would ignore this entry", "leave it out, or list the region in `crossRegion.to`");
+            let advice = (
+                "hagen would ignore this entry",
+                "leave it out, or list the region in `crossRegion.to`",
+            );
             self.reject_managed_field(at, store.blueprint_path(), title, advice);
         }
     }
@@ -200,18 +249,29 @@ impl Resolver<'_> {
         {
             let at = store.blueprint_path().key("instance").key("snapshots");
             let title = "`snapshots` applies only to Redis";
-            let advice = ("PostgreSQL's backups restore to any moment", "write `pointInTime` beside `instance`");
+            let advice = (
+                "PostgreSQL's backups restore to any moment",
+                "write `pointInTime` beside `instance`",
+            );
             self.reject_managed_field(at, store.blueprint_path(), title.to_owned(), advice);
         }
-        let Some(written) = store.written_retention() else { return };
+        let Some(written) = store.written_retention() else {
+            return;
+        };
         let offer = store.vendor.offer();
-        let days = written.millis().is_multiple_of(DAY * 1000).then_some(written.secs() / DAY);
+        let days = written
+            .millis()
+            .is_multiple_of(DAY * 1000)
+            .then_some(written.secs() / DAY);
         let wanted = written.days_if_months().unwrap_or(written.days());
         let (sold, fix) = match offer.backups {
             Days::Any if written.millis() > 0 => return,
             Days::UpTo(most) if days.is_some_and(|days| (1..=most).contains(&days)) => return,
             Days::OneOf(all) if days.is_some_and(|days| all.contains(&days)) => return,
-            Days::Any => ("a period of zero restores nothing".to_owned(), "leave it out".to_owned()),
+            Days::Any => (
+                "a period of zero restores nothing".to_owned(),
+                "leave it out".to_owned(),
+            ),
             Days::None => (
                 format!("its snapshots serve only its own recovery ({})", offer.backups_fact),
                 "leave it out".to_owned(),
@@ -223,38 +283,61 @@ impl Resolver<'_> {
             Days::OneOf(all) => {
                 let near = all.iter().find(|days| **days >= wanted).or(all.last()).unwrap_or(&0);
                 let all: Vec<String> = all.iter().map(|days| format!("{days}d")).collect();
-                (format!("it sells {} ({})", all.join(", "), offer.backups_fact), format!("write `{near}d`"))
+                (
+                    format!("it sells {} ({})", all.join(", "), offer.backups_fact),
+                    format!("write `{near}d`"),
+                )
             }
         };
         let title = format!("{} does not keep backups for {written:#}", offer.name);
         let problem = Diagnostic::error("BP427", Place::Value(store.retention_field()), title);
-        self.problems.push(problem.rests_on(store.vendor_field()).because(sold).fix(fix));
+        self.problems
+            .push(problem.rests_on(store.vendor_field()).because(sold).fix(fix));
     }
 
     /// One address cannot stand for the stores of several regions.
     fn check_single_endpoint(&mut self, store: &ManagedStore<'_>) {
         let at = store.blueprint_path();
-        let homes: Vec<&str> =
-            self.regions.iter().filter(|home| store.in_region(home)).map(|home| home.name.as_str()).collect();
+        let homes: Vec<&str> = self
+            .regions
+            .iter()
+            .filter(|home| store.in_region(home))
+            .map(|home| home.name.as_str())
+            .collect();
         let each: Vec<String> = homes.iter().map(|region| format!("{region}: HOST")).collect();
         let (field, title, fix) = if store.endpoint().is_some() && store.endpoints().is_some() {
             let fix = "leave it out, and write each region's address in `crossRegion.endpoints`".to_owned();
             ("endpoint", "`endpoint` contradicts `crossRegion`".to_owned(), fix)
         } else if homes.len() > 1 && !store.is_replicated() && store.endpoint().or(store.reader_endpoint()).is_some() {
-            let field = if store.endpoint().is_some() { "endpoint" } else { "readerEndpoint" };
+            let field = if store.endpoint().is_some() {
+                "endpoint"
+            } else {
+                "readerEndpoint"
+            };
             let fix = format!(
                 "write `regions: [{}]` if only that region has the store; otherwise replace it with `crossRegion: \
                  {{endpoints: {{{}}}}}`",
                 homes[0],
                 each.join(", ")
             );
-            (field, format!("`{}` runs in {} regions, but has one `{field}`", store.item_ref(), homes.len()), fix)
+            (
+                field,
+                format!(
+                    "`{}` runs in {} regions, but has one `{field}`",
+                    store.item_ref(),
+                    homes.len()
+                ),
+                fix,
+            )
         } else {
             return;
         };
         let problem = Diagnostic::error("BP428", Place::Key(at.key(field)), title).rests_on(at.key("regions"));
-        self.problems
-            .push(problem.because("after a failover, services would still use the lost region's address").fix(fix));
+        self.problems.push(
+            problem
+                .because("after a failover, services would still use the lost region's address")
+                .fix(fix),
+        );
     }
 
     fn check_managed_topology(&mut self, store: &ManagedStore<'_>, own: &raw::Redis) {
@@ -264,8 +347,10 @@ impl Resolver<'_> {
         }
         if store.vendor.offer().is_always_cluster {
             let title = format!("{} is always a cluster", store.vendor.offer().name);
-            let advice =
-                ("its clients must speak the cluster protocol, even with one shard", "write `shards: 1` instead");
+            let advice = (
+                "its clients must speak the cluster protocol, even with one shard",
+                "write `shards: 1` instead",
+            );
             self.reject_managed_field(at.key("topology"), at.key("platform"), title, advice);
         } else if own.shards() > 1 {
             let advice = ("an instance has one primary", "leave out either `shards` or `topology`");
@@ -287,7 +372,11 @@ impl Resolver<'_> {
             if self.check_region_exists(place.clone(), region) && (is_primary || cross.to[..index].contains(region)) {
                 let title = format!("`{region}` already has this store");
                 let why = "the primary region holds the original, and every other region at most one copy";
-                self.problems.push(Diagnostic::error("BP013", place, title).because(why).fix("leave it out"));
+                self.problems.push(
+                    Diagnostic::error("BP013", place, title)
+                        .because(why)
+                        .fix("leave it out"),
+                );
             }
         }
         for region in cross.endpoints.keys() {
@@ -299,7 +388,10 @@ impl Resolver<'_> {
             _ if own.regions.is_some() => (
                 store.blueprint_path().key("regions"),
                 "`regions` contradicts `crossRegion.to`",
-                ("a replicated store runs in the primary region and in those of `to`", "leave `regions` out"),
+                (
+                    "a replicated store runs in the primary region and in those of `to`",
+                    "leave `regions` out",
+                ),
             ),
             _ => return,
         };

@@ -26,7 +26,10 @@ fn ignored_postgres_fields(own: &raw::Postgres) -> Vec<(&'static str, bool)> {
         ("credentials.rewind", logins.rewind.is_some()),
         ("credentials.rest", logins.rest.is_some()),
         ("credentials.monitoring", logins.monitoring.is_some()),
-        ("tls.certificates", own.tls.as_ref().is_some_and(|tls| tls.certificates.is_some())),
+        (
+            "tls.certificates",
+            own.tls.as_ref().is_some_and(|tls| tls.certificates.is_some()),
+        ),
     ]
 }
 
@@ -45,7 +48,10 @@ fn ignored_redis_fields(own: &raw::Redis) -> Vec<(&'static str, bool)> {
         ("auth.operator", logins.operator.is_some()),
         ("auth.monitoring", logins.monitoring.is_some()),
         ("auth.users", logins.users.is_some()),
-        ("tls.certificates", own.tls.as_ref().is_some_and(|tls| tls.certificates.is_some())),
+        (
+            "tls.certificates",
+            own.tls.as_ref().is_some_and(|tls| tls.certificates.is_some()),
+        ),
     ]
 }
 
@@ -59,7 +65,10 @@ impl Resolver<'_> {
             let at = field.split('.').fold(store.blueprint_path(), |at, key| at.key(key));
             self.problems.push(
                 Diagnostic::warning("BP165", Place::Key(at), format!("`{field}` has no effect"))
-                    .because(format!("{} runs this store, and does not read this setting", store.vendor.offer().name))
+                    .because(format!(
+                        "{} runs this store, and does not read this setting",
+                        store.vendor.offer().name
+                    ))
                     .fix("leave it out"),
             );
         }

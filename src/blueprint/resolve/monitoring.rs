@@ -7,7 +7,12 @@ use crate::path;
 impl Resolver<'_> {
     /// Whether Prometheus may scrape a service.
     pub(super) fn resolve_scraping(&mut self, name: &str, service: &raw::Service) -> bool {
-        if self.extensions.services.get(name).is_none_or(|own| own.metrics.enabled != Some(false)) {
+        if self
+            .extensions
+            .services
+            .get(name)
+            .is_none_or(|own| own.metrics.enabled != Some(false))
+        {
             return true;
         }
         let at = path!["services", name, "metrics"];
@@ -34,7 +39,11 @@ impl Resolver<'_> {
         }
         let at = path!["monitoring", "alertmanager", "existing"];
         if self.spec.prometheus().is_none() {
-            return self.reject_ignored(at, path!["monitoring", "provider"], "Cloud Monitoring has no Alertmanager");
+            return self.reject_ignored(
+                at,
+                path!["monitoring", "provider"],
+                "Cloud Monitoring has no Alertmanager",
+            );
         }
         let operations = &self.spec.operations;
         let written = [
@@ -43,7 +52,11 @@ impl Resolver<'_> {
             ("deadMan", operations.dead_man.is_some()),
         ];
         for (field, _) in written.into_iter().filter(|(_, is_written)| *is_written) {
-            self.reject_ignored(path!["operations", field], at.clone(), "the Alertmanager's owner sets its receivers");
+            self.reject_ignored(
+                path!["operations", field],
+                at.clone(),
+                "the Alertmanager's owner sets its receivers",
+            );
         }
     }
 }

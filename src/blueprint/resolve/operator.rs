@@ -26,7 +26,17 @@ pub(crate) const RESERVED: &str = "allow_system_table_mods archive_cleanup_comma
 /// The parameters whose value the operator reads as a boolean.
 const BOOLEANS: [&str; 3] = ["hot_standby_feedback", "sync_replication_slots", "wal_log_hints"];
 /// Suffixes that the operator and hagen add to a cluster's name, besides member numbers.
-const OBJECT_SUFFIXES: [&str; 9] = ["any", "app", "endpoint", "pool", "pool-endpoint", "r", "replication", "ro", "rw"];
+const OBJECT_SUFFIXES: [&str; 9] = [
+    "any",
+    "app",
+    "endpoint",
+    "pool",
+    "pool-endpoint",
+    "r",
+    "replication",
+    "ro",
+    "rw",
+];
 
 fn parse_bool(value: &str) -> Option<bool> {
     match value.to_ascii_lowercase().as_str() {
@@ -37,23 +47,34 @@ fn parse_bool(value: &str) -> Option<bool> {
 }
 
 fn find_parameter<'a>(spec: &'a raw::Postgres, name: &str) -> Option<&'a str> {
-    spec.parameters.iter().find(|(own, _)| own.as_str() == name).map(|(_, value)| value.0.trim())
+    spec.parameters
+        .iter()
+        .find(|(own, _)| own.as_str() == name)
+        .map(|(_, value)| value.0.trim())
 }
 
 /// The reason and fix if the operator rejects a parameter.
 fn parameter_error(spec: &raw::Postgres, name: &str, value: &str) -> Option<(String, String)> {
     let size = |text: &str, unit| quantities::postgres_size(text, unit).and_then(Result::ok);
     let wal = |name, default| size(find_parameter(spec, name).unwrap_or(default), 1 << 20);
-    let memory = spec.resources.as_ref().map_or(cloudnative::MEMORY, |resources| resources.memory);
+    let memory = spec
+        .resources
+        .as_ref()
+        .map_or(cloudnative::MEMORY, |resources| resources.memory);
     let reject = |why: &str, fix: &str| Some((why.to_owned(), fix.to_owned()));
     match name {
         _ if RESERVED.split(' ').any(|own| own == name) => {
             reject("the operator sets this parameter itself", "leave it out")
         }
         _ if name.matches('.').count() > 1
-            || name.split('.').any(|part| !part.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_')) =>
+            || name
+                .split('.')
+                .any(|part| !part.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_')) =>
         {
-            reject("a name has at most one dot, and each part starts with a letter", "rename it")
+            reject(
+                "a name has at most one dot, and each part starts with a letter",
+                "rename it",
+            )
         }
         _ if BOOLEANS.contains(&name) && parse_bool(value).is_none() => {
             reject("this is no boolean", "write `on` or `off`")
@@ -61,16 +82,20 @@ fn parameter_error(spec: &raw::Postgres, name: &str, value: &str) -> Option<(Str
         "wal_log_hints" if parse_bool(value) == Some(false) && spec.member_count() > 1 => {
             reject("an old primary needs it to rejoin", "leave it out")
         }
-        "wal_level" if !matches!(value, "replica" | "logical") => {
-            reject("standbys and the archive need `replica` or `logical`", "write `replica`")
-        }
+        "wal_level" if !matches!(value, "replica" | "logical") => reject(
+            "standbys and the archive need `replica` or `logical`",
+            "write `replica`",
+        ),
         "shared_buffers" if value.parse::<u64>().is_ok() => Some((
             "the operator reads a bare number as megabytes, and PostgreSQL as blocks of 8 kB".to_owned(),
             format!("write `{}`", Bytes::new(size(value, 8192)?).postgres()),
         )),
         "shared_buffers" if size(value, 8192)? > memory.get() => Some((
             format!("a member requests only {memory} of memory"),
-            format!("write `{}`, or raise `resources.memory`", Bytes::new((memory.mebibytes() / 4) << 20).postgres()),
+            format!(
+                "write `{}`, or raise `resources.memory`",
+                Bytes::new((memory.mebibytes() / 4) << 20).postgres()
+            ),
         )),
         "min_wal_size" | "max_wal_size" if wal("min_wal_size", "80MB")? >= wal("max_wal_size", "1GB")? => {
             let is_second = name == "max_wal_size" && find_parameter(spec, "min_wal_size").is_some();
@@ -80,7 +105,10 @@ fn parameter_error(spec: &raw::Postgres, name: &str, value: &str) -> Option<(Str
         _ if name.starts_with("pg_failover_slots.")
             && find_parameter(spec, "hot_standby_feedback").and_then(parse_bool) != Some(true) =>
         {
-            reject("pg_failover_slots needs the standbys' feedback", "write `hot_standby_feedback: \"on\"`")
+            reject(
+                "pg_failover_slots needs the standbys' feedback",
+                "write `hot_standby_feedback: \"on\"`",
+            )
         }
         _ => None,
     }
@@ -91,9 +119,18 @@ impl Resolver<'_> {
         let spec = &cluster.spec;
         if spec.platform != raw::StorePlatform::Kubernetes {
             let title = "CloudNativePG runs only on Kubernetes".to_owned();
-            self.reject_value("BP405", at.key("platform"), title, "leave `platform` out, or write `manager: patroni`");
+            self.reject_value(
+                "BP405",
+                at.key("platform"),
+                title,
+                "leave `platform` out, or write `manager: patroni`",
+            );
         }
-        if spec.cross_region.as_ref().is_some_and(|cross| cross.mode == raw::CrossRegionMode::Logical) {
+        if spec
+            .cross_region
+            .as_ref()
+            .is_some_and(|cross| cross.mode == raw::CrossRegionMode::Logical)
+        {
             let title = "hagen renders no logical copy for CloudNativePG".to_owned();
             self.reject_value(
                 "BP405",
@@ -130,7 +167,8 @@ impl Resolver<'_> {
     }
 
     fn reject_value(&mut self, id: &'static str, at: Path, title: String, fix: &str) {
-        self.problems.push(Diagnostic::error(id, Place::Value(at), title).fix(fix));
+        self.problems
+            .push(Diagnostic::error(id, Place::Value(at), title).fix(fix));
     }
 
     /// The operator takes the version of PostgreSQL from the start of the image's tag.
@@ -138,15 +176,26 @@ impl Resolver<'_> {
         let Some(image) = &spec.image else {
             if cloudnative::default_image(spec.version).is_none() && !self.is_dropped(&at.key("image")) {
                 let title = format!("hagen knows no CloudNativePG image of PostgreSQL {}", spec.version);
-                self.reject_value("BP407", at.key("version"), title, "write `image`, or use a version from 13 to 19");
+                self.reject_value(
+                    "BP407",
+                    at.key("version"),
+                    title,
+                    "write `image`, or use a version from 13 to 19",
+                );
             }
             return;
         };
         let ImageName { repository, tag, .. } = ImageName::parse(image.as_str());
-        let major = tag.split(|c: char| !c.is_ascii_digit()).next().and_then(|digits| digits.parse::<u32>().ok());
+        let major = tag
+            .split(|c: char| !c.is_ascii_digit())
+            .next()
+            .and_then(|digits| digits.parse::<u32>().ok());
         let place = Place::Value(at.key("image"));
         if major != Some(spec.version) {
-            let title = format!("the tag `{tag}` does not start with the version of PostgreSQL, {}", spec.version);
+            let title = format!(
+                "the tag `{tag}` does not start with the version of PostgreSQL, {}",
+                spec.version
+            );
             self.problems.push(
                 Diagnostic::error("BP407", place, title)
                     .rests_on(at.key("version"))
@@ -171,10 +220,19 @@ impl Resolver<'_> {
             if let Some((why, fix)) = parameter_error(spec, name.as_str(), value.0.trim()) {
                 let title = format!("CloudNativePG refuses `{name}: {}`", value.0.escape_debug());
                 let problem = Diagnostic::error("BP408", place, title).because(format!("{why} (F-CN-124)"));
-                self.problems.push(problem.rests_on(at.key("resources")).rests_on(at.key("parameters")).fix(fix));
+                self.problems.push(
+                    problem
+                        .rests_on(at.key("resources"))
+                        .rests_on(at.key("parameters"))
+                        .fix(fix),
+                );
             } else if let Err(error) = parameters::check(name.as_str(), &value.0) {
                 let title = format!("`{}` is not a valid value of `{name}`", value.0.escape_debug());
-                self.problems.push(Diagnostic::error("BP158", place, title).because(error.problem).fix(error.fix));
+                self.problems.push(
+                    Diagnostic::error("BP158", place, title)
+                        .because(error.problem)
+                        .fix(error.fix),
+                );
             }
         }
     }
@@ -185,17 +243,36 @@ impl Resolver<'_> {
         let nodes = spec.synchronous_nodes;
         let waits =
             spec.replication.is_synchronous() && (members > 1 || spec.replication != raw::Replication::Synchronous);
-        let zones =
-            self.regions.iter().filter(|region| cluster.role(region).is_some()).map(|home| home.spec.zones.len());
-        let share = zones.min().filter(|zones| *zones > 1).map_or(0, |zones| (members as usize).div_ceil(zones));
+        let zones = self
+            .regions
+            .iter()
+            .filter(|region| cluster.role(region).is_some())
+            .map(|home| home.spec.zones.len());
+        let share = zones
+            .min()
+            .filter(|zones| *zones > 1)
+            .map_or(0, |zones| (members as usize).div_ceil(zones));
         if waits && nodes >= members {
             let (field, fix) = match members {
-                1 => ("replication", "write `members: 3`, or `replication: asynchronous`".to_owned()),
-                _ => ("synchronousNodes", format!("write `synchronousNodes: {}` or less, or add members", members - 1)),
+                1 => (
+                    "replication",
+                    "write `members: 3`, or `replication: asynchronous`".to_owned(),
+                ),
+                _ => (
+                    "synchronousNodes",
+                    format!("write `synchronousNodes: {}` or less, or add members", members - 1),
+                ),
             };
-            let title = format!("a commit would wait for more standbys than there are: {nodes} of {}", members - 1);
+            let title = format!(
+                "a commit would wait for more standbys than there are: {nodes} of {}",
+                members - 1
+            );
             let problem = Diagnostic::error("BP409", Place::Value(at.key(field)), title).rests_on(at.key("members"));
-            self.problems.push(problem.because("the operator refuses such a Cluster (F-CN-124)").fix(fix));
+            self.problems.push(
+                problem
+                    .because("the operator refuses such a Cluster (F-CN-124)")
+                    .fix(fix),
+            );
         } else if waits && cluster.has_failover_quorum() && share > nodes as usize {
             self.problems.push(
                 Diagnostic::warning(
@@ -208,28 +285,47 @@ impl Resolver<'_> {
                     "one zone may hold {share} of the {members} members, so the primary and all standbys that \
                      confirmed a commit. The operator then waits instead of losing it (F-CN-122)"
                 ))
-                .fix(format!("write `synchronousNodes: {share}`, or use no more members than zones")),
+                .fix(format!(
+                    "write `synchronousNodes: {share}`, or use no more members than zones"
+                )),
             );
         }
         self.check_cnpg_sizes(at, spec);
-        if members == 1 && spec.backup.as_ref().is_some_and(|backup| backup.from == Some(raw::BackupSource::Standby)) {
+        if members == 1
+            && spec
+                .backup
+                .as_ref()
+                .is_some_and(|backup| backup.from == Some(raw::BackupSource::Standby))
+        {
             let title = "there is no standby to back up from".to_owned();
-            self.reject_value("BP085", at.key("backup").key("from"), title, "write `members: 3`, or leave `from` out");
+            self.reject_value(
+                "BP085",
+                at.key("backup").key("from"),
+                title,
+                "write `members: 3`, or leave `from` out",
+            );
         }
     }
 
     /// Finds sizes below what PostgreSQL uses by default.
     fn check_cnpg_sizes(&mut self, at: &Path, spec: &raw::Postgres) {
         let is_default = |name: &str| !spec.parameters.contains_key(name);
-        let volume =
-            spec.storage.as_ref().filter(|settings| settings.size.mebibytes() < 1024 && is_default("max_wal_size"));
+        let volume = spec
+            .storage
+            .as_ref()
+            .filter(|settings| settings.size.mebibytes() < 1024 && is_default("max_wal_size"));
         let memory = spec
             .resources
             .as_ref()
             .filter(|settings| settings.memory.mebibytes() < 128 && is_default("shared_buffers"));
         let found = [
             volume.map(|_| {
-                (at.key("storage").key("size"), "the WAL alone may fill this volume", "`max_wal_size` is 1GB", "2Gi")
+                (
+                    at.key("storage").key("size"),
+                    "the WAL alone may fill this volume",
+                    "`max_wal_size` is 1GB",
+                    "2Gi",
+                )
             }),
             memory.map(|_| {
                 (
@@ -249,7 +345,15 @@ impl Resolver<'_> {
     fn check_cnpg_names(&mut self, at: &Path, cluster: &Postgres) {
         let user = cluster.user.as_str();
         let database = cluster.database.as_str();
-        let is_taken = ["postgres", "streaming_replica", "public", "none", "pgbouncer", REPLICATION].contains(&user)
+        let is_taken = [
+            "postgres",
+            "streaming_replica",
+            "public",
+            "none",
+            "pgbouncer",
+            REPLICATION,
+        ]
+        .contains(&user)
             || user.starts_with("pg_")
             || user.starts_with("cnpg_");
         let fields = [
@@ -262,33 +366,47 @@ impl Resolver<'_> {
             ),
         ];
         for (field, name, _, is_written) in fields.into_iter().filter(|(_, _, is_taken, _)| *is_taken) {
-            let place = if is_written { at.key(field) } else { path!["metadata", "name"] };
+            let place = if is_written {
+                at.key(field)
+            } else {
+                path!["metadata", "name"]
+            };
             let title = format!("PostgreSQL, PgBouncer or the operator keeps the name `{name}` for itself");
             self.reject_value("BP411", place, title, &format!("write another `{field}` under `{at}`"));
         }
         let object = cluster.object();
         let is_part = |name: &str| {
-            let suffix = name.strip_prefix(object.as_str()).and_then(|rest| rest.strip_prefix('-'));
+            let suffix = name
+                .strip_prefix(object.as_str())
+                .and_then(|rest| rest.strip_prefix('-'));
             suffix.is_some_and(|suffix| OBJECT_SUFFIXES.contains(&suffix) || suffix.parse::<u32>().is_ok())
         };
         let spec = self.spec;
         let services = spec.services.iter().filter(|(name, service)| {
             service.platform == raw::ServicePlatform::Kubernetes && (name.as_str() == object || is_part(name.as_str()))
         });
-        let others =
-            spec.postgres.iter().filter(|(name, other)| other.is_self_hosted() && is_part(&format!("postgres-{name}")));
-        for place in
-            services.map(|(name, _)| path!["services", name]).chain(others.map(|(name, _)| path!["postgres", name]))
+        let others = spec
+            .postgres
+            .iter()
+            .filter(|(name, other)| other.is_self_hosted() && is_part(&format!("postgres-{name}")));
+        for place in services
+            .map(|(name, _)| path!["services", name])
+            .chain(others.map(|(name, _)| path!["postgres", name]))
         {
             let title = format!("objects of `{place}` and `{at}` would have the same name");
-            self.problems.push(Diagnostic::error("BP411", Place::Key(place), title).fix("rename one of them"));
+            self.problems
+                .push(Diagnostic::error("BP411", Place::Key(place), title).fix("rename one of them"));
         }
     }
 
     /// The operator reads a role's name and password from fixed keys, so each role needs a Secret of its own.
     fn check_cnpg_logins(&mut self, at: &Path, spec: &raw::Postgres) {
         let application = spec.credentials.application.as_ref();
-        let replication = spec.credentials.replication.as_ref().filter(|_| spec.cross_region.is_some());
+        let replication = spec
+            .credentials
+            .replication
+            .as_ref()
+            .filter(|_| spec.cross_region.is_some());
         for (role, login) in [("application", application), ("replication", replication)] {
             let Some(login) = login else { continue };
             let at = at.key("credentials").key(role);
@@ -316,8 +434,14 @@ impl Resolver<'_> {
         let spec = &cluster.spec;
         let logins = at.key("credentials");
         let written = [
-            (logins.key("application"), spec.credentials.application.as_ref().map(|login| &login.secret)),
-            (logins.key("replication"), spec.credentials.replication.as_ref().map(|login| &login.secret)),
+            (
+                logins.key("application"),
+                spec.credentials.application.as_ref().map(|login| &login.secret),
+            ),
+            (
+                logins.key("replication"),
+                spec.credentials.replication.as_ref().map(|login| &login.secret),
+            ),
             (at.key("tls"), spec.tls.as_ref().and_then(|tls| tls.secret.as_ref())),
         ];
         for (at, secret) in written {
@@ -334,17 +458,32 @@ impl Resolver<'_> {
 
     fn check_cnpg_archive(&mut self, at: &Path, spec: &raw::Postgres) {
         let Some(backup) = &spec.backup else { return };
-        for (field, is_written) in
-            [("restoreRegion", backup.restore_region.is_some()), ("restoreUntil", backup.restore_until.is_some())]
-        {
+        for (field, is_written) in [
+            ("restoreRegion", backup.restore_region.is_some()),
+            ("restoreUntil", backup.restore_until.is_some()),
+        ] {
             if is_written && backup.restore_generation.is_none() {
                 let fix = "write `restoreGeneration` and a higher `generation`, or leave it out";
-                self.reject_value("BP414", at.key(field), format!("`{field}` needs `restoreGeneration`"), fix);
+                self.reject_value(
+                    "BP414",
+                    at.key(field),
+                    format!("`{field}` needs `restoreGeneration`"),
+                    fix,
+                );
             }
         }
         // A region that has left the blueprint may still have an archive, so only a near miss counts.
-        let regions = || self.spec.regions.keys().chain(self.spec.lost_regions.keys()).map(String::as_str);
-        let unknown = backup.restore_region.as_deref().filter(|name| regions().all(|known| known != *name));
+        let regions = || {
+            self.spec
+                .regions
+                .keys()
+                .chain(self.spec.lost_regions.keys())
+                .map(String::as_str)
+        };
+        let unknown = backup
+            .restore_region
+            .as_deref()
+            .filter(|name| regions().all(|known| known != *name));
         let squeezed = |name: &str| name.replace(['-', '_'], "").to_ascii_lowercase();
         if let Some((name, near)) =
             unknown.and_then(|name| Some((name, regions().find(|region| squeezed(region) == squeezed(name))?)))
@@ -360,7 +499,11 @@ impl Resolver<'_> {
                     .fix(format!("did you mean `{near}`?")),
             );
         }
-        if backup.restore_until.as_ref().is_some_and(|time| !date::is_date(time.get(..10).unwrap_or_default())) {
+        if backup
+            .restore_until
+            .as_ref()
+            .is_some_and(|time| !date::is_date(time.get(..10).unwrap_or_default()))
+        {
             self.reject_value(
                 "BP414",
                 at.key("restoreUntil"),
@@ -368,7 +511,11 @@ impl Resolver<'_> {
                 "write a time in UTC: `2026-01-31T14:05:00Z`",
             );
         }
-        let Some(store) = backup.to.first().and_then(|reference| self.spec.backup.get(reference.parts().1)) else {
+        let Some(store) = backup
+            .to
+            .first()
+            .and_then(|reference| self.spec.backup.get(reference.parts().1))
+        else {
             return;
         };
         let (title, fix) = match store.kind {
@@ -376,9 +523,10 @@ impl Resolver<'_> {
                 "the Barman Cloud plugin cannot back up to a directory",
                 "use a destination of kind `s3`, `gcs` or `azure-blob`",
             ),
-            _ if store.encryption == raw::Encryption::Aes256Cbc => {
-                ("the Barman Cloud plugin cannot encrypt with a passphrase", "use a destination with `encryption: kms`")
-            }
+            _ if store.encryption == raw::Encryption::Aes256Cbc => (
+                "the Barman Cloud plugin cannot encrypt with a passphrase",
+                "use a destination with `encryption: kms`",
+            ),
             raw::DestinationKind::S3 if store.access_key.is_some() != store.secret_key.is_some() => (
                 "this destination has only half of an access key",
                 "write both `accessKey` and `secretKey` in it, or neither",

@@ -13,13 +13,21 @@ const MIN_DERIVED_SIZE: u32 = 10;
 impl Resolver<'_> {
     /// Shrinks pools without an explicit size to fit `max_connections`.
     pub(super) fn derive_pool_sizes(&mut self, clusters: &mut [Postgres], clients: (&[Service], &[Service])) {
-        for cluster in
-            clusters.iter_mut().filter(|cluster| cluster.is_self_hosted() && cluster.spec.pool.size.is_none())
+        for cluster in clusters
+            .iter_mut()
+            .filter(|cluster| cluster.is_self_hosted() && cluster.spec.pool.size.is_none())
         {
-            let Some(budget) = Budget::with_jobs(&self.regions, cluster, clients) else { continue };
+            let Some(budget) = Budget::with_jobs(&self.regions, cluster, clients) else {
+                continue;
+            };
             let fits = budget.fits().and_then(|fits| u32::try_from(fits).ok());
-            let Some(fits) = fits.filter(|fits| (MIN_DERIVED_SIZE..Pool::SIZE).contains(fits)) else { continue };
-            let because = format!("{} pools share `max_connections` {} (X-PG-6)", budget.pools, budget.most);
+            let Some(fits) = fits.filter(|fits| (MIN_DERIVED_SIZE..Pool::SIZE).contains(fits)) else {
+                continue;
+            };
+            let because = format!(
+                "{} pools share `max_connections` {} (X-PG-6)",
+                budget.pools, budget.most
+            );
             self.record_derived(&path!["postgres", cluster.name, "pool", "size"], fits, because);
             cluster.spec.pool.size = Some(fits);
         }
@@ -29,7 +37,9 @@ impl Resolver<'_> {
     pub(super) fn check_connection_budget(&mut self, clusters: &[Postgres], clients: (&[Service], &[Service])) {
         for cluster in clusters.iter().filter(|cluster| cluster.is_self_hosted()) {
             let at = path!["postgres", &cluster.name];
-            let Some(budget) = Budget::with_jobs(&self.regions, cluster, clients) else { continue };
+            let Some(budget) = Budget::with_jobs(&self.regions, cluster, clients) else {
+                continue;
+            };
             let Budget { most, pools, size, .. } = budget;
             if budget.wanted() <= most {
                 continue;
@@ -38,19 +48,33 @@ impl Resolver<'_> {
             if pools > 0 {
                 terms.push(format!("{pools} pools × {size}"));
             }
-            let direct = budget.direct.iter().filter_map(|share| Some((&share.service, share.all()?)));
+            let direct = budget
+                .direct
+                .iter()
+                .filter_map(|share| Some((&share.service, share.all()?)));
             terms.extend(direct.map(|(service, connections)| format!("{service} {connections}")));
             let manager = match cluster.runtime() {
                 PostgresRuntime::Cnpg => "the operator",
                 PostgresRuntime::Patroni | PostgresRuntime::External => "Patroni",
             };
             terms.push(format!("{RESERVED} for superusers, {manager} and the exporter"));
-            let written = cluster.spec.parameters.keys().any(|name| name.as_str() == "max_connections");
+            let written = cluster
+                .spec
+                .parameters
+                .keys()
+                .any(|name| name.as_str() == "max_connections");
             let place = at.key("parameters").key("max_connections");
             let mut problem = Diagnostic::error(
                 "BP190",
-                if pools > 0 { Place::Key(at.key("pool")) } else { Place::Key(at.clone()) },
-                format!("PostgreSQL `{}` may receive more connections than it allows", cluster.name),
+                if pools > 0 {
+                    Place::Key(at.key("pool"))
+                } else {
+                    Place::Key(at.clone())
+                },
+                format!(
+                    "PostgreSQL `{}` may receive more connections than it allows",
+                    cluster.name
+                ),
             )
             .because(format!(
                 "{} = {} > max_connections {most} (X-PG-6, R-PG-32)",

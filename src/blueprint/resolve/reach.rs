@@ -15,7 +15,10 @@ impl Resolver<'_> {
         let spec = self.spec;
         let is_rebuilt =
             |service: &Service| strategy::for_service(spec, &service.spec) == raw::Strategy::BackupAndRestore;
-        for service in services.iter().filter(|service| service.on_kubernetes() && !is_rebuilt(service)) {
+        for service in services
+            .iter()
+            .filter(|service| service.on_kubernetes() && !is_rebuilt(service))
+        {
             for need in &service.needs {
                 let at = path!["services", &service.name, "needs", &need.reference];
                 self.check_store_reachable(service, need, Place::Key(at.clone()));
@@ -25,7 +28,12 @@ impl Resolver<'_> {
                     let (section, name) = fallback.parts();
                     let target = NeedTarget::of_section(section);
                     let spec = raw::Need::default();
-                    let instead = Need { reference: fallback.to_string(), target, name: name.to_owned(), spec };
+                    let instead = Need {
+                        reference: fallback.to_string(),
+                        target,
+                        name: name.to_owned(),
+                        spec,
+                    };
                     self.check_store_reachable(service, &instead, Place::Value(at.key("fallback")));
                 }
             }
@@ -35,19 +43,29 @@ impl Resolver<'_> {
     fn check_store_reachable(&mut self, service: &Service, need: &Need, place: Place) {
         let variable = format!("{}_HOST", names::env_prefix(&need.name));
         let spec = &service.spec;
-        if spec.env.keys().chain(spec.secrets.keys()).any(|name| name.as_str() == variable) {
+        if spec
+            .env
+            .keys()
+            .chain(spec.secrets.keys())
+            .any(|name| name.as_str() == variable)
+        {
             return;
         }
         let waits = |region: &Region| service.is_scaled_to_zero(region) && self.is_restored(need);
-        let cut_off: Vec<&Region> =
-            self.regions.iter().filter(|region| self.is_cut_off(need, region) && !waits(region)).collect();
+        let cut_off: Vec<&Region> = self
+            .regions
+            .iter()
+            .filter(|region| self.is_cut_off(need, region) && !waits(region))
+            .collect();
         let Some(first) = cut_off.first() else { return };
         let names: Vec<&str> = cut_off.iter().map(|region| region.name.as_str()).collect();
         let primary = self.regions.first().map_or("", |region| region.name.as_str());
         let (because, way) = if need.target == NeedTarget::Postgres {
             let to = names.join(", ");
-            let endpoints: Vec<String> =
-                std::iter::once(primary).chain(names.iter().copied()).map(|name| format!("{name}: HOST")).collect();
+            let endpoints: Vec<String> = std::iter::once(primary)
+                .chain(names.iter().copied())
+                .map(|name| format!("{name}: HOST"))
+                .collect();
             (
                 format!(
                     "the cluster runs only in `{primary}`, and addresses inside a Kubernetes cluster are not routable \
@@ -66,24 +84,41 @@ impl Resolver<'_> {
             )
         };
         let title = format!("services in {} cannot reach `{}`", quote_names(&names), need.reference);
-        let section = if need.target == NeedTarget::Postgres { "postgres" } else { "redis" };
+        let section = if need.target == NeedTarget::Postgres {
+            "postgres"
+        } else {
+            "redis"
+        };
         let store = path![section, &need.name];
-        let mut problem = Diagnostic::error("BP135", place, title)
-            .because(because)
-            .fix(format!("{way}; or set the address yourself: `env: {{{variable}: HOST}}`"));
-        problem.rests_on = ["crossRegion", "regions", "manager", "platform"].map(|field| store.key(field)).to_vec();
+        let mut problem = Diagnostic::error("BP135", place, title).because(because).fix(format!(
+            "{way}; or set the address yourself: `env: {{{variable}: HOST}}`"
+        ));
+        problem.rests_on = ["crossRegion", "regions", "manager", "platform"]
+            .map(|field| store.key(field))
+            .to_vec();
         let services = path!["services", &service.name];
-        problem.rests_on.extend([services.key("env"), services.key("secrets"), path!["regions"], path!["strategy"]]);
+        problem.rests_on.extend([
+            services.key("env"),
+            services.key("secrets"),
+            path!["regions"],
+            path!["strategy"],
+        ]);
         self.problems.push(problem);
     }
 
     /// Whether a data store comes to another region only from its backups.
     fn is_restored(&self, need: &Need) -> bool {
         let targets = match need.target {
-            NeedTarget::Postgres => {
-                self.spec.postgres.get(need.name.as_str()).map(|store| (&store.objectives, &store.tier))
-            }
-            _ => self.spec.redis.get(need.name.as_str()).map(|store| (&store.objectives, &store.tier)),
+            NeedTarget::Postgres => self
+                .spec
+                .postgres
+                .get(need.name.as_str())
+                .map(|store| (&store.objectives, &store.tier)),
+            _ => self
+                .spec
+                .redis
+                .get(need.name.as_str())
+                .map(|store| (&store.objectives, &store.tier)),
         };
         targets.is_some_and(|(own, tier)| {
             strategy::for_item(self.spec, own, tier.as_ref()) == raw::Strategy::BackupAndRestore
@@ -97,8 +132,13 @@ impl Resolver<'_> {
                 cluster.is_self_hosted() && cluster.cross_region.is_none() && !region.is_primary()
             }),
             NeedTarget::Redis => self.spec.redis.get(need.name.as_str()).is_some_and(|cluster| {
-                matches!(cluster.platform, raw::StorePlatform::Kubernetes | raw::StorePlatform::Hosts)
-                    && cluster.regions.as_ref().is_some_and(|regions| !regions.contains(&region.name))
+                matches!(
+                    cluster.platform,
+                    raw::StorePlatform::Kubernetes | raw::StorePlatform::Hosts
+                ) && cluster
+                    .regions
+                    .as_ref()
+                    .is_some_and(|regions| !regions.contains(&region.name))
             }),
             _ => false,
         }
@@ -106,5 +146,9 @@ impl Resolver<'_> {
 }
 
 fn quote_names(names: &[&str]) -> String {
-    names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
+    names
+        .iter()
+        .map(|name| format!("`{name}`"))
+        .collect::<Vec<_>>()
+        .join(", ")
 }

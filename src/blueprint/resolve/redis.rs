@@ -25,13 +25,19 @@ const OWN_FILES: [&str; 10] = [
 impl Resolver<'_> {
     pub(super) fn resolve_redis(&mut self) -> Vec<Redis> {
         let spec = self.spec;
-        spec.redis.iter().map(|(name, cluster)| self.resolve_redis_store(name.as_str(), cluster)).collect()
+        spec.redis
+            .iter()
+            .map(|(name, cluster)| self.resolve_redis_store(name.as_str(), cluster))
+            .collect()
     }
 
     fn resolve_redis_store(&mut self, name: &str, spec: &raw::Redis) -> Redis {
         let at = path!["redis", name];
         self.check_tier_exists(&at, spec.tier.as_ref());
-        let rendered = matches!(spec.platform, raw::StorePlatform::Kubernetes | raw::StorePlatform::Hosts);
+        let rendered = matches!(
+            spec.platform,
+            raw::StorePlatform::Kubernetes | raw::StorePlatform::Hosts
+        );
         if rendered && spec.topology == raw::Topology::Cluster && spec.shards() < 3 {
             self.problems.push(
                 Diagnostic::error(
@@ -85,7 +91,11 @@ impl Resolver<'_> {
         }
         if let Some(backup) = &spec.backup {
             for (index, reference) in backup.to.iter().enumerate() {
-                self.check_reference(&at.key("backup").key("to").index(index), reference.as_str(), &["backup"]);
+                self.check_reference(
+                    &at.key("backup").key("to").index(index),
+                    reference.as_str(),
+                    &["backup"],
+                );
             }
         }
         let eviction = spec.eviction.unwrap_or(match spec.usage {
@@ -93,12 +103,19 @@ impl Resolver<'_> {
             raw::Usage::Sessions | raw::Usage::Queue | raw::Usage::Pubsub => raw::Eviction::Noeviction,
         });
         if spec.eviction.is_none() {
-            let value = if eviction == raw::Eviction::AllkeysLru { "allkeys-lru" } else { "noeviction" };
+            let value = if eviction == raw::Eviction::AllkeysLru {
+                "allkeys-lru"
+            } else {
+                "noeviction"
+            };
             self.record_derived(&at.key("eviction"), value, "`use` (R-RD-08)");
         }
         let object = names::redis(name);
         let secret = |own: &Option<raw::SecretRef>, key: &str| {
-            own.clone().unwrap_or_else(|| raw::SecretRef { secret: raw::ObjectName::new(&object), key: key.to_owned() })
+            own.clone().unwrap_or_else(|| raw::SecretRef {
+                secret: raw::ObjectName::new(&object),
+                key: key.to_owned(),
+            })
         };
         Redis {
             name: name.to_owned(),
@@ -134,12 +151,16 @@ impl Resolver<'_> {
             ("users", &auth.users, "users.acl"),
         ];
         let name = |given: &Option<raw::SecretRef>, own: &str| {
-            given.as_ref().map_or_else(|| own.to_owned(), |reference| reference.key.clone())
+            given
+                .as_ref()
+                .map_or_else(|| own.to_owned(), |reference| reference.key.clone())
         };
         for (field, given, own) in &files {
             let Some(reference) = given else { continue };
             let key = reference.key.as_str();
-            let other = files.iter().find(|(other, given, own)| other != field && name(given, own) == key);
+            let other = files
+                .iter()
+                .find(|(other, given, own)| other != field && name(given, own) == key);
             let reason = match other {
                 Some((other, ..)) => {
                     format!("`auth.{other}` uses the same file name, so both would have the same password")
@@ -152,7 +173,10 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP250",
                     Place::Value(at.key("auth").key(*field).key("key")),
-                    format!("`{}` cannot be used as the file name of this secret", key.escape_debug()),
+                    format!(
+                        "`{}` cannot be used as the file name of this secret",
+                        key.escape_debug()
+                    ),
                 )
                 .because(reason)
                 .fix(format!("write `key: {own}`, or another unique name")),
@@ -193,7 +217,11 @@ impl Resolver<'_> {
                 );
             }
         }
-        let old = spec.image.as_ref().and_then(|image| major_version(image.as_str())).is_some_and(|major| major < 7);
+        let old = spec
+            .image
+            .as_ref()
+            .and_then(|image| major_version(image.as_str()))
+            .is_some_and(|major| major < 7);
         if old {
             self.problems.push(
                 Diagnostic::error("BP113", Place::Value(at.key("image")), "Redis 7 or later is required")
@@ -217,7 +245,10 @@ impl Resolver<'_> {
                     Place::Key(path!["redis", &twin]),
                     format!("two Services would have the name `{}`", names::redis_nodes(name)),
                 )
-                .also(Place::Key(at.clone()), "this cluster also uses that name, for its nodes")
+                .also(
+                    Place::Key(at.clone()),
+                    "this cluster also uses that name, for its nodes",
+                )
                 .fix(format!("rename `{twin}`")),
             );
         }
@@ -241,9 +272,13 @@ impl Resolver<'_> {
             .collect();
         for at in high {
             self.problems.push(
-                Diagnostic::error("BP254", Place::Value(at), "the cluster bus port of this node would be above 65535")
-                    .because("the bus port defaults to the client port plus 10000, so redis-server would not start")
-                    .fix("use a port up to 55535, or write `bus: PORT`"),
+                Diagnostic::error(
+                    "BP254",
+                    Place::Value(at),
+                    "the cluster bus port of this node would be above 65535",
+                )
+                .because("the bus port defaults to the client port plus 10000, so redis-server would not start")
+                .fix("use a port up to 55535, or write `bus: PORT`"),
             );
         }
     }
@@ -262,18 +297,26 @@ impl Resolver<'_> {
         self.check_redis_backup_job(at, spec);
         if spec.image.is_none() {
             self.problems.push(
-                Diagnostic::error("BP041", Place::Key(at.key("image")), "the image of the nodes is missing")
-                    .rests_on(at.key("platform"))
-                    .because("every container on Kubernetes needs an image")
-                    .fix(image_fix(at, &at.key("image"))),
+                Diagnostic::error(
+                    "BP041",
+                    Place::Key(at.key("image")),
+                    "the image of the nodes is missing",
+                )
+                .rests_on(at.key("platform"))
+                .because("every container on Kubernetes needs an image")
+                .fix(image_fix(at, &at.key("image"))),
             );
         }
         if !spec.hosts.is_empty() {
             self.problems.push(
-                Diagnostic::error("BP043", Place::Key(at.key("hosts")), "`hosts` requires `platform: hosts`")
-                    .rests_on(at.key("platform"))
-                    .also(Place::Value(at.key("platform")), "this cluster runs on Kubernetes")
-                    .fix("write `platform: hosts`, or leave the hosts out"),
+                Diagnostic::error(
+                    "BP043",
+                    Place::Key(at.key("hosts")),
+                    "`hosts` requires `platform: hosts`",
+                )
+                .rests_on(at.key("platform"))
+                .also(Place::Value(at.key("platform")), "this cluster runs on Kubernetes")
+                .fix("write `platform: hosts`, or leave the hosts out"),
             );
         }
     }
@@ -282,19 +325,25 @@ impl Resolver<'_> {
         let Some(backup) = &spec.backup else { return };
         if backup.image.is_none() {
             self.problems.push(
-                Diagnostic::error("BP041", Place::Key(at.key("backup")), "the image of the backup job is missing")
-                    .rests_on(at.key("platform"))
-                    .because(
-                        "on Kubernetes the job needs an image with redis-cli, a client for the destinations and a \
+                Diagnostic::error(
+                    "BP041",
+                    Place::Key(at.key("backup")),
+                    "the image of the backup job is missing",
+                )
+                .rests_on(at.key("platform"))
+                .because(
+                    "on Kubernetes the job needs an image with redis-cli, a client for the destinations and a \
                          shell",
-                    )
-                    .fix(image_fix(at, &at.key("backup").key("image"))),
+                )
+                .fix(image_fix(at, &at.key("backup").key("image"))),
             );
         }
         let mut identities: Vec<(raw::DestinationKind, &str)> = Vec::new();
         for (index, reference) in backup.to.iter().enumerate() {
             let here = Place::Value(at.key("backup").key("to").index(index));
-            let Some(destination) = self.spec.backup.get(reference.parts().1) else { continue };
+            let Some(destination) = self.spec.backup.get(reference.parts().1) else {
+                continue;
+            };
             if destination.kind == raw::DestinationKind::Directory {
                 self.problems.push(
                     Diagnostic::error("BP116", here, "a pod cannot back up to a directory")
@@ -302,7 +351,10 @@ impl Resolver<'_> {
                         .fix("use a bucket, or run this cluster on hosts"),
                 );
             } else if let Some(identity) = &destination.workload_identity {
-                if identities.iter().any(|(kind, other)| *kind == destination.kind && other != identity) {
+                if identities
+                    .iter()
+                    .any(|(kind, other)| *kind == destination.kind && other != identity)
+                {
                     self.problems.push(
                         Diagnostic::error("BP116", here, "a job can have only one identity per provider")
                             .because("the identity is an annotation of the job's ServiceAccount")
@@ -322,10 +374,18 @@ impl Resolver<'_> {
         }
         let wanted = (spec.shards() * (1 + spec.replicas_per_shard)) as usize;
         for region in self.regions.clone() {
-            if spec.regions.as_ref().is_some_and(|regions| !regions.contains(&region.name)) {
+            if spec
+                .regions
+                .as_ref()
+                .is_some_and(|regions| !regions.contains(&region.name))
+            {
                 continue;
             }
-            let there = spec.hosts.values().filter(|host| region.spec.zones.contains(&host.zone)).count();
+            let there = spec
+                .hosts
+                .values()
+                .filter(|host| region.spec.zones.contains(&host.zone))
+                .count();
             if there != wanted {
                 self.problems.push(
                     Diagnostic::error(
@@ -342,7 +402,9 @@ impl Resolver<'_> {
                     .rests_on(at.key("replicasPerShard"))
                     .rests_on(at.key("regions"))
                     .rests_on(path!["regions", &region.name, "zones"])
-                    .fix(format!("list {wanted} hosts in its zones, or leave the region out of `regions`")),
+                    .fix(format!(
+                        "list {wanted} hosts in its zones, or leave the region out of `regions`"
+                    )),
                 );
             }
         }
@@ -354,5 +416,10 @@ fn major_version(image: &str) -> Option<u32> {
     let tag = ImageName::parse(image).tag;
     // Another image's tag is a version of its own, and so is a 1.x: Redis Cluster came with 3.
     let of_redis = matches!(image_program(image), "redis" | "valkey");
-    tag.trim_start_matches('v').split(['.', '-']).next()?.parse().ok().filter(|major| of_redis && *major >= 2)
+    tag.trim_start_matches('v')
+        .split(['.', '-'])
+        .next()?
+        .parse()
+        .ok()
+        .filter(|major| of_redis && *major >= 2)
 }

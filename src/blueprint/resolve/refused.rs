@@ -54,12 +54,18 @@ impl Resolver<'_> {
                 self.check_postgres_pod_ports(cluster);
             }
         }
-        for store in redis.iter().filter(|store| store.is_self_hosted() && store.on_kubernetes()) {
+        for store in redis
+            .iter()
+            .filter(|store| store.is_self_hosted() && store.on_kubernetes())
+        {
             self.check_redis_pod_ports(store);
         }
         let spec = self.spec;
         for (name, service) in &spec.services {
-            self.check_duplicate_mounts(&path!["services", name, "security", "writable"], &service.security.writable);
+            self.check_duplicate_mounts(
+                &path!["services", name, "security", "writable"],
+                &service.security.writable,
+            );
         }
         for (name, cluster) in &spec.postgres {
             let to = cluster.backup.iter().flat_map(|backup| &backup.to);
@@ -78,7 +84,10 @@ impl Resolver<'_> {
 
     /// A CloudNativePG cluster called `main-pool` would get the file of the pool of a Patroni cluster `main`.
     fn check_file_names(&mut self, postgres: &[Postgres]) {
-        for cluster in postgres.iter().filter(|cluster| cluster.uses_patroni() && cluster.on_kubernetes()) {
+        for cluster in postgres
+            .iter()
+            .filter(|cluster| cluster.uses_patroni() && cluster.on_kubernetes())
+        {
             let parts = [
                 ("pool", cluster.has_pool()),
                 ("router", cluster.has_router()),
@@ -88,11 +97,19 @@ impl Resolver<'_> {
             ];
             for (part, _) in parts.into_iter().filter(|(_, exists)| *exists) {
                 let name = format!("{}-{part}", cluster.name);
-                if self.spec.postgres.get(name.as_str()).is_some_and(raw::Postgres::is_operated) {
+                if self
+                    .spec
+                    .postgres
+                    .get(name.as_str())
+                    .is_some_and(raw::Postgres::is_operated)
+                {
                     let title = format!("the name `postgres-{name}` is already used in the same rendered directory");
                     self.problems.push(
                         Diagnostic::warning("BP246", Place::Key(path!["postgres", name]), title)
-                            .also(Place::Key(path!["postgres", cluster.name]), "this also renders a file of that name")
+                            .also(
+                                Place::Key(path!["postgres", cluster.name]),
+                                "this also renders a file of that name",
+                            )
                             .because("`render` and `check` stop at a file that is written twice")
                             .fix("rename it"),
                     );
@@ -108,7 +125,9 @@ impl Resolver<'_> {
         for cluster in postgres.iter().filter(|c| c.uses_patroni() && c.on_kubernetes()) {
             for suffix in POSTGRES_OBJECTS {
                 let at = path!["postgres", &cluster.name];
-                taken.entry(format!("{}-{suffix}", cluster.object())).or_insert((at, true));
+                taken
+                    .entry(format!("{}-{suffix}", cluster.object()))
+                    .or_insert((at, true));
             }
         }
         for cluster in redis.iter().filter(|c| c.on_kubernetes()) {
@@ -116,23 +135,36 @@ impl Resolver<'_> {
             let nodes = (0..cluster.node_count()).map(|node| node.to_string());
             let shards = (0..cluster.spec.shards()).map(|shard| format!("shard-{shard}"));
             for suffix in REDIS_OBJECTS.iter().map(ToString::to_string).chain(nodes).chain(shards) {
-                taken.entry(format!("{}-{suffix}", cluster.object())).or_insert((at.clone(), true));
+                taken
+                    .entry(format!("{}-{suffix}", cluster.object()))
+                    .or_insert((at.clone(), true));
             }
         }
         let spec = self.spec;
         let on_kubernetes = |c: &&Postgres| c.uses_patroni() && c.on_kubernetes();
-        let clusters = postgres.iter().filter(on_kubernetes).map(|c| (c.object(), path!["postgres", &c.name]));
-        let caches = redis.iter().filter(|c| c.on_kubernetes()).map(|c| (c.object(), path!["redis", &c.name]));
+        let clusters = postgres
+            .iter()
+            .filter(on_kubernetes)
+            .map(|c| (c.object(), path!["postgres", &c.name]));
+        let caches = redis
+            .iter()
+            .filter(|c| c.on_kubernetes())
+            .map(|c| (c.object(), path!["redis", &c.name]));
         let stores: Vec<(String, Path)> = clusters.chain(caches).collect();
         let mut wanted = stores.clone();
         for (object, at) in stores {
             taken.entry(object).or_insert((at, true));
         }
-        let services = spec.services.iter().filter(|(_, s)| s.platform == raw::ServicePlatform::Kubernetes);
+        let services = spec
+            .services
+            .iter()
+            .filter(|(_, s)| s.platform == raw::ServicePlatform::Kubernetes);
         wanted.extend(services.map(|(name, _)| (name.to_string(), path!["services", name])));
         for (object, at) in wanted {
             // `taken` also has each store's own name, which is not a conflict. See also `BP114`.
-            let Some((other, shown)) = taken.get(&object).filter(|(other, _)| *other != at) else { continue };
+            let Some((other, shown)) = taken.get(&object).filter(|(other, _)| *other != at) else {
+                continue;
+            };
             let mut problem = Diagnostic::error(
                 "BP246",
                 Place::Key(at),
@@ -141,7 +173,10 @@ impl Resolver<'_> {
             .because("their objects or files would overwrite each other")
             .fix("rename it");
             if *shown {
-                problem = problem.also(Place::Key(other.clone()), "this also renders a component with that name");
+                problem = problem.also(
+                    Place::Key(other.clone()),
+                    "this also renders a component with that name",
+                );
             }
             self.problems.push(problem);
         }
@@ -153,12 +188,16 @@ impl Resolver<'_> {
             return;
         }
         self.problems.push(
-            Diagnostic::error("BP240", Place::Value(at), format!("the namespace `{name}` is reserved for Kubernetes"))
-                .because(
-                    "hagen restricts its namespace with NetworkPolicies and pod security, which would break the \
+            Diagnostic::error(
+                "BP240",
+                Place::Value(at),
+                format!("the namespace `{name}` is reserved for Kubernetes"),
+            )
+            .because(
+                "hagen restricts its namespace with NetworkPolicies and pod security, which would break the \
                      workloads already there",
-                )
-                .fix("write `platform: {namespace: NAME}` with a dedicated namespace"),
+            )
+            .fix("write `platform: {namespace: NAME}` with a dedicated namespace"),
         );
     }
 
@@ -166,7 +205,11 @@ impl Resolver<'_> {
     fn check_sql_names(&mut self, cluster: &Postgres) {
         let at = path!["postgres", &cluster.name];
         let written = |field: &str, own: bool| {
-            if own { Place::Value(at.key(field)) } else { Place::Value(path!["metadata", "name"]) }
+            if own {
+                Place::Value(at.key(field))
+            } else {
+                Place::Value(path!["metadata", "name"])
+            }
         };
         let user = cluster.user.as_str();
         let pool = cluster.has_pool();
@@ -189,7 +232,11 @@ impl Resolver<'_> {
         let database = cluster.database.as_str();
         let of_pool = pool && database == "pgbouncer";
         if matches!(database, "postgres" | "template0" | "template1") || of_pool {
-            let reason = if of_pool { "reserved for the PgBouncer console" } else { "reserved for PostgreSQL" };
+            let reason = if of_pool {
+                "reserved for the PgBouncer console"
+            } else {
+                "reserved for PostgreSQL"
+            };
             self.problems.push(
                 Diagnostic::error(
                     "BP242",
@@ -246,10 +293,14 @@ impl Resolver<'_> {
                 continue;
             };
             self.problems.push(
-                Diagnostic::error("BP244", Place::Value(at.index(index)), format!("`{reference}` is listed twice"))
-                    .also(Place::Value(at.index(*first)), "first listed here")
-                    .because("a second backup to the same location would overwrite the first or be rejected")
-                    .fix("leave it out, or use another destination"),
+                Diagnostic::error(
+                    "BP244",
+                    Place::Value(at.index(index)),
+                    format!("`{reference}` is listed twice"),
+                )
+                .also(Place::Value(at.index(*first)), "first listed here")
+                .because("a second backup to the same location would overwrite the first or be rejected")
+                .fix("leave it out, or use another destination"),
             );
         }
     }
@@ -259,7 +310,9 @@ impl Resolver<'_> {
         let mut seen: Vec<(usize, &str, &raw::Destination)> = Vec::new();
         for (index, reference) in references.enumerate() {
             let (_, name) = reference.parts();
-            let Some(destination) = self.spec.backup.get(name) else { continue };
+            let Some(destination) = self.spec.backup.get(name) else {
+                continue;
+            };
             let same = |other: &raw::Destination| {
                 self.regions.iter().any(|region| {
                     other
@@ -302,10 +355,14 @@ impl Resolver<'_> {
                 continue;
             };
             self.problems.push(
-                Diagnostic::error("BP248", Place::Value(at.index(index)), format!("`{plain}` is listed twice"))
-                    .also(Place::Value(at.index(*first)), "first listed here")
-                    .because("the API server rejects two volumes with the same mount path")
-                    .fix("leave it out"),
+                Diagnostic::error(
+                    "BP248",
+                    Place::Value(at.index(index)),
+                    format!("`{plain}` is listed twice"),
+                )
+                .also(Place::Value(at.index(*first)), "first listed here")
+                .because("the API server rejects two volumes with the same mount path")
+                .fix("leave it out"),
             );
         }
     }
@@ -314,7 +371,11 @@ impl Resolver<'_> {
     fn check_postgres_pod_ports(&mut self, cluster: &Postgres) {
         let at = path!["postgres", &cluster.name, "ports"];
         let ports = cluster.spec.ports;
-        let mut listeners = vec![("postgres", ports.postgres), ("rest", ports.rest), ("exporter", ports.exporter)];
+        let mut listeners = vec![
+            ("postgres", ports.postgres),
+            ("rest", ports.rest),
+            ("exporter", ports.exporter),
+        ];
         listeners.extend(cluster.spec.backup.as_ref().map(|_| ("backup", ports.backup)));
         let mut taken: BTreeMap<u16, PortOwner> = BTreeMap::new();
         let exported = self.spec.prometheus().is_some_and(|m| m.exporters.pgbackrest.is_some());
@@ -377,7 +438,10 @@ impl Resolver<'_> {
                 format!(": {other} listens on its default port {port}, which the blueprint cannot change"),
                 format!("give {what} another port, or put one of them on another machine"),
             ),
-            (None, None) => (String::new(), "give one of them another port, or another machine".to_owned()),
+            (None, None) => (
+                String::new(),
+                "give one of them another port, or another machine".to_owned(),
+            ),
         };
         self.problems.push(
             Diagnostic::error(
@@ -396,12 +460,14 @@ impl Resolver<'_> {
 /// The port of a program that has no field for it, and where its machine is named.
 fn fixed_port(program: &str) -> Option<(u16, &'static str)> {
     match program {
-        "pgbackrest_exporter" => {
-            Some((names::PORT_PGBACKREST_EXPORTER, "it runs on every host of a cluster with a `backup`"))
-        }
-        "pgbouncer_exporter" => {
-            Some((names::PORT_PGBOUNCER_EXPORTER, "it runs beside the pool, on `router.hosts` or else on `hosts`"))
-        }
+        "pgbackrest_exporter" => Some((
+            names::PORT_PGBACKREST_EXPORTER,
+            "it runs on every host of a cluster with a `backup`",
+        )),
+        "pgbouncer_exporter" => Some((
+            names::PORT_PGBOUNCER_EXPORTER,
+            "it runs beside the pool, on `router.hosts` or else on `hosts`",
+        )),
         _ => None,
     }
 }

@@ -11,8 +11,12 @@ use crate::path;
 impl Resolver<'_> {
     pub(super) fn resolve_regions(&mut self) {
         let spec = self.spec;
-        let primaries: Vec<&String> =
-            spec.regions.iter().filter(|(_, r)| r.role == raw::RegionRole::Primary).map(|(name, _)| name).collect();
+        let primaries: Vec<&String> = spec
+            .regions
+            .iter()
+            .filter(|(_, r)| r.role == raw::RegionRole::Primary)
+            .map(|(name, _)| name)
+            .collect();
         match primaries.as_slice() {
             [_] => {}
             [] => self.problems.push(
@@ -35,8 +39,14 @@ impl Resolver<'_> {
             }
         }
         self.check_unique_zones();
-        let mut regions: Vec<Region> =
-            spec.regions.iter().map(|(name, spec)| Region { name: name.clone(), spec: spec.clone() }).collect();
+        let mut regions: Vec<Region> = spec
+            .regions
+            .iter()
+            .map(|(name, spec)| Region {
+                name: name.clone(),
+                spec: spec.clone(),
+            })
+            .collect();
         regions.sort_by_key(|region| (!region.is_primary(), region.name.clone()));
         self.regions = regions;
         self.check_region_names();
@@ -64,7 +74,10 @@ impl Resolver<'_> {
             let Some(written) = region.spec.traffic else { continue };
             let percent = region.traffic_percent();
             let (title, fix) = if percent > 100 || written != Percent::whole(percent) {
-                ("`traffic` must be a whole percentage from 0% to 100%", "write something like `5%`")
+                (
+                    "`traffic` must be a whole percentage from 0% to 100%",
+                    "write something like `5%`",
+                )
             } else if region.is_primary() && percent < 100 && (percent > 0 || self.regions.len() > 1) {
                 (
                     "the primary region cannot pass its clients on",
@@ -81,12 +94,17 @@ impl Resolver<'_> {
     /// Pods and hosts need zones; only managed platforms choose their own.
     pub(super) fn check_zones_present(&mut self) {
         let spec = self.spec;
-        let services = spec.services.iter().filter(|(_, entry)| entry.platform == raw::ServicePlatform::Kubernetes);
-        let clusters = spec.postgres.iter().filter(|(_, entry)| entry.is_self_hosted());
-        let stores = spec
-            .redis
+        let services = spec
+            .services
             .iter()
-            .filter(|(_, entry)| matches!(entry.platform, raw::StorePlatform::Kubernetes | raw::StorePlatform::Hosts));
+            .filter(|(_, entry)| entry.platform == raw::ServicePlatform::Kubernetes);
+        let clusters = spec.postgres.iter().filter(|(_, entry)| entry.is_self_hosted());
+        let stores = spec.redis.iter().filter(|(_, entry)| {
+            matches!(
+                entry.platform,
+                raw::StorePlatform::Kubernetes | raw::StorePlatform::Hosts
+            )
+        });
         let mut placed = services
             .map(|(name, _)| path!["services", name])
             .chain(clusters.map(|(name, _)| path!["postgres", name]))
@@ -110,7 +128,9 @@ impl Resolver<'_> {
                     None => drop(zones.insert(zone, (name, at))),
                 }
             }
-            let Some((at, zone, (first, index))) = twice.first().copied() else { continue };
+            let Some((at, zone, (first, index))) = twice.first().copied() else {
+                continue;
+            };
             let place = |region: &String, at: usize| Place::Value(path!["regions", region, "zones"].index(at));
             let mut names: Vec<String> = twice.iter().map(|(_, zone, _)| format!("`{zone}`")).collect();
             names.dedup();
@@ -134,14 +154,17 @@ impl Resolver<'_> {
             } else {
                 format!("write `zones: [{}]` in `{name}`", left.join(", "))
             };
-            self.problems.push(problem.because("the zone of a host determines its region").fix(fix));
+            self.problems
+                .push(problem.because("the zone of a host determines its region").fix(fix));
         }
     }
 
     fn check_region_names(&mut self) {
         for name in self.spec.regions.keys().chain(self.spec.reserve_regions.keys()) {
             let fits = name.len() <= 40
-                && name.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-')
+                && name
+                    .bytes()
+                    .all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-')
                 && !name.starts_with('-')
                 && !name.ends_with('-');
             let reserved = matches!(name.as_str(), "global" | "runbooks");
@@ -168,8 +191,12 @@ impl Resolver<'_> {
         let spec = self.spec;
         if spec.kind == raw::Kind::Overlay {
             self.problems.push(
-                Diagnostic::error("BP023", Place::Value(path!["kind"]), "an overlay needs a base blueprint")
-                    .fix("pass the base first: `base.yaml overlay.yaml`"),
+                Diagnostic::error(
+                    "BP023",
+                    Place::Value(path!["kind"]),
+                    "an overlay needs a base blueprint",
+                )
+                .fix("pass the base first: `base.yaml overlay.yaml`"),
             );
         }
         let secrets = &spec.platform.secrets;
@@ -185,7 +212,11 @@ impl Resolver<'_> {
         }
         if secrets.backend == raw::SecretsBackend::Reference && !self.extensions.platform.secrets.entries.is_empty() {
             let at = path!["platform", "secrets"];
-            self.reject_ignored(at.key("entries"), at.key("backend"), "only `external-secrets` reads a secret store");
+            self.reject_ignored(
+                at.key("entries"),
+                at.key("backend"),
+                "only `external-secrets` reads a secret store",
+            );
         }
         if spec.edge.ingress == raw::Ingress::Nginx && !self.extensions.edge.is_plain {
             self.problems.push(
@@ -201,7 +232,11 @@ impl Resolver<'_> {
         for (name, cluster) in &spec.postgres {
             if !cluster.uses_cnpg() && self.extensions.cnpg_block(name.as_str()).is_some() {
                 let at = path!["postgres", name];
-                self.reject_ignored(at.key("kubernetes"), at.key("manager"), "only `cloudnative-pg` has a Cluster");
+                self.reject_ignored(
+                    at.key("kubernetes"),
+                    at.key("manager"),
+                    "only `cloudnative-pg` has a Cluster",
+                );
             }
         }
         if spec.platform.namespace.is_none() {

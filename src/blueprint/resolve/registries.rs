@@ -12,7 +12,10 @@ pub(super) fn find_unused_registries(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let mut problems = Vec::new();
     for (region, own) in &blueprint.extensions.regions {
         for from in own.registries.keys().map(|from| from.as_str()) {
-            if blueprint.all_images().any(|(image, _)| strip_registry(image, from).is_some()) {
+            if blueprint
+                .all_images()
+                .any(|(image, _)| strip_registry(image, from).is_some())
+            {
                 continue;
             }
             let hosts: BTreeSet<&str> = blueprint.all_images().map(|(image, _)| registry_host(image)).collect();
@@ -20,7 +23,10 @@ pub(super) fn find_unused_registries(blueprint: &Blueprint) -> Vec<Diagnostic> {
             let fix = if hosts.is_empty() {
                 "remove it; the blueprint has no image".to_owned()
             } else {
-                format!("use the registry that the images name as the key, such as {}", hosts.join(" or "))
+                format!(
+                    "use the registry that the images name as the key, such as {}",
+                    hosts.join(" or ")
+                )
             };
             let place = Place::Key(path!["regions", region, "registries", from]);
             problems.push(Diagnostic::warning("BP580", place, format!("no image comes from `{from}`")).fix(fix));

@@ -12,20 +12,28 @@ impl Resolver<'_> {
         if !spec.is_sentinel() {
             if spec.sentinel.is_some() {
                 self.problems.push(
-                    Diagnostic::error("BP117", Place::Key(at.key("sentinel")), "a Redis Cluster has no sentinels")
-                        .rests_on(at.key("topology"))
-                        .because("its primaries vote on failovers themselves (F-RD-07)")
-                        .fix("write `topology: sentinel`, or leave `sentinel` out"),
+                    Diagnostic::error(
+                        "BP117",
+                        Place::Key(at.key("sentinel")),
+                        "a Redis Cluster has no sentinels",
+                    )
+                    .rests_on(at.key("topology"))
+                    .because("its primaries vote on failovers themselves (F-RD-07)")
+                    .fix("write `topology: sentinel`, or leave `sentinel` out"),
                 );
             }
             return;
         }
         if spec.shards() != 1 {
             self.problems.push(
-                Diagnostic::error("BP117", Place::Value(at.key("shards")), "the Sentinel topology has only one shard")
-                    .also(Place::Value(at.key("topology")), "one primary with replicas")
-                    .because("Sentinel monitors one primary and its replicas; it does not shard keys")
-                    .fix("leave `shards` out, or write `topology: cluster`"),
+                Diagnostic::error(
+                    "BP117",
+                    Place::Value(at.key("shards")),
+                    "the Sentinel topology has only one shard",
+                )
+                .also(Place::Value(at.key("topology")), "one primary with replicas")
+                .because("Sentinel monitors one primary and its replicas; it does not shard keys")
+                .fix("leave `shards` out, or write `topology: cluster`"),
             );
         }
         if let Some(sentinel) = &spec.sentinel
@@ -55,22 +63,33 @@ impl Resolver<'_> {
         }
         if spec.replicas_per_shard == 0 {
             self.problems.push(
-                Diagnostic::error("BP118", Place::Value(at.key("replicasPerShard")), "there is no replica to promote")
-                    .rests_on(at.key("topology"))
-                    .because("Sentinel fails over by promoting a replica (F-RD-18)")
-                    .fix("write `replicasPerShard: 2`"),
+                Diagnostic::error(
+                    "BP118",
+                    Place::Value(at.key("replicasPerShard")),
+                    "there is no replica to promote",
+                )
+                .rests_on(at.key("topology"))
+                .because("Sentinel fails over by promoting a replica (F-RD-18)")
+                .fix("write `replicasPerShard: 2`"),
             );
             return;
         }
         if spec.platform == raw::StorePlatform::Kubernetes
-            && spec.sentinel.as_ref().is_some_and(|sentinel| !sentinel.hosts.is_empty())
+            && spec
+                .sentinel
+                .as_ref()
+                .is_some_and(|sentinel| !sentinel.hosts.is_empty())
         {
             let place = at.key("sentinel").key("hosts");
             self.problems.push(
-                Diagnostic::error("BP043", Place::Key(place), "`sentinel.hosts` requires `platform: hosts`")
-                    .rests_on(at.key("platform"))
-                    .because("on Kubernetes a sentinel runs in the pod of every node")
-                    .fix("leave them out, or write `platform: hosts`"),
+                Diagnostic::error(
+                    "BP043",
+                    Place::Key(place),
+                    "`sentinel.hosts` requires `platform: hosts`",
+                )
+                .rests_on(at.key("platform"))
+                .because("on Kubernetes a sentinel runs in the pod of every node")
+                .fix("leave them out, or write `platform: hosts`"),
             );
             return;
         }
@@ -79,7 +98,11 @@ impl Resolver<'_> {
 
     /// An odd number of sentinels, three or more, and no zone that holds half of them.
     fn check_sentinel_quorum(&mut self, at: &Path, name: &str, spec: &raw::Redis) {
-        let own = spec.sentinel.as_ref().map(|sentinel| &sentinel.hosts).filter(|hosts| !hosts.is_empty());
+        let own = spec
+            .sentinel
+            .as_ref()
+            .map(|sentinel| &sentinel.hosts)
+            .filter(|hosts| !hosts.is_empty());
         let inside = spec.platform == raw::StorePlatform::Kubernetes;
         let place = match (&own, inside) {
             (Some(_), _) => at.key("sentinel").key("hosts"),
@@ -90,7 +113,11 @@ impl Resolver<'_> {
             self.check_host_zone(&place.key(host).key("zone"), &facts.zone);
         }
         for region in self.regions.clone() {
-            if spec.regions.as_ref().is_some_and(|regions| !regions.contains(&region.name)) {
+            if spec
+                .regions
+                .as_ref()
+                .is_some_and(|regions| !regions.contains(&region.name))
+            {
                 continue;
             }
             let there = &region.spec.zones;
@@ -98,7 +125,9 @@ impl Resolver<'_> {
                 continue;
             }
             let zones: Vec<&str> = if inside {
-                (0..=spec.replicas_per_shard).map(|rank| there[preferred_zone(there.len(), 0, rank)].as_str()).collect()
+                (0..=spec.replicas_per_shard)
+                    .map(|rank| there[preferred_zone(there.len(), 0, rank)].as_str())
+                    .collect()
             } else {
                 let hosts = own.unwrap_or(&spec.hosts).values().map(|host| host.zone.as_str());
                 hosts.filter(|zone| there.iter().any(|known| known == zone)).collect()
@@ -135,9 +164,15 @@ impl Resolver<'_> {
                 );
                 continue;
             }
-            let most =
-                |zone: &&String| (zones.iter().filter(|z| *z == zone).count(), std::cmp::Reverse((*zone).clone()));
-            let Some(fullest) = region.spec.zones.iter().max_by_key(most) else { continue };
+            let most = |zone: &&String| {
+                (
+                    zones.iter().filter(|z| *z == zone).count(),
+                    std::cmp::Reverse((*zone).clone()),
+                )
+            };
+            let Some(fullest) = region.spec.zones.iter().max_by_key(most) else {
+                continue;
+            };
             let there = zones.iter().filter(|zone| *zone == fullest).count();
             if count - there < majority(count) {
                 self.problems.push(

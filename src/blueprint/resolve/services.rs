@@ -30,9 +30,13 @@ impl Resolver<'_> {
             && spec.adopted.as_ref().is_none_or(|adopted| adopted.image.is_none())
         {
             self.problems.push(
-                Diagnostic::error("BP030", Place::Key(at.key("image")), format!("service `{name}` has no image"))
-                    .rests_on(at.key("platform"))
-                    .fix("write `image: REGISTRY/NAME:TAG@sha256:DIGEST`; `crane digest IMAGE` prints the digest"),
+                Diagnostic::error(
+                    "BP030",
+                    Place::Key(at.key("image")),
+                    format!("service `{name}` has no image"),
+                )
+                .rests_on(at.key("platform"))
+                .fix("write `image: REGISTRY/NAME:TAG@sha256:DIGEST`; `crane digest IMAGE` prints the digest"),
             );
         }
         if spec.platform == raw::ServicePlatform::CloudRun && spec.port == 0 {
@@ -66,7 +70,11 @@ impl Resolver<'_> {
                     .fix("set at least one of them to 1 or more"),
             );
         }
-        if spec.autoscale.as_ref().is_some_and(|a| a.cpu.is_none() && a.memory.is_none()) {
+        if spec
+            .autoscale
+            .as_ref()
+            .is_some_and(|a| a.cpu.is_none() && a.memory.is_none())
+        {
             self.problems.push(
                 Diagnostic::error(
                     "BP033",
@@ -80,7 +88,9 @@ impl Resolver<'_> {
         let needs = self.resolve_needs(&at, spec);
         let host = self.resolve_route(&at, spec);
         for probed in probed_items(&spec.probes) {
-            let sections = ["services", "postgres", "redis", "storage", "brokers", "stores", "external"];
+            let sections = [
+                "services", "postgres", "redis", "storage", "brokers", "stores", "external",
+            ];
             self.check_reference(&probed.field(name), probed.item, &sections);
         }
         if let Some(sessions) = &spec.sessions {
@@ -126,7 +136,9 @@ impl Resolver<'_> {
             if !self.check_reference(
                 &here,
                 reference.as_str(),
-                &["services", "postgres", "redis", "storage", "brokers", "stores", "external"],
+                &[
+                    "services", "postgres", "redis", "storage", "brokers", "stores", "external",
+                ],
             ) {
                 continue;
             }
@@ -135,13 +147,20 @@ impl Resolver<'_> {
             let pooled = spec_pool(self.spec, target, name);
             if need.via == Some(raw::Via::Pool) && pooled == Some(false) {
                 self.problems.push(
-                    Diagnostic::error("BP034", Place::Value(here.key("via")), format!("`{reference}` has no pool"))
-                        .also(Place::Key(path!["postgres", name, "pool"]), "no pool here")
-                        .fix("write `via: direct`, or give the cluster a pool"),
+                    Diagnostic::error(
+                        "BP034",
+                        Place::Value(here.key("via")),
+                        format!("`{reference}` has no pool"),
+                    )
+                    .also(Place::Key(path!["postgres", name, "pool"]), "no pool here")
+                    .fix("write `via: direct`, or give the cluster a pool"),
                 );
             }
             let only_postgres = [("via", need.via.is_some()), ("read", need.read.is_some())];
-            for (field, _) in only_postgres.iter().filter(|(_, set)| *set && target != NeedTarget::Postgres) {
+            for (field, _) in only_postgres
+                .iter()
+                .filter(|(_, set)| *set && target != NeedTarget::Postgres)
+            {
                 self.problems.push(
                     Diagnostic::error(
                         "BP035",
@@ -158,7 +177,12 @@ impl Resolver<'_> {
                     &["services", "external", "redis", "postgres", "brokers", "stores"],
                 );
             }
-            needs.push(Need { reference: reference.to_string(), target, name: name.to_owned(), spec: need.clone() });
+            needs.push(Need {
+                reference: reference.to_string(),
+                target,
+                name: name.to_owned(),
+                spec: need.clone(),
+            });
         }
         needs
     }
@@ -171,16 +195,24 @@ impl Resolver<'_> {
         let route = match (&spec.route, spec.exposure) {
             (Some(_), raw::Exposure::Internal) => {
                 self.problems.push(
-                    Diagnostic::error("BP036", Place::Key(at.key("route")), "an internal service cannot have a route")
-                        .rests_on(at.key("exposure"))
-                        .because("a route would expose the service publicly (R-K8-34)")
-                        .fix("write `exposure: public`, or leave the route out"),
+                    Diagnostic::error(
+                        "BP036",
+                        Place::Key(at.key("route")),
+                        "an internal service cannot have a route",
+                    )
+                    .rests_on(at.key("exposure"))
+                    .because("a route would expose the service publicly (R-K8-34)")
+                    .fix("write `exposure: public`, or leave the route out"),
                 );
                 return None;
             }
             (None, raw::Exposure::Public) => {
                 let has_default_host = self.spec.any_dns().is_some_and(|dns| dns.records.len() == 1);
-                let host = if has_default_host { "" } else { "host: api.example.com, " };
+                let host = if has_default_host {
+                    ""
+                } else {
+                    "host: api.example.com, "
+                };
                 self.problems.push(
                     Diagnostic::error("BP037", Place::Key(at.key("route")), "a public service needs a route")
                         .rests_on(at.key("exposure"))
@@ -194,9 +226,10 @@ impl Resolver<'_> {
         let edge = &self.spec.edge;
         let added = &self.extensions.edge;
         let by_istio = edge.ingress == raw::Ingress::GatewayApi && edge.gateway.is_istio() && !added.shares_gateway();
-        for (field, set) in
-            [("rateLimit", route.rate_limit.is_some() && !by_istio), ("connections", route.connections.is_some())]
-        {
+        for (field, set) in [
+            ("rateLimit", route.rate_limit.is_some() && !by_istio),
+            ("connections", route.connections.is_some()),
+        ] {
             if set && (edge.ingress != raw::Ingress::Nginx || added.is_plain) {
                 self.problems.push(
                     Diagnostic::error(
@@ -220,7 +253,11 @@ impl Resolver<'_> {
             .spec
             .any_dns()
             .into_iter()
-            .flat_map(|dns| dns.records.keys().map(|label| names::record_host(label, dns.zone.as_str())))
+            .flat_map(|dns| {
+                dns.records
+                    .keys()
+                    .map(|label| names::record_host(label, dns.zone.as_str()))
+            })
             .collect();
         match records.as_slice() {
             [host] => {
@@ -244,23 +281,37 @@ impl Resolver<'_> {
         let Some(dns) = self.spec.route53() else { return };
         for (label, record) in &dns.records {
             let host = record_host(label, dns.zone.as_str());
-            let of_host: Vec<&Service> =
-                services.iter().filter(|s| s.on_kubernetes() && s.host.as_deref() == Some(&host)).collect();
+            let of_host: Vec<&Service> = services
+                .iter()
+                .filter(|s| s.on_kubernetes() && s.host.as_deref() == Some(&host))
+                .collect();
             let health_path = record.health.path.as_str();
             let serves = |service: &&Service| {
-                let path = service.spec.route.as_ref().map_or("/", |route| route.path.as_str()).trim_end_matches('/');
-                health_path.strip_prefix(path).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+                let path = service
+                    .spec
+                    .route
+                    .as_ref()
+                    .map_or("/", |route| route.path.as_str())
+                    .trim_end_matches('/');
+                health_path
+                    .strip_prefix(path)
+                    .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
             };
             // Without any public service the regions are served by something that hagen does not know.
             if of_host.is_empty() || of_host.iter().any(serves) {
                 continue;
             }
             let at = path!["dns", "records", label, "health", "path"];
-            let mut problem =
-                Diagnostic::error("BP151", Place::Value(at), format!("no route of `{host}` serves `{health_path}`"));
+            let mut problem = Diagnostic::error(
+                "BP151",
+                Place::Value(at),
+                format!("no route of `{host}` serves `{health_path}`"),
+            );
             for service in &of_host {
-                problem = problem
-                    .also(Place::Value(path!["services", &service.name, "route", "path"]), "serves only this path");
+                problem = problem.also(
+                    Place::Value(path!["services", &service.name, "route", "path"]),
+                    "serves only this path",
+                );
             }
             self.problems.push(
                 problem
@@ -298,7 +349,11 @@ impl Resolver<'_> {
         let tiers = &self.spec.objectives.tiers;
         if !tiers.contains_key(tier.as_str()) {
             let known = || tiers.keys().map(raw::Name::as_str);
-            let near = if self.spend_comparisons(tiers.len()) { nearest(tier.as_str(), known()) } else { None };
+            let near = if self.spend_comparisons(tiers.len()) {
+                nearest(tier.as_str(), known())
+            } else {
+                None
+            };
             let fix = match near {
                 Some(near) => format!("did you mean `{near}`?"),
                 None if tiers.is_empty() => "define it in `objectives.tiers`".to_owned(),
@@ -308,7 +363,12 @@ impl Resolver<'_> {
                 None => format!("use one of: {}", known().collect::<Vec<_>>().join(", ")),
             };
             self.problems.push(
-                Diagnostic::error("BP011", Place::Value(at.key("tier")), format!("there is no tier `{tier}`")).fix(fix),
+                Diagnostic::error(
+                    "BP011",
+                    Place::Value(at.key("tier")),
+                    format!("there is no tier `{tier}`"),
+                )
+                .fix(fix),
             );
         }
     }
@@ -349,10 +409,17 @@ impl Resolver<'_> {
         };
         // If the section is valid, suggest only its names.
         let own_section = [section];
-        let sections_meant = if sections.contains(&section) { &own_section[..] } else { sections };
+        let sections_meant = if sections.contains(&section) {
+            &own_section[..]
+        } else {
+            sections
+        };
         let there: usize = sections_meant.iter().map(|section| names(section).len()).sum();
         let all: Vec<String> = if self.spend_comparisons(there) {
-            sections_meant.iter().flat_map(|s| names(s).map(move |n| format!("{s}.{n}"))).collect()
+            sections_meant
+                .iter()
+                .flat_map(|s| names(s).map(move |n| format!("{s}.{n}")))
+                .collect()
         } else {
             Vec::new()
         };
@@ -362,7 +429,11 @@ impl Resolver<'_> {
             None if there == 0 => {
                 let names: Vec<String> = sections.iter().map(|section| format!("`{section}.NAME`")).collect();
                 let what = if sections == ["backup"] { "a destination" } else { "it" };
-                format!("define {what} under `{}` and refer to it: {}", sections.join("`, `"), names.join(" or "))
+                format!(
+                    "define {what} under `{}` and refer to it: {}",
+                    sections.join("`, `"),
+                    names.join(" or ")
+                )
             }
             None if there > MAX_LISTED => {
                 format!("use one of the {there} entries under {}", sections_meant.join(", "))
@@ -372,7 +443,10 @@ impl Resolver<'_> {
         let title = if sections.contains(&section) {
             format!("`{reference}` does not exist")
         } else {
-            format!("`{reference}` is not allowed here: the reference must be to {}", sections.join(", "))
+            format!(
+                "`{reference}` is not allowed here: the reference must be to {}",
+                sections.join(", ")
+            )
         };
         // The key of a need is its reference; elsewhere the value is.
         let place = if at.steps().iter().rev().nth(1) == Some(&crate::document::Step::Key("needs".to_owned())) {
@@ -380,7 +454,11 @@ impl Resolver<'_> {
         } else {
             Place::Value(at.clone())
         };
-        self.problems.push(Diagnostic::error("BP010", place, title).rests_on(path![section, name]).fix(fix));
+        self.problems.push(
+            Diagnostic::error("BP010", place, title)
+                .rests_on(path![section, name])
+                .fix(fix),
+        );
         false
     }
 }

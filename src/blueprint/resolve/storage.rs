@@ -47,25 +47,44 @@ impl Resolver<'_> {
 
     fn reject_if_written(&mut self, at: &Path, field: &str, is_written: bool, why: &str) {
         if is_written {
-            let problem =
-                Diagnostic::error("BP445", Place::Key(at.key(field)), format!("`{field}` has no effect here"));
-            self.problems.push(problem.rests_on(at.key("kind")).because(why).fix("leave it out"));
+            let problem = Diagnostic::error(
+                "BP445",
+                Place::Key(at.key(field)),
+                format!("`{field}` has no effect here"),
+            );
+            self.problems
+                .push(problem.rests_on(at.key("kind")).because(why).fix("leave it out"));
         }
     }
 
     fn report_bucket_error(&mut self, at: Path, title: &str, why: &str, fix: impl Into<String>) {
-        self.problems.push(Diagnostic::error("BP446", Place::Value(at), title).because(why).fix(fix));
+        self.problems.push(
+            Diagnostic::error("BP446", Place::Value(at), title)
+                .because(why)
+                .fix(fix),
+        );
     }
 
     fn check_supabase_bucket(&mut self, at: &Path, bucket: &ObjectStorage) {
-        self.reject_if_written(at, "region", bucket.region.is_some(), "the bucket lies with its project");
+        self.reject_if_written(
+            at,
+            "region",
+            bucket.region.is_some(),
+            "the bucket lies with its project",
+        );
         let why = "Supabase Storage keeps no versions and no replica; `copy` and `to` make your own copies";
         self.reject_if_written(at, "versions", bucket.versions.is_some(), why);
         self.reject_if_written(at, "replicateTo", bucket.replicate_to.is_some(), why);
         self.reject_if_written(at, "replicaBucket", bucket.replica_bucket.is_some(), why);
         self.reject_if_written(at, "replicateWithin", bucket.replicate_within.is_some(), why);
         if bucket.copy.is_none() && !bucket.to.is_empty() {
-            self.report_missing(at, "copy", "\"0 * * * *\"", "nothing is copied without a schedule", at.key("to"));
+            self.report_missing(
+                at,
+                "copy",
+                "\"0 * * * *\"",
+                "nothing is copied without a schedule",
+                at.key("to"),
+            );
         }
         if self.spec.platform.supabase.is_none() && !self.is_dropped(&path!["platform", "supabase"]) {
             let title = "the blueprint names no Supabase project";
@@ -77,10 +96,20 @@ impl Resolver<'_> {
     fn check_cloud_bucket(&mut self, at: &Path, name: &str, bucket: &ObjectStorage) {
         if bucket.bucket.is_none() {
             let example = format!("{}-{name}", self.spec.metadata.name);
-            self.report_missing(at, "bucket", &example, "services and runbooks need its name", at.key("kind"));
+            self.report_missing(
+                at,
+                "bucket",
+                &example,
+                "services and runbooks need its name",
+                at.key("kind"),
+            );
         }
         if bucket.region.is_none() {
-            let example = self.regions.first().map_or("us-east-1", |region| region.aws_region()).to_owned();
+            let example = self
+                .regions
+                .first()
+                .map_or("us-east-1", |region| region.aws_region())
+                .to_owned();
             self.report_missing(
                 at,
                 "region",
@@ -105,8 +134,13 @@ impl Resolver<'_> {
             }
             return;
         };
-        let is_home =
-            |home: &String| home == to || self.regions.iter().any(|known| known.is_called(home) && known.is_called(to));
+        let is_home = |home: &String| {
+            home == to
+                || self
+                    .regions
+                    .iter()
+                    .any(|known| known.is_called(home) && known.is_called(to))
+        };
         if bucket.region.as_ref().is_some_and(is_home) {
             let title = "the replica lies in the bucket's own region";
             let why = "both would be lost together";
@@ -140,7 +174,9 @@ impl Resolver<'_> {
     /// Lifecycle rules count in days.
     fn check_whole_days(&mut self, at: Path, time: Option<Duration>) {
         if let Some(time) = time.filter(|time| time.millis() == 0 || time.millis() % DAY != 0) {
-            let fix = time.months_help().unwrap_or_else(|| format!("write `{}d`", time.days().max(1)));
+            let fix = time
+                .months_help()
+                .unwrap_or_else(|| format!("write `{}d`", time.days().max(1)));
             self.report_bucket_error(
                 at,
                 "this is no whole number of days",
@@ -170,8 +206,15 @@ impl Resolver<'_> {
                 DestinationKind::Gcs => Kind::Gcs,
                 DestinationKind::AzureBlob | DestinationKind::Directory => continue,
             };
-            for (field, bucket) in [("bucket", &destination.bucket), ("replicaBucket", &destination.replica_bucket)] {
-                seen.extend(bucket.as_deref().map(|bucket| ((kind as u8, bucket), path!["backup", name, field])));
+            for (field, bucket) in [
+                ("bucket", &destination.bucket),
+                ("replicaBucket", &destination.replica_bucket),
+            ] {
+                seen.extend(
+                    bucket
+                        .as_deref()
+                        .map(|bucket| ((kind as u8, bucket), path!["backup", name, field])),
+                );
             }
         }
         for (name, entry) in &spec.storage {
@@ -179,12 +222,18 @@ impl Resolver<'_> {
             for (field, bucket) in [("bucket", own), ("replicaBucket", entry.replica_bucket.as_deref())] {
                 let at = path!["storage", name, field];
                 let Some(bucket) = bucket else { continue };
-                let Some(first) = seen.insert((entry.kind as u8, bucket), at.clone()) else { continue };
+                let Some(first) = seen.insert((entry.kind as u8, bucket), at.clone()) else {
+                    continue;
+                };
                 self.problems.push(
-                    Diagnostic::error("BP446", Place::Value(at), format!("the bucket `{bucket}` is used twice"))
-                        .also(Place::Value(first), "also here")
-                        .because("versions, replication and a restore apply to the whole bucket")
-                        .fix("give each its own bucket"),
+                    Diagnostic::error(
+                        "BP446",
+                        Place::Value(at),
+                        format!("the bucket `{bucket}` is used twice"),
+                    )
+                    .also(Place::Value(first), "also here")
+                    .because("versions, replication and a restore apply to the whole bucket")
+                    .fix("give each its own bucket"),
                 );
             }
         }
@@ -192,12 +241,19 @@ impl Resolver<'_> {
 
     fn check_destination_versions(&mut self, at: &Path, destination: &raw::Destination) {
         if destination.kind == DestinationKind::Directory {
-            self.reject_if_written(at, "retention", destination.retention.is_some(), "a directory keeps no versions");
+            self.reject_if_written(
+                at,
+                "retention",
+                destination.retention.is_some(),
+                "a directory keeps no versions",
+            );
         } else {
             self.check_whole_days(at.key("retention"), destination.retention);
         }
-        if let Some((_, locked)) =
-            destination.retention.zip(destination.immutable).filter(|(kept, locked)| kept < locked)
+        if let Some((_, locked)) = destination
+            .retention
+            .zip(destination.immutable)
+            .filter(|(kept, locked)| kept < locked)
         {
             let title = "`retention` is shorter than `immutable`";
             let why = "nothing can expire a locked version";
@@ -215,10 +271,20 @@ impl Resolver<'_> {
         for (index, reference) in to.iter().enumerate() {
             self.check_reference(&at.key("to").index(index), reference.as_str(), &["backup"]);
         }
-        let is_refused =
-            self.problems.iter().rev().take(8).any(|problem| problem.primary.place == Place::Key(at.key("copy")));
+        let is_refused = self
+            .problems
+            .iter()
+            .rev()
+            .take(8)
+            .any(|problem| problem.primary.place == Place::Key(at.key("copy")));
         if is_scheduled && to.is_empty() && !is_refused {
-            self.report_missing(at, "to", "[backup.NAME]", "the copies need a destination", at.key("copy"));
+            self.report_missing(
+                at,
+                "to",
+                "[backup.NAME]",
+                "the copies need a destination",
+                at.key("copy"),
+            );
         }
     }
 
@@ -231,12 +297,19 @@ impl Resolver<'_> {
             self.reject_if_written(at, "replicateTo", !source.replicate_to.is_empty(), why);
             self.reject_if_written(at, "retention", source.retention.is_some(), why);
         } else if let Some(region) = registry_region(&source.at) {
-            self.reject_if_written(at, "region", source.region.is_some(), &format!("the address lies in {region}"));
+            self.reject_if_written(
+                at,
+                "region",
+                source.region.is_some(),
+                &format!("the address lies in {region}"),
+            );
         }
     }
 
     fn check_service_identity(&mut self, at: &Path, service: &raw::Service) {
-        let Some(identity) = &service.workload_identity else { return };
+        let Some(identity) = &service.workload_identity else {
+            return;
+        };
         if service.platform != raw::ServicePlatform::Kubernetes {
             return self.reject_if_written(at, "workloadIdentity", true, "it is an annotation of a ServiceAccount");
         }

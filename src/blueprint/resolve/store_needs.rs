@@ -24,8 +24,12 @@ impl Resolver<'_> {
     }
 
     fn check_store_call(&mut self, caller: &Service, reference: &str, place: Place) {
-        let Some(name) = ItemRef::store_name(reference) else { return };
-        let Some(store) = self.extensions.stores.get(name) else { return };
+        let Some(name) = ItemRef::store_name(reference) else {
+            return;
+        };
+        let Some(store) = self.extensions.stores.get(name) else {
+            return;
+        };
         let at = path!["stores", name];
         if let Some(writer) = store.services.first() {
             let title = format!("`{reference}` is reached through the service `{writer}`");
@@ -39,8 +43,14 @@ impl Resolver<'_> {
         if store.url.is_some() || self.is_dropped(&at.key("url")) {
             return;
         }
-        let has_variable = caller.needs.iter().any(|need| need.reference == reference && need.spec.env.is_some())
-            || caller.spec.composed_variables().any(|(_, composed)| composed.from.as_str() == reference);
+        let has_variable = caller
+            .needs
+            .iter()
+            .any(|need| need.reference == reference && need.spec.env.is_some())
+            || caller
+                .spec
+                .composed_variables()
+                .any(|(_, composed)| composed.from.as_str() == reference);
         let why = if caller.is_confined() {
             "the NetworkPolicy that hagen renders for it opens only known ports"
         } else if has_variable {
@@ -49,10 +59,16 @@ impl Resolver<'_> {
             return;
         };
         self.problems.push(
-            Diagnostic::error("BP631", place, format!("`{}` has no address for `{reference}`", caller.name))
-                .also(Place::Key(at.clone()), "this store has no `url`")
-                .because(why)
-                .fix(format!("add its address to `{at}`, as in `url: tcp://db.example.com:3306`")),
+            Diagnostic::error(
+                "BP631",
+                place,
+                format!("`{}` has no address for `{reference}`", caller.name),
+            )
+            .also(Place::Key(at.clone()), "this store has no `url`")
+            .because(why)
+            .fix(format!(
+                "add its address to `{at}`, as in `url: tcp://db.example.com:3306`"
+            )),
         );
     }
 }

@@ -11,8 +11,9 @@ use crate::path;
 
 /// Moves the reserve regions to `reserve_regions`, because nothing exists there yet.
 pub(super) fn split_reserve_regions(spec: &mut raw::Blueprint) {
-    let (reserves, running): (BTreeMap<_, _>, _) =
-        std::mem::take(&mut spec.regions).into_iter().partition(|(_, region)| region.role == RegionRole::Reserve);
+    let (reserves, running): (BTreeMap<_, _>, _) = std::mem::take(&mut spec.regions)
+        .into_iter()
+        .partition(|(_, region)| region.role == RegionRole::Reserve);
     spec.regions = running;
     spec.reserve_regions.extend(reserves);
 }
@@ -20,9 +21,14 @@ pub(super) fn split_reserve_regions(spec: &mut raw::Blueprint) {
 /// With `backup-and-restore`, Redis runs only in the primary region, unless the blueprint places it itself.
 pub(super) fn default_redis_regions(spec: &mut raw::Blueprint) -> BTreeMap<String, Derived> {
     let mut derived = BTreeMap::new();
-    let primary = spec.regions.iter().find(|(_, region)| region.role == RegionRole::Primary);
+    let primary = spec
+        .regions
+        .iter()
+        .find(|(_, region)| region.role == RegionRole::Primary);
     let is_kept_warm = strategy::is_uniform(spec) && spec.regions.values().any(is_warm);
-    let Some((home, _)) = primary.filter(|_| spec.regions.len() > 1 && !is_kept_warm) else { return derived };
+    let Some((home, _)) = primary.filter(|_| spec.regions.len() > 1 && !is_kept_warm) else {
+        return derived;
+    };
     let mut stores = std::mem::take(&mut spec.redis);
     for (name, store) in &mut stores {
         let is_placed = store.regions.is_some() || store.cross_region.is_some() || !store.hosts.is_empty();
@@ -30,8 +36,13 @@ pub(super) fn default_redis_regions(spec: &mut raw::Blueprint) -> BTreeMap<Strin
         {
             store.regions = Some(vec![home.clone()]);
             let because = "backup-and-restore runs nothing in other regions".to_owned();
-            derived
-                .insert(path!["redis", name, "regions"].index(0).to_string(), Derived { value: home.clone(), because });
+            derived.insert(
+                path!["redis", name, "regions"].index(0).to_string(),
+                Derived {
+                    value: home.clone(),
+                    because,
+                },
+            );
         }
     }
     spec.redis = stores;
@@ -47,7 +58,11 @@ impl Resolver<'_> {
         let spec = self.spec;
         let is_uniform = strategy::is_uniform(spec);
         let mut cold = Vec::new();
-        for (name, region) in spec.regions.iter().filter(|(_, region)| region.role == RegionRole::Secondary) {
+        for (name, region) in spec
+            .regions
+            .iter()
+            .filter(|(_, region)| region.role == RegionRole::Secondary)
+        {
             // An explicit `warm` overrides the strategy.
             if is_uniform && spec.strategy.is_cold() && is_warm(region) {
                 let title = format!("`warm` keeps services running in {name}");
@@ -62,7 +77,10 @@ impl Resolver<'_> {
                 cold.push(name.clone());
             }
         }
-        for service in services.iter_mut().filter(|service| strategy::for_service(spec, &service.spec).is_cold()) {
+        for service in services
+            .iter_mut()
+            .filter(|service| strategy::for_service(spec, &service.spec).is_cold())
+        {
             service.cold_regions.clone_from(&cold);
         }
         for (name, cluster) in &spec.postgres {
@@ -87,8 +105,11 @@ impl Resolver<'_> {
             self.check_restore_generation(&at, cluster);
         }
         for (name, region) in &spec.reserve_regions {
-            let written =
-                [("warm", region.warm.is_some()), ("traffic", region.traffic.is_some()), ("geo", region.geo.is_some())];
+            let written = [
+                ("warm", region.warm.is_some()),
+                ("traffic", region.traffic.is_some()),
+                ("geo", region.geo.is_some()),
+            ];
             for (field, _) in written.into_iter().filter(|(_, is_written)| *is_written) {
                 self.problems.push(
                     Diagnostic::error(
@@ -113,8 +134,10 @@ impl Resolver<'_> {
     }
 
     fn check_restore_generation(&mut self, at: &Path, cluster: &raw::Postgres) {
-        let Some((backup, from)) =
-            cluster.backup.as_ref().and_then(|settings| Some((settings, settings.restore_generation?)))
+        let Some((backup, from)) = cluster
+            .backup
+            .as_ref()
+            .and_then(|settings| Some((settings, settings.restore_generation?)))
         else {
             return;
         };

@@ -8,7 +8,10 @@ impl Resolver<'_> {
     pub(super) fn check_switches(&mut self) {
         let spec = self.spec;
         for (name, service) in &spec.services {
-            for (reference, switch) in service.needs.iter().filter_map(|(to, need)| Some((to, need.without.as_ref()?)))
+            for (reference, switch) in service
+                .needs
+                .iter()
+                .filter_map(|(to, need)| Some((to, need.without.as_ref()?)))
             {
                 self.check_reference(
                     &path!["services", name, "needs", reference, "without"],
@@ -23,11 +26,17 @@ impl Resolver<'_> {
                 self.check_reference(
                     &at.key("livesIn"),
                     home.as_str(),
-                    &["services", "postgres", "redis", "brokers", "storage", "stores", "external"],
+                    &[
+                        "services", "postgres", "redis", "brokers", "storage", "stores", "external",
+                    ],
                 );
             }
             for (index, store) in switch.during.iter().enumerate() {
-                self.check_reference(&at.key("during").index(index), store.as_str(), &["postgres", "redis", "storage"]);
+                self.check_reference(
+                    &at.key("during").index(index),
+                    store.as_str(),
+                    &["postgres", "redis", "storage"],
+                );
             }
             for (field, command) in switch.commands_by_field() {
                 let place = Place::Value(at.key(field));

@@ -104,7 +104,12 @@ impl Resolver<'_> {
     }
 
     fn check_unused_data_checks(&mut self, cluster: &Postgres) {
-        if cluster.spec.backup.as_ref().is_some_and(|backup| backup.verify.is_none() && !backup.checks.is_empty()) {
+        if cluster
+            .spec
+            .backup
+            .as_ref()
+            .is_some_and(|backup| backup.verify.is_none() && !backup.checks.is_empty())
+        {
             self.warn_unrendered(
                 path!["postgres", &cluster.name, "backup", "checks"],
                 "these data checks never run",
@@ -126,10 +131,16 @@ impl Resolver<'_> {
             Some(_) => "no backup reads from a standby, so nothing listens on this port",
         };
         let at = path!["postgres", &cluster.name];
-        let own = cluster.spec.hosts.iter().map(|(name, host)| (at.key("hosts").key(name), host.ports));
+        let own = cluster
+            .spec
+            .hosts
+            .iter()
+            .map(|(name, host)| (at.key("hosts").key(name), host.ports));
         let default = raw::PostgresPorts::default().backup;
         let shared = std::iter::once((at.clone(), Some(cluster.spec.ports)));
-        let written = shared.chain(own).filter(|(_, ports)| ports.is_some_and(|ports| ports.backup != default));
+        let written = shared
+            .chain(own)
+            .filter(|(_, ports)| ports.is_some_and(|ports| ports.backup != default));
         for (at, _) in written.collect::<Vec<_>>() {
             self.warn_unrendered(at.key("ports").key("backup"), "`ports.backup` is not used", why);
         }
@@ -142,7 +153,11 @@ impl Resolver<'_> {
                 let place = Place::Value(at.key("to").index(index));
                 let title = format!("`{}` is listed twice", region.escape_debug());
                 let problem = Diagnostic::warning("BP165", place, title);
-                self.problems.push(problem.because("a region holds only one copy of the cluster").fix("leave it out"));
+                self.problems.push(
+                    problem
+                        .because("a region holds only one copy of the cluster")
+                        .fix("leave it out"),
+                );
             }
         }
         let primary = self.regions.first().map(|region| region.name.clone());
@@ -163,14 +178,24 @@ impl Resolver<'_> {
     fn check_unused_hosts(&mut self, at: &Path, cluster: &raw::Redis) {
         let Some(regions) = &cluster.regions else { return };
         let left_out = |zone: &String| {
-            let mut homes = self.regions.iter().filter(|region| region.spec.zones.contains(zone)).peekable();
+            let mut homes = self
+                .regions
+                .iter()
+                .filter(|region| region.spec.zones.contains(zone))
+                .peekable();
             homes.peek().is_some() && homes.all(|region| !regions.contains(&region.name))
         };
         let sentinels = cluster.sentinel.iter().flat_map(|sentinel| &sentinel.hosts);
         let sentinels = sentinels.map(|(name, host)| (at.key("sentinel").key("hosts").key(name), host));
-        let nodes = cluster.hosts.iter().map(|(name, host)| (at.key("hosts").key(name), host));
-        let idle: Vec<Path> =
-            nodes.chain(sentinels).filter(|(_, host)| left_out(&host.zone)).map(|(at, _)| at).collect();
+        let nodes = cluster
+            .hosts
+            .iter()
+            .map(|(name, host)| (at.key("hosts").key(name), host));
+        let idle: Vec<Path> = nodes
+            .chain(sentinels)
+            .filter(|(_, host)| left_out(&host.zone))
+            .map(|(at, _)| at)
+            .collect();
         for at in idle {
             self.warn_unrendered(
                 at,
@@ -185,13 +210,19 @@ impl Resolver<'_> {
         if !cluster.is_sentinel() {
             if cluster.auth.sentinel.is_some() {
                 let why = "a Redis Cluster has no sentinels, so it needs no sentinel login";
-                self.warn_unrendered(at.key("auth").key("sentinel"), "`auth.sentinel` is not used in a cluster", why);
+                self.warn_unrendered(
+                    at.key("auth").key("sentinel"),
+                    "`auth.sentinel` is not used in a cluster",
+                    why,
+                );
             }
             return;
         }
         let shared = std::iter::once((at.key("ports"), Some(&cluster.ports)));
-        let own =
-            cluster.hosts.iter().map(|(name, host)| (at.key("hosts").key(name).key("ports"), host.ports.as_ref()));
+        let own = cluster
+            .hosts
+            .iter()
+            .map(|(name, host)| (at.key("hosts").key(name).key("ports"), host.ports.as_ref()));
         let with_bus: Vec<Path> = shared
             .chain(own)
             .filter(|(_, ports)| ports.is_some_and(|ports| ports.bus.is_some()))
@@ -218,6 +249,10 @@ impl Resolver<'_> {
     }
 
     fn warn_unrendered(&mut self, at: Path, title: &str, why: &str) {
-        self.problems.push(Diagnostic::warning("BP165", Place::Key(at), title).because(why).fix("leave it out"));
+        self.problems.push(
+            Diagnostic::warning("BP165", Place::Key(at), title)
+                .because(why)
+                .fix("leave it out"),
+        );
     }
 }

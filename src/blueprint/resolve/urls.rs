@@ -8,7 +8,16 @@ use crate::diagnostics::{Diagnostic, Place};
 use crate::path;
 
 /// Suffixes of the variables that each need provides, from which its URL is built.
-const PARTS: [&str; 8] = ["HOST", "PORT", "USER", "PASSWORD", "DATABASE", "CREDENTIAL", "CA_FILE", "SSLMODE"];
+const PARTS: [&str; 8] = [
+    "HOST",
+    "PORT",
+    "USER",
+    "PASSWORD",
+    "DATABASE",
+    "CREDENTIAL",
+    "CA_FILE",
+    "SSLMODE",
+];
 
 impl Resolver<'_> {
     pub(super) fn check_url_variables(&mut self, services: &[Service]) {
@@ -16,10 +25,14 @@ impl Resolver<'_> {
             let at = path!["services", &service.name];
             let mut taken: BTreeMap<&str, &str> = BTreeMap::new();
             for need in &service.needs {
-                let Some(variable) = need.spec.env.as_ref().map(|name| name.as_str()) else { continue };
+                let Some(variable) = need.spec.env.as_ref().map(|name| name.as_str()) else {
+                    continue;
+                };
                 let place = Place::Value(at.key("needs").key(&need.reference).key("env"));
                 let is_part = |name: &str| {
-                    let end = variable.strip_prefix(&names::env_prefix(name)).and_then(|end| end.strip_prefix('_'));
+                    let end = variable
+                        .strip_prefix(&names::env_prefix(name))
+                        .and_then(|end| end.strip_prefix('_'));
                     end.is_some_and(|end| PARTS.contains(&end))
                 };
                 let other = match taken.insert(variable, &need.reference) {
@@ -43,10 +56,18 @@ impl Resolver<'_> {
                 if need.target == NeedTarget::Storage {
                     let fix = format!("leave `env` out, and read {}_BUCKET", names::env_prefix(&need.name));
                     let problem = Diagnostic::error("BP431", place, format!("`{}` has no URL", need.reference));
-                    self.problems.push(problem.because("clients address a bucket by its name and region").fix(fix));
+                    self.problems.push(
+                        problem
+                            .because("clients address a bucket by its name and region")
+                            .fix(fix),
+                    );
                     continue;
                 }
-                let store = self.spec.redis.get(need.name.as_str()).filter(|_| need.target == NeedTarget::Redis);
+                let store = self
+                    .spec
+                    .redis
+                    .get(need.name.as_str())
+                    .filter(|_| need.target == NeedTarget::Redis);
                 let is_self_hosted = |store: &&crate::blueprint::raw::Redis| {
                     crate::blueprint::vendor::Vendor::for_redis(store).is_none()
                 };
@@ -55,7 +76,9 @@ impl Resolver<'_> {
                     self.problems.push(
                         Diagnostic::error("BP431", place, format!("`{}` has no URL", need.reference))
                             .because("only the sentinels know which node is the primary")
-                            .fix(format!("leave `env` out, and read {prefix}_SENTINELS and {prefix}_SENTINEL_MASTER")),
+                            .fix(format!(
+                                "leave `env` out, and read {prefix}_SENTINELS and {prefix}_SENTINEL_MASTER"
+                            )),
                     );
                 }
             }

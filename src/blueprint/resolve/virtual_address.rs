@@ -23,7 +23,11 @@ impl Resolver<'_> {
         let mut taken = Vec::new();
         for cluster in clusters {
             let store = path!["postgres", &cluster.name];
-            let homes: Vec<&Region> = self.regions.iter().filter(|region| cluster.role(region).is_some()).collect();
+            let homes: Vec<&Region> = self
+                .regions
+                .iter()
+                .filter(|region| cluster.role(region).is_some())
+                .collect();
             let Some(written) = &cluster.spec.router.virtual_address else {
                 found.extend(check_shared_bind(cluster, &homes));
                 continue;
@@ -64,7 +68,11 @@ impl Resolver<'_> {
             let Some(address) = text.as_str().parse().ok().filter(|address| can_move(*address)) else {
                 return Some(invalid_address(text.as_str(), at));
             };
-            let routers = cluster.routers(region).into_iter().map(|router| router.address).collect();
+            let routers = cluster
+                .routers(region)
+                .into_iter()
+                .map(|router| router.address)
+                .collect();
             let own = ClaimedVip { address, at, routers };
             let problem = find_host_conflict(self.spec, &own)
                 .or_else(|| taken.iter().find_map(|other| find_vip_conflict(&own, other)))
@@ -72,7 +80,10 @@ impl Resolver<'_> {
             taken.push(own);
             problem
         };
-        entries.into_iter().filter_map(|(name, text, at)| check(name, text, at)).collect()
+        entries
+            .into_iter()
+            .filter_map(|(name, text, at)| check(name, text, at))
+            .collect()
     }
 }
 
@@ -82,7 +93,11 @@ fn field_path(cluster: &Postgres) -> Path {
 
 fn example_yaml(homes: &[&Region]) -> String {
     let each: Vec<String> = homes.iter().map(|region| format!("{}: ADDRESS", region.name)).collect();
-    if each.len() > 1 { format!("virtualAddress: {{{}}}", each.join(", ")) } else { "virtualAddress: ADDRESS".into() }
+    if each.len() > 1 {
+        format!("virtualAddress: {{{}}}", each.join(", "))
+    } else {
+        "virtualAddress: ADDRESS".into()
+    }
 }
 
 /// The field does not fit the cluster, whatever addresses it holds.
@@ -100,10 +115,14 @@ fn check_applicable(cluster: &Postgres, written: &VirtualAddress, homes: &[&Regi
     if cluster.spec.router.bind.is_some() {
         let bind = path!["postgres", &cluster.name, "router", "bind"];
         return Some(
-            Diagnostic::error("BP532", Place::Key(bind), "`bind` and `virtualAddress` exclude each other")
-                .also(Place::Key(at), "the virtual address")
-                .because("with a virtual address, each router listens on that one and on its host's address")
-                .fix("leave `bind` out"),
+            Diagnostic::error(
+                "BP532",
+                Place::Key(bind),
+                "`bind` and `virtualAddress` exclude each other",
+            )
+            .also(Place::Key(at), "the virtual address")
+            .because("with a virtual address, each router listens on that one and on its host's address")
+            .fix("leave `bind` out"),
         );
     }
     (matches!(written, VirtualAddress::One(_)) && homes.len() > 1).then(|| {
@@ -147,22 +166,50 @@ fn find_host_conflict(spec: &raw::Blueprint, own: &ClaimedVip) -> Option<Diagnos
     let mut hosts: Vec<(Path, &raw::Name, &raw::Host)> = Vec::new();
     for (store, cluster) in &spec.postgres {
         let at = path!["postgres", store];
-        hosts.extend(cluster.hosts.iter().map(|(name, host)| (at.clone(), name, &host.address)));
-        hosts.extend(cluster.consensus.hosts.iter().map(|(name, host)| (at.key("consensus"), name, &host.address)));
-        hosts.extend(cluster.router.hosts.iter().map(|(name, host)| (at.key("router"), name, &host.address)));
+        hosts.extend(
+            cluster
+                .hosts
+                .iter()
+                .map(|(name, host)| (at.clone(), name, &host.address)),
+        );
+        hosts.extend(
+            cluster
+                .consensus
+                .hosts
+                .iter()
+                .map(|(name, host)| (at.key("consensus"), name, &host.address)),
+        );
+        hosts.extend(
+            cluster
+                .router
+                .hosts
+                .iter()
+                .map(|(name, host)| (at.key("router"), name, &host.address)),
+        );
     }
     for (store, cluster) in &spec.redis {
         let at = path!["redis", store];
         let sentinels = cluster.sentinel.iter().flat_map(|sentinel| &sentinel.hosts);
-        hosts.extend(cluster.hosts.iter().map(|(name, host)| (at.clone(), name, &host.address)));
+        hosts.extend(
+            cluster
+                .hosts
+                .iter()
+                .map(|(name, host)| (at.clone(), name, &host.address)),
+        );
         hosts.extend(sentinels.map(|(name, host)| (at.key("sentinel"), name, &host.address)));
     }
-    let (at, name, _) = hosts.into_iter().find(|(.., address)| address.as_str().parse() == Ok(own.address))?;
+    let (at, name, _) = hosts
+        .into_iter()
+        .find(|(.., address)| address.as_str().parse() == Ok(own.address))?;
     Some(
-        Diagnostic::error("BP533", Place::Value(own.at.clone()), format!("{} is the address of `{name}`", own.address))
-            .also(Place::Value(at.key("hosts").key(name).key("address")), "the host")
-            .because("two machines would answer at one address")
-            .fix("write an address that no machine has"),
+        Diagnostic::error(
+            "BP533",
+            Place::Value(own.at.clone()),
+            format!("{} is the address of `{name}`", own.address),
+        )
+        .also(Place::Value(at.key("hosts").key(name).key("address")), "the host")
+        .because("two machines would answer at one address")
+        .fix("write an address that no machine has"),
     )
 }
 
@@ -173,17 +220,23 @@ fn find_vip_conflict(own: &ClaimedVip, other: &ClaimedVip) -> Option<Diagnostic>
     };
     if own.address == other.address {
         return Some(
-            error(format!("{} is already the virtual address of `{}`", own.address, other.at))
-                .because("each group of routers elects its own holder, so two machines would answer at one address")
-                .fix("give each cluster its own address in each region"),
+            error(format!(
+                "{} is already the virtual address of `{}`",
+                own.address, other.at
+            ))
+            .because("each group of routers elects its own holder, so two machines would answer at one address")
+            .fix("give each cluster its own address in each region"),
         );
     }
     let id = virtual_router_id(own.address);
     let share_a_host = own.routers.iter().any(|router| other.routers.contains(router));
     (share_a_host && id == virtual_router_id(other.address)).then(|| {
-        error(format!("{} and {} would have the same VRRP id, {id}", own.address, other.address))
-            .because("the id comes from the last byte of the address, and both clusters have a router on one host")
-            .fix("write an address with another last byte")
+        error(format!(
+            "{} and {} would have the same VRRP id, {id}",
+            own.address, other.address
+        ))
+        .because("the id comes from the last byte of the address, and both clusters have a router on one host")
+        .fix("write an address with another last byte")
     })
 }
 
@@ -191,23 +244,33 @@ fn find_vip_conflict(own: &ClaimedVip, other: &ClaimedVip) -> Option<Diagnostic>
 fn check_routers(cluster: &Postgres, region: &Region, own: &ClaimedVip) -> Option<Diagnostic> {
     let store = path!["postgres", &cluster.name];
     let routers = cluster.routers(region);
-    let list = if cluster.spec.router.hosts.is_empty() { store.key("hosts") } else { store.key("router").key("hosts") };
+    let list = if cluster.spec.router.hosts.is_empty() {
+        store.key("hosts")
+    } else {
+        store.key("router").key("hosts")
+    };
     let error = |title: String| Diagnostic::error("BP534", Place::Value(own.at.clone()), title);
     if let [router] = routers.as_slice() {
         return Some(
             error(format!("`{}` has one router, so the address cannot move", region.name))
                 .also(Place::Key(list.key(&router.name)), "the only router")
-                .fix(format!("add a second host under `{list}`, or leave the address out and use {}", router.address)),
+                .fix(format!(
+                    "add a second host under `{list}`, or leave the address out and use {}",
+                    router.address
+                )),
         );
     }
     let family = |address: IpAddr| if address.is_ipv4() { "IPv4" } else { "IPv6" };
     routers.iter().find_map(|router| {
         let problem = match router.address.parse::<IpAddr>() {
-            Ok(address) if address.is_ipv4() != own.address.is_ipv4() => {
-                error(format!("this address is {}, but `{}` has {}", family(own.address), router.name, family(address)))
-                    .because("VRRP announces an address in packets of the same family")
-                    .fix(format!("write an {} address", family(address)))
-            }
+            Ok(address) if address.is_ipv4() != own.address.is_ipv4() => error(format!(
+                "this address is {}, but `{}` has {}",
+                family(own.address),
+                router.name,
+                family(address)
+            ))
+            .because("VRRP announces an address in packets of the same family")
+            .fix(format!("write an {} address", family(address))),
             Ok(address) if address.is_loopback() => error(format!("router `{}` has a loopback address", router.name))
                 .because("VRRP runs between machines on a network")
                 .fix("write the addresses of real hosts, or leave the virtual address out"),
@@ -219,14 +282,22 @@ fn check_routers(cluster: &Postgres, region: &Region, own: &ClaimedVip) -> Optio
                 .because("keepalived needs the IP addresses of all routers")
                 .fix(format!("write the IP address of `{}`", router.name)),
         };
-        Some(problem.also(Place::Value(list.key(&router.name).key("address")), "the router's address"))
+        Some(problem.also(
+            Place::Value(list.key(&router.name).key("address")),
+            "the router's address",
+        ))
     })
 }
 
 /// `bind` names an address that some routers cannot have. In one region, an address of no router may be one that the
 /// team moves.
 fn check_shared_bind(cluster: &Postgres, homes: &[&Region]) -> Option<Diagnostic> {
-    let bind = cluster.spec.router.bind.as_ref().filter(|_| cluster.uses_patroni() && !cluster.on_kubernetes())?;
+    let bind = cluster
+        .spec
+        .router
+        .bind
+        .as_ref()
+        .filter(|_| cluster.uses_patroni() && !cluster.on_kubernetes())?;
     let address = bind.as_str().parse::<IpAddr>().ok();
     // Every host has these.
     if address.is_some_and(|address| address.is_unspecified() || address.is_loopback()) {

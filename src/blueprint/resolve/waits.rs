@@ -28,16 +28,25 @@ pub(super) fn index_timeouts(spec: &raw::Blueprint) -> NeedTimeoutIndex<'_> {
 
 /// The services that wait for a service, each with how long, in the order of their names.
 fn caller_timeouts<'a>(waits: &NeedTimeoutIndex<'a>, name: &str) -> impl Iterator<Item = (&'a raw::Name, Duration)> {
-    waits.get(ItemRef::Service(name).to_string().as_str()).into_iter().flatten().copied()
+    waits
+        .get(ItemRef::Service(name).to_string().as_str())
+        .into_iter()
+        .flatten()
+        .copied()
 }
 
 /// The longest that a request may take, and why: what a caller waits (as long as somebody waits for the answer, it is
 /// worth finishing), the timeout of the slowest thing that it waits for itself, or that of its route.
 pub(super) fn longest_request(waits: &NeedTimeoutIndex<'_>, name: &str, spec: &raw::Service) -> (Duration, String) {
     let callers = caller_timeouts(waits, name).map(|(caller, wait)| (wait, format!("the timeout of caller {caller}")));
-    let needs =
-        spec.needs.iter().filter_map(|(name, need)| need.timeout.map(|t| (t, format!("the timeout for {name}"))));
-    let route = spec.route.as_ref().map(|route| (route.timeout, "route.timeout".to_owned()));
+    let needs = spec
+        .needs
+        .iter()
+        .filter_map(|(name, need)| need.timeout.map(|t| (t, format!("the timeout for {name}"))));
+    let route = spec
+        .route
+        .as_ref()
+        .map(|route| (route.timeout, "route.timeout".to_owned()));
     // On a tie the last wins, which is the service's own setting.
     let longest = callers.chain(needs).chain(route).max_by_key(|(timeout, _)| *timeout);
     longest.unwrap_or((Duration::from_secs(30), "30 s if no timeout is set".to_owned()))
@@ -47,12 +56,18 @@ impl Resolver<'_> {
     /// A call and its fallback must both fit into the caller's timeout (R-RT-14).
     pub(super) fn check_fallback_timeouts(&mut self, services: &[Service]) {
         for service in services {
-            let Some((waits, caller_place, caller)) = self.shortest_caller_timeout(service) else { continue };
+            let Some((waits, caller_place, caller)) = self.shortest_caller_timeout(service) else {
+                continue;
+            };
             let at = path!["services", &service.name, "needs"];
             for need in &service.needs {
-                let Some((first, fallback)) = need.spec.timeout.zip(need.spec.fallback.as_ref()) else { continue };
+                let Some((first, fallback)) = need.spec.timeout.zip(need.spec.fallback.as_ref()) else {
+                    continue;
+                };
                 let instead = service.needs.iter().find(|other| other.reference == fallback.as_str());
-                let Some(second) = instead.and_then(|instead| instead.spec.timeout) else { continue };
+                let Some(second) = instead.and_then(|instead| instead.spec.timeout) else {
+                    continue;
+                };
                 let both = Duration::from_millis(first.millis().saturating_add(second.millis()));
                 if both <= waits {
                     continue;

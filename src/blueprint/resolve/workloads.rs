@@ -12,24 +12,33 @@ use crate::document::Path;
 use crate::path;
 
 /// The bounds of the buckets of Istio's histogram of durations, in milliseconds.
-const MESH_BUCKETS: [u64; 15] = [1, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000, 30_000, 60_000, 300_000];
+const MESH_BUCKETS: [u64; 15] = [
+    1, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000, 30_000, 60_000, 300_000,
+];
 /// The most that a ConfigMap holds.
 const MAX_CONFIG_MAP_BYTES: usize = 1 << 20;
 
 /// Copies the plain texts of `env` to where everything else reads them.
 pub(super) fn take_plain_variables(spec: &mut raw::Blueprint) {
     for service in spec.services.values_mut() {
-        service.env.extend(service.variables.iter().filter_map(|(name, value)| match value {
-            Variable::Plain(text) => Some((name.clone(), text.clone())),
-            Variable::Composed(_) => None,
-        }));
+        service
+            .env
+            .extend(service.variables.iter().filter_map(|(name, value)| match value {
+                Variable::Plain(text) => Some((name.clone(), text.clone())),
+                Variable::Composed(_) => None,
+            }));
     }
 }
 
 fn named_probes(service: &raw::Service) -> impl Iterator<Item = (&'static str, &raw::Probe)> {
     let all = &service.probes;
-    let all = [("readiness", &all.readiness), ("liveness", &all.liveness), ("startup", &all.startup)];
-    all.into_iter().filter_map(|(name, probe)| Some((name, probe.as_ref()?)))
+    let all = [
+        ("readiness", &all.readiness),
+        ("liveness", &all.liveness),
+        ("startup", &all.startup),
+    ];
+    all.into_iter()
+        .filter_map(|(name, probe)| Some((name, probe.as_ref()?)))
 }
 
 impl Resolver<'_> {
@@ -59,7 +68,10 @@ impl Resolver<'_> {
                 );
             }
             let has_custom_selector = service.adopted.is_none() && !service.selector.is_empty();
-            if let Some(other) = has_custom_selector.then(|| selectors.insert(&service.selector, name)).flatten() {
+            if let Some(other) = has_custom_selector
+                .then(|| selectors.insert(&service.selector, name))
+                .flatten()
+            {
                 let title = format!("`{other}` has the same selector");
                 self.report_workload_conflict(at.key("selector"), title, "give each service labels of its own");
             }
@@ -72,7 +84,11 @@ impl Resolver<'_> {
             crate::document::Step::Key(key) => path.key(key),
             crate::document::Step::Index(index) => path.index(*index),
         });
-        self.problems.push(Diagnostic::error("BP510", Place::Key(at), title).rests_on(whole).fix(fix));
+        self.problems.push(
+            Diagnostic::error("BP510", Place::Key(at), title)
+                .rests_on(whole)
+                .fix(fix),
+        );
     }
 
     fn check_kubernetes_only(&mut self, at: &Path, service: &raw::Service) {
@@ -90,11 +106,19 @@ impl Resolver<'_> {
             ("selector", !service.selector.is_empty()),
             ("adopted", service.adopted.is_some()),
         ];
-        let fields = written.into_iter().filter(|(_, is_written)| *is_written).map(|(field, _)| at.key(field));
-        let composed = service.composed_variables().map(|(name, _)| at.key("env").key(name).key("from"));
+        let fields = written
+            .into_iter()
+            .filter(|(_, is_written)| *is_written)
+            .map(|(field, _)| at.key(field));
+        let composed = service
+            .composed_variables()
+            .map(|(name, _)| at.key("env").key(name).key("from"));
         let other =
             named_probes(service).filter(|(_, probe)| probe.grpc || probe.port.is_some() || !probe.command.is_empty());
-        for at in fields.chain(composed).chain(other.map(|(name, _)| at.key("probes").key(name))) {
+        for at in fields
+            .chain(composed)
+            .chain(other.map(|(name, _)| at.key("probes").key(name)))
+        {
             let title = format!("hagen renders `{at}` in this form only on Kubernetes");
             self.report_workload_conflict(at, title, "leave it out");
         }
@@ -120,7 +144,10 @@ impl Resolver<'_> {
         ];
         let probed = named_probes(service).filter(|(_, probe)| probe.command.is_empty() && probe.port.is_none());
         let mut needing = needing.into_iter().filter_map(|(applies, at)| applies.then_some(at));
-        if let Some(first) = needing.next().or_else(|| probed.map(|(name, _)| at.key("probes").key(name)).next()) {
+        if let Some(first) = needing
+            .next()
+            .or_else(|| probed.map(|(name, _)| at.key("probes").key(name)).next())
+        {
             let why = format!("`{first}` needs a port; without one, the service is a worker");
             self.report_missing(at, "port", "8080", &why, first);
         }
@@ -133,7 +160,13 @@ impl Resolver<'_> {
         let is_counted = metrics.requests.is_some() || metrics.durations.is_some();
         let has_http = service.port != 0 && service.protocol.is_http();
         if is_counted && !has_http && metrics.port.is_none() && !service.is_job() {
-            self.report_missing(&at, "port", "9090", "Prometheus needs a port that speaks HTTP", at.clone());
+            self.report_missing(
+                &at,
+                "port",
+                "9090",
+                "Prometheus needs a port that speaks HTTP",
+                at.clone(),
+            );
         }
         if let Some(name) = metrics.durations.as_ref().and_then(|name| name.strip_suffix("_bucket")) {
             self.report_workload_conflict(
@@ -151,10 +184,15 @@ impl Resolver<'_> {
             self.service_keeps(caller, KeptPart::Network) && self.service_keeps(caller, KeptPart::Variables);
         for (reference, need) in &service.needs {
             let here = at.key("needs").key(reference);
-            for (reference, here) in
-                need.fallback.iter().map(|fallback| (fallback, here.key("fallback"))).chain([(reference, here.clone())])
+            for (reference, here) in need
+                .fallback
+                .iter()
+                .map(|fallback| (fallback, here.key("fallback")))
+                .chain([(reference, here.clone())])
             {
-                let Some(name) = ItemRef::service_name(reference.as_str()) else { continue };
+                let Some(name) = ItemRef::service_name(reference.as_str()) else {
+                    continue;
+                };
                 let port = path!["services", name, "port"];
                 match spec.services.get(name) {
                     Some(callee) if callee.is_job() => {
@@ -197,7 +235,10 @@ impl Resolver<'_> {
             }
             taken.push(*port);
         }
-        if service.service_port.is_some_and(|port| port != service.port && Some(port) == service.metrics.port) {
+        if service
+            .service_port
+            .is_some_and(|port| port != service.port && Some(port) == service.metrics.port)
+        {
             self.report_workload_conflict(
                 at.key("servicePort"),
                 "the Service has this port for the metrics",
@@ -209,7 +250,12 @@ impl Resolver<'_> {
     fn check_probe_kinds(&mut self, at: &Path, service: &raw::Service) {
         for (name, probe) in named_probes(service) {
             let has_command = !probe.command.is_empty();
-            if [probe.http.is_some(), probe.grpc, has_command].into_iter().filter(|applies| *applies).count() > 1 {
+            if [probe.http.is_some(), probe.grpc, has_command]
+                .into_iter()
+                .filter(|applies| *applies)
+                .count()
+                > 1
+            {
                 let fix = "keep one of `http`, `grpc` and `command`";
                 self.report_workload_conflict(at.key("probes").key(name), "this probe is of several kinds", fix);
             } else if has_command && probe.port.is_some() {
@@ -224,8 +270,12 @@ impl Resolver<'_> {
 
     fn check_mounts(&mut self, at: &Path, service: &raw::Service) {
         let plain = |path: &raw::AbsolutePath| path.as_str().trim_end_matches('/').to_owned();
-        let mut taken: BTreeMap<String, &str> =
-            service.security.writable.iter().map(|mount| (plain(mount), "security.writable")).collect();
+        let mut taken: BTreeMap<String, &str> = service
+            .security
+            .writable
+            .iter()
+            .map(|mount| (plain(mount), "security.writable"))
+            .collect();
         if service.adopted.is_some() {
             taken.clear();
         }
@@ -261,7 +311,12 @@ impl Resolver<'_> {
             }
         }
         for (path, volume) in &service.volumes {
-            if [&volume.claim, &volume.config_map, &volume.secret].into_iter().flatten().count() != 1 {
+            if [&volume.claim, &volume.config_map, &volume.secret]
+                .into_iter()
+                .flatten()
+                .count()
+                != 1
+            {
                 let fix = "name exactly one `claim`, `configMap` or `secret`";
                 self.report_workload_conflict(at.key("volumes").key(path), "this volume does not have one source", fix);
             }
@@ -278,11 +333,18 @@ impl Resolver<'_> {
     fn check_composed_variables(&mut self, at: &Path, service: &raw::Service) {
         for (name, composed) in service.composed_variables() {
             let here = at.key("env").key(name);
-            let is_fallback = || service.needs.values().any(|need| need.fallback.as_ref() == Some(&composed.from));
+            let is_fallback = || {
+                service
+                    .needs
+                    .values()
+                    .any(|need| need.fallback.as_ref() == Some(&composed.from))
+            };
             if service.secrets.contains_key(name) {
                 self.report_workload_conflict(here, format!("`secrets` sets `{name}`, too"), "remove one of them");
             } else if !service.needs.contains_key(&composed.from) && !is_fallback() {
-                let sections = ["services", "postgres", "redis", "storage", "brokers", "stores", "external"];
+                let sections = [
+                    "services", "postgres", "redis", "storage", "brokers", "stores", "external",
+                ];
                 if self.check_reference(&here.key("from"), composed.from.as_str(), &sections) {
                     let title = format!("the service does not need `{}`", composed.from);
                     self.report_workload_conflict(
@@ -296,7 +358,9 @@ impl Resolver<'_> {
     }
 
     fn check_latency(&mut self, at: &Path, service: &raw::Service) {
-        let Some(latency) = service.latency.filter(|_| !service.is_job()) else { return };
+        let Some(latency) = service.latency.filter(|_| !service.is_job()) else {
+            return;
+        };
         if latency.share >= Percent::whole(100) || latency.share.micro() == 0 {
             self.report_workload_conflict(
                 at.key("latency").key("share"),
@@ -318,7 +382,10 @@ impl Resolver<'_> {
             );
         }
         if !MESH_BUCKETS.contains(&latency.within.millis()) {
-            let below = MESH_BUCKETS.into_iter().rfind(|bound| *bound < latency.within.millis()).unwrap_or(1);
+            let below = MESH_BUCKETS
+                .into_iter()
+                .rfind(|bound| *bound < latency.within.millis())
+                .unwrap_or(1);
             let title = format!("Istio's histogram has no bucket that ends at {:#}", latency.within);
             self.report_workload_conflict(at.key("latency").key("within"), title, format!("write `{below}ms`"));
         }

@@ -35,23 +35,39 @@ fn example_value(outer: &Value, depth: usize) -> Option<Value> {
     match get("type").and_then(Value::as_str) {
         Some("object") if depth >= DEPTH => None,
         Some("object") => {
-            let properties = get("properties").and_then(Value::as_object).filter(|properties| !properties.is_empty());
+            let properties = get("properties")
+                .and_then(Value::as_object)
+                .filter(|properties| !properties.is_empty());
             let Some(properties) = properties else {
-                let inner = get("patternProperties").and_then(Value::as_object).and_then(|p| p.values().next());
+                let inner = get("patternProperties")
+                    .and_then(Value::as_object)
+                    .and_then(|p| p.values().next());
                 let inner = inner.or_else(|| get("additionalProperties").filter(|extra| extra.is_object()))?;
-                return Some(Value::Object(Map::from_iter([("NAME".to_owned(), example_value(inner, depth + 1)?)])));
+                return Some(Value::Object(Map::from_iter([(
+                    "NAME".to_owned(),
+                    example_value(inner, depth + 1)?,
+                )])));
             };
-            let required: Vec<&str> =
-                get("required").and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str).collect();
+            let required: Vec<&str> = get("required")
+                .and_then(Value::as_array)
+                .into_iter()
+                .flatten()
+                .filter_map(Value::as_str)
+                .collect();
             // All that is required, or the first of what may be left out.
             let most = if required.is_empty() { 1 } else { required.len() };
-            let shown = properties.iter().filter(|(name, _)| required.is_empty() || required.contains(&name.as_str()));
-            let fields =
-                shown.filter_map(|(name, field)| Some((name.clone(), example_value(field, depth + 1)?))).take(most);
+            let shown = properties
+                .iter()
+                .filter(|(name, _)| required.is_empty() || required.contains(&name.as_str()));
+            let fields = shown
+                .filter_map(|(name, field)| Some((name.clone(), example_value(field, depth + 1)?)))
+                .take(most);
             let fields: Map<String, Value> = fields.collect();
             (!fields.is_empty()).then_some(Value::Object(fields))
         }
-        Some("array") => Some(Value::Array(vec![get("items").and_then(|items| example_value(items, depth + 1))?])),
+        Some("array") => Some(Value::Array(vec![
+            get("items").and_then(|items| example_value(items, depth + 1))?,
+        ])),
         Some("integer") if get("maximum").and_then(Value::as_u64) == Some(65_535) => Some(8080.into()),
         Some("integer") => Some(get("minimum").and_then(Value::as_u64).unwrap_or(1).max(1).into()),
         Some("boolean") => Some(true.into()),
@@ -84,7 +100,11 @@ pub(crate) fn quote_if_needed(text: &str) -> String {
     let image = text.contains("@sha256:") && !text.contains(": ");
     let with_unit =
         text.starts_with(|c: char| c.is_ascii_digit()) && text.ends_with(|c: char| c.is_ascii_alphabetic() || c == '%');
-    if (plain && !word) || image || with_unit { text.to_owned() } else { format!("\"{text}\"") }
+    if (plain && !word) || image || with_unit {
+        text.to_owned()
+    } else {
+        format!("\"{text}\"")
+    }
 }
 
 #[cfg(test)]
@@ -141,15 +161,18 @@ mod tests {
     }
 
     fn item_schema(outer: &Value) -> Option<&Value> {
-        let pattern =
-            get_keyword(outer, "patternProperties").and_then(Value::as_object).and_then(|p| p.values().next());
+        let pattern = get_keyword(outer, "patternProperties")
+            .and_then(Value::as_object)
+            .and_then(|p| p.values().next());
         pattern
             .or_else(|| get_keyword(outer, "additionalProperties").filter(|extra| extra.is_object()))
             .or_else(|| get_keyword(outer, "items"))
     }
 
     fn child_schema<'a>(outer: &'a Value, step: &str) -> Option<&'a Value> {
-        get_keyword(outer, "properties").and_then(|properties| properties.get(step)).or_else(|| item_schema(outer))
+        get_keyword(outer, "properties")
+            .and_then(|properties| properties.get(step))
+            .or_else(|| item_schema(outer))
     }
 
     /// Every path of the language; `*` is any name or place.
@@ -177,7 +200,11 @@ mod tests {
         let inside = match document {
             Value::Array(items) => items.get_mut(0)?,
             Value::Object(fields) => {
-                let name = if step == "*" { fields.keys().next()?.clone() } else { step.clone() };
+                let name = if step == "*" {
+                    fields.keys().next()?.clone()
+                } else {
+                    step.clone()
+                };
                 fields.entry(name).or_insert(example_value(schema, 0)?)
             }
             _ => return None,
@@ -186,9 +213,17 @@ mod tests {
     }
 
     fn load_findings(document: &Value) -> BTreeSet<String> {
-        let input = Input { name: "pasted".to_owned(), text: document.to_string(), directory: None };
+        let input = Input {
+            name: "pasted".to_owned(),
+            text: document.to_string(),
+            directory: None,
+        };
         let loaded = parse(vec![input]).load(0, None);
-        loaded.problems.iter().map(|problem| format!("{} {}", problem.id, problem.title)).collect()
+        loaded
+            .problems
+            .iter()
+            .map(|problem| format!("{} {}", problem.id, problem.title))
+            .collect()
     }
 
     #[test]
@@ -207,7 +242,10 @@ mod tests {
         assert!(all.len() > 300, "{}", all.len());
         let dependent = dependent_suggestions();
         let refused = |path: &Vec<String>| {
-            let schema = path.iter().try_fold(&*SCHEMA, |at, step| child_schema(at, step)).unwrap();
+            let schema = path
+                .iter()
+                .try_fold(&*SCHEMA, |at, step| child_schema(at, step))
+                .unwrap();
             let suggestion: Value = serde_yaml::from_str(&for_schema(schema)?).unwrap();
             let mut errors = Vec::new();
             for (base, known) in &bases {
@@ -217,17 +255,29 @@ mod tests {
                 }
                 let new: Vec<String> = load_findings(&document).difference(known).cloned().collect();
                 let counted = |finding: &String| {
-                    dependent.iter().any(|(field, id)| *field == path.join(".") && finding.starts_with(id))
+                    dependent
+                        .iter()
+                        .any(|(field, id)| *field == path.join(".") && finding.starts_with(id))
                 };
                 if new.iter().all(counted) {
                     return None;
                 }
                 errors.push(new.join("; "));
             }
-            Some(format!("{}: {suggestion}\n    {}", path.join("."), errors.join("\n    ")))
+            Some(format!(
+                "{}: {suggestion}\n    {}",
+                path.join("."),
+                errors.join("\n    ")
+            ))
         };
         let refused: Vec<String> = all.par_iter().filter_map(refused).collect();
-        assert!(refused.is_empty(), "{} of {}\n{}", refused.len(), all.len(), refused.join("\n"));
+        assert!(
+            refused.is_empty(),
+            "{} of {}\n{}",
+            refused.len(),
+            all.len(),
+            refused.join("\n")
+        );
     }
 
     #[test]
@@ -235,7 +285,10 @@ mod tests {
         let mut all = Vec::new();
         collect_paths(&SCHEMA, &[], &mut all);
         let silent = |path: &&Vec<String>| {
-            let schema = path.iter().try_fold(&*SCHEMA, |at, step| child_schema(at, step)).unwrap();
+            let schema = path
+                .iter()
+                .try_fold(&*SCHEMA, |at, step| child_schema(at, step))
+                .unwrap();
             for_schema(schema).is_none_or(|text| text.contains('…') || text.contains("NAME"))
         };
         let silent: Vec<String> = all.iter().filter(silent).map(|path| path.join(".")).collect();

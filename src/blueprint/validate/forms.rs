@@ -39,7 +39,11 @@ const FORMS: &[(&str, &str, Fix)] = &[
         "it must be the UID of the namespace `kube-system`",
         Fix::Rule("use what `kubectl get namespace kube-system -o jsonpath={.metadata.uid}` prints"),
     ),
-    ("[0-5][0-9]Z$", "it must be a time in UTC", Fix::Fallback("write something like `2026-01-31T14:05:00Z`")),
+    (
+        "[0-5][0-9]Z$",
+        "it must be a time in UTC",
+        Fix::Fallback("write something like `2026-01-31T14:05:00Z`"),
+    ),
     (
         "^[a-z][-a-z0-9.]{0,127}$",
         "it must be the id of a recovery step",
@@ -60,15 +64,31 @@ const FORMS: &[(&str, &str, Fix)] = &[
         "it must be a host name or an IP address, without a port",
         Fix::Rule("use only the name or the address"),
     ),
-    (" ]*[!-~]", "it must be a query without control characters", Fix::Fallback("write something like `SELECT true`")),
+    (
+        " ]*[!-~]",
+        "it must be a query without control characters",
+        Fix::Fallback("write something like `SELECT true`"),
+    ),
     (
         "^[a-z][a-z0-9+]*://",
         "it must be a full URL, without a login",
         Fix::Rule("use a prefix such as `https://`, `smtp://` or `tcp://`"),
     ),
-    ("^https?://", "it must be a full URL", Fix::Rule("use the prefix `https://` or `http://`")),
-    ("\\.)+[a-z]", "it must be a lower-case domain name, not an address", Fix::Rule("use the domain name")),
-    ("^[a-z0-9-]+$", "it must be the provider's name for a region", Fix::Fallback("write something like `us-east-1`")),
+    (
+        "^https?://",
+        "it must be a full URL",
+        Fix::Rule("use the prefix `https://` or `http://`"),
+    ),
+    (
+        "\\.)+[a-z]",
+        "it must be a lower-case domain name, not an address",
+        Fix::Rule("use the domain name"),
+    ),
+    (
+        "^[a-z0-9-]+$",
+        "it must be the provider's name for a region",
+        Fix::Fallback("write something like `us-east-1`"),
+    ),
     (
         "^1\\.(2[89]",
         "it must be a major and minor version of Kubernetes, 1.28 or later",
@@ -89,7 +109,11 @@ const FORMS: &[(&str, &str, Fix)] = &[
         "it must be the slug of the team, not its id",
         Fix::Fallback("copy it from the URL of Vercel's dashboard"),
     ),
-    ("^[0-9]{12}$", "an AWS account id has twelve digits", Fix::Fallback("write it in quotes: \"123456789012\"")),
+    (
+        "^[0-9]{12}$",
+        "an AWS account id has twelve digits",
+        Fix::Fallback("write it in quotes: \"123456789012\""),
+    ),
     (
         "[*]?$",
         "it must be a region, or the beginning of one with `*`",
@@ -100,7 +124,11 @@ const FORMS: &[(&str, &str, Fix)] = &[
         "it must be an ISO 3166-1 country code of two capital letters",
         Fix::Fallback("write something like `DE`"),
     ),
-    ("K8", "it must be a rule id", Fix::Fallback("write something like `RD006`")),
+    (
+        "K8",
+        "it must be a rule id",
+        Fix::Fallback("write something like `RD006`"),
+    ),
     (
         "[0-9]{4}-[0-9]{2}-[0-9]{2}",
         "it must be a date: year, month and day",
@@ -111,7 +139,11 @@ const FORMS: &[(&str, &str, Fix)] = &[
         "it must be a host and a port",
         Fix::Fallback("write something like `prometheus.monitoring:9090`"),
     ),
-    (")*@[A-Za-z0-9]", "it must be an email address", Fix::Fallback("write something like `on-call@example.com`")),
+    (
+        ")*@[A-Za-z0-9]",
+        "it must be an email address",
+        Fix::Fallback("write something like `on-call@example.com`"),
+    ),
     (
         "^#[a-z0-9_-]",
         "a channel name is lower-case and begins with `#`",
@@ -132,8 +164,16 @@ const FORMS: &[(&str, &str, Fix)] = &[
         "it must be the name of an operating-system account",
         Fix::Rule("use lower-case letters, digits, `-` and `_`: `postgres`"),
     ),
-    ("^[a-zA-Z_:]", "it must be the name of a metric", Fix::Fallback("write something like `http_requests_total`")),
-    ("^[a-zA-Z_][a-zA-Z0-9_]*$", "it must be the name of a label", Fix::Fallback("write something like `code`")),
+    (
+        "^[a-zA-Z_:]",
+        "it must be the name of a metric",
+        Fix::Fallback("write something like `http_requests_total`"),
+    ),
+    (
+        "^[a-zA-Z_][a-zA-Z0-9_]*$",
+        "it must be the name of a label",
+        Fix::Fallback("write something like `code`"),
+    ),
     (
         "[-a-z0-9.]{1,61}",
         "a bucket has 3 to 63 lower-case letters, digits, `-` and `.`",
@@ -209,7 +249,10 @@ pub(super) fn describe_pattern(pattern: &str) -> (String, Fix) {
         );
     }
     if pattern.starts_with("^[+(0-9]") {
-        return owned("it must be a phone number", Fix::Fallback("write it in quotes: \"+1 202 555 0100\""));
+        return owned(
+            "it must be a phone number",
+            Fix::Fallback("write it in quotes: \"+1 202 555 0100\""),
+        );
     }
     if pattern == LINE {
         return owned(
@@ -224,10 +267,16 @@ pub(super) fn describe_pattern(pattern: &str) -> (String, Fix) {
         );
     }
     if pattern == COMMAND {
-        return owned("it must be one line of shell", Fix::Rule("join several commands with `&&`, or call a script"));
+        return owned(
+            "it must be one line of shell",
+            Fix::Rule("join several commands with `&&`, or call a script"),
+        );
     }
     if pattern == FOREIGN_NAME {
-        return owned("it must be an identifier from another system", Fix::Rule("use letters, digits and -._:/@+=,~"));
+        return owned(
+            "it must be an identifier from another system",
+            Fix::Rule("use letters, digits and -._:/@+=,~"),
+        );
     }
     if pattern.contains("@sha256") || pattern.is_empty() {
         return owned("", Fix::Fallback(if pattern.is_empty() { "shorten it" } else { "" }));

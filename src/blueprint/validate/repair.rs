@@ -47,7 +47,10 @@ impl Repair {
         let schema = follow(schema);
         let get = |key: &str| outer.get(key).or_else(|| schema.get(key));
         let may_be_map = get("properties").or_else(|| get("additionalProperties"));
-        let as_map = may_be_map.and(node.map()).filter(|map| !super::suggest::is_secret(map)).map(|_| "object");
+        let as_map = may_be_map
+            .and(node.map())
+            .filter(|map| !super::suggest::is_secret(map))
+            .map(|_| "object");
         let kind = match (&node.kind, get("type").and_then(Value::as_str).or(as_map)) {
             (NodeKind::Map(entries), Some("object")) => {
                 let mut kept: Vec<Entry> = Vec::new();
@@ -58,15 +61,24 @@ impl Repair {
                         .filter(|known| !known.is_empty() && !known.contains_key(&*entry.key))
                         .and_then(|known| super::intended_field(&entry.key, known, entries));
                     let key = intended.unwrap_or(&entry.key);
-                    let Some(inner) = property_schema(outer, schema, key) else { continue };
+                    let Some(inner) = property_schema(outer, schema, key) else {
+                        continue;
+                    };
                     if intended.is_some() && kept.iter().any(|entry| &*entry.key == key) {
                         continue;
                     }
                     let value = self.repair_node(&entry.value, inner, &path.key(key));
-                    kept.extend(value.map(|value| Entry { key: key.into(), value, ..entry.clone() }));
+                    kept.extend(value.map(|value| Entry {
+                        key: key.into(),
+                        value,
+                        ..entry.clone()
+                    }));
                 }
-                for required in
-                    get("required").and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str)
+                for required in get("required")
+                    .and_then(Value::as_array)
+                    .into_iter()
+                    .flatten()
+                    .filter_map(Value::as_str)
                 {
                     if kept.iter().all(|entry| &*entry.key != required)
                         && let Some(inner) = property_schema(outer, schema, required)
@@ -79,8 +91,10 @@ impl Repair {
             }
             (NodeKind::List(items), Some("array")) => {
                 let inner = get("items").unwrap_or(&Value::Null);
-                let kept =
-                    items.iter().enumerate().filter_map(|(at, item)| self.repair_node(item, inner, &path.index(at)));
+                let kept = items
+                    .iter()
+                    .enumerate()
+                    .filter_map(|(at, item)| self.repair_node(item, inner, &path.index(at)));
                 NodeKind::List(kept.collect())
             }
             // A schema without a single type describes a scalar.
@@ -109,24 +123,46 @@ fn property_schema<'a>(outer: &'a Value, schema: &'a Value, key: &str) -> Option
 }
 
 fn new_entry(key: &str, value: Node, span: Span) -> Entry {
-    Entry { key: key.into(), key_span: span, key_plain: true, value }
+    Entry {
+        key: key.into(),
+        key_span: span,
+        key_plain: true,
+        value,
+    }
 }
 
 /// Some value that fits a schema.
 fn placeholder_node(outer: &Value, span: Span) -> Node {
     let schema = follow(outer);
     let get = |key: &str| outer.get(key).or_else(|| schema.get(key));
-    let scalar = |text: &str, plain: bool| NodeKind::Scalar(Scalar { text: text.into(), plain });
+    let scalar = |text: &str, plain: bool| {
+        NodeKind::Scalar(Scalar {
+            text: text.into(),
+            plain,
+        })
+    };
     let kind = match get("type").and_then(Value::as_str) {
         Some("object") => {
-            let required = get("required").and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str);
+            let required = get("required")
+                .and_then(Value::as_array)
+                .into_iter()
+                .flatten()
+                .filter_map(Value::as_str);
             let fields = required.filter_map(|name| {
                 property_schema(outer, schema, name).map(|inner| new_entry(name, placeholder_node(inner, span), span))
             });
             NodeKind::Map(fields.collect())
         }
-        Some("array") => NodeKind::List(get("items").map(|inner| placeholder_node(inner, span)).into_iter().collect()),
-        Some("integer") => scalar(&get("minimum").map_or_else(|| "1".to_owned(), ToString::to_string), true),
+        Some("array") => NodeKind::List(
+            get("items")
+                .map(|inner| placeholder_node(inner, span))
+                .into_iter()
+                .collect(),
+        ),
+        Some("integer") => scalar(
+            &get("minimum").map_or_else(|| "1".to_owned(), ToString::to_string),
+            true,
+        ),
         Some("boolean") => scalar("false", true),
         _ => {
             let first = |key: &str| get(key).and_then(|values| values.get(0)).and_then(Value::as_str);

@@ -31,7 +31,10 @@ impl Walker {
         };
         // A placeholder in a block scalar is one without its final line break, too.
         let is_joined = get("pattern").is_some_and(|pattern| pattern == PROSE || pattern == COMMAND);
-        let joined = is_joined.then(|| Scalar { text: scalar.text.to_string().join_lines().into(), ..*scalar });
+        let joined = is_joined.then(|| Scalar {
+            text: scalar.text.to_string().join_lines().into(),
+            ..*scalar
+        });
         if self.reject_forbidden_value(node, joined.as_ref().unwrap_or(scalar), path)
             || get("x-hagen-word").is_some_and(|word| word == &*scalar.text)
         {
@@ -46,8 +49,10 @@ impl Walker {
             Some("integer" | "number") => self.check_integer(node, scalar, outer, schema, path),
             Some("string") => {
                 if scalar.kind() != ScalarType::Text {
-                    let why = yaml_ambiguity(&scalar.text)
-                        .map_or_else(|| format!("YAML reads `{}` as {}", scalar.text, node.describe()), |(why, _)| why);
+                    let why = yaml_ambiguity(&scalar.text).map_or_else(
+                        || format!("YAML reads `{}` as {}", scalar.text, node.describe()),
+                        |(why, _)| why,
+                    );
                     self.problems.push(
                         Diagnostic::error("BP006", Place::Span(node.span), format!("`{path}` must be a string"))
                             .because(why)
@@ -88,13 +93,20 @@ impl Walker {
         if matches!(scalar.kind(), ScalarType::Bool(_)) {
             return;
         }
-        let problem = Diagnostic::error("BP006", Place::Span(node.span), format!("`{path}` must be true or false"));
+        let problem = Diagnostic::error(
+            "BP006",
+            Place::Span(node.span),
+            format!("`{path}` must be true or false"),
+        );
         let folded = scalar.text.to_ascii_lowercase();
         self.problems.push(match folded.as_str() {
             "no" | "off" | "n" | "yes" | "on" | "y" => {
                 let value = matches!(folded.as_str(), "yes" | "on" | "y");
                 problem
-                    .because(format!("`{}` is a boolean in YAML 1.1 and a string in YAML 1.2", scalar.text))
+                    .because(format!(
+                        "`{}` is a boolean in YAML 1.1 and a string in YAML 1.2",
+                        scalar.text
+                    ))
                     .fix(format!("write `{value}`"))
             }
             _ => problem.fix("write `true` or `false`"),
@@ -105,7 +117,12 @@ impl Walker {
         let get = |key: &str| outer.get(key).or_else(|| schema.get(key)).and_then(Value::as_i64);
         let plain_digits = scalar.plain
             && !scalar.text.is_empty()
-            && scalar.text.strip_prefix('-').unwrap_or(&scalar.text).bytes().all(|b| b.is_ascii_digit());
+            && scalar
+                .text
+                .strip_prefix('-')
+                .unwrap_or(&scalar.text)
+                .bytes()
+                .all(|b| b.is_ascii_digit());
         let decimal = plain_digits && (scalar.text.len() == 1 || !scalar.text.trim_start_matches('-').starts_with('0'));
         let value = if decimal { scalar.text.parse::<i64>().ok() } else { None };
         let Some(value) = value else {
@@ -118,13 +135,14 @@ impl Walker {
                     scalar.text.escape_debug()
                 ),
             );
-            self.problems.push(match yaml_ambiguity(&scalar.text).filter(|_| scalar.plain) {
-                Some((why, fix)) => problem.because(why).fix(fix),
-                None if scalar.text.bytes().all(|b| b.is_ascii_digit()) && !scalar.plain => {
-                    problem.fix(format!("write it without quotes: {}", scalar.text))
-                }
-                None => problem.fix("write digits only"),
-            });
+            self.problems
+                .push(match yaml_ambiguity(&scalar.text).filter(|_| scalar.plain) {
+                    Some((why, fix)) => problem.because(why).fix(fix),
+                    None if scalar.text.bytes().all(|b| b.is_ascii_digit()) && !scalar.plain => {
+                        problem.fix(format!("write it without quotes: {}", scalar.text))
+                    }
+                    None => problem.fix("write digits only"),
+                });
             return;
         };
         let least = get("minimum").unwrap_or(0);
@@ -164,7 +182,10 @@ impl Walker {
             }
             return;
         }
-        if let Some(constant) = get("const").and_then(Value::as_str).filter(|constant| *constant != text) {
+        if let Some(constant) = get("const")
+            .and_then(Value::as_str)
+            .filter(|constant| *constant != text)
+        {
             self.problems.push(
                 Diagnostic::error(
                     "BP017",
@@ -175,9 +196,12 @@ impl Walker {
             );
             return;
         }
-        let too_long = get("maxLength").and_then(Value::as_u64).is_some_and(|most| text.chars().count() as u64 > most);
-        let too_short =
-            get("minLength").and_then(Value::as_u64).is_some_and(|least| (text.chars().count() as u64) < least);
+        let too_long = get("maxLength")
+            .and_then(Value::as_u64)
+            .is_some_and(|most| text.chars().count() as u64 > most);
+        let too_short = get("minLength")
+            .and_then(Value::as_u64)
+            .is_some_and(|least| (text.chars().count() as u64) < least);
         let pattern = get("pattern").and_then(Value::as_str);
         if too_long || too_short || pattern.is_some_and(|pattern| !self.matches_pattern(pattern, text)) {
             self.report_malformed(node, text, outer, pattern.unwrap_or(""), path);
@@ -257,7 +281,11 @@ impl Walker {
         }
         if let Some((why, fix)) = yaml_ambiguity(&scalar.text) {
             let title = format!("`{}` in `{path}` is ambiguous in YAML", scalar.text);
-            self.problems.push(Diagnostic::error("BP003", Place::Span(node.span), title).because(why).fix(fix));
+            self.problems.push(
+                Diagnostic::error("BP003", Place::Span(node.span), title)
+                    .because(why)
+                    .fix(fix),
+            );
         }
     }
 
@@ -267,7 +295,11 @@ impl Walker {
         }
         if let Some((why, fix)) = yaml_ambiguity(&entry.key) {
             let title = format!("the key `{}` of `{path}` is ambiguous in YAML", entry.key);
-            self.problems.push(Diagnostic::error("BP003", Place::Span(entry.key_span), title).because(why).fix(fix));
+            self.problems.push(
+                Diagnostic::error("BP003", Place::Span(entry.key_span), title)
+                    .because(why)
+                    .fix(fix),
+            );
         }
     }
 
@@ -280,19 +312,24 @@ impl Walker {
             Some(Step::Key(key)) => key.as_str(),
             _ => "",
         };
-        let verbatim = path.steps().iter().any(|step| is(step, "env") || is(step, "parameters"));
+        let verbatim = path
+            .steps()
+            .iter()
+            .any(|step| is(step, "env") || is(step, "parameters"));
         if (verbatim && credential::is_credential_name(key) && credential::is_literal(text))
             || credential::in_text(text).is_some()
         {
             self.problems.push(
-                Diagnostic::error("BP014", Place::Span(node.span), format!("`{path}` appears to contain a credential"))
-                    .because(
-                        "a secret in a blueprint would be copied into every clone and every rendered file (R-PG-22)",
-                    )
-                    .fix(
-                        "put it into a Secret and refer to it: `{secret: NAME, key: KEY}` (for a service under \
+                Diagnostic::error(
+                    "BP014",
+                    Place::Span(node.span),
+                    format!("`{path}` appears to contain a credential"),
+                )
+                .because("a secret in a blueprint would be copied into every clone and every rendered file (R-PG-22)")
+                .fix(
+                    "put it into a Secret and refer to it: `{secret: NAME, key: KEY}` (for a service under \
                          `secrets`)",
-                    ),
+                ),
             );
             return true;
         }
@@ -379,10 +416,19 @@ fn yaml_ambiguity(text: &str) -> Option<(String, String)> {
         ));
     }
     let parts: Vec<&str> = digits.split(':').collect();
-    if parts.len() > 1 && parts.iter().all(|part| !part.is_empty() && part.bytes().all(|b| b.is_ascii_digit())) {
-        let value = parts.iter().try_fold(0u64, |sum, part| sum.checked_mul(60)?.checked_add(part.parse().ok()?));
+    if parts.len() > 1
+        && parts
+            .iter()
+            .all(|part| !part.is_empty() && part.bytes().all(|b| b.is_ascii_digit()))
+    {
+        let value = parts
+            .iter()
+            .try_fold(0u64, |sum, part| sum.checked_mul(60)?.checked_add(part.parse().ok()?));
         let value = value.map_or_else(|| "a number".to_owned(), |v| format!("the number {v}"));
-        return Some((format!("YAML 1.1 reads `{text}` as {value} (base 60), YAML 1.2 as a string"), quoted()));
+        return Some((
+            format!("YAML 1.1 reads `{text}` as {value} (base 60), YAML 1.2 as a string"),
+            quoted(),
+        ));
     }
     let exponent = digits.split_once(['e', 'E']);
     if exponent.is_some_and(|(mantissa, power)| {
@@ -401,7 +447,10 @@ fn yaml_ambiguity(text: &str) -> Option<(String, String)> {
 /// The error in a text that matches the host pattern. Programs parse a name that ends in a number as an IP address.
 fn host_error(text: &str) -> Option<&'static str> {
     if text.contains(':') {
-        return text.parse::<std::net::Ipv6Addr>().is_err().then_some("a value with `:` must be a valid IPv6 address");
+        return text
+            .parse::<std::net::Ipv6Addr>()
+            .is_err()
+            .then_some("a value with `:` must be a valid IPv6 address");
     }
     let number = |label: &str| label.bytes().all(|b| b.is_ascii_digit());
     let numeric = text.rsplit('.').next().is_some_and(number);
@@ -414,17 +463,29 @@ fn host_error(text: &str) -> Option<&'static str> {
 /// Checks that a cron schedule parses and recurs.
 fn check_schedule(text: &str) -> Result<(), String> {
     let gap = Schedule::parse(text)?.longest_gap();
-    gap.map(|_| ()).ok_or_else(|| "it runs at most once in four years".to_owned())
+    gap.map(|_| ())
+        .ok_or_else(|| "it runs at most once in four years".to_owned())
 }
 
 /// A bare number with the unit that fits its field: a timeout of 500 is half a second, and data is kept for days.
 fn suggest_unit(unit: &str, text: &str, path: &Path) -> Option<String> {
-    const IN_DAYS: [&str; 7] =
-        ["retention", "window", "immutable", "versions", "pointInTime", "snapshots", "noticeCorruption"];
-    let Some(Step::Key(field)) = path.steps().last().filter(|_| unit == "duration") else { return None };
+    const IN_DAYS: [&str; 7] = [
+        "retention",
+        "window",
+        "immutable",
+        "versions",
+        "pointInTime",
+        "snapshots",
+        "noticeCorruption",
+    ];
+    let Some(Step::Key(field)) = path.steps().last().filter(|_| unit == "duration") else {
+        return None;
+    };
     let in_days = IN_DAYS.contains(&field.as_str());
     if let Some(days) = calendar_days(text).filter(|_| in_days) {
-        return Some(format!("write `{days}d`: days are the largest unit, and `m` stands for minutes"));
+        return Some(format!(
+            "write `{days}d`: days are the largest unit, and `m` stands for minutes"
+        ));
     }
     let number: u64 = text.parse().ok()?;
     let (first, second) = match field.as_str() {

@@ -59,12 +59,15 @@ pub(crate) fn best_candidate<'a>(word: &str, candidates: impl Iterator<Item = &'
     let folded = word.to_lowercase();
     let synonym = || {
         let named = SYNONYMS.iter().filter(|(other, _)| *other == folded);
-        named.flat_map(|(_, here)| candidates.clone().find(|candidate| candidate == here)).next()
+        named
+            .flat_map(|(_, here)| candidates.clone().find(|candidate| candidate == here))
+            .next()
     };
     // The shortest that begins so: `sync` is `synchronous` before it is `synchronous-strict`.
     let begins = || {
-        let long =
-            candidates.clone().filter(|candidate| folded.len() >= 3 && candidate.to_lowercase().starts_with(&folded));
+        let long = candidates
+            .clone()
+            .filter(|candidate| folded.len() >= 3 && candidate.to_lowercase().starts_with(&folded));
         long.min_by_key(|candidate| candidate.len())
     };
     synonym().or_else(|| nearest(word, candidates.clone())).or_else(begins)
@@ -111,22 +114,32 @@ pub(crate) fn place_in_block(key: &str, fields: &Map<String, Value>) -> Option<S
     if fields.contains_key("podMetadata") {
         return Some((*place).to_owned());
     }
-    let (block, _) = fields.iter().rev().find(|(_, schema)| schema["properties"]["routeMetadata"].is_object())?;
+    let (block, _) = fields
+        .iter()
+        .rev()
+        .find(|(_, schema)| schema["properties"]["routeMetadata"].is_object())?;
     Some(format!("{block}.{place}"))
 }
 
 /// Whether a map is meant as a reference to a Secret.
 pub(crate) fn is_secret(entries: &[Entry]) -> bool {
-    entries.iter().any(|entry| matches!(&*entry.key, "secret" | "secretKeyRef" | "valueFrom"))
+    entries
+        .iter()
+        .any(|entry| matches!(&*entry.key, "secret" | "secretKeyRef" | "valueFrom"))
 }
 
 /// A specific fix for a value of the wrong type, if the intent is evident.
 pub(crate) fn type_fix(node: &Node, outer: &Value, path: &Path) -> Option<String> {
-    let Some(Step::Key(name)) = path.steps().last() else { return None };
+    let Some(Step::Key(name)) = path.steps().last() else {
+        return None;
+    };
     let schema = follow(outer);
     let get = |key: &str| outer.get(key).or_else(|| schema.get(key));
     // A single list item without brackets.
-    if let Some(text) = node.scalar().map(|scalar| &*scalar.text).filter(|text| !text.is_empty() && text.len() <= 60)
+    if let Some(text) = node
+        .scalar()
+        .map(|scalar| &*scalar.text)
+        .filter(|text| !text.is_empty() && text.len() <= 60)
         && get("type").and_then(Value::as_str) == Some("array")
         && get("items").is_some_and(|items| follow(items).get("type").and_then(Value::as_str) == Some("string"))
     {
@@ -136,7 +149,10 @@ pub(crate) fn type_fix(node: &Node, outer: &Value, path: &Path) -> Option<String
     let in_env = path.steps().iter().rev().nth(1) == Some(&Step::Key("env".to_owned()));
     if in_env && let Some(entries) = node.map() {
         let lookup = |key: &str, other: &str| {
-            let found = entries.iter().find(|entry| &*entry.key == key).and_then(|entry| entry.value.scalar());
+            let found = entries
+                .iter()
+                .find(|entry| &*entry.key == key)
+                .and_then(|entry| entry.value.scalar());
             found.map_or_else(|| other.to_owned(), |scalar| quote_if_needed(&scalar.text))
         };
         let secret = lookup("secret", "NAME");
@@ -150,7 +166,10 @@ pub(crate) fn type_fix(node: &Node, outer: &Value, path: &Path) -> Option<String
 
 /// The reference that a key of `needs` without its second half stands for: `postgres: main` is `postgres.main: {}`.
 pub(crate) fn complete_reference(section: &str, value: &Node) -> Option<String> {
-    if !matches!(section, "services" | "postgres" | "redis" | "storage" | "brokers" | "stores" | "external") {
+    if !matches!(
+        section,
+        "services" | "postgres" | "redis" | "storage" | "brokers" | "stores" | "external"
+    ) {
         return None;
     }
     let name = match (value.scalar(), value.map()) {
@@ -171,7 +190,10 @@ mod tests {
         assert_eq!(lookup("external", &["internal", "public"]), Some("public"));
         assert_eq!(lookup("google", &["aws", "gcp"]), Some("gcp"));
         assert_eq!(lookup("geo", &["geolocation", "failover"]), Some("geolocation"));
-        assert_eq!(lookup("sync", &["synchronous-strict", "synchronous"]), Some("synchronous"));
+        assert_eq!(
+            lookup("sync", &["synchronous-strict", "synchronous"]),
+            Some("synchronous")
+        );
         assert_eq!(lookup("replicas", &["members", "image"]), Some("members"));
         assert_eq!(lookup("zebra", &["members", "image"]), None);
     }

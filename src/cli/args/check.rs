@@ -159,7 +159,9 @@ fn parse_rule_level(text: &str) -> Result<(String, PolicyLevel), String> {
 
 /// Reads `FORMAT` or `FORMAT=FILE`.
 pub(crate) fn parse_check_format(text: &str) -> Result<(CheckFormat, Option<PathBuf>), String> {
-    let (format, file) = text.split_once('=').map_or((text, None), |(format, file)| (format, Some(file)));
+    let (format, file) = text
+        .split_once('=')
+        .map_or((text, None), |(format, file)| (format, Some(file)));
     let names: Vec<String> = CheckFormat::value_variants()
         .iter()
         .filter_map(|known| Some(known.to_possible_value()?.get_name().to_owned()))
@@ -172,5 +174,9 @@ pub(crate) fn parse_check_format(text: &str) -> Result<(CheckFormat, Option<Path
 }
 
 pub(super) fn parse_date(text: &str) -> Result<String, String> {
-    if is_date(text) { Ok(text.to_owned()) } else { Err("write a date such as 2027-06-30".to_owned()) }
+    if is_date(text) {
+        Ok(text.to_owned())
+    } else {
+        Err("write a date such as 2027-06-30".to_owned())
+    }
 }

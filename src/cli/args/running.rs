@@ -50,5 +50,9 @@ impl RunningArgs {
 }
 
 fn parse_target(text: &str) -> Result<Duration, String> {
-    if text == "0" { Ok(Duration::from_secs(0)) } else { text.parse().map_err(|error: UnitError| error.to_string()) }
+    if text == "0" {
+        Ok(Duration::from_secs(0))
+    } else {
+        text.parse().map_err(|error: UnitError| error.to_string())
+    }
 }

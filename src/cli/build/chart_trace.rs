@@ -22,12 +22,19 @@ impl ChartTrace {
     pub(super) fn locate(&self, sources: &[Source], origin: &str, field: &BuiltField<'_>) -> Option<Span> {
         let (_, path) = origin.split_once('/')?;
         let parts: Vec<&str> = path.split('/').collect();
-        let scope: Vec<&str> =
-            parts.chunks_exact(2).take_while(|pair| pair[0] == "charts").map(|pair| pair[1]).collect();
+        let scope: Vec<&str> = parts
+            .chunks_exact(2)
+            .take_while(|pair| pair[0] == "charts")
+            .map(|pair| pair[1])
+            .collect();
         let Some(&file) = self.templates.get(path) else {
             // The template is in an archive, so the user can only change the values of its chart.
             let (name, above) = scope.split_last()?;
-            return self.values.iter().rev().find_map(|(_, root)| Some(node_at(root, above)?.entry(name)?.key_span));
+            return self
+                .values
+                .iter()
+                .rev()
+                .find_map(|(_, root)| Some(node_at(root, above)?.entry(name)?.key_span));
         };
         if let Some(span) = field.find_line(sources, whole_file(sources, file)) {
             return Some(span);
@@ -41,7 +48,10 @@ impl ChartTrace {
         if rest.is_empty() && field.has_key("name") {
             return Some(lines[at].1);
         }
-        Some(self.locate_value(sources, &scope, &value_references(&lines, at), rest, field).unwrap_or(lines[at].1))
+        Some(
+            self.locate_value(sources, &scope, &value_references(&lines, at), rest, field)
+                .unwrap_or(lines[at].1),
+        )
     }
 
     fn locate_value(
@@ -52,10 +62,18 @@ impl ChartTrace {
         rest: &[FieldStep<'_>],
         field: &BuiltField<'_>,
     ) -> Option<Span> {
-        let layers = self.values.iter().rev().filter(|(own, _)| own.iter().eq(scope.iter().take(own.len())));
+        let layers = self
+            .values
+            .iter()
+            .rev()
+            .filter(|(own, _)| own.iter().eq(scope.iter().take(own.len())));
         let mut pairs = layers.flat_map(|layer| references.iter().rev().map(move |reference| (layer, reference)));
         pairs.find_map(|((own, root), reference)| {
-            let keys = scope[own.len()..].iter().copied().chain(reference.split('.')).map(FieldStep::Key);
+            let keys = scope[own.len()..]
+                .iter()
+                .copied()
+                .chain(reference.split('.'))
+                .map(FieldStep::Key);
             let found = follow_steps(root, &keys.chain(rest.iter().copied()).collect::<Vec<_>>());
             let fits = match (text_at(found.value, &[]), field.text()) {
                 (Some(written), Some(built)) => !written.is_empty() && built.contains(written),
@@ -81,9 +99,15 @@ fn find_template_line(source: &Source, lines: &[(&str, Span)], field: &BuiltFiel
     let mut open = Vec::<(usize, &str, bool)>::new();
     let mut candidates = Vec::new();
     let mut is_other_kind = false;
-    for (at, (line, span)) in lines.iter().enumerate().filter(|(_, (line, _))| !line.starts_with(['{', '#'])) {
+    for (at, (line, span)) in lines
+        .iter()
+        .enumerate()
+        .filter(|(_, (line, _))| !line.starts_with(['{', '#']))
+    {
         let entry = line.trim_start_matches(['-', ' ']);
-        let Some((key, value)) = entry.split_once(':') else { continue };
+        let Some((key, value)) = entry.split_once(':') else {
+            continue;
+        };
         let column = source.position(span.start).column + line.len() - entry.len();
         let literal = Some(value.trim().trim_matches(['"', '\''])).filter(|value| !value.contains("{{"));
         if column == 1 && key == "kind" {
@@ -108,9 +132,21 @@ fn find_template_line(source: &Source, lines: &[(&str, Span)], field: &BuiltFiel
 /// The paths behind `.Values.` on a line, in the `with` above it, and in the actions that fill its block.
 fn value_references<'a>(lines: &[(&'a str, Span)], at: usize) -> Vec<&'a str> {
     let is_block = lines[at].0.ends_with([':', '|', '-']);
-    let above = lines[..at].last().filter(|(line, _)| line.starts_with("{{") && line.contains("with "));
-    let below =
-        lines[at + 1..].iter().take_while(|(line, _)| is_block && line.starts_with("{{") && !line.contains(" end "));
-    let tails = above.into_iter().chain([&lines[at]]).chain(below).flat_map(|(line, _)| line.split(".Values.").skip(1));
-    tails.filter_map(|tail| tail.split(|c: char| !c.is_alphanumeric() && !matches!(c, '.' | '_')).next()).collect()
+    let above = lines[..at]
+        .last()
+        .filter(|(line, _)| line.starts_with("{{") && line.contains("with "));
+    let below = lines[at + 1..]
+        .iter()
+        .take_while(|(line, _)| is_block && line.starts_with("{{") && !line.contains(" end "));
+    let tails = above
+        .into_iter()
+        .chain([&lines[at]])
+        .chain(below)
+        .flat_map(|(line, _)| line.split(".Values.").skip(1));
+    tails
+        .filter_map(|tail| {
+            tail.split(|c: char| !c.is_alphanumeric() && !matches!(c, '.' | '_'))
+                .next()
+        })
+        .collect()
 }

@@ -27,13 +27,19 @@ pub(super) fn group_builds(outputs: &[BuildOutput]) -> BuildGroups {
     let mut groups = BuildGroups::default();
     let mut environments: Vec<(&str, BTreeSet<u32>, Vec<usize>)> = Vec::new();
     for (at, output) in outputs.iter().enumerate() {
-        let name = output.files.sources.first().and_then(|source| source.name.rsplit('/').nth(1)).unwrap_or_default();
+        let name = output
+            .files
+            .sources
+            .first()
+            .and_then(|source| source.name.rsplit('/').nth(1))
+            .unwrap_or_default();
         if lacks_namespace(output) {
             groups.alone.push(at);
         } else if output.replaced.iter().all(|file| uses[file] == 1) {
             groups.common.push(at);
-        } else if let Some((_, sources, members)) =
-            environments.iter_mut().find(|(own, sources, _)| *own == name && sources.is_disjoint(&output.replaced))
+        } else if let Some((_, sources, members)) = environments
+            .iter_mut()
+            .find(|(own, sources, _)| *own == name && sources.is_disjoint(&output.replaced))
         {
             sources.extend(&output.replaced);
             members.push(at);

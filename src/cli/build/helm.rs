@@ -22,7 +22,10 @@ pub(super) fn find_top_level(repository: &BuildRepository) -> Vec<PathBuf> {
     for (path, file) in repository.files_named(&["Chart.yaml"]) {
         let directory = directory_of(&path);
         let roots = repository.documents(file);
-        let local = roots.iter().flat_map(|root| list_at(root, &["dependencies"])).filter_map(local_path);
+        let local = roots
+            .iter()
+            .flat_map(|root| list_at(root, &["dependencies"]))
+            .filter_map(local_path);
         let local = local.map(|written| paths::normalize(&directory.join(written)));
         dependencies.extend(local.filter(|other| other != directory));
         let above = directory_of(directory);
@@ -44,7 +47,12 @@ pub(super) fn collect_release(
     release: &ChartRelease,
     at: Span,
 ) -> (BuildInput, BuildResult<ChartTrace>) {
-    let mut collector = ChartCollector { repository, input: BuildInput::default(), trace: ChartTrace::default(), at };
+    let mut collector = ChartCollector {
+        repository,
+        input: BuildInput::default(),
+        trace: ChartTrace::default(),
+        at,
+    };
     let outcome = collector.add_release(release);
     (collector.input, outcome.map(|()| collector.trace))
 }
@@ -61,11 +69,16 @@ impl ChartCollector<'_> {
     fn add_release(&mut self, release: &ChartRelease) -> BuildResult<()> {
         self.add_chart(&release.directory, Path::new("chart"), &[])?;
         for (directory, written) in &release.files {
-            let path = self.repository.resolve(directory, written, self.at).map_err(|mut problem| {
-                problem.primary.text =
-                    format!("values file `{}`", written.rsplit(['/', '@']).next().unwrap_or_default());
-                problem
-            })?;
+            let path = self
+                .repository
+                .resolve(directory, written, self.at)
+                .map_err(|mut problem| {
+                    problem.primary.text = format!(
+                        "values file `{}`",
+                        written.rsplit(['/', '@']).next().unwrap_or_default()
+                    );
+                    problem
+                })?;
             let (file, bytes) = self.repository.read(&path, self.at)?;
             self.input.used.insert(file);
             self.input.replaced.insert(file);
@@ -91,7 +104,9 @@ impl ChartCollector<'_> {
     fn add_values(&mut self, roots: Vec<Node>, bytes: Vec<u8>) -> BuildResult<()> {
         let name = format!("values-{}.yaml", self.input.arguments.len() + 1);
         self.input.arguments.push(format!("--values={name}"));
-        self.trace.values.extend(roots.into_iter().map(|root| (Vec::new(), root)));
+        self.trace
+            .values
+            .extend(roots.into_iter().map(|root| (Vec::new(), root)));
         self.input.add_file(name.into(), bytes, self.at)
     }
 
@@ -106,7 +121,11 @@ impl ChartCollector<'_> {
 
     fn chart_name(&mut self, directory: &Path) -> BuildResult<String> {
         let (file, _) = self.repository.read(&directory.join("Chart.yaml"), self.at)?;
-        let name = self.repository.documents(file).iter().find_map(|root| text_at(root, &["name"]).map(str::to_owned));
+        let name = self
+            .repository
+            .documents(file)
+            .iter()
+            .find_map(|root| text_at(root, &["name"]).map(str::to_owned));
         name.ok_or_else(|| failed(start_of(file), "the chart has no readable `name`", "correct this file"))
     }
 
@@ -117,12 +136,18 @@ impl ChartCollector<'_> {
         for name in self.repository.list(directory) {
             let is_hidden = name.to_string_lossy().starts_with('.') && directory.join(&name).is_dir() || name == ".git";
             if name != "charts" && !is_hidden {
-                self.add_tree(&directory.join(&name), &copy.join(&name), &format!("{printed}{}", name.display()))?;
+                self.add_tree(
+                    &directory.join(&name),
+                    &copy.join(&name),
+                    &format!("{printed}{}", name.display()),
+                )?;
             }
         }
         self.add_dependencies(directory, copy, scope)?;
         let defaults = self.read_documents(&directory.join("values.yaml"))?;
-        self.trace.values.extend(defaults.into_iter().map(|root| (scope.to_vec(), root)));
+        self.trace
+            .values
+            .extend(defaults.into_iter().map(|root| (scope.to_vec(), root)));
         Ok(())
     }
 
@@ -153,15 +178,25 @@ impl ChartCollector<'_> {
             let at = dependency.get("name").unwrap_or(dependency).span;
             let Some(written) = local_path(dependency) else {
                 let title = format!("the chart's dependency `{}` is not in `charts/`", name.escape_debug());
-                return Err(failed(at, title, "run `helm dependency build` before the check; hagen downloads nothing"));
+                return Err(failed(
+                    at,
+                    title,
+                    "run `helm dependency build` before the check; hagen downloads nothing",
+                ));
             };
             unpacked.push((name.to_owned(), self.repository.resolve(directory, written, at)?));
         }
         for (number, (name, path)) in unpacked.iter().enumerate() {
-            let uses = declared.iter().filter(|dependency| text_at(dependency, &["name"]) == Some(name));
+            let uses = declared
+                .iter()
+                .filter(|dependency| text_at(dependency, &["name"]) == Some(name));
             let aliases = uses.filter_map(|dependency| text_at(dependency, &["alias"]));
             for alias in aliases.chain([name.as_str()]) {
-                self.add_chart(path, &copy.join(number.to_string()), &[scope, &[alias.to_owned()]].concat())?;
+                self.add_chart(
+                    path,
+                    &copy.join(number.to_string()),
+                    &[scope, &[alias.to_owned()]].concat(),
+                )?;
             }
         }
         Ok(())
@@ -188,7 +223,11 @@ impl ChartCollector<'_> {
         }
         self.input.count_entry(self.at)?;
         for name in self.repository.list(path) {
-            self.add_tree(&path.join(&name), &copy.join(&name), &format!("{printed}/{}", name.display()))?;
+            self.add_tree(
+                &path.join(&name),
+                &copy.join(&name),
+                &format!("{printed}/{}", name.display()),
+            )?;
         }
         Ok(())
     }

@@ -48,7 +48,9 @@ pub(super) struct BuildOutput {
 impl BuildJob {
     pub(super) fn run(self, program: &BuildProgram, seconds: u64) -> BuildResult<BuildOutput> {
         let run = || {
-            program.run(&self.input, Duration::from_secs(seconds)).or_else(|error| self.report(program, seconds, error))
+            program
+                .run(&self.input, Duration::from_secs(seconds))
+                .or_else(|error| self.report(program, seconds, error))
         };
         let printed = match self.trace {
             BuildTrace::Overlay(_) => run()?,
@@ -74,28 +76,63 @@ impl BuildJob {
             || files.files.is_empty() && is_broken(&yaml::parse_foreign(&files.sources[0], 0).1)
         {
             let title = format!("hagen cannot read the output of `{}`", program.name);
-            return Err(failed(self.anchor, title, "pipe it into `hagen check --files -` to see the line"));
+            return Err(failed(
+                self.anchor,
+                title,
+                "pipe it into `hagen check --files -` to see the line",
+            ));
         }
         let mut objects = Vec::new();
-        for (at, file) in files.files.iter().enumerate().filter(|(_, file)| file.kind == Kind::Kubernetes) {
-            objects.extend(file.documents.iter().enumerate().map(|(index, object)| (object.span.start, at, index)));
+        for (at, file) in files
+            .files
+            .iter()
+            .enumerate()
+            .filter(|(_, file)| file.kind == Kind::Kubernetes)
+        {
+            objects.extend(
+                file.documents
+                    .iter()
+                    .enumerate()
+                    .map(|(index, object)| (object.span.start, at, index)),
+            );
         }
-        let Self { label, anchor, input: BuildInput { used, replaced, .. }, trace, .. } = self;
-        Ok(BuildOutput { label, anchor, files, used, replaced, installed: BTreeSet::new(), origins, objects, trace })
+        let Self {
+            label,
+            anchor,
+            input: BuildInput { used, replaced, .. },
+            trace,
+            ..
+        } = self;
+        Ok(BuildOutput {
+            label,
+            anchor,
+            files,
+            used,
+            replaced,
+            installed: BTreeSet::new(),
+            origins,
+            objects,
+            trace,
+        })
     }
 
     fn report(&self, program: &BuildProgram, seconds: u64, error: BuildRunError) -> BuildResult<String> {
         let (cause, fix) = match error {
-            BuildRunError::Io(error) => (error.kind().to_string(), "check the program and the temporary directory"),
-            BuildRunError::TimedOut => {
-                (format!("it runs longer than {seconds} s"), "look for an endless loop, or raise `--build-timeout`")
-            }
+            BuildRunError::Io(error) => (
+                error.kind().to_string(),
+                "check the program and the temporary directory",
+            ),
+            BuildRunError::TimedOut => (
+                format!("it runs longer than {seconds} s"),
+                "look for an endless loop, or raise `--build-timeout`",
+            ),
             BuildRunError::TooLarge => (format!("it prints more than {MAX_OUTPUT_MIB} MiB"), "split the build"),
             BuildRunError::Rejected(errors) => {
                 let (values, fix) = match &self.trace {
-                    BuildTrace::Overlay(_) => {
-                        (&[][..], "correct the files; run the command yourself for its full message")
-                    }
+                    BuildTrace::Overlay(_) => (
+                        &[][..],
+                        "correct the files; run the command yourself for its full message",
+                    ),
                     BuildTrace::Chart(chart) => (
                         &chart.values[..],
                         "correct the chart, or name its values files under `charts` in .hagen.yaml; Helm must be 3.16 \
@@ -104,9 +141,16 @@ impl BuildJob {
                 };
                 // Without output, any value of a chart may be one of a Secret.
                 let values = values.iter().flat_map(|(_, root)| secrets::all_texts(root));
-                let parameters = self.input.arguments.iter().filter_map(|option| option.splitn(3, '=').nth(2));
-                let mask =
-                    SecretMask::new(values.chain(parameters).chain(self.input.secrets.iter().map(String::as_str)));
+                let parameters = self
+                    .input
+                    .arguments
+                    .iter()
+                    .filter_map(|option| option.splitn(3, '=').nth(2));
+                let mask = SecretMask::new(
+                    values
+                        .chain(parameters)
+                        .chain(self.input.secrets.iter().map(String::as_str)),
+                );
                 (secrets::summarize_error(&errors, &mask), fix)
             }
         };

@@ -27,12 +27,24 @@ pub(super) fn judge_outputs(outputs: &[BuildOutput], raw: &FileSet, sources: &[S
         name_subjects(&files, &mut findings);
         let member = |span: Span| (span.file as usize).checked_sub(raw.sources.len());
         for mut finding in findings {
-            let spans = finding.related.iter().chain([&finding.primary]).map(|label| span_of(&label.place));
+            let spans = finding
+                .related
+                .iter()
+                .chain([&finding.primary])
+                .map(|label| span_of(&label.place));
             // The environment's own builds come last. A finding without any build was made on the raw files.
-            let Some(last) = spans.filter_map(member).max() else { continue };
-            let key =
-                (members[last], span_of(&finding.primary.place).start, finding.id.to_string(), finding.title.clone());
-            trace_labels(&mut finding, sources, |span| member(span).map(|at| &outputs[members[at]]));
+            let Some(last) = spans.filter_map(member).max() else {
+                continue;
+            };
+            let key = (
+                members[last],
+                span_of(&finding.primary.place).start,
+                finding.id.to_string(),
+                finding.title.clone(),
+            );
+            trace_labels(&mut finding, sources, |span| {
+                member(span).map(|at| &outputs[members[at]])
+            });
             if last < groups.common.len() {
                 in_common.entry(key).or_insert((finding, 0)).1 += 1;
             } else {
@@ -63,11 +75,19 @@ fn built_sources(outputs: &[BuildOutput], raw: &FileSet) -> BTreeSet<u32> {
     let built: BTreeSet<&Path> = replaced.filter_map(|file| directory(*file)).collect();
     let manifests = raw.of(Kind::Kubernetes).map(|object| object.span.file);
     let unlisted = manifests.filter(|file| directory(*file).is_some_and(|own| built.contains(own)));
-    outputs.iter().flat_map(|output| &output.used).copied().chain(unlisted).collect()
+    outputs
+        .iter()
+        .flat_map(|output| &output.used)
+        .copied()
+        .chain(unlisted)
+        .collect()
 }
 
 fn name_subjects(files: &FileSet, findings: &mut [Diagnostic]) {
-    about::in_files(&Trees::of(files.files.iter().flat_map(|file| &file.documents)), findings);
+    about::in_files(
+        &Trees::of(files.files.iter().flat_map(|file| &file.documents)),
+        findings,
+    );
 }
 
 fn trace_labels<'a>(finding: &mut Diagnostic, sources: &[Source], output_at: impl Fn(Span) -> Option<&'a BuildOutput>) {

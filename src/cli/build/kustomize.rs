@@ -88,8 +88,10 @@ pub(super) fn find_top_level(repository: &mut BuildRepository, excluded: &Exclud
             all.push((path, file, input.used));
         }
     }
-    let included: BTreeSet<u32> =
-        all.iter().flat_map(|(_, file, used)| used.iter().copied().filter(move |other| other != file)).collect();
+    let included: BTreeSet<u32> = all
+        .iter()
+        .flat_map(|(_, file, used)| used.iter().copied().filter(move |other| other != file))
+        .collect();
     let tops = all.iter().filter(|(_, file, _)| !included.contains(file));
     let reached: BTreeSet<u32> = tops.flat_map(|(.., used)| used).copied().collect();
     // No top reaches Kustomizations that include each other, and their build must fail.
@@ -107,8 +109,13 @@ pub(super) fn collect_overlay(
         Err(problem) => return (BuildInput::default(), Err(problem)),
     };
     let trace = OverlayTrace::new(directory.clone());
-    let mut collector =
-        OverlayCollector { repository, input: BuildInput::default(), trace, open: Vec::new(), generated: 0 };
+    let mut collector = OverlayCollector {
+        repository,
+        input: BuildInput::default(),
+        trace,
+        open: Vec::new(),
+        generated: 0,
+    };
     let outcome = collector.add_directory(&directory, start_of(file));
     // Like Flux, allow files above the Kustomization. The copy holds only checked ones.
     let copy = format!("./{}", paths::with_slashes(&collector.copy_path(&directory)));
@@ -127,14 +134,18 @@ struct OverlayCollector<'a> {
 
 impl OverlayCollector<'_> {
     fn copy_path(&self, path: &Path) -> PathBuf {
-        path.strip_prefix(&self.repository.top).map(Path::to_path_buf).unwrap_or_default()
+        path.strip_prefix(&self.repository.top)
+            .map(Path::to_path_buf)
+            .unwrap_or_default()
     }
 
     fn read_file(&mut self, path: &Path, at: Span) -> BuildResult<(u32, Vec<u8>)> {
         self.input.count_entry(at)?;
         let (file, bytes) = self.repository.read(path, at)?;
         self.input.used.insert(file);
-        self.input.secrets.extend(secrets::in_manifests(&self.repository.sources[file as usize].text));
+        self.input
+            .secrets
+            .extend(secrets::in_manifests(&self.repository.sources[file as usize].text));
         Ok((file, bytes))
     }
 
@@ -146,15 +157,25 @@ impl OverlayCollector<'_> {
                 "remove this entry",
             ));
         }
-        let mut files =
-            KUSTOMIZATION_NAMES.iter().map(|name| directory.join(name)).filter(|path| self.repository.is_file(path));
+        let mut files = KUSTOMIZATION_NAMES
+            .iter()
+            .map(|name| directory.join(name))
+            .filter(|path| self.repository.is_file(path));
         let only_file = files.next().filter(|_| files.next().is_none());
         let Some(path) = only_file else {
-            return Err(failed(at, "this directory needs exactly one Kustomization", "give it one kustomization.yaml"));
+            return Err(failed(
+                at,
+                "this directory needs exactly one Kustomization",
+                "give it one kustomization.yaml",
+            ));
         };
         let (file, _) = self.read_file(&path, at)?;
         self.input.replaced.insert(file);
-        let root = self.repository.valid_documents(file)?.into_iter().find(|root| root.map().is_some());
+        let root = self
+            .repository
+            .valid_documents(file)?
+            .into_iter()
+            .find(|root| root.map().is_some());
         let root = root.ok_or_else(|| failed(start_of(file), "the Kustomization is empty", "list its `resources`"))?;
         Ok((path, root))
     }
@@ -177,23 +198,30 @@ impl OverlayCollector<'_> {
             options.push("originAnnotations".into());
             json["buildMetadata"] = options.into();
         }
-        self.input.add_file(self.copy_path(&path), json.to_string().into_bytes(), at)
+        self.input
+            .add_file(self.copy_path(&path), json.to_string().into_bytes(), at)
     }
 
     fn add_inline_patch(&mut self, entry: &Node) {
         if let Some(text) = entry.get("patch") {
             let documents = parse_inline_yaml(&self.repository.sources, text);
-            self.input.secrets.extend(secrets::in_manifests(text_at(text, &[]).unwrap_or_default()));
+            self.input
+                .secrets
+                .extend(secrets::in_manifests(text_at(text, &[]).unwrap_or_default()));
             self.trace.add_patches(documents, entry.get("target"));
         }
     }
 
     fn add_secrets(&mut self, directory: &Path, generator: &Node) {
         let texts = |key: &str| list_at(generator, &[key]).filter_map(|item| text_at(item, &[]));
-        self.input.secrets.extend(texts("literals").map(secrets::assigned_value));
+        self.input
+            .secrets
+            .extend(texts("literals").map(secrets::assigned_value));
         for written in texts("envs").chain(text_at(generator, &["env"])) {
             if let Ok((_, bytes)) = self.read_file(&paths::normalize(&directory.join(written)), generator.span) {
-                self.input.secrets.extend(String::from_utf8_lossy(&bytes).lines().map(secrets::assigned_value));
+                self.input
+                    .secrets
+                    .extend(String::from_utf8_lossy(&bytes).lines().map(secrets::assigned_value));
             }
         }
     }
@@ -204,12 +232,19 @@ impl OverlayCollector<'_> {
         for (keys, role) in fields {
             visit_texts(root, keys, None, &mut |node, target| {
                 outcomes.push(self.add_path(directory, node, *role, target).map(|text| {
-                    node.kind = NodeKind::Scalar(Scalar { text: text.into(), plain: false });
+                    node.kind = NodeKind::Scalar(Scalar {
+                        text: text.into(),
+                        plain: false,
+                    });
                 }));
             })?;
         }
         // A refusal may be accepted as an old one, and must not hide a missing file.
-        outcomes.into_iter().filter_map(Result::err).min_by_key(|problem| is_refusal(problem)).map_or(Ok(()), Err)
+        outcomes
+            .into_iter()
+            .filter_map(Result::err)
+            .min_by_key(|problem| is_refusal(problem))
+            .map_or(Ok(()), Err)
     }
 
     /// Copies the files behind an entry, and returns the text that names the copy.
@@ -224,16 +259,21 @@ impl OverlayCollector<'_> {
         let at = node.span;
         if role == PathRole::Plugin {
             let plugins = self.read_plugins(directory, node)?.into_iter();
-            let texts: Vec<String> =
-                plugins.map(|plugin| self.add_plugin(directory, plugin)).collect::<Result<_, _>>()?;
+            let texts: Vec<String> = plugins
+                .map(|plugin| self.add_plugin(directory, plugin))
+                .collect::<Result<_, _>>()?;
             return self.add_generated(directory, texts.concat(), at);
         }
         if role == PathRole::Patch && is_inline(text) {
-            self.trace.add_patches(parse_inline_yaml(&self.repository.sources, node), target);
+            self.trace
+                .add_patches(parse_inline_yaml(&self.repository.sources, node), target);
             return self.add_generated(directory, text.to_owned(), at);
         }
-        let (key, written) =
-            text.split_at(text.find('=').filter(|_| role == PathRole::KeyedData).map_or(0, |at| at + 1));
+        let (key, written) = text.split_at(
+            text.find('=')
+                .filter(|_| role == PathRole::KeyedData)
+                .map_or(0, |at| at + 1),
+        );
         let mut path = self.repository.resolve(directory, written, at)?;
         if role == PathRole::Resource && self.repository.is_directory(&path) {
             path = self.repository.confine(&path, at)?;
@@ -245,7 +285,11 @@ impl OverlayCollector<'_> {
         // YAML folds unusual line breaks, and a generator splits at `=`. Either would name another file.
         let is_odd = |c: char| c.is_whitespace() && c != ' ' || c == '=' && role == PathRole::KeyedData;
         if relative.contains(is_odd) {
-            return Err(refused(at, "this path has a character that Kustomize may misread", "rename the file"));
+            return Err(refused(
+                at,
+                "this path has a character that Kustomize may misread",
+                "rename the file",
+            ));
         }
         Ok(format!("{key}./{relative}"))
     }
@@ -254,7 +298,11 @@ impl OverlayCollector<'_> {
         // The unchecked bytes would replace a checked file.
         let is_generated = path.extension().is_some_and(|end| end == "hagen");
         if is_generated || self.trace.has_kustomization(path) {
-            return Err(refused(at, "the build uses this file both as data and as its configuration", "name a copy"));
+            return Err(refused(
+                at,
+                "the build uses this file both as data and as its configuration",
+                "name a copy",
+            ));
         }
         let (file, bytes) = self.read_file(path, at)?;
         match role {
@@ -262,7 +310,9 @@ impl OverlayCollector<'_> {
             PathRole::Patch => self.trace.add_patches(self.repository.documents(file), target),
             PathRole::Data | PathRole::KeyedData | PathRole::Plugin => self.trace.add_data(file),
         }
-        self.input.replaced.extend(matches!(role, PathRole::Resource | PathRole::Patch).then_some(file));
+        self.input
+            .replaced
+            .extend(matches!(role, PathRole::Resource | PathRole::Patch).then_some(file));
         self.input.add_file(self.copy_path(path), bytes, at)
     }
 
@@ -270,7 +320,8 @@ impl OverlayCollector<'_> {
     fn add_generated(&mut self, directory: &Path, text: String, at: Span) -> BuildResult<String> {
         self.generated += 1;
         let name = format!("inline-{}.hagen", self.generated);
-        self.input.add_file(self.copy_path(directory).join(&name), text.into_bytes(), at)?;
+        self.input
+            .add_file(self.copy_path(directory).join(&name), text.into_bytes(), at)?;
         Ok(format!("./{name}"))
     }
 
@@ -285,17 +336,27 @@ impl OverlayCollector<'_> {
         if !self.repository.is_directory(&path) {
             let (file, _) = self.read_file(&path, at)?;
             self.input.replaced.insert(file);
-            return Ok(self.repository.valid_documents(file)?.into_iter().filter(|root| !root.is_null()).collect());
+            return Ok(self
+                .repository
+                .valid_documents(file)?
+                .into_iter()
+                .filter(|root| !root.is_null())
+                .collect());
         }
         let (_, root) = self.read_kustomization(&path, at)?;
         let mut entries = root.map().unwrap_or_default().iter();
         if let Some(other) = entries.find(|entry| !matches!(&*entry.key, "apiVersion" | "kind" | "resources")) {
             let title = "this field could change the files that a transformer loads";
-            return Err(refused(other.key_span, title, "keep only `resources` in a directory of transformers"));
+            return Err(refused(
+                other.key_span,
+                title,
+                "keep only `resources` in a directory of transformers",
+            ));
         }
         self.open.push(path.clone());
-        let plugins: BuildResult<Vec<_>> =
-            list_at(&root, &["resources"]).map(|entry| self.read_plugins(&path, entry)).collect();
+        let plugins: BuildResult<Vec<_>> = list_at(&root, &["resources"])
+            .map(|entry| self.read_plugins(&path, entry))
+            .collect();
         self.open.pop();
         Ok(plugins?.concat())
     }
@@ -308,7 +369,11 @@ impl OverlayCollector<'_> {
             || plugin.get("items").is_some()
         {
             let at = plugin.get("kind").unwrap_or(&plugin).span;
-            return Err(refused(at, "the build would run a plugin", "use a built-in generator or transformer"));
+            return Err(refused(
+                at,
+                "the build would run a plugin",
+                "use a built-in generator or transformer",
+            ));
         }
         if kind == "SecretGenerator" {
             self.add_secrets(directory, &plugin);
@@ -327,9 +392,15 @@ fn check_fields(root: &Node) -> BuildResult<()> {
     for entry in root.map().unwrap_or_default() {
         if entry.key.starts_with("helm") {
             let fix = "commit the chart and name it under `charts` in .hagen.yaml";
-            return Err(refused(entry.key_span, "Kustomize would run Helm, which may download charts", fix));
+            return Err(refused(
+                entry.key_span,
+                "Kustomize would run Helm, which may download charts",
+                fix,
+            ));
         }
-        let mut known = PLAIN_FIELDS.split(' ').chain(PATH_FIELDS.iter().map(|(keys, _)| keys[0]));
+        let mut known = PLAIN_FIELDS
+            .split(' ')
+            .chain(PATH_FIELDS.iter().map(|(keys, _)| keys[0]));
         if !known.any(|key| key.eq_ignore_ascii_case(&entry.key)) {
             return Err(refused(
                 entry.key_span,
@@ -353,15 +424,23 @@ fn visit_texts(
     }
     let own_target = node.get("target").cloned();
     match (&mut node.kind, keys.split_first()) {
-        (NodeKind::List(items), _) => items.iter_mut().try_for_each(|item| visit_texts(item, keys, target, visit)),
+        (NodeKind::List(items), _) => items
+            .iter_mut()
+            .try_for_each(|item| visit_texts(item, keys, target, visit)),
         // Kustomize 4 also takes a list of plain paths under `patches`.
-        (NodeKind::Scalar(scalar), Some(_)) if scalar.kind() == ScalarType::Text => {
-            Err(failed(node.span, "this entry must be a map", "write its fields, such as `path: FILE`"))
-        }
+        (NodeKind::Scalar(scalar), Some(_)) if scalar.kind() == ScalarType::Text => Err(failed(
+            node.span,
+            "this entry must be a map",
+            "write its fields, such as `path: FILE`",
+        )),
         (NodeKind::Map(entries), Some((key, rest))) => entries.iter_mut().try_for_each(|entry| {
             // Go also folds some other letters to `s` and `k`, and `<<` may become a merge.
             if !entry.key.chars().all(|c| c.is_ascii_alphanumeric()) {
-                Err(refused(entry.key_span, "hagen does not know this field of a Kustomization", "correct its name"))
+                Err(refused(
+                    entry.key_span,
+                    "hagen does not know this field of a Kustomization",
+                    "correct its name",
+                ))
             } else if entry.key.eq_ignore_ascii_case(key) {
                 visit_texts(&mut entry.value, rest, own_target.as_ref(), visit)
             } else {

@@ -38,7 +38,10 @@ pub(super) struct OverlayTrace {
 
 impl OverlayTrace {
     pub(super) fn new(directory: PathBuf) -> Self {
-        Self { directory, ..Self::default() }
+        Self {
+            directory,
+            ..Self::default()
+        }
     }
 
     pub(super) fn add_resource(&mut self, path: &Path, file: u32) {
@@ -55,7 +58,10 @@ impl OverlayTrace {
 
     pub(super) fn add_kustomization(&mut self, path: &Path, root: &Node) {
         let generators = list_at(root, &["configMapGenerator"]).chain(list_at(root, &["secretGenerator"]));
-        self.generators.insert(path.to_path_buf(), generators.filter_map(|entry| entry.get("name").cloned()).collect());
+        self.generators.insert(
+            path.to_path_buf(),
+            generators.filter_map(|entry| entry.get("name").cloned()).collect(),
+        );
         self.images.extend(list_at(root, &["images"]).cloned());
         for entry in list_at(root, &["replicas"]) {
             self.add_edit(None, text_at(entry, &["name"]), "/spec/replicas", entry.get("count"));
@@ -65,20 +71,33 @@ impl OverlayTrace {
     pub(super) fn add_patches(&mut self, patches: Vec<Node>, target: Option<&Node>) {
         for patch in &patches {
             let kind = text_at(target.unwrap_or(patch), &["kind"]);
-            let name = target.or_else(|| patch.get("metadata")).and_then(|owner| text_at(owner, &["name"]));
+            let name = target
+                .or_else(|| patch.get("metadata"))
+                .and_then(|owner| text_at(owner, &["name"]));
             self.add_edit(kind, name, "", patch.map().map(|_| patch));
             for operation in list_items(patch) {
-                self.add_edit(kind, name, text_at(operation, &["path"]).unwrap_or_default(), operation.get("value"));
+                self.add_edit(
+                    kind,
+                    name,
+                    text_at(operation, &["path"]).unwrap_or_default(),
+                    operation.get("value"),
+                );
             }
         }
     }
 
     fn add_edit(&mut self, kind: Option<&str>, name: Option<&str>, pointer: &str, value: Option<&Node>) {
-        self.edits.extend(value.map(|value| OverlayEdit {
-            kind: kind.map(str::to_owned),
-            name: name.and_then(|name| Regex::new(&format!("^(?:{name})$")).ok()),
-            pointer: pointer.split('/').skip(1).map(|step| step.replace("~1", "/").replace("~0", "~")).collect(),
-            value: value.clone(),
+        self.edits.extend(value.map(|value| {
+            OverlayEdit {
+                kind: kind.map(str::to_owned),
+                name: name.and_then(|name| Regex::new(&format!("^(?:{name})$")).ok()),
+                pointer: pointer
+                    .split('/')
+                    .skip(1)
+                    .map(|step| step.replace("~1", "/").replace("~0", "~"))
+                    .collect(),
+                value: value.clone(),
+            }
         }));
     }
 
@@ -96,7 +115,9 @@ impl OverlayTrace {
         let is_of_base = found.is_whole && (found.value.same(field.value) || nesting_depth(field.value) > 2);
         let edited = || {
             let mut edits = self.edits.iter().rev();
-            edits.find_map(|edit| edit.locate(sources, base, field)).or_else(|| self.locate_image(field))
+            edits
+                .find_map(|edit| edit.locate(sources, base, field))
+                .or_else(|| self.locate_image(field))
         };
         Some(if is_of_base { None } else { edited() }.unwrap_or_else(|| field.span_in(sources, &found)))
     }
@@ -115,10 +136,17 @@ impl OverlayTrace {
         let is_value =
             |file: &&u32| [field.text(), decoded.as_deref()].contains(&Some(&*sources[**file as usize].text));
         if let Some(file) = self.data.iter().rfind(is_value) {
-            return Some(field.find_line(sources, whole_file(sources, *file)).unwrap_or(start_of(*file)));
+            return Some(
+                field
+                    .find_line(sources, whole_file(sources, *file))
+                    .unwrap_or(start_of(*file)),
+            );
         }
-        let names =
-            self.generators.get(kustomization)?.iter().filter_map(|node| Some((text_at(node, &[])?, node.span)));
+        let names = self
+            .generators
+            .get(kustomization)?
+            .iter()
+            .filter_map(|node| Some((text_at(node, &[])?, node.span)));
         longest_part(name_of(field.object), names)
     }
 }
@@ -132,7 +160,10 @@ impl OverlayEdit {
         };
         let found = follow_steps(&self.value, rest);
         let is_named = |name: &Regex| name.is_match(name_of(base)) || name.is_match(name_of(field.object));
-        let applies = self.kind.as_deref().is_none_or(|kind| text_at(base, &["kind"]) == Some(kind))
+        let applies = self
+            .kind
+            .as_deref()
+            .is_none_or(|kind| text_at(base, &["kind"]) == Some(kind))
             && head.iter().zip(&self.pointer).all(is_step)
             && found.is_whole
             && text_at(found.value, &[]) == field.text()
@@ -149,8 +180,13 @@ fn index_objects(sources: &[Source], file: u32) -> ObjectsByName {
     let mut objects = ObjectsByName::new();
     for document in &yaml::parse_foreign(&sources[file as usize], file).0 {
         for object in list_at(document, &["items"]).chain([document]) {
-            let of_kind = objects.entry(text_at(object, &["kind"]).unwrap_or_default().to_owned()).or_default();
-            of_kind.entry(name_of(object).to_owned()).or_default().push(object.clone());
+            let of_kind = objects
+                .entry(text_at(object, &["kind"]).unwrap_or_default().to_owned())
+                .or_default();
+            of_kind
+                .entry(name_of(object).to_owned())
+                .or_default()
+                .push(object.clone());
         }
     }
     objects
@@ -160,14 +196,21 @@ fn find_base<'a>(objects: &'a ObjectsByName, built: &Node) -> Option<&'a Node> {
     const NAMESPACE: &[&str] = &["metadata", "namespace"];
     let of_kind = objects.get(text_at(built, &["kind"])?)?;
     let name = name_of(built);
-    let named =
-        of_kind.get(name).or_else(|| longest_part(name, of_kind.iter().map(|(own, all)| (own.as_str(), all))))?;
-    named.iter().find(|object| text_at(object, NAMESPACE) == text_at(built, NAMESPACE)).or(named.first())
+    let named = of_kind
+        .get(name)
+        .or_else(|| longest_part(name, of_kind.iter().map(|(own, all)| (own.as_str(), all))))?;
+    named
+        .iter()
+        .find(|object| text_at(object, NAMESPACE) == text_at(built, NAMESPACE))
+        .or(named.first())
 }
 
 /// Picks the candidate whose name is left once a built name loses its prefixes and suffixes.
 fn longest_part<'a, T>(built: &str, candidates: impl Iterator<Item = (&'a str, T)>) -> Option<T> {
-    candidates.filter(|(name, _)| built.contains(name)).max_by_key(|(name, _)| name.len()).map(|(_, found)| found)
+    candidates
+        .filter(|(name, _)| built.contains(name))
+        .max_by_key(|(name, _)| name.len())
+        .map(|(_, found)| found)
 }
 
 /// Removes the annotation that hagen asked for from a built document. Returns the rest, and the file that it names.
@@ -175,10 +218,19 @@ pub(super) fn take_origin(document: &str) -> (String, Option<String>) {
     let Some((before, rest)) = document.split_once("\n    config.kubernetes.io/origin: |\n") else {
         return (document.to_owned(), None);
     };
-    let length = rest.split_inclusive('\n').take_while(|line| line.starts_with("      ")).map(str::len).sum();
+    let length = rest
+        .split_inclusive('\n')
+        .take_while(|line| line.starts_with("      "))
+        .map(str::len)
+        .sum();
     let (annotation, after) = rest.split_at(length);
-    let before = before.strip_suffix("\n  annotations:").filter(|_| !after.starts_with("    ")).unwrap_or(before);
+    let before = before
+        .strip_suffix("\n  annotations:")
+        .filter(|_| !after.starts_with("    "))
+        .unwrap_or(before);
     let (roots, _) = yaml::parse_foreign(&Source::new("origin", annotation), 0);
-    let file = roots.first().and_then(|root| text_at(root, &["path"]).or_else(|| text_at(root, &["configuredIn"])));
+    let file = roots
+        .first()
+        .and_then(|root| text_at(root, &["path"]).or_else(|| text_at(root, &["configuredIn"])));
     (format!("{before}\n{after}"), file.map(str::to_owned))
 }

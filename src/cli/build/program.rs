@@ -44,7 +44,10 @@ impl BuildInput {
     pub(super) fn count_entry(&mut self, at: Span) -> BuildResult<()> {
         self.entries += 1;
         if self.entries > MAX_INPUT_ENTRIES || self.bytes > MAX_INPUT_BYTES {
-            let title = format!("the build reads more than {MAX_INPUT_ENTRIES} files or {} MiB", MAX_INPUT_BYTES >> 20);
+            let title = format!(
+                "the build reads more than {MAX_INPUT_ENTRIES} files or {} MiB",
+                MAX_INPUT_BYTES >> 20
+            );
             return Err(failed(at, title, "split it, or remove the files that it does not need"));
         }
         Ok(())
@@ -79,18 +82,26 @@ impl BuildProgram {
         // Without a checkout, the top may be a home directory with the user's own programs.
         let is_checkout = paths::is_repository_root(&repository.top);
         let is_outside = |path: &Path| {
-            path.canonicalize().is_ok_and(|real| !(is_checkout && real.starts_with(&repository.real_top)))
+            path.canonicalize()
+                .is_ok_and(|real| !(is_checkout && real.starts_with(&repository.real_top)))
         };
         for &(name, subcommand) in choices {
             let directories = std::env::split_paths(&search).filter(|path| path.is_absolute() && is_outside(path));
             let mut files = directories.map(|path| path.join(format!("{name}{}", std::env::consts::EXE_SUFFIX)));
             if let Some(path) = files.find(|path| path.is_file() && is_outside(path)) {
-                return Ok(Self { name: format!("{name} {subcommand}"), path, subcommand });
+                return Ok(Self {
+                    name: format!("{name} {subcommand}"),
+                    path,
+                    subcommand,
+                });
             }
         }
         let names: Vec<&str> = choices.iter().map(|(name, _)| *name).collect();
-        Err(Failure::new(format!("`--build` needs {}, which is not installed", names.join(" or ")))
-            .hint("install it in a directory of PATH; relative directories and those in the repository do not count"))
+        Err(Failure::new(format!(
+            "`--build` needs {}, which is not installed",
+            names.join(" or ")
+        ))
+        .hint("install it in a directory of PATH; relative directories and those in the repository do not count"))
     }
 
     /// Returns the program's standard output.
@@ -99,7 +110,11 @@ impl BuildProgram {
         #[cfg(unix)]
         builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
         let guard = builder.prefix("hagen-build-").tempdir()?;
-        let scratch = if cfg!(unix) { guard.path().canonicalize()? } else { guard.path().to_path_buf() };
+        let scratch = if cfg!(unix) {
+            guard.path().canonicalize()?
+        } else {
+            guard.path().to_path_buf()
+        };
         let [copy, home, config, out, errors] =
             ["copy", "home", "config", "out", "errors"].map(|end| scratch.join(end));
         for (path, bytes) in &input.files {
@@ -117,11 +132,20 @@ impl BuildProgram {
         });
         std::fs::write(&config, cluster.to_string())?;
         let mut command = Command::new(&self.path);
-        command.arg(self.subcommand).args(&input.arguments).current_dir(&copy).env_clear();
-        command.envs(["HOME", "PATH", "TMPDIR", "TMP", "APPDATA"].map(|name| (name, &home))).env("KUBECONFIG", config);
+        command
+            .arg(self.subcommand)
+            .args(&input.arguments)
+            .current_dir(&copy)
+            .env_clear();
+        command
+            .envs(["HOME", "PATH", "TMPDIR", "TMP", "APPDATA"].map(|name| (name, &home)))
+            .env("KUBECONFIG", config);
         command.envs(["HTTP_PROXY", "HTTPS_PROXY"].map(|name| (name, NOWHERE)));
-        let mut child =
-            command.stdin(Stdio::null()).stdout(File::create(&out)?).stderr(File::create(&errors)?).spawn()?;
+        let mut child = command
+            .stdin(Stdio::null())
+            .stdout(File::create(&out)?)
+            .stderr(File::create(&errors)?)
+            .spawn()?;
         let succeeded = wait_within(&mut child, limit, [&out, &errors]).inspect_err(|_| {
             let _ = child.kill().and_then(|()| child.wait());
         })?;
@@ -130,7 +154,9 @@ impl BuildProgram {
             return Ok(text);
         }
         let copy = copy.display().to_string();
-        Err(BuildRunError::Rejected(text.replace(&copy, ".").replace(&scratch.display().to_string(), "..")))
+        Err(BuildRunError::Rejected(
+            text.replace(&copy, ".").replace(&scratch.display().to_string(), ".."),
+        ))
     }
 }
 
@@ -139,7 +165,10 @@ fn wait_within(child: &mut Child, limit: Duration, outputs: [&Path; 2]) -> Resul
     let began = Instant::now();
     loop {
         let status = child.try_wait()?;
-        if outputs.iter().any(|path| path.metadata().is_ok_and(|file| file.len() > MAX_OUTPUT_MIB << 20)) {
+        if outputs
+            .iter()
+            .any(|path| path.metadata().is_ok_and(|file| file.len() > MAX_OUTPUT_MIB << 20))
+        {
             return Err(BuildRunError::TooLarge);
         }
         match status {

@@ -37,7 +37,11 @@ pub(super) struct ChartRelease {
 
 impl ChartRelease {
     pub(super) fn with_defaults(directory: &Path) -> Self {
-        Self { directory: directory.to_path_buf(), label: display_name(directory), ..Self::default() }
+        Self {
+            directory: directory.to_path_buf(),
+            label: display_name(directory),
+            ..Self::default()
+        }
     }
 
     pub(super) fn from_settings(settings: &ChartSettings) -> Self {
@@ -46,7 +50,11 @@ impl ChartRelease {
             release.label += &format!(" with {}", settings.values.join(" + "));
         }
         release.name.clone_from(&settings.release);
-        release.files = settings.values.iter().map(|file| (settings.directory.clone(), file.clone())).collect();
+        release.files = settings
+            .values
+            .iter()
+            .map(|file| (settings.directory.clone(), file.clone()))
+            .collect();
         release.add_options("namespace", settings.namespace.as_deref());
         release.add_options("kube-version", settings.kube_version.as_deref());
         release.add_options("api-versions", settings.api_versions.iter().map(String::as_str));
@@ -71,13 +79,18 @@ impl ChartRelease {
 
     fn at_path(repository: &BuildRepository, path: &str) -> Option<Self> {
         let directory = repository.resolve(&repository.top, path, Span::default()).ok()?;
-        repository.is_file(&directory.join("Chart.yaml")).then(|| Self::with_defaults(&directory))
+        repository
+            .is_file(&directory.join("Chart.yaml"))
+            .then(|| Self::with_defaults(&directory))
     }
 
     fn from_flux(repository: &BuildRepository, object: &Node) -> Option<Self> {
         let spec = object.get("spec")?;
         let chart = node_at(object, &["spec", "chart", "spec"])?;
-        let needs_more = list_at(spec, &["valuesFrom"]).chain(list_at(spec, &["postRenderers"])).next().is_some();
+        let needs_more = list_at(spec, &["valuesFrom"])
+            .chain(list_at(spec, &["postRenderers"]))
+            .next()
+            .is_some();
         if needs_more || text_at(chart, &["sourceRef", "kind"])? != "GitRepository" {
             return None;
         }
@@ -86,8 +99,13 @@ impl ChartRelease {
         let name = text_at(object, &["metadata", "name"])?;
         let default_name = target.map(|target| format!("{target}-{name}"));
         release.name = text_at(spec, &["releaseName"]).map(str::to_owned).or(default_name);
-        release.add_options("namespace", target.or_else(|| text_at(object, &["metadata", "namespace"])));
-        release.files = texts_at(chart, "valuesFiles").map(|file| (repository.top.clone(), file.to_owned())).collect();
+        release.add_options(
+            "namespace",
+            target.or_else(|| text_at(object, &["metadata", "namespace"])),
+        );
+        release.files = texts_at(chart, "valuesFiles")
+            .map(|file| (repository.top.clone(), file.to_owned()))
+            .collect();
         release.drop_missing_files(repository, chart.get("ignoreMissingValuesFiles"));
         release.values = spec.get("values").cloned();
         Some(release)
@@ -100,12 +118,18 @@ impl ChartRelease {
         if deployed.next().is_some() {
             return None;
         }
-        if source.get("plugin").or_else(|| node_at(source, &["helm", "fileParameters"])).is_some() {
+        if source
+            .get("plugin")
+            .or_else(|| node_at(source, &["helm", "fileParameters"]))
+            .is_some()
+        {
             return None;
         }
         let mut release = Self::at_path(repository, text_at(source, &["path"])?)?;
         release.add_options("namespace", text_at(spec, &["destination", "namespace"]));
-        let Some(helm) = source.get("helm") else { return Some(release) };
+        let Some(helm) = source.get("helm") else {
+            return Some(release);
+        };
         release.name = text_at(helm, &["releaseName"]).map(str::to_owned);
         release.add_options("kube-version", text_at(helm, &["kubeVersion"]));
         release.add_options("api-versions", texts_at(helm, "apiVersions"));
@@ -124,21 +148,33 @@ impl ChartRelease {
         release.drop_missing_files(repository, helm.get("ignoreMissingValueFiles"));
         release.values = helm.get("valuesObject").or_else(|| helm.get("values")).cloned();
         for parameter in list_at(helm, &["parameters"]) {
-            let option = if text_at(parameter, &["forceString"]) == Some("true") { "set-string" } else { "set" };
+            let option = if text_at(parameter, &["forceString"]) == Some("true") {
+                "set-string"
+            } else {
+                "set"
+            };
             let value = text_at(parameter, &["value"]).unwrap_or_default();
-            let value = if value.starts_with('{') { value.to_owned() } else { value.replace(',', "\\,") };
-            release.options.push(format!("--{option}={}={value}", text_at(parameter, &["name"])?));
+            let value = if value.starts_with('{') {
+                value.to_owned()
+            } else {
+                value.replace(',', "\\,")
+            };
+            release
+                .options
+                .push(format!("--{option}={}={value}", text_at(parameter, &["name"])?));
         }
         Some(release)
     }
 
     fn add_options<'a>(&mut self, option: &str, values: impl IntoIterator<Item = &'a str>) {
-        self.options.extend(values.into_iter().map(|value| format!("--{option}={value}")));
+        self.options
+            .extend(values.into_iter().map(|value| format!("--{option}={value}")));
     }
 
     fn drop_missing_files(&mut self, repository: &BuildRepository, switch: Option<&Node>) {
         if switch.and_then(|switch| text_at(switch, &[])) == Some("true") {
-            self.files.retain(|(from, file)| file.contains("://") || repository.is_file(&from.join(file)));
+            self.files
+                .retain(|(from, file)| file.contains("://") || repository.is_file(&from.join(file)));
         }
     }
 }
@@ -146,12 +182,19 @@ impl ChartRelease {
 /// A gap for each path of an Application that is mistyped or in another repository. One with `helm` already has a gap.
 pub(super) fn find_missing_paths(repository: &BuildRepository, files: &FileSet) -> Vec<CoverageGap> {
     let mut gaps = Vec::new();
-    for object in files.objects("Application").filter(|object| object.text("apiVersion").starts_with("argoproj.io/")) {
+    for object in files
+        .objects("Application")
+        .filter(|object| object.text("apiVersion").starts_with("argoproj.io/"))
+    {
         let sources = list_at(object, &["spec", "sources"]).chain(node_at(object, &["spec", "source"]));
         for source in sources.filter(|source| source.get("helm").is_none()) {
             let Some(path) = source.get("path") else { continue };
             if repository.resolve(&repository.top, path.text(""), path.span).is_err() {
-                gaps.push(CoverageGap::new(GapReason::Source, path.span, object.text("metadata.name")));
+                gaps.push(CoverageGap::new(
+                    GapReason::Source,
+                    path.span,
+                    object.text("metadata.name"),
+                ));
             }
         }
     }

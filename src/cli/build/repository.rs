@@ -59,14 +59,21 @@ impl BuildRepository {
             real_top: top.canonicalize().unwrap_or_else(|_| top.clone()),
             top,
             sources: sources.to_vec(),
-            indices: sources.iter().map(|source| paths::normalize(Path::new(&source.name))).zip(0..).collect(),
+            indices: sources
+                .iter()
+                .map(|source| paths::normalize(Path::new(&source.name)))
+                .zip(0..)
+                .collect(),
             former,
         }
     }
 
     /// The files read so far that have one of these names.
     pub(super) fn files_named(&self, names: &[&str]) -> Vec<(PathBuf, u32)> {
-        let files = self.indices.iter().filter(|(path, _)| names.iter().any(|name| path.ends_with(name)));
+        let files = self
+            .indices
+            .iter()
+            .filter(|(path, _)| names.iter().any(|name| path.ends_with(name)));
         files.map(|(path, file)| (path.clone(), *file)).collect()
     }
 
@@ -76,14 +83,26 @@ impl BuildRepository {
         let exists = self.is_file(&path) || self.is_directory(&path);
         let is_git = written.starts_with("github.com") || written.contains(['@', ':', '?']);
         if written.contains("://") || is_git && !exists {
-            return Err(refused(at, "the build would download this", "commit a copy and name its path"));
+            return Err(refused(
+                at,
+                "the build would download this",
+                "commit a copy and name its path",
+            ));
         }
         if Path::new(written).has_root() {
-            return Err(refused(at, "the build would read an absolute path", "write a relative path"));
+            return Err(refused(
+                at,
+                "the build would read an absolute path",
+                "write a relative path",
+            ));
         }
         self.confine(&path, at)?;
         if !exists {
-            return Err(failed(at, "the build needs a file that does not exist", "correct the path, or add the file"));
+            return Err(failed(
+                at,
+                "the build needs a file that does not exist",
+                "correct the path, or add the file",
+            ));
         }
         Ok(path)
     }
@@ -102,7 +121,9 @@ impl BuildRepository {
     }
 
     pub(super) fn is_file(&self, path: &Path) -> bool {
-        self.former.get(&real_path(path)).map_or_else(|| path.is_file(), Option::is_some)
+        self.former
+            .get(&real_path(path))
+            .map_or_else(|| path.is_file(), Option::is_some)
     }
 
     pub(super) fn is_directory(&self, path: &Path) -> bool {
@@ -111,9 +132,18 @@ impl BuildRepository {
 
     pub(super) fn list(&self, directory: &Path) -> BTreeSet<OsString> {
         let real = real_path(directory);
-        let former = self.former.range(real.clone()..).map_while(|(path, _)| path.strip_prefix(&real).ok());
-        let present = std::fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.file_name());
-        present.chain(former.filter_map(|below| below.iter().next()).map(OsString::from)).collect()
+        let former = self
+            .former
+            .range(real.clone()..)
+            .map_while(|(path, _)| path.strip_prefix(&real).ok());
+        let present = std::fs::read_dir(directory)
+            .into_iter()
+            .flatten()
+            .flatten()
+            .map(|entry| entry.file_name());
+        present
+            .chain(former.filter_map(|below| below.iter().next()).map(OsString::from))
+            .collect()
     }
 
     /// Reads a file, and returns its source index with its bytes.
@@ -121,7 +151,10 @@ impl BuildRepository {
         self.confine(path, at)?;
         let bytes = match self.former.get(&real_path(path)) {
             Some(former) => former.clone(),
-            None if path.metadata().is_ok_and(|file| file.is_file() && file.len() <= MAX_FILE_BYTES) => {
+            None if path
+                .metadata()
+                .is_ok_and(|file| file.is_file() && file.len() <= MAX_FILE_BYTES) =>
+            {
                 std::fs::read(path).ok()
             }
             None => None,
@@ -139,12 +172,16 @@ impl BuildRepository {
 
     /// The index of a file. One that cannot be read gets an empty source for its error to point at.
     pub(super) fn source_index(&mut self, path: &Path) -> u32 {
-        self.read(path, Span::default()).map_or_else(|_| self.add_source(path, &[]), |(file, _)| file)
+        self.read(path, Span::default())
+            .map_or_else(|_| self.add_source(path, &[]), |(file, _)| file)
     }
 
     fn add_source(&mut self, path: &Path, bytes: &[u8]) -> u32 {
         *self.indices.entry(path.to_path_buf()).or_insert_with(|| {
-            self.sources.push(Source::new(display_name(path), text::decode(bytes.to_vec()).unwrap_or_default()));
+            self.sources.push(Source::new(
+                display_name(path),
+                text::decode(bytes.to_vec()).unwrap_or_default(),
+            ));
             self.sources.len() as u32 - 1
         })
     }
@@ -162,7 +199,11 @@ impl BuildRepository {
             return Ok(parsed.documents);
         }
         let fix = "correct its syntax, and remove duplicate keys";
-        Err(failed(start_of(file), "the build needs this file, which is not valid YAML", fix))
+        Err(failed(
+            start_of(file),
+            "the build needs this file, which is not valid YAML",
+            fix,
+        ))
     }
 }
 
@@ -172,15 +213,31 @@ pub(super) fn display_name(path: &Path) -> String {
 
 /// Resolves the links in the part of a path that exists.
 fn real_path(path: &Path) -> PathBuf {
-    let resolve = |part: &Path| Some(part.canonicalize().ok()?.iter().chain(path.strip_prefix(part).ok()?).collect());
+    let resolve = |part: &Path| {
+        Some(
+            part.canonicalize()
+                .ok()?
+                .iter()
+                .chain(path.strip_prefix(part).ok()?)
+                .collect(),
+        )
+    };
     path.ancestors().find_map(resolve).unwrap_or_else(|| path.to_path_buf())
 }
 
 /// The checkout around the first named path. Without git, the working directory or that path takes its place.
 fn find_top(roots: &[PathBuf]) -> PathBuf {
     let here = paths::normalize(Path::new("."));
-    let first = roots.first().map_or_else(|| here.clone(), |root| paths::normalize(root));
+    let first = roots
+        .first()
+        .map_or_else(|| here.clone(), |root| paths::normalize(root));
     let checkouts = [&here, &first].map(|path| path.ancestors().find(|part| paths::is_repository_root(part)));
-    let around = checkouts.into_iter().flatten().chain([here.as_path()]).find(|top| first.starts_with(top));
-    around.unwrap_or_else(|| if first.is_dir() { &first } else { directory_of(&first) }).to_path_buf()
+    let around = checkouts
+        .into_iter()
+        .flatten()
+        .chain([here.as_path()])
+        .find(|top| first.starts_with(top));
+    around
+        .unwrap_or_else(|| if first.is_dir() { &first } else { directory_of(&first) })
+        .to_path_buf()
 }

@@ -63,12 +63,18 @@ impl BuildResults {
     pub(super) fn add_output(&mut self, output: BuildOutput) {
         self.secrets.extend(secrets::in_output(&output.files));
         // A chart that is switched off by default has not been judged, and keeps its gap.
-        self.replaced.extend(output.replaced.iter().filter(|_| !output.files.files.is_empty()));
+        self.replaced
+            .extend(output.replaced.iter().filter(|_| !output.files.files.is_empty()));
         self.outputs.push(output);
     }
 
     pub(super) fn add_failure(&mut self, label: String, anchor: Span, used: BTreeSet<u32>, problem: Diagnostic) {
-        self.failures.push(FailedBuild { label, anchor, used, problem });
+        self.failures.push(FailedBuild {
+            label,
+            anchor,
+            used,
+            problem,
+        });
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -113,7 +119,11 @@ impl BuildResults {
     /// Appends the files that only builds read.
     pub(crate) fn append_sources(&self, sources: &mut Vec<Source>) {
         for (source, file) in self.sources.iter().zip(0..).skip(sources.len()) {
-            sources.push(if self.needs_text(file) { source.clone() } else { Source::new(&source.name, "") });
+            sources.push(if self.needs_text(file) {
+                source.clone()
+            } else {
+                Source::new(&source.name, "")
+            });
         }
     }
 
@@ -156,7 +166,10 @@ impl BuildResults {
             findings.retain(is_new);
             merged.add_build(&output.label, findings, &secrets::object_names(&output.files));
         }
-        for FailedBuild { label, anchor, problem, .. } in &self.failures {
+        for FailedBuild {
+            label, anchor, problem, ..
+        } in &self.failures
+        {
             let mut problem = problem.clone();
             if !is_shown(&problem.primary.place) {
                 let cause = std::mem::replace(&mut problem.primary.place, Place::Span(*anchor));
@@ -166,7 +179,9 @@ impl BuildResults {
             found.push(name_builds(problem, &[label]));
         }
         found.extend(merged.into_findings());
-        let labels = found.iter().flat_map(|finding| finding.related.iter().chain([&finding.primary]));
+        let labels = found
+            .iter()
+            .flat_map(|finding| finding.related.iter().chain([&finding.primary]));
         self.shown = labels.map(|label| span_of(&label.place).file).collect();
         Ok(())
     }
@@ -180,8 +195,13 @@ impl BuildResults {
         gaps.retain(|gap| !(needs_build(gap) && self.abandoned.contains(&gap.span.file)));
         let mut added = self.missing_paths.clone();
         for output in self.outputs.iter().filter(|output| !output.files.files.is_empty()) {
-            let open = find_gaps(&output.files).into_iter().filter(|gap| !is_installed(gap, &output.installed));
-            added.extend(open.map(|gap| CoverageGap { span: output.source_span(&self.sources, gap.span), ..gap }));
+            let open = find_gaps(&output.files)
+                .into_iter()
+                .filter(|gap| !is_installed(gap, &output.installed));
+            added.extend(open.map(|gap| CoverageGap {
+                span: output.source_span(&self.sources, gap.span),
+                ..gap
+            }));
         }
         gaps.extend(added);
     }
@@ -189,9 +209,16 @@ impl BuildResults {
     /// Takes out the findings of the builds that read a changed file, wherever they point, and all failures.
     pub(crate) fn take_touched(&self, touched: &[PathBuf], findings: &mut Vec<Diagnostic>) -> Vec<Diagnostic> {
         let touched: HashSet<PathBuf> = touched.iter().map(|path| paths::normalize(path)).collect();
-        let files: Vec<bool> =
-            self.sources.iter().map(|own| paths::is_within(Path::new(&own.name), &touched)).collect();
-        let builds: Vec<bool> = self.outputs.iter().map(|own| own.used.iter().any(|at| files[*at as usize])).collect();
+        let files: Vec<bool> = self
+            .sources
+            .iter()
+            .map(|own| paths::is_within(Path::new(&own.name), &touched))
+            .collect();
+        let builds: Vec<bool> = self
+            .outputs
+            .iter()
+            .map(|own| own.used.iter().any(|at| files[*at as usize]))
+            .collect();
         let is_touched = |finding: &mut Diagnostic| {
             let mut causes = self.causes.get(&span_of(&finding.primary.place)).into_iter().flatten();
             is_build_failure(finding) || causes.any(|at| builds[*at])
@@ -205,16 +232,33 @@ impl BuildResults {
             return;
         }
         // A user name in a Secret is often the name of the service, which every finding needs.
-        let names: BTreeSet<&str> = self.outputs.iter().flat_map(|own| secrets::object_names(&own.files)).collect();
-        let values = || self.secrets.iter().map(String::as_str).filter(|value| !names.contains(value));
+        let names: BTreeSet<&str> = self
+            .outputs
+            .iter()
+            .flat_map(|own| secrets::object_names(&own.files))
+            .collect();
+        let values = || {
+            self.secrets
+                .iter()
+                .map(String::as_str)
+                .filter(|value| !names.contains(value))
+        };
         let whole = SecretMask::new(values());
         let by_line = SecretMask::new(values().flat_map(str::lines));
         for source in &mut document.sources {
             *source = Source::new(std::mem::take(&mut source.name), by_line.hide(&source.text));
         }
         for finding in findings {
-            let labels = finding.related.iter_mut().chain([&mut finding.primary]).map(|label| &mut label.text);
-            for text in labels.chain([&mut finding.title]).chain(&mut finding.why).chain(&mut finding.fix) {
+            let labels = finding
+                .related
+                .iter_mut()
+                .chain([&mut finding.primary])
+                .map(|label| &mut label.text);
+            for text in labels
+                .chain([&mut finding.title])
+                .chain(&mut finding.why)
+                .chain(&mut finding.fix)
+            {
                 *text = whole.hide(text);
             }
         }
@@ -226,8 +270,16 @@ impl<'a> MergedFindings<'a> {
     fn add_build(&mut self, label: &'a str, findings: Vec<Diagnostic>, names: &BTreeSet<&str>) {
         let mut counts: BTreeMap<FindingIdentity, usize> = BTreeMap::new();
         for finding in findings {
-            let parts = finding.title.split(['`', '/', ' ']).filter(|part| !names.contains(part));
-            let identity = (finding.id.to_string(), finding.level, span_of(&finding.primary.place), parts.collect());
+            let parts = finding
+                .title
+                .split(['`', '/', ' '])
+                .filter(|part| !names.contains(part));
+            let identity = (
+                finding.id.to_string(),
+                finding.level,
+                span_of(&finding.primary.place),
+                parts.collect(),
+            );
             // A loop in a template gives one build several findings at one line.
             let count = counts.entry(identity.clone()).or_default();
             let equals = self.0.entry(identity).or_default();
@@ -240,13 +292,20 @@ impl<'a> MergedFindings<'a> {
     }
 
     fn into_findings(self) -> impl Iterator<Item = Diagnostic> {
-        self.0.into_values().flatten().map(|(finding, builds)| name_builds(finding, &builds))
+        self.0
+            .into_values()
+            .flatten()
+            .map(|(finding, builds)| name_builds(finding, &builds))
     }
 }
 
 fn name_builds(finding: Diagnostic, builds: &[&str]) -> Diagnostic {
     let (named, rest) = builds.split_at(builds.len().min(MAX_NAMED_BUILDS));
-    let more = if rest.is_empty() { String::new() } else { format!(" and {} more", rest.len()) };
+    let more = if rest.is_empty() {
+        String::new()
+    } else {
+        format!(" and {} more", rest.len())
+    };
     let why = finding.why.as_ref().map(|why| format!("{why}; ")).unwrap_or_default();
     finding.because(format!("{why}found in the build of {}{more}", named.join(", ")))
 }
@@ -254,7 +313,9 @@ fn name_builds(finding: Diagnostic, builds: &[&str]) -> Diagnostic {
 /// Takes out the failures that a baseline or the earlier revision has too, and returns them as gaps.
 pub(crate) fn take_known_failures(findings: &mut Vec<Diagnostic>) -> Vec<CoverageGap> {
     let known = findings.extract_if(.., |finding| is_build_failure(finding) && finding.is_known());
-    known.map(|failure| CoverageGap::new(GapReason::Build, span_of(&failure.primary.place), failure.title)).collect()
+    known
+        .map(|failure| CoverageGap::new(GapReason::Build, span_of(&failure.primary.place), failure.title))
+        .collect()
 }
 
 /// Excluding a vendored base must not hide the fault that a patch adds to it.
@@ -268,5 +329,8 @@ fn prefer_shown_place(finding: &mut Diagnostic, is_shown: impl Fn(&Place) -> boo
 
 fn is_installed(gap: &CoverageGap, objects: &BTreeSet<Span>) -> bool {
     gap.reason == GapReason::Release
-        && objects.range(..=gap.span).next_back().is_some_and(|own| encloses(*own, gap.span))
+        && objects
+            .range(..=gap.span)
+            .next_back()
+            .is_some_and(|own| encloses(*own, gap.span))
 }

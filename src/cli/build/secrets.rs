@@ -19,12 +19,21 @@ pub(super) struct SecretMask(Option<AhoCorasick>);
 impl SecretMask {
     pub(super) fn new<'a>(values: impl Iterator<Item = &'a str>) -> Self {
         let values = values.map(str::trim).filter(|value| value.len() >= MIN_SECRET_BYTES);
-        Self(AhoCorasick::builder().match_kind(MatchKind::LeftmostLongest).build(values).ok())
+        Self(
+            AhoCorasick::builder()
+                .match_kind(MatchKind::LeftmostLongest)
+                .build(values)
+                .ok(),
+        )
     }
 
     /// Keeps every offset and line break. Hides the whole text if there were too many values to search for.
     pub(super) fn hide(&self, text: &str) -> String {
-        let stars = |text: &str| text.bytes().map(|byte| if byte == b'\n' { '\n' } else { '*' }).collect::<String>();
+        let stars = |text: &str| {
+            text.bytes()
+                .map(|byte| if byte == b'\n' { '\n' } else { '*' })
+                .collect::<String>()
+        };
         let Some(values) = &self.0 else { return stars(text) };
         let mut hidden = String::new();
         values.replace_all_with(text, &mut hidden, |_, value, hidden| {
@@ -50,13 +59,20 @@ pub(super) fn in_output(files: &FileSet) -> BTreeSet<String> {
 
 /// The names and namespaces of built objects.
 pub(super) fn object_names(files: &FileSet) -> BTreeSet<&str> {
-    all_objects(files).flat_map(|object| [object.name(), object.namespace()]).collect()
+    all_objects(files)
+        .flat_map(|object| [object.name(), object.namespace()])
+        .collect()
 }
 
 /// The values of the Secrets in a text that need not be valid YAML.
 pub(super) fn in_manifests(text: &str) -> Vec<String> {
-    let lines = secrets::of_secrets(text).into_iter().filter_map(|range| text.get(range)).flat_map(str::lines);
-    lines.map(|line| unquote(line.split_once(':').map_or(line, |(_, value)| value))).collect()
+    let lines = secrets::of_secrets(text)
+        .into_iter()
+        .filter_map(|range| text.get(range))
+        .flat_map(str::lines);
+    lines
+        .map(|line| unquote(line.split_once(':').map_or(line, |(_, value)| value)))
+        .collect()
 }
 
 /// The value of `KEY=VALUE`.
@@ -79,16 +95,24 @@ pub(super) fn all_texts(node: &Node) -> Vec<&str> {
 /// Shortens a program's error output to its cause, without the objects, patches and values that it may quote.
 pub(super) fn summarize_error(errors: &str, mask: &SecretMask) -> String {
     // Some builds of kubectl log the error behind a time and a process id.
-    let start = ["Error: ", "error: ", " err=\""].iter().filter_map(|mark| Some(errors.find(mark)? + mark.len())).min();
+    let start = ["Error: ", "error: ", " err=\""]
+        .iter()
+        .filter_map(|mark| Some(errors.find(mark)? + mark.len()))
+        .min();
     let mut lines = errors[start.unwrap_or(0)..].lines();
     let first = lines.next().unwrap_or("it printed no reason");
-    let parts: Vec<&str> =
-        [first].into_iter().chain(lines.take_while(|line| line.starts_with("  ")).map(str::trim)).collect();
+    let parts: Vec<&str> = [first]
+        .into_iter()
+        .chain(lines.take_while(|line| line.starts_with("  ")).map(str::trim))
+        .collect();
     let mut text = mask.hide(&parts.join(" ").replace("\\\"", "\"").replace("\\\\", "\\"));
     if text.matches('"').count() % 2 == 1 && text.ends_with('"') {
         text.pop();
     }
-    if let Some(quote) = ["{", "map[", "`", " [", "apiVersion:", "\\n"].iter().filter_map(|mark| text.find(mark)).min()
+    if let Some(quote) = ["{", "map[", "`", " [", "apiVersion:", "\\n"]
+        .iter()
+        .filter_map(|mark| text.find(mark))
+        .min()
     {
         text.replace_range(quote.., "…");
     }

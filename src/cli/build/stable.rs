@@ -11,7 +11,9 @@ pub(super) const RANDOM_WORD: &str = "r4nd0m42";
 /// Replaces calls of `now`, which two runs in the same second would not reveal.
 pub(super) fn freeze_clock(template: &str) -> String {
     static TOKEN: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r#""(?:\\.|[^"\\])*"|`[^`]*`?|[\w.$]+"#).ok());
-    let Some(token) = TOKEN.as_ref().filter(|_| template.contains("now")) else { return template.to_owned() };
+    let Some(token) = TOKEN.as_ref().filter(|_| template.contains("now")) else {
+        return template.to_owned();
+    };
     let freeze = |found: &Captures<'_>| match &found[0] {
         "now" => r#"(toDate "2006-01-02" "2020-01-01")"#.to_owned(),
         other => other.to_owned(),
@@ -34,7 +36,15 @@ pub(super) fn mask_random(first: &str, second: &str) -> String {
         // A line that has only moved comes from a loop over unsorted keys.
         let known: HashSet<&str> = other.split_inclusive('\n').collect();
         let pairs = document.split_inclusive('\n').zip(other.split_inclusive('\n'));
-        pairs.map(|(line, other)| if known.contains(line) { line.to_owned() } else { mask_line(line, other) }).collect()
+        pairs
+            .map(|(line, other)| {
+                if known.contains(line) {
+                    line.to_owned()
+                } else {
+                    mask_line(line, other)
+                }
+            })
+            .collect()
     });
     documents.collect()
 }
@@ -43,15 +53,27 @@ fn mask_line(line: &str, other: &str) -> String {
     let is_separator = |c: char| !c.is_alphanumeric() && !matches!(c, '+' | '/' | '=');
     if !line.matches(is_separator).eq(other.matches(is_separator)) {
         // Random punctuation hides where the words end, so the whole value goes.
-        let key =
-            line.split_once(": ").filter(|(key, _)| other.starts_with(key) && !key.contains(['{', '[', '"', '\'']));
+        let key = line
+            .split_once(": ")
+            .filter(|(key, _)| other.starts_with(key) && !key.contains(['{', '[', '"', '\'']));
         return key.map_or_else(|| line.to_owned(), |(key, _)| format!("{key}: {RANDOM_WORD}\n"));
     }
-    let is_number = |word: &str| word.trim_end_matches(is_separator).bytes().all(|byte| byte.is_ascii_digit());
-    let words = line.split_inclusive(is_separator).zip(other.split_inclusive(is_separator)).map(|(word, other)| {
-        let (own, separator) = word.split_at(word.trim_end_matches(is_separator).len());
-        let constant = if is_number(word) && is_number(other) { "1" } else { RANDOM_WORD };
-        format!("{}{separator}", if word == other { own } else { constant })
-    });
+    let is_number = |word: &str| {
+        word.trim_end_matches(is_separator)
+            .bytes()
+            .all(|byte| byte.is_ascii_digit())
+    };
+    let words = line
+        .split_inclusive(is_separator)
+        .zip(other.split_inclusive(is_separator))
+        .map(|(word, other)| {
+            let (own, separator) = word.split_at(word.trim_end_matches(is_separator).len());
+            let constant = if is_number(word) && is_number(other) {
+                "1"
+            } else {
+                RANDOM_WORD
+            };
+            format!("{}{separator}", if word == other { own } else { constant })
+        });
     words.collect()
 }

@@ -36,8 +36,11 @@ pub(crate) fn build_all<'a>(
     }
     let mut configured = args.charts.iter().filter(|_| former.is_none());
     if let Some(absent) = configured.find(|chart| !chart.directory.join(&chart.path).join("Chart.yaml").is_file()) {
-        return Err(Failure::new(format!("the configured chart `{}` has no Chart.yaml", absent.path.escape_debug()))
-            .hint("correct its `path` under `charts` in .hagen.yaml"));
+        return Err(Failure::new(format!(
+            "the configured chart `{}` has no Chart.yaml",
+            absent.path.escape_debug()
+        ))
+        .hint("correct its `path` under `charts` in .hagen.yaml"));
     }
     let mut repository = BuildRepository::new(&args.from, &files.sources, former.unwrap_or_default());
     for chart in charts {
@@ -46,11 +49,22 @@ pub(crate) fn build_all<'a>(
         // The gap of the chart finds its source by this spelling.
         repository.sources[file as usize].name = path.display().to_string().replace(std::path::MAIN_SEPARATOR, "/");
     }
-    let mut queue = BuildQueue { args, repository, jobs: Vec::new(), results: BuildResults::default() };
+    let mut queue = BuildQueue {
+        args,
+        repository,
+        jobs: Vec::new(),
+        results: BuildResults::default(),
+    };
     for (path, file) in kustomize::find_top_level(&mut queue.repository, &args.excluded) {
         let (input, trace) = kustomize::collect_overlay(&mut queue.repository, &path, file);
         let directory = directory_of(&path);
-        queue.add_job(display_name(directory), directory, start_of(file), input, trace.map(BuildTrace::Overlay));
+        queue.add_job(
+            display_name(directory),
+            directory,
+            start_of(file),
+            input,
+            trace.map(BuildTrace::Overlay),
+        );
     }
     queue.run_jobs(&[("kustomize", "build"), ("kubectl", "kustomize")])?;
     let releases = queue.find_releases(files);
@@ -60,20 +74,33 @@ pub(crate) fn build_all<'a>(
         failure.problem.about = Some(identify_failure(&queue.repository, failure));
         queue.results.abandoned.extend(&failure.used);
     }
-    Ok(BuildResults { sources: queue.repository.sources, ..queue.results })
+    Ok(BuildResults {
+        sources: queue.repository.sources,
+        ..queue.results
+    })
 }
 
 /// Names a build and the way in which it fails. It is a hash, because an address or a message may hold a secret.
 fn identify_failure(repository: &BuildRepository, failure: &FailedBuild) -> String {
     let text = |span: Span| {
         let source = &repository.sources[span.file as usize];
-        source.text.get(span.start as usize..span.end as usize).unwrap_or_default()
+        source
+            .text
+            .get(span.start as usize..span.end as usize)
+            .unwrap_or_default()
     };
     let file = paths::normalize(Path::new(&repository.sources[failure.anchor.file as usize].name));
     // Line numbers move, and a remote base gets new versions.
-    let entry = text(span_of(&failure.problem.primary.place)).split('?').next().unwrap_or_default();
+    let entry = text(span_of(&failure.problem.primary.place))
+        .split('?')
+        .next()
+        .unwrap_or_default();
     let cause = format!("{} {entry}", failure.problem.title).replace(|c: char| c.is_ascii_digit(), "");
-    format!("{}:{:.12}", paths::relative_to(&repository.top, &file), hash_parts(&[text(failure.anchor), &cause]))
+    format!(
+        "{}:{:.12}",
+        paths::relative_to(&repository.top, &file),
+        hash_parts(&[text(failure.anchor), &cause])
+    )
 }
 
 struct BuildQueue<'a> {
@@ -87,17 +114,31 @@ impl BuildQueue<'_> {
     fn add_job(&mut self, label: String, path: &Path, anchor: Span, input: BuildInput, trace: BuildResult<BuildTrace>) {
         self.results.secrets.extend(input.secrets.iter().cloned());
         match trace {
-            Ok(trace) => self.jobs.push(BuildJob { label, directory: display_name(path), anchor, input, trace }),
+            Ok(trace) => self.jobs.push(BuildJob {
+                label,
+                directory: display_name(path),
+                anchor,
+                input,
+                trace,
+            }),
             Err(problem) => self.results.add_failure(label, anchor, input.used, *problem),
         }
     }
 
     fn add_release(&mut self, release: &ChartRelease) {
         let path = release.directory.join("Chart.yaml");
-        let anchor = release.declared_at.unwrap_or_else(|| start_of(self.repository.source_index(&path)));
+        let anchor = release
+            .declared_at
+            .unwrap_or_else(|| start_of(self.repository.source_index(&path)));
         let (mut input, trace) = helm::collect_release(&mut self.repository, release, anchor);
         input.used.extend(&release.declared_by);
-        self.add_job(release.label.clone(), &release.directory, anchor, input, trace.map(BuildTrace::Chart));
+        self.add_job(
+            release.label.clone(),
+            &release.directory,
+            anchor,
+            input,
+            trace.map(BuildTrace::Chart),
+        );
     }
 
     fn run_jobs(&mut self, programs: &[(&str, &'static str)]) -> Result<(), Failure> {
@@ -108,7 +149,14 @@ impl BuildQueue<'_> {
         let seconds = self.args.build_timeout;
         let jobs = std::mem::take(&mut self.jobs).into_par_iter();
         let ended: Vec<_> = jobs
-            .map(|job| (job.label.clone(), job.anchor, job.input.used.clone(), job.run(&program, seconds)))
+            .map(|job| {
+                (
+                    job.label.clone(),
+                    job.anchor,
+                    job.input.used.clone(),
+                    job.run(&program, seconds),
+                )
+            })
             .collect();
         for (label, anchor, used, outcome) in ended {
             match outcome {
@@ -125,7 +173,11 @@ impl BuildQueue<'_> {
         for depth in 0..=MAX_NESTING {
             level.iter().for_each(|release| self.add_release(release));
             self.run_jobs(&[("helm", "template")])?;
-            let next = if depth < MAX_NESTING { self.find_nested(&level) } else { Vec::new() };
+            let next = if depth < MAX_NESTING {
+                self.find_nested(&level)
+            } else {
+                Vec::new()
+            };
             built.extend(std::mem::replace(&mut level, next));
         }
         self.drop_unused_defaults(&built);
@@ -136,9 +188,13 @@ impl BuildQueue<'_> {
         let parents = BTreeMap::from_iter(parents.iter().map(|parent| (&parent.label, parent)));
         let mut nested = Vec::new();
         for output in &mut self.results.outputs {
-            let Some(parent) = parents.get(&output.label) else { continue };
+            let Some(parent) = parents.get(&output.label) else {
+                continue;
+            };
             for object in release_objects(&output.files) {
-                let Some(mut release) = ChartRelease::from_object(&self.repository, object) else { continue };
+                let Some(mut release) = ChartRelease::from_object(&self.repository, object) else {
+                    continue;
+                };
                 let is_excluded = self.args.excluded.has(&release.directory.join("Chart.yaml"));
                 if is_excluded || nested.len() == MAX_NESTED_RELEASES {
                     continue;
@@ -164,8 +220,12 @@ impl BuildQueue<'_> {
                 installed.insert(&release.directory);
             }
         }
-        let unused =
-            built.iter().filter(|release| release.defaults_of.as_ref().is_some_and(|root| installed.contains(root)));
+        let unused = built.iter().filter(|release| {
+            release
+                .defaults_of
+                .as_ref()
+                .is_some_and(|root| installed.contains(root))
+        });
         let unused = BTreeSet::from_iter(unused.map(|release| &release.label));
         self.results.outputs.retain(|output| !unused.contains(&output.label));
         self.results.failures.retain(|failure| !unused.contains(&failure.label));
@@ -189,16 +249,32 @@ impl BuildQueue<'_> {
         let is_wanted = |release: &ChartRelease| !self.args.excluded.has(&release.directory.join("Chart.yaml"));
         let read = |object: &Node| ChartRelease::from_object(repository, object).filter(is_wanted);
         let is_checked = |release: &ChartRelease| {
-            let values = release.files.iter().map(|(directory, file)| paths::normalize(&directory.join(file)));
-            values.chain([release.directory.join("Chart.yaml")]).any(|path| repository.has_read(&path))
+            let values = release
+                .files
+                .iter()
+                .map(|(directory, file)| paths::normalize(&directory.join(file)));
+            values
+                .chain([release.directory.join("Chart.yaml")])
+                .any(|path| repository.has_read(&path))
         };
-        let mut releases: Vec<_> =
-            self.args.charts.iter().map(ChartRelease::from_settings).filter(is_checked).collect();
+        let mut releases: Vec<_> = self
+            .args
+            .charts
+            .iter()
+            .map(ChartRelease::from_settings)
+            .filter(is_checked)
+            .collect();
         for object in release_objects(files).filter(|object| !self.results.replaced.contains(&object.span.file)) {
-            let is_excluded = self.args.excluded.has(Path::new(&files.sources[object.span.file as usize].name));
+            let is_excluded = self
+                .args
+                .excluded
+                .has(Path::new(&files.sources[object.span.file as usize].name));
             if let Some(release) = read(object).filter(|_| !is_excluded) {
                 self.results.installed.insert(object.span);
-                releases.push(ChartRelease { declared_by: [object.span.file].into(), ..release });
+                releases.push(ChartRelease {
+                    declared_by: [object.span.file].into(),
+                    ..release
+                });
             }
         }
         for output in &mut self.results.outputs {
@@ -209,11 +285,13 @@ impl BuildQueue<'_> {
             }
         }
         let installed: BTreeSet<PathBuf> = releases.iter().map(|release| release.directory.clone()).collect();
-        let others = helm::find_top_level(repository).into_iter().filter(|chart| !installed.contains(chart));
-        releases.extend(
-            others
-                .map(|chart| ChartRelease { defaults_of: Some(chart.clone()), ..ChartRelease::with_defaults(&chart) }),
-        );
+        let others = helm::find_top_level(repository)
+            .into_iter()
+            .filter(|chart| !installed.contains(chart));
+        releases.extend(others.map(|chart| ChartRelease {
+            defaults_of: Some(chart.clone()),
+            ..ChartRelease::with_defaults(&chart)
+        }));
         releases.retain(is_wanted);
         releases
     }
@@ -226,7 +304,10 @@ fn release_objects(files: &FileSet) -> impl Iterator<Item = &Node> {
 /// Moves the spans of a release from a build's output to the files that wrote it.
 fn with_source_spans(mut release: ChartRelease, output: &BuildOutput, repository: &BuildRepository) -> ChartRelease {
     let to_source = |span: &mut Span| *span = output.source_span(&repository.sources, *span);
-    release.values.iter_mut().for_each(|values| map_spans(values, &to_source));
+    release
+        .values
+        .iter_mut()
+        .for_each(|values| map_spans(values, &to_source));
     release.declared_at.iter_mut().for_each(to_source);
     ChartRelease {
         label: format!("{} of {}", release.label, output.label),

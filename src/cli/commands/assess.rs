@@ -36,8 +36,10 @@ fn select_scenarios(name: &str) -> Result<Vec<scenarios::FailureScenario>, Failu
         return Ok(found);
     }
     let ids: Vec<&str> = scenarios::ALL.iter().map(|failure| failure.id).collect();
-    let hint = nearest(&wanted, ids.iter().copied())
-        .map_or_else(|| format!("use one of: {}", ids.join(", ")), |id| format!("did you mean `{id}`?"));
+    let hint = nearest(&wanted, ids.iter().copied()).map_or_else(
+        || format!("use one of: {}", ids.join(", ")),
+        |id| format!("did you mean `{id}`?"),
+    );
     Err(Failure::new(format!("there is no scenario `{}`", name.escape_debug())).hint(hint))
 }
 
@@ -66,7 +68,11 @@ fn warn_of_figures(
     }
     let misnamed = loaded.problems.iter().filter(|problem| problem.id == "BP320");
     let misnamed = misnamed.map(|it| {
-        format!("warning[BP320]: {}, so its entry is ignored; {}", it.title, it.fix.as_deref().unwrap_or("remove it"))
+        format!(
+            "warning[BP320]: {}, so its entry is ignored; {}",
+            it.title,
+            it.fix.as_deref().unwrap_or("remove it")
+        )
     });
     for warning in misnamed.chain(found.iter().map(|text| format!("warning: {text}"))) {
         output.note(&layout::wrap_text(&warning, "", "").join("\n"));
@@ -95,15 +101,23 @@ impl AnswerForm<'_> {
         let Self { args, is_verbose, .. } = *self;
         let origins = self.imported.map(|imported| &imported.origins);
         let names = origins.map(|origins| ObjectNames { origins, document });
-        let view =
-            names.zip(self.imported).map(|(names, imported)| RunningView::new(assessment, blueprint, names, imported));
+        let view = names
+            .zip(self.imported)
+            .map(|(names, imported)| RunningView::new(assessment, blueprint, names, imported));
         let json = (args.format == Format::Json).then(|| {
-            serde_json::to_string_pretty(&AssessmentJson { assessment, running: view.as_ref() }).unwrap_or_default()
+            serde_json::to_string_pretty(&AssessmentJson {
+                assessment,
+                running: view.as_ref(),
+            })
+            .unwrap_or_default()
         });
         let is_summary = args.explain.is_none() && args.solve.is_none() && assessment.state.is_none();
         // The screens look fields up by their names in the blueprint, so they precede the translation.
         let screen = FirstScreen::new(assessment, blueprint, self.imported, is_verbose);
-        let page_screen = args.html.is_some().then(|| FirstScreen::new(assessment, blueprint, self.imported, true));
+        let page_screen = args
+            .html
+            .is_some()
+            .then(|| FirstScreen::new(assessment, blueprint, self.imported, true));
         if let Some(names) = names.filter(|_| !is_summary || args.html.is_some()) {
             names.translate(assessment);
         }
@@ -140,7 +154,10 @@ impl AnswerForm<'_> {
             availability::detail_blocks(assessment)
         } else if args.explain.is_some() {
             let steps = derivation::explain_blocks(assessment, names.is_none().then_some(document));
-            steps.into_iter().chain(availability::detail_blocks(assessment)).collect()
+            steps
+                .into_iter()
+                .chain(availability::detail_blocks(assessment))
+                .collect()
         } else if args.solve.is_some() {
             screen.followed_by(derivation::solve_blocks(assessment, summarize(false)))
         } else if is_verbose {
@@ -170,7 +187,11 @@ impl AnswerForm<'_> {
 /// The first screen shows no second failure, but the warnings about own constants look at them.
 fn needed_depth(args: &Assess, is_verbose: bool, blueprint: &Blueprint) -> FaultDepth {
     let shows_all = is_verbose || args.format == Format::Json || args.html.is_some() || args.explain.is_some();
-    if shows_all || all_overrides(blueprint).next().is_some() { FaultDepth::Second } else { FaultDepth::First }
+    if shows_all || all_overrides(blueprint).next().is_some() {
+        FaultDepth::Second
+    } else {
+        FaultDepth::First
+    }
 }
 
 pub(crate) fn run(args: &Assess, is_verbose: bool, output: &mut Console) -> Result<ExitStatus, Failure> {
@@ -182,14 +203,32 @@ pub(crate) fn run(args: &Assess, is_verbose: bool, output: &mut Console) -> Resu
         print_blocks(&derivation::constants_table(), args.format, output);
         return Ok(ExitStatus::Ok);
     }
-    let of_availability = args.explain.as_ref().is_some_and(|name| name.eq_ignore_ascii_case("availability"));
-    let requested = args.explain.as_deref().filter(|_| !of_availability).or(args.solve.as_deref());
+    let of_availability = args
+        .explain
+        .as_ref()
+        .is_some_and(|name| name.eq_ignore_ascii_case("availability"));
+    let requested = args
+        .explain
+        .as_deref()
+        .filter(|_| !of_availability)
+        .or(args.solve.as_deref());
     let is_what_if = !args.lose.is_empty() || args.load.is_some();
-    let failures = if is_what_if { Vec::new() } else { select_scenarios(requested.unwrap_or("all"))? };
+    let failures = if is_what_if {
+        Vec::new()
+    } else {
+        select_scenarios(requested.unwrap_or("all"))?
+    };
     let (loaded, imported) = super::running::load_system(&args.blueprint, &args.running, args.html.as_deref(), output)?;
-    let Some(blueprint) = &loaded.blueprint else { return Ok(rendering::report_invalid(&loaded, output)) };
+    let Some(blueprint) = &loaded.blueprint else {
+        return Ok(rendering::report_invalid(&loaded, output));
+    };
     let today = args.now.clone().unwrap_or_else(clock::today);
-    let mut assessment = verdict::assess(blueprint, &failures, needed_depth(args, is_verbose, blueprint), Some(&today));
+    let mut assessment = verdict::assess(
+        blueprint,
+        &failures,
+        needed_depth(args, is_verbose, blueprint),
+        Some(&today),
+    );
     if is_what_if {
         assessment.state = Some(verdict::answer_what_if(blueprint, &args.lose, args.load).map_err(Failure::new)?);
     }
@@ -199,13 +238,29 @@ pub(crate) fn run(args: &Assess, is_verbose: bool, output: &mut Console) -> Resu
     }
     let only = requested.filter(|_| failures.len() < scenarios::ALL.len());
 
-    let answer = AnswerForm { args, only, is_verbose, of_availability, imported: imported.as_ref() };
+    let answer = AnswerForm {
+        args,
+        only,
+        is_verbose,
+        of_availability,
+        imported: imported.as_ref(),
+    };
     answer.print(blueprint, &loaded.document, &mut assessment, output)?;
-    warn_of_figures(&today, &loaded, &assessment, failures.len() == scenarios::ALL.len(), output);
+    warn_of_figures(
+        &today,
+        &loaded,
+        &assessment,
+        failures.len() == scenarios::ALL.len(),
+        output,
+    );
     let stops = assessment.state.as_ref().is_some_and(|answer| !answer.passes());
     let passes = assessment.passes(args.accept_conditions);
     if !passes && assessment.passes(true) {
         output.note("To exit with 0, write the durations that `--verbose` lists, or pass `--accept-conditions`.");
     }
-    Ok(if stops || !passes { ExitStatus::DoesNotPass } else { ExitStatus::Ok })
+    Ok(if stops || !passes {
+        ExitStatus::DoesNotPass
+    } else {
+        ExitStatus::Ok
+    })
 }

@@ -48,8 +48,16 @@ pub(super) fn keep_touched(
 ) {
     let touched: HashSet<PathBuf> = touched.iter().map(|path| paths::normalize(path)).collect();
     let above: HashSet<&Path> = touched.iter().flat_map(|path| path.ancestors()).collect();
-    let files: Vec<PathBuf> = document.sources.iter().map(|source| paths::normalize(Path::new(&source.name))).collect();
-    let is_touched = |file: u32| files.get(file as usize).is_some_and(|path| paths::is_within(path, &touched));
+    let files: Vec<PathBuf> = document
+        .sources
+        .iter()
+        .map(|source| paths::normalize(Path::new(&source.name)))
+        .collect();
+    let is_touched = |file: u32| {
+        files
+            .get(file as usize)
+            .is_some_and(|path| paths::is_within(path, &touched))
+    };
     gaps.retain(|gap| {
         let directory = files.get(gap.span.file as usize).and_then(|path| match gap.reason {
             GapReason::Chart | GapReason::Patch => path.parent(),
@@ -59,7 +67,10 @@ pub(super) fn keep_touched(
             || gap.patch_file.is_some_and(is_touched)
             || directory.is_some_and(|directory| above.contains(directory))
     });
-    let errors: HashSet<_> = gaps.iter().filter_map(|gap| Some((gap.reason.error_id()?, gap.span))).collect();
+    let errors: HashSet<_> = gaps
+        .iter()
+        .filter_map(|gap| Some((gap.reason.error_id()?, gap.span)))
+        .collect();
     findings.retain(|finding| {
         let mut labels = finding.related.iter().chain([&finding.primary]);
         labels.any(|label| is_touched(document.span(&label.place).file))

@@ -33,29 +33,69 @@ pub(crate) fn run(args: &Check, output: &mut Console) -> Result<ExitStatus, Fail
     let today = args.now.clone().unwrap_or_else(clock::today);
     let rules = RegoRules::read(&args.own)?;
     let rego_ids = rules.as_ref().map(RegoRules::ids);
-    let flags = Flags { fail_on: args.fail_on, levels: args.levels.clone(), today, own: rego_ids };
+    let flags = Flags {
+        fail_on: args.fail_on,
+        levels: args.levels.clone(),
+        today,
+        own: rego_ids,
+    };
     if let Some((message, hint)) = policy::unknown(&flags) {
         return Err(Failure::new(message).hint(hint));
     }
     let mut checked = Vec::new();
     if !args.blueprint.is_empty() {
-        checked = check_blueprints(&Check { from: Vec::new(), ..args.clone() }, &flags, rules.as_ref(), output)?;
+        checked = check_blueprints(
+            &Check {
+                from: Vec::new(),
+                ..args.clone()
+            },
+            &flags,
+            rules.as_ref(),
+            output,
+        )?;
     }
     if !args.from.is_empty() || args.changed {
-        let from = if args.from.is_empty() { changed::context_paths(&args.touched)? } else { args.from.clone() };
+        let from = if args.from.is_empty() {
+            changed::context_paths(&args.touched)?
+        } else {
+            args.from.clone()
+        };
         let excluded_names = ExcludedNames::new(args.exclude_directories.as_deref(), &args.from);
-        let files = Check { blueprint: Vec::new(), templates: None, from, excluded_names, ..args.clone() };
+        let files = Check {
+            blueprint: Vec::new(),
+            templates: None,
+            from,
+            excluded_names,
+            ..args.clone()
+        };
         checked.push(files::check_paths(&files, &flags, rules.as_ref(), output)?);
     }
     for finding in checked.iter_mut().flat_map(|part| &mut part.findings) {
-        args.configured.iter().for_each(|(name, place)| policy::credit(finding, name, place));
+        args.configured
+            .iter()
+            .for_each(|(name, place)| policy::credit(finding, name, place));
     }
     let blueprints = args.blueprint.iter().map(|path| paths::normalize(path)).collect();
-    let mut gaps: Vec<LocatedGap> = checked.iter_mut().flat_map(|part| std::mem::take(&mut part.gaps)).collect();
+    let mut gaps: Vec<LocatedGap> = checked
+        .iter_mut()
+        .flat_map(|part| std::mem::take(&mut part.gaps))
+        .collect();
     gaps.retain(|gap| gap.reason != GapReason::Blueprint || !paths::is_within(Path::new(&gap.file), &blueprints));
-    write_reports(args, &checked.iter().map(CheckedInput::to_section).collect::<Vec<_>>(), &gaps, output)?;
-    checked.iter().flat_map(|part| &part.notes).for_each(|note| output.note(note));
-    Ok(if checked.iter().any(|part| part.fails) { ExitStatus::DoesNotPass } else { ExitStatus::Ok })
+    write_reports(
+        args,
+        &checked.iter().map(CheckedInput::to_section).collect::<Vec<_>>(),
+        &gaps,
+        output,
+    )?;
+    checked
+        .iter()
+        .flat_map(|part| &part.notes)
+        .for_each(|note| output.note(note));
+    Ok(if checked.iter().any(|part| part.fails) {
+        ExitStatus::DoesNotPass
+    } else {
+        ExitStatus::Ok
+    })
 }
 
 /// Checks every base with its overlays, alone and in every environment.
@@ -83,7 +123,10 @@ fn check_blueprints(
     let mut note = mark_known_findings(args, &inputs, &mut runs, flags, &checker, output)?;
     let checked = |run: BlueprintRun| CheckedInput {
         fails: run.fails(flags),
-        fail_on: files::fail_on(flags.fail_on, run.loaded.blueprint.map(|blueprint| blueprint.spec.policy.fail_on)),
+        fail_on: files::fail_on(
+            flags.fail_on,
+            run.loaded.blueprint.map(|blueprint| blueprint.spec.policy.fail_on),
+        ),
         environment: run.loaded.environment,
         document: run.loaded.document,
         findings: run.findings,
@@ -110,28 +153,44 @@ fn mark_known_findings(
     output: &mut Console,
 ) -> Result<Option<String>, Failure> {
     if args.write_baseline && runs.iter().any(|run| run.loaded.blueprint.is_none()) {
-        return Ok(Some("no baseline is written: the rules run only on a valid blueprint".to_owned()));
+        return Ok(Some(
+            "no baseline is written: the rules run only on a valid blueprint".to_owned(),
+        ));
     }
     let mut revision = None;
     if let Some(since) = &args.since {
         let former = InputHistory::read(since, &args.blueprint)?.old_blueprint(&args.blueprint, inputs);
         let former_runs =
             former.map(|former| check_inputs(former, args, flags, checker, &mut Console::silent()).unwrap_or_default());
-        if former_runs.as_ref().is_some_and(|runs| runs.iter().all(|run| run.loaded.blueprint.is_none())) {
-            output
-                .note(&format!("the merge base of `HEAD` and `{since}` has no valid blueprint: every finding is new"));
+        if former_runs
+            .as_ref()
+            .is_some_and(|runs| runs.iter().all(|run| run.loaded.blueprint.is_none()))
+        {
+            output.note(&format!(
+                "the merge base of `HEAD` and `{since}` has no valid blueprint: every finding is new"
+            ));
         }
-        let parts =
-            former_runs.as_deref().unwrap_or(runs).iter().map(|run| (&run.loaded.document, run.findings.as_slice()));
+        let parts = former_runs
+            .as_deref()
+            .unwrap_or(runs)
+            .iter()
+            .map(|run| (&run.loaded.document, run.findings.as_slice()));
         revision = Some(known_findings::to_baseline(parts));
     }
     // Rules do not run on an invalid blueprint, so its findings are incomplete.
     let whole = runs.iter().all(|run| run.loaded.blueprint.is_some());
-    let read = inputs.iter().filter(|_| whole).map(|decoded| decoded.input.name.clone()).collect();
+    let read = inputs
+        .iter()
+        .filter(|_| whole)
+        .map(|decoded| decoded.input.name.clone())
+        .collect();
     let before = PriorFindings { revision, read };
     let mut parts: Vec<RunFindings<'_>> = runs
         .iter_mut()
-        .map(|run| RunFindings { document: &run.loaded.document, findings: &mut run.findings })
+        .map(|run| RunFindings {
+            document: &run.loaded.document,
+            findings: &mut run.findings,
+        })
         .collect();
     known_findings::mark_existing(args, &mut parts, before, output)
 }
@@ -152,9 +211,15 @@ fn check_inputs(
     super::check_environment(&files, environment)?;
     let mut runs = Vec::new();
     for base in 0..files.bases().max(1) {
-        runs.extend(check_base(loading::load_all(&files, base, environment), flags, checker, output)?);
+        runs.extend(check_base(
+            loading::load_all(&files, base, environment),
+            flags,
+            checker,
+            output,
+        )?);
     }
-    runs.iter_mut().for_each(|run| about::in_blueprint(&run.loaded.document, &mut run.findings));
+    runs.iter_mut()
+        .for_each(|run| about::in_blueprint(&run.loaded.document, &mut run.findings));
     Ok(runs)
 }
 
@@ -173,7 +238,10 @@ fn check_base(
         let Some(blueprint) = &loaded.blueprint else {
             // A waiver may apply to the invalid part.
             unused = Some(Vec::new());
-            runs.push(BlueprintRun { loaded, findings: problems });
+            runs.push(BlueprintRun {
+                loaded,
+                findings: problems,
+            });
             continue;
         };
         let found = checker.run_rules(blueprint, &loaded.document, flags, output)?;
@@ -201,7 +269,12 @@ fn check_base(
         && run.loaded.environment.is_none()
         && let Some(blueprint) = &run.loaded.blueprint
     {
-        run.findings.extend(policy::leveled(&blueprint.spec.policy, &run.loaded.document, flags, unused));
+        run.findings.extend(policy::leveled(
+            &blueprint.spec.policy,
+            &run.loaded.document,
+            flags,
+            unused,
+        ));
         load::sort(&run.loaded.document, &mut run.findings);
     }
     Ok(runs)
@@ -243,9 +316,14 @@ impl BlueprintChecker<'_> {
         found.add_gated_misses(&assessed, flags);
         // Reading the rendered files needs most of the memory.
         drop(assessed);
-        let of_policies = self.rego.map(|rego| rego.evaluate(blueprint, document, &set, output)).transpose()?;
+        let of_policies = self
+            .rego
+            .map(|rego| rego.evaluate(blueprint, document, &set, output))
+            .transpose()?;
         let shown = rendered::check_owned(blueprint, document, set, &found.findings, self.has_custom_templates);
-        found.findings.extend(shown.into_iter().chain(of_policies.into_iter().flatten()));
+        found
+            .findings
+            .extend(shown.into_iter().chain(of_policies.into_iter().flatten()));
         Ok(found)
     }
 }
@@ -258,15 +336,27 @@ fn write_reports(
     output: &mut Console,
 ) -> Result<(), Failure> {
     let default = [(CheckFormat::Human, None)];
-    let formats = if args.formats.is_empty() { &default[..] } else { &args.formats };
+    let formats = if args.formats.is_empty() {
+        &default[..]
+    } else {
+        &args.formats
+    };
     if formats.iter().filter(|(_, file)| file.is_none()).count() > 1 {
         return Err(Failure::new("two reports cannot share the terminal").hint("give one of them a file: `json=FILE`"));
     }
     overwrites::check_report_paths(args, sections)?;
-    let look = report::Look { color: false, ..output.report_style() };
+    let look = report::Look {
+        color: false,
+        ..output.report_style()
+    };
     let places = output.location_limit();
     let forge_gaps = || -> Vec<LocatedGap> {
-        gaps.iter().map(|gap| LocatedGap { file: paths::in_repository(&gap.file), ..gap.clone() }).collect()
+        gaps.iter()
+            .map(|gap| LocatedGap {
+                file: paths::in_repository(&gap.file),
+                ..gap.clone()
+            })
+            .collect()
     };
     let text = |format: CheckFormat| match format {
         CheckFormat::Human | CheckFormat::Concise | CheckFormat::Json => {
@@ -275,7 +365,9 @@ fn write_reports(
         CheckFormat::Markdown => paths::for_forge(sections, |sections| {
             report::comment_with_gaps(sections, &forge_gaps(), places, args.limit)
         }),
-        _ => paths::for_forge(sections, |sections| report::with_gaps(sections, &forge_gaps(), format, look, places)),
+        _ => paths::for_forge(sections, |sections| {
+            report::with_gaps(sections, &forge_gaps(), format, look, places)
+        }),
     };
     for (format, file) in formats {
         match file {
@@ -289,7 +381,10 @@ fn write_reports(
             }
         }
     }
-    if !formats.iter().any(|format| matches!(format, (CheckFormat::Human | CheckFormat::Concise, None))) {
+    if !formats
+        .iter()
+        .any(|format| matches!(format, (CheckFormat::Human | CheckFormat::Concise, None)))
+    {
         output.print_gap_summary(gaps);
     }
     Ok(())

@@ -39,6 +39,11 @@ pub(super) struct CheckedInput {
 impl CheckedInput {
     pub(super) fn to_section(&self) -> Section<'_> {
         let environment = self.environment.as_deref();
-        Section { environment, document: &self.document, findings: &self.findings, fail_on: self.fail_on }
+        Section {
+            environment,
+            document: &self.document,
+            findings: &self.findings,
+            fail_on: self.fail_on,
+        }
     }
 }

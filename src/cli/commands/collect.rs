@@ -20,13 +20,22 @@ const MAX_FILE_BYTES: u64 = 16 << 20;
 /// The chart whose templates a file is one of: `CHART/templates/…` beside `CHART/Chart.yaml`.
 fn find_chart(file: &Path, known: &mut BTreeMap<PathBuf, bool>) -> Option<PathBuf> {
     let whole = std::path::absolute(file).unwrap_or_else(|_| file.to_path_buf());
-    let above = whole.ancestors().skip(1).filter(|directory| directory.ends_with("templates"));
+    let above = whole
+        .ancestors()
+        .skip(1)
+        .filter(|directory| directory.ends_with("templates"));
     let mut charts = above.filter_map(Path::parent);
-    let chart =
-        charts.find(|chart| *known.entry(chart.to_path_buf()).or_insert_with(|| chart.join("Chart.yaml").is_file()))?;
+    let chart = charts.find(|chart| {
+        *known
+            .entry(chart.to_path_buf())
+            .or_insert_with(|| chart.join("Chart.yaml").is_file())
+    })?;
     // Prefer the path as the user typed it.
     let steps = whole.strip_prefix(chart).map_or(0, |below| below.components().count());
-    let named = file.ancestors().nth(steps).filter(|named| !named.as_os_str().is_empty());
+    let named = file
+        .ancestors()
+        .nth(steps)
+        .filter(|named| !named.as_os_str().is_empty());
     Some(named.map_or_else(|| chart.to_path_buf(), Path::to_path_buf))
 }
 
@@ -62,8 +71,11 @@ impl CollectedFiles {
     /// Puts the texts in directory order, however they were named: where two files conflict, the order decides.
     fn sort(&mut self) {
         let marked: BTreeSet<String> = self.with_bom.iter().map(|at| self.texts[*at].0.clone()).collect();
-        self.texts.sort_by_cached_key(|(name, _)| paths::normalize(Path::new(name)));
-        self.with_bom = (0..self.texts.len()).filter(|at| marked.contains(&self.texts[*at].0)).collect();
+        self.texts
+            .sort_by_cached_key(|(name, _)| paths::normalize(Path::new(name)));
+        self.with_bom = (0..self.texts.len())
+            .filter(|at| marked.contains(&self.texts[*at].0))
+            .collect();
     }
 }
 
@@ -83,7 +95,11 @@ fn collect_listed(args: &Check, collected: &mut CollectedFiles, output: &mut Con
     let roots: BTreeMap<PathBuf, &PathBuf> = args.from.iter().map(|root| (paths::normalize(root), root)).collect();
     let as_named = |file: PathBuf| {
         let (above, root) = file.ancestors().find_map(|above| Some((above, roots.get(above)?)))?;
-        Some(root.components().chain(file.strip_prefix(above).ok()?.components()).collect::<PathBuf>())
+        Some(
+            root.components()
+                .chain(file.strip_prefix(above).ok()?.components())
+                .collect::<PathBuf>(),
+        )
     };
     let mut next = 0;
     while let Some((name, text)) = collected.texts.get(next) {
@@ -96,7 +112,9 @@ fn collect_listed(args: &Check, collected: &mut CollectedFiles, output: &mut Con
         for entry in documents.iter().flat_map(listed_paths) {
             let path = paths::normalize(&list.with_file_name(entry));
             let mut candidates = KUSTOMIZATION_NAMES.map(|own| path.join(own)).into_iter().chain([path]);
-            let Some(file) = candidates.find(|file| file.is_file()).and_then(as_named) else { continue };
+            let Some(file) = candidates.find(|file| file.is_file()).and_then(as_named) else {
+                continue;
+            };
             if args.excluded.has(&file) || args.excluded_names.has(&file) {
                 for above in file.ancestors().skip(1) {
                     let directory = collected.unread.entry(portable_name(above));
@@ -111,7 +129,11 @@ fn collect_listed(args: &Check, collected: &mut CollectedFiles, output: &mut Con
 
 /// Whether the check reports on a path. The context of a hook must not stop a commit.
 fn is_reported(path: &Path, args: &Check) -> bool {
-    !args.changed || args.touched.iter().any(|file| paths::normalize(path).starts_with(paths::normalize(file)))
+    !args.changed
+        || args
+            .touched
+            .iter()
+            .any(|file| paths::normalize(path).starts_with(paths::normalize(file)))
 }
 
 /// The name of a file, with `/` on every system: rules tell by it which files belong together.
@@ -125,7 +147,10 @@ fn handle_walk_error(root: &Path, error: &walkdir::Error) -> Result<&'static str
     let is_below = error.depth() > 0;
     match error.io_error() {
         None if is_below => Ok("this symbolic link forms a loop"),
-        None => Err(Failure::new(format!("cannot read {}: its symbolic links form a loop", at.display()))),
+        None => Err(Failure::new(format!(
+            "cannot read {}: its symbolic links form a loop",
+            at.display()
+        ))),
         // A link to itself, or to another one that leads back, is one that the system gives up on.
         Some(_) if is_below && at.is_symlink() && std::fs::metadata(at).is_err_and(|why| is_dangling(&why)) => {
             Ok("this symbolic link points to no file")
@@ -136,7 +161,10 @@ fn handle_walk_error(root: &Path, error: &walkdir::Error) -> Result<&'static str
 
 /// Whether the system finds nothing at the end of a link, rather than something that this user may not read.
 fn is_dangling(why: &std::io::Error) -> bool {
-    !matches!(why.kind(), std::io::ErrorKind::PermissionDenied | std::io::ErrorKind::TimedOut)
+    !matches!(
+        why.kind(),
+        std::io::ErrorKind::PermissionDenied | std::io::ErrorKind::TimedOut
+    )
 }
 
 /// A file, or all files below a directory, in order; links are followed; what is hidden is left out, and so are the
@@ -159,23 +187,33 @@ fn collect_path(
     }
     if path.exists() && !path.is_file() && !path.is_dir() {
         let cause = "not a regular file; `--files -` reads a pipe";
-        collected.unread.insert(portable_name(path), (GapReason::Unreadable, cause));
+        collected
+            .unread
+            .insert(portable_name(path), (GapReason::Unreadable, cause));
     }
     let visible = |entry: &walkdir::DirEntry| entry.depth() == 0 || !args.excluded.has(entry.path());
-    let mut walk = walkdir::WalkDir::new(path).follow_links(true).sort_by_file_name().into_iter().filter_entry(visible);
+    let mut walk = walkdir::WalkDir::new(path)
+        .follow_links(true)
+        .sort_by_file_name()
+        .into_iter()
+        .filter_entry(visible);
     while let Some(entry) = walk.next() {
         match entry {
             Ok(entry) if entry.depth() > 0 && entry.file_name().to_string_lossy().starts_with('.') => {
                 if entry.file_type().is_dir() {
                     walk.skip_current_dir();
                     if hides_manifests(entry.path(), args) {
-                        collected.unread.insert(portable_name(entry.path()), (GapReason::Excluded, "hidden"));
+                        collected
+                            .unread
+                            .insert(portable_name(entry.path()), (GapReason::Excluded, "hidden"));
                     }
                 }
             }
             Ok(entry) if entry.file_type().is_file() => collect_file(entry.path(), args, collected, output)?,
             Ok(entry) if entry.file_type().is_dir() && args.excluded_names.has(entry.path()) => {
-                collected.unread.insert(portable_name(entry.path()), (GapReason::Excluded, ""));
+                collected
+                    .unread
+                    .insert(portable_name(entry.path()), (GapReason::Excluded, ""));
                 walk.skip_current_dir();
             }
             Ok(_) => {}
@@ -194,14 +232,25 @@ fn collect_path(
 /// Most hidden directories belong to tools and may be huge, so only their first entries are searched.
 fn hides_manifests(directory: &Path, args: &Check) -> bool {
     let is_manifest = |entry: walkdir::DirEntry| {
-        entry.path().extension().is_some_and(|end| end == "yaml" || end == "yml")
-            && entry.metadata().is_ok_and(|file| file.is_file() && file.len() <= MAX_FILE_BYTES)
+        entry
+            .path()
+            .extension()
+            .is_some_and(|end| end == "yaml" || end == "yml")
+            && entry
+                .metadata()
+                .is_ok_and(|file| file.is_file() && file.len() <= MAX_FILE_BYTES)
             && std::fs::read_to_string(entry.path())
                 .is_ok_and(|text| text.lines().any(|line| line.starts_with("apiVersion:")))
     };
-    let entries = walkdir::WalkDir::new(directory).max_depth(3).sort_by_file_name().into_iter();
+    let entries = walkdir::WalkDir::new(directory)
+        .max_depth(3)
+        .sort_by_file_name()
+        .into_iter();
     entries.take(500).flatten().any(is_manifest)
-        && !args.from.iter().any(|named| paths::normalize(named).starts_with(paths::normalize(directory)))
+        && !args
+            .from
+            .iter()
+            .any(|named| paths::normalize(named).starts_with(paths::normalize(directory)))
 }
 
 fn collect_file(
@@ -270,7 +319,10 @@ fn collect_stdin(args: &Check, collected: &mut CollectedFiles, output: &mut Cons
 
 fn add_text(name: String, bytes: Vec<u8>, collected: &mut CollectedFiles, output: &mut Console) {
     if text::is_gzip(&bytes) && (name == "-" || is_configuration_name(name.trim_end_matches(".gz"))) {
-        collected.unread.insert(name, (GapReason::Unreadable, "compressed with gzip; unpack it with `gzip -d`"));
+        collected.unread.insert(
+            name,
+            (GapReason::Unreadable, "compressed with gzip; unpack it with `gzip -d`"),
+        );
         return;
     }
     let encoding = Encoding::of(&bytes);
@@ -282,7 +334,11 @@ fn add_text(name: String, bytes: Vec<u8>, collected: &mut CollectedFiles, output
         }
         // Servers read comments in any encoding.
         Err(broken) => {
-            let wanted = if encoding.is_wide() { "UTF-16 (which its first bytes indicate)" } else { "UTF-8" };
+            let wanted = if encoding.is_wide() {
+                "UTF-16 (which its first bytes indicate)"
+            } else {
+                "UTF-8"
+            };
             output.note(&format!("{name}: not {wanted} in some places; hagen reads the rest"));
             broken.text
         }
@@ -301,8 +357,14 @@ fn add_pipelines(path: &Path, args: &Check, collected: &mut CollectedFiles) {
     let top = path.ancestors().find(|above| paths::is_repository_root(above));
     let is_read = |above: &&Path| top.map_or_else(|| *above == path || above.starts_with(&here), |top| top == *above);
     for directory in path.ancestors().filter(is_read) {
-        let workflows = std::fs::read_dir(directory.join(".github/workflows")).into_iter().flatten().flatten();
-        for file in workflows.map(|entry| entry.path()).chain([directory.join(".gitlab-ci.yml")]) {
+        let workflows = std::fs::read_dir(directory.join(".github/workflows"))
+            .into_iter()
+            .flatten()
+            .flatten();
+        for file in workflows
+            .map(|entry| entry.path())
+            .chain([directory.join(".gitlab-ci.yml")])
+        {
             if !collected.pipelines.contains_key(&paths::normalize(&file))
                 && !args.excluded.has(&file)
                 && std::fs::metadata(&file).is_ok_and(|own| own.is_file() && own.len() <= MAX_FILE_BYTES)
@@ -323,7 +385,9 @@ pub(super) fn collect_at_revision(since: &InputHistory, args: &Check, now: &Coll
         pipelines: now.pipelines.clone(),
         ..CollectedFiles::default()
     };
-    former.charts.retain(|chart, _| since.old_contents(&portable_name(&chart.join("Chart.yaml"))) != Some(None));
+    former
+        .charts
+        .retain(|chart, _| since.old_contents(&portable_name(&chart.join("Chart.yaml"))) != Some(None));
     former.unread.retain(|name, _| since.old_contents(name).is_none());
     let mut is_same = former.charts.len() == now.charts.len() && former.unread.len() == now.unread.len();
     let mut texts: Vec<(String, String, bool)> = Vec::new();
@@ -348,7 +412,9 @@ pub(super) fn collect_at_revision(since: &InputHistory, args: &Check, now: &Coll
     for directory in args.from.iter().filter(|path| path.is_dir()) {
         let is_hidden = |path: &Path| {
             let below = path.strip_prefix(directory).unwrap_or(path);
-            below.components().any(|part| part.as_os_str().to_string_lossy().starts_with('.'))
+            below
+                .components()
+                .any(|part| part.as_os_str().to_string_lossy().starts_with('.'))
         };
         for (path, bytes) in since.deleted_files(directory) {
             let is_excluded = args.excluded.has(&path) || args.excluded_names.has(&path);

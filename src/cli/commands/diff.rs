@@ -35,8 +35,10 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
     let Some(blueprint) = &loaded.blueprint else {
         rendering::show_problems(&loaded, output);
         // Status 1 means differences alone.
-        return Err(Failure::new("the blueprint cannot be rendered, so there is nothing to compare")
-            .hint("fix the errors above; `hagen validate` reports them too"));
+        return Err(
+            Failure::new("the blueprint cannot be rendered, so there is nothing to compare")
+                .hint("fix the errors above; `hagen validate` reports them too"),
+        );
     };
     let VerifiedRender { set, selection, .. } = rendering::render_verified(&args.rendering, blueprint)?;
     let owner = state::TreeOwner::Environment(&blueprint.name, blueprint.environment.as_deref());
@@ -49,19 +51,35 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
         source_errors.extend(live.errors);
         unreached = live.unreached;
     }
-    let previous = args.previous.as_deref().map(|source| state::tree_of(source, owner)).transpose();
+    let previous = args
+        .previous
+        .as_deref()
+        .map(|source| state::tree_of(source, owner))
+        .transpose();
     let previous = previous.map_err(|problem| to_failure(&problem))?;
-    let options = Options { unmanaged: args.show_unmanaged, budget: args.change_budget.into() };
+    let options = Options {
+        unmanaged: args.show_unmanaged,
+        budget: args.change_budget.into(),
+    };
     let mut comparison = compare_all(
         blueprint,
         &set,
         &selection,
-        DiffSources { state: &state, terraform: &terraform, previous: previous.as_ref() },
+        DiffSources {
+            state: &state,
+            terraform: &terraform,
+            previous: previous.as_ref(),
+        },
         (options, args.manager()),
         Masks::showing_variables(args.show_variables),
     );
     // A team that takes its workloads over wants to see first what it can apply at once.
-    if blueprint.spec.services.values().any(|service| service.adopted.is_some()) {
+    if blueprint
+        .spec
+        .services
+        .values()
+        .any(|service| service.adopted.is_some())
+    {
         comparison.differences.sort_by_key(crate::diff::Difference::risk);
     }
     comparison.accept_unrated(&args.accept_unrated);
@@ -72,9 +90,14 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
             Err(problem) => source_errors.push(problem),
         }
     }
-    let stores = args.ready.then(|| ready::check_stores(blueprint, (&set, &selection), &state, clock::seconds()));
+    let stores = args
+        .ready
+        .then(|| ready::check_stores(blueprint, (&set, &selection), &state, clock::seconds()));
     let obstacles = stores.as_deref().map(list_obstacles);
-    let gates = GateResults { regressions: regressions.as_deref(), obstacles: obstacles.as_deref() };
+    let gates = GateResults {
+        regressions: regressions.as_deref(),
+        obstacles: obstacles.as_deref(),
+    };
     let message: Vec<String> = source_errors
         .iter()
         .map(|problem| format!("{}: {}", problem.source, problem.why))
@@ -92,7 +115,10 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
     // An empty comparison does not count as clean.
     let troubles = (source_errors.len() + comparison.refused.len()).max(usize::from(comparison.is_nothing()));
     *has_metrics = true;
-    let kept = live::publish_metrics(args, &report::diff::metrics(&shown, &blueprint.name, troubles, clock::seconds()));
+    let kept = live::publish_metrics(
+        args,
+        &report::diff::metrics(&shown, &blueprint.name, troubles, clock::seconds()),
+    );
     // The others were compared and shown.
     let refused = comparison.refused.iter().map(|why| {
         Failure::new(report::one_line(&Masks::default().text(why)))
@@ -104,14 +130,21 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
         return Err(first);
     }
     if comparison.is_nothing() {
-        return Err(Failure::new("these sources contain nothing that is rendered, so nothing was compared")
-            .hint("`hagen help diff` lists the sources; check whether `--only` or `--region` excludes their content"));
+        return Err(
+            Failure::new("these sources contain nothing that is rendered, so nothing was compared").hint(
+                "`hagen help diff` lists the sources; check whether `--only` or `--region` excludes their content",
+            ),
+        );
     }
     if let Some(stores) = &stores {
         report_readiness(stores, output);
     }
     let fails = !gates.objections(&shown).is_empty() || !gates.is_gated(&shown) && !comparison.differences.is_empty();
-    Ok(if fails && !args.exit_zero { ExitStatus::DoesNotPass } else { ExitStatus::Ok })
+    Ok(if fails && !args.exit_zero {
+        ExitStatus::DoesNotPass
+    } else {
+        ExitStatus::Ok
+    })
 }
 
 /// Compares the targets with those of the first tree among the sources, or else of `--previous`.
@@ -122,7 +155,11 @@ fn compare_targets(
     notes: &mut Vec<String>,
 ) -> Result<Vec<Regression>, state::SourceError> {
     const HINT: &str = "name a tree that was rendered with the family `docs`, in `--against` or `--previous`";
-    let tree = state.trees().next().or(previous).ok_or_else(|| "no source is a rendered tree".to_owned());
+    let tree = state
+        .trees()
+        .next()
+        .or(previous)
+        .ok_or_else(|| "no source is a rendered tree".to_owned());
     tree.and_then(|tree| find_regressions(blueprint, tree, notes))
         .map_err(|why| state::SourceError::new("--fail-on-regression", why, HINT))
 }
@@ -137,26 +174,42 @@ fn print_notes(comparison: &Comparison, unreached: &[String], output: &mut Conso
     for message in &comparison.over_budget {
         output.note(&format!("over the budget: {}", report::one_line(message)));
     }
-    for message in comparison.adopted.iter().chain(&comparison.notes).chain(&comparison.unknown).chain(unreached) {
+    for message in comparison
+        .adopted
+        .iter()
+        .chain(&comparison.notes)
+        .chain(&comparison.unknown)
+        .chain(unreached)
+    {
         output.note(&format!("note: {}", report::one_line(message)));
     }
 }
 
 fn list_obstacles(stores: &[ready::StoreReadiness]) -> Vec<String> {
-    let obstacles =
-        stores.iter().flat_map(|store| store.obstacles.iter().map(|why| format!("not ready: {}: {why}", store.name)));
+    let obstacles = stores.iter().flat_map(|store| {
+        store
+            .obstacles
+            .iter()
+            .map(|why| format!("not ready: {}: {why}", store.name))
+    });
     obstacles.map(|line| report::one_line(&line)).collect()
 }
 
 /// Says which stores are ready for a deployment.
 fn report_readiness(stores: &[ready::StoreReadiness], output: &mut Console) {
     let obstacles = list_obstacles(stores);
-    obstacles.iter().for_each(|line| output.print_stderr(&format!("{line}\n")));
+    obstacles
+        .iter()
+        .for_each(|line| output.print_stderr(&format!("{line}\n")));
     if obstacles.is_empty() {
         let names: Vec<&str> = stores.iter().map(|store| store.name.as_str()).collect();
         output.note(&format!(
             "ready: {}",
-            if names.is_empty() { "the blueprint has no store".to_owned() } else { names.join(", ") }
+            if names.is_empty() {
+                "the blueprint has no store".to_owned()
+            } else {
+                names.join(", ")
+            }
         ));
     }
 }
@@ -165,12 +218,23 @@ fn print_diff(args: &Diff, shown: &report::diff::DiffReport<'_>, gates: GateResu
     match args.format {
         DiffFormat::Human => {
             let mut text = report::diff::human(shown, args.unified, output.colors_results());
-            text.extend(gates.describe_regressions().map(|line| format!("regression: {}\n", report::one_line(&line))));
-            if args.no_pager { output.print_result(&text) } else { output.print_paged(&text) }
+            text.extend(
+                gates
+                    .describe_regressions()
+                    .map(|line| format!("regression: {}\n", report::one_line(&line))),
+            );
+            if args.no_pager {
+                output.print_result(&text)
+            } else {
+                output.print_paged(&text)
+            }
         }
         DiffFormat::Json => output.print_result(&report::diff::gated_json(shown, gates)),
         DiffFormat::Markdown => {
-            let shown = report::diff::DiffReport { document: &paths::with_repository_paths(shown.document), ..*shown };
+            let shown = report::diff::DiffReport {
+                document: &paths::with_repository_paths(shown.document),
+                ..*shown
+            };
             output.print_result(&report::diff::gated_markdown(&shown, gates, args.limit));
         }
     }

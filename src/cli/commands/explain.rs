@@ -47,10 +47,15 @@ pub(crate) fn run(args: &Explain, output: &mut Console) -> Result<ExitStatus, Fa
 
 /// Explains the connection budget of a cluster in a blueprint.
 fn explain_pool(args: &Explain, output: &mut Console) -> Result<ExitStatus, Failure> {
-    let wanted = args.path.strip_prefix("postgres.").and_then(|rest| rest.strip_suffix(".pool"));
+    let wanted = args
+        .path
+        .strip_prefix("postgres.")
+        .and_then(|rest| rest.strip_suffix(".pool"));
     let Some(name) = wanted.filter(|name| !name.contains('.')) else {
-        return Err(Failure::new(format!("there is no calculation for `{}`", args.path.escape_debug()))
-            .hint("only `postgres.NAME.pool` takes a blueprint; omit the blueprint for other fields"));
+        return Err(
+            Failure::new(format!("there is no calculation for `{}`", args.path.escape_debug()))
+                .hint("only `postgres.NAME.pool` takes a blueprint; omit the blueprint for other fields"),
+        );
     };
     let files = load::parse_decoded(inputs::read(&args.files)?);
     super::check_environment(&files, args.environment.as_deref())?;
@@ -61,12 +66,16 @@ fn explain_pool(args: &Explain, output: &mut Console) -> Result<ExitStatus, Fail
         return Ok(ExitStatus::DoesNotPass);
     };
     let Some(cluster) = blueprint.postgres.iter().find(|cluster| cluster.name == name) else {
-        return Err(Failure::new(format!("the blueprint has no PostgreSQL `{}`", name.escape_debug()))
-            .hint("write `postgres.NAME.pool` with the name of a cluster"));
+        return Err(
+            Failure::new(format!("the blueprint has no PostgreSQL `{}`", name.escape_debug()))
+                .hint("write `postgres.NAME.pool` with the name of a cluster"),
+        );
     };
     if !cluster.is_self_hosted() {
-        return Err(Failure::new(format!("no pool of `{name}` is rendered: hagen does not render the cluster"))
-            .hint("look up the connection limits in the configuration of its manager"));
+        return Err(Failure::new(format!(
+            "no pool of `{name}` is rendered: hagen does not render the cluster"
+        ))
+        .hint("look up the connection limits in the configuration of its manager"));
     }
     match Budget::with_jobs(&blueprint.regions, cluster, (&blueprint.services, &blueprint.jobs)) {
         Some(budget) => output.print_result(&report::budget::text(&budget, &loaded.document)),
@@ -80,11 +89,19 @@ fn rules_reading(path: &str) -> String {
     let steps: Vec<&str> = path.trim_matches('.').split('.').collect();
     let reads = |field: &&str| {
         let parts: Vec<&str> = field.split('.').collect();
-        parts.len() >= steps.len() && parts.iter().zip(&steps).all(|(part, step)| part == step || *part == "*")
+        parts.len() >= steps.len()
+            && parts
+                .iter()
+                .zip(&steps)
+                .all(|(part, step)| part == step || *part == "*")
     };
     let lines: Vec<String> = rules::all()
         .filter(|rule| rule.fields.iter().any(&reads))
         .map(|rule| format!("{} {}\n", rule.id, rule.name))
         .collect();
-    if lines.is_empty() { String::new() } else { format!("rules:    {}", lines.join("          ")) }
+    if lines.is_empty() {
+        String::new()
+    } else {
+        format!("rules:    {}", lines.join("          "))
+    }
 }

@@ -38,7 +38,11 @@ pub(super) fn check_paths(
     output: &mut Console,
 ) -> Result<CheckedInput, Failure> {
     let collected = collect_files(args, output)?;
-    let since = args.since.as_ref().map(|revision| InputHistory::read(revision, &args.from)).transpose()?;
+    let since = args
+        .since
+        .as_ref()
+        .map(|revision| InputHistory::read(revision, &args.from))
+        .transpose()?;
     let former = since.as_ref().map(|since| collect_at_revision(since, args, &collected));
     let may_be_nothing = args.changed || args.from.iter().all(|path| args.excluded.has(path));
     let mut results = run_rules(collected, None, args, flags, rego, output)?;
@@ -54,28 +58,50 @@ pub(super) fn check_paths(
     }
     let revision = match former {
         None => None,
-        Some(None) => {
-            Some(known_findings::to_baseline(std::iter::once((&results.document, results.findings.as_slice()))))
-        }
+        Some(None) => Some(known_findings::to_baseline(std::iter::once((
+            &results.document,
+            results.findings.as_slice(),
+        )))),
         Some(Some(former)) => {
             let history = since.as_ref().zip(args.since.as_ref()).filter(|_| args.build);
-            let files = history.map(|(since, revision)| since.former_files(revision)).transpose()?;
+            let files = history
+                .map(|(since, revision)| since.former_files(revision))
+                .transpose()?;
             let former = run_rules(former, files, args, flags, rego, &mut Console::silent())?;
-            Some(known_findings::to_baseline(std::iter::once((&former.document, former.findings.as_slice()))))
+            Some(known_findings::to_baseline(std::iter::once((
+                &former.document,
+                former.findings.as_slice(),
+            ))))
         }
     };
-    let before = PriorFindings { revision, read: std::mem::take(&mut results.read) };
-    let FileCheckResults { mut document, mut findings, mut gaps, summary, builds, .. } = results;
+    let before = PriorFindings {
+        revision,
+        read: std::mem::take(&mut results.read),
+    };
+    let FileCheckResults {
+        mut document,
+        mut findings,
+        mut gaps,
+        summary,
+        builds,
+        ..
+    } = results;
     let note = known_findings::mark_existing(
         args,
-        &mut [RunFindings { document: &document, findings: &mut findings }],
+        &mut [RunFindings {
+            document: &document,
+            findings: &mut findings,
+        }],
         before,
         output,
     )?;
     if args.changed {
         let read: HashSet<PathBuf> = args.from.iter().map(|root| paths::normalize(root)).collect();
         for file in args.touched.iter().filter(|file| !paths::is_within(file, &read)) {
-            output.note(&format!("{}: not checked; `files` in the configuration does not include it", file.display()));
+            output.note(&format!(
+                "{}: not checked; `files` in the configuration does not include it",
+                file.display()
+            ));
         }
         let built = builds.take_touched(&args.touched, &mut findings);
         keep_touched(&args.touched, &document, &mut findings, &mut gaps);
@@ -132,18 +158,27 @@ fn run_rules(
     let is_empty = !has_input && found.is_empty() && builds.is_empty();
     // The file of another program that is not YAML hides no object of the system.
     let is_idle = |file: &u32| file_set.unknown.binary_search(file).is_ok();
-    let doubted = found.iter().filter(|problem| problem.level != Level::Error).filter_map(problem_span);
+    let doubted = found
+        .iter()
+        .filter(|problem| problem.level != Level::Error)
+        .filter_map(problem_span);
     let idle: BTreeSet<u32> = doubted.map(|span| span.file).filter(is_idle).collect();
     // Templates and files with problems are already reported.
     let mut reported = templates.clone();
     reported.extend(found.iter().filter_map(problem_span).map(|span| span.file));
-    file_set.unknown.retain(|index| !reported.contains(index) && !builds.needs_text(*index));
+    file_set
+        .unknown
+        .retain(|index| !reported.contains(index) && !builds.needs_text(*index));
     for source in file_set.unknown.iter().map(|index| &file_set.sources[*index as usize]) {
         output.detail(&format!("{}: not a supported kind of file", source.name));
     }
     let mut gaps = find_gaps(&file_set);
     gaps.retain(|gap| !templates.contains(&gap.span.file));
-    gaps.extend(templates.iter().map(|file| CoverageGap::whole_file(GapReason::Template, *file, "")));
+    gaps.extend(
+        templates
+            .iter()
+            .map(|file| CoverageGap::whole_file(GapReason::Template, *file, "")),
+    );
     let mut unreadable = found.iter().filter(|problem| baseline::is_unreadable(&problem.id));
     let is_readable = unreadable.all(|problem| problem_span(problem).is_some_and(|span| idle.contains(&span.file)));
     found.extend(marked);
@@ -152,8 +187,13 @@ fn run_rules(
         read_summary(file_set.sources.len() - templates.len(), file_set.unknown.len()) + &builds.summarize(output);
     // The documents above the syntax error of a template are only a part of it.
     let is_skipped = |place: &Place| matches!(place, Place::Span(span) if templates.contains(&span.file));
-    let shows_skipped =
-        |found: &Diagnostic| found.related.iter().chain([&found.primary]).any(|label| is_skipped(&label.place));
+    let shows_skipped = |found: &Diagnostic| {
+        found
+            .related
+            .iter()
+            .chain([&found.primary])
+            .any(|label| is_skipped(&label.place))
+    };
     let mut judged = rules::check_files(&file_set);
     judged.retain(|found| !shows_skipped(found));
     let mut run_policies = |files: &FileSet| rego.map_or(Ok(Vec::new()), |rego| rego.check_files(files, output));
@@ -165,7 +205,11 @@ fn run_rules(
     builds.append_sources(&mut sources);
     gaps.extend(unread_gaps(&collected.charts, collected.unread, &mut sources));
     builds.replace_gaps(&mut gaps);
-    found.extend(gaps.iter().filter(|_| args.require_coverage).filter_map(CoverageGap::to_error));
+    found.extend(
+        gaps.iter()
+            .filter(|_| args.require_coverage)
+            .filter_map(CoverageGap::to_error),
+    );
     // A blueprint is checked separately and may share the baseline. If any file is unreadable, the findings of the
     // others are incomplete.
     let is_fully_checked = |at: usize, source: &Source| {
@@ -175,14 +219,26 @@ fn run_rules(
             && !idle.contains(&(at as u32))
             && !source.text.contains("hagen.dev/")
     };
-    let read = sources.iter().enumerate().filter(|(at, source)| is_fully_checked(*at, source));
+    let read = sources
+        .iter()
+        .enumerate()
+        .filter(|(at, source)| is_fully_checked(*at, source));
     let read = read.map(|(_, source)| source.name.clone()).collect();
     // Ignore waiver comments in unsupported files, such as documentation about waivers.
-    for index in file_set.unknown.iter().chain(&templates).filter(|index| !builds.needs_text(**index)) {
+    for index in file_set
+        .unknown
+        .iter()
+        .chain(&templates)
+        .filter(|index| !builds.needs_text(**index))
+    {
         let source = &mut sources[*index as usize];
         *source = Source::new(std::mem::take(&mut source.name), String::new());
     }
-    let trees = file_set.files.iter().filter(|file| file.kind.is_tree()).flat_map(|file| &file.documents);
+    let trees = file_set
+        .files
+        .iter()
+        .filter(|file| file.kind.is_tree())
+        .flat_map(|file| &file.documents);
     let root = waiver::texts(trees, &sources);
     let document = Document { sources, root };
     let set_levels = |found| args.path_levels.apply(&document, flags, found);
@@ -191,9 +247,20 @@ fn run_rules(
     findings.extend(set_levels(verdict.unused));
     drop_excluded(&args.excluded, &document, &mut findings, &mut gaps);
     load::sort(&document, &mut findings);
-    about::in_files(&Trees::of(file_set.files.iter().flat_map(|file| &file.documents)), &mut findings);
+    about::in_files(
+        &Trees::of(file_set.files.iter().flat_map(|file| &file.documents)),
+        &mut findings,
+    );
     file_set.terraform().name_subjects(&mut findings);
-    Ok(FileCheckResults { document, findings, read, summary: reported, gaps, builds, is_empty })
+    Ok(FileCheckResults {
+        document,
+        findings,
+        read,
+        summary: reported,
+        gaps,
+        builds,
+        is_empty,
+    })
 }
 
 /// The lowest level that fails: what the command line says, then the policy.
@@ -209,19 +276,30 @@ fn pluralize(count: usize, word: &str) -> String {
 fn check_byte_order_marks(file_set: &FileSet, marked: &[usize]) -> Vec<Diagnostic> {
     let indices = |trees: bool| -> BTreeSet<usize> {
         // A shell only complains of the first line, and goes on.
-        let files = file_set.files.iter().filter(|file| file.kind.is_tree() == trees && file.kind != Kind::Shell);
+        let files = file_set
+            .files
+            .iter()
+            .filter(|file| file.kind.is_tree() == trees && file.kind != Kind::Shell);
         files.map(|file| file.index as usize).collect()
     };
     // A file embedded in a ConfigMap has no mark of its own.
     let by_lines = indices(false);
     let trees = indices(true);
     let problem = |index: &usize| {
-        let start = Place::Span(Span { file: *index as u32, start: 0, end: 0 });
+        let start = Place::Span(Span {
+            file: *index as u32,
+            start: 0,
+            end: 0,
+        });
         Diagnostic::error("BP300", start, "the file begins with a byte-order mark")
             .because("the program reads the mark as part of the first line and does not start")
             .fix("save it as UTF-8 without a byte-order mark")
     };
-    marked.iter().filter(|index| by_lines.contains(index) && !trees.contains(index)).map(problem).collect()
+    marked
+        .iter()
+        .filter(|index| by_lines.contains(index) && !trees.contains(index))
+        .map(problem)
+        .collect()
 }
 
 fn read_summary(read: usize, unknown: usize) -> String {
@@ -234,7 +312,10 @@ fn read_summary(read: usize, unknown: usize) -> String {
 
 /// Separates templates, which are not valid YAML, from the problems of the other files.
 fn split_templates(sources: &[Source], problems: Vec<Diagnostic>) -> (BTreeSet<u32>, Vec<Diagnostic>) {
-    let broken = problems.iter().filter(|problem| problem.id == "BP001").filter_map(problem_span);
+    let broken = problems
+        .iter()
+        .filter(|problem| problem.id == "BP001")
+        .filter_map(problem_span);
     let of_template = broken.filter(|span| {
         let source = sources.get(span.file as usize);
         source.is_some_and(|source| {
@@ -242,8 +323,9 @@ fn split_templates(sources: &[Source], problems: Vec<Diagnostic>) -> (BTreeSet<u
         })
     });
     let files: BTreeSet<u32> = of_template.map(|span| span.file).collect();
-    let kept =
-        problems.into_iter().filter(|problem| problem_span(problem).is_none_or(|span| !files.contains(&span.file)));
+    let kept = problems
+        .into_iter()
+        .filter(|problem| problem_span(problem).is_none_or(|span| !files.contains(&span.file)));
     let kept = kept.collect();
     (files, kept)
 }
@@ -259,14 +341,23 @@ const fn problem_span(problem: &Diagnostic) -> Option<Span> {
 /// Terraform, or a placeholder on that line or the one above, where the parser may have been misled. Braces in
 /// Prometheus rules only lack their quotes.
 fn is_template(text: &str, line: usize) -> bool {
-    const WORDS: [&str; 6] = [".Values.", ".Release.", ".Chart.", "{{- include ", "{{ include ", "{{- template "];
+    const WORDS: [&str; 6] = [
+        ".Values.",
+        ".Release.",
+        ".Chart.",
+        "{{- include ",
+        "{{ include ",
+        "{{- template ",
+    ];
     const PROMETHEUS: [&str; 4] = ["$labels", "$value", "$externalLabels", "$externalURL"];
     let holds =
         |line: &str| line.contains("{{") && !PROMETHEUS.iter().any(|word| line.contains(word)) || has_placeholder(line);
     let has_statement = |line: &str| {
         // The text of an alert may have statements too, but it is indented.
         line.starts_with("{{")
-            || ["{%", "{#", "<%", "%{"].iter().any(|mark| line.trim_start().starts_with(mark))
+            || ["{%", "{#", "<%", "%{"]
+                .iter()
+                .any(|mark| line.trim_start().starts_with(mark))
             || line.contains("{{") && WORDS.iter().any(|word| line.contains(word))
     };
     let above = line.checked_sub(2).and_then(|above| text.lines().nth(above));
@@ -280,8 +371,9 @@ fn is_template(text: &str, line: usize) -> bool {
 fn is_valid_when_filled(text: &str) -> bool {
     let mut filled = String::new();
     for mut line in text.split_inclusive('\n').filter(|line| !is_variable(line)) {
-        while let Some((before, (_, behind))) =
-            line.split_once("${").and_then(|(before, rest)| Some((before, rest.split_once('}')?)))
+        while let Some((before, (_, behind))) = line
+            .split_once("${")
+            .and_then(|(before, rest)| Some((before, rest.split_once('}')?)))
         {
             filled.extend([before, "x"]);
             line = behind;
@@ -289,7 +381,10 @@ fn is_valid_when_filled(text: &str) -> bool {
         filled.push_str(line);
     }
     filled != text
-        && yaml::parse_foreign(&Source::new("filled", filled), 0).1.iter().all(|problem| problem.id != "BP001")
+        && yaml::parse_foreign(&Source::new("filled", filled), 0)
+            .1
+            .iter()
+            .all(|problem| problem.id != "BP001")
 }
 
 /// Whether a line holds only a variable or a token, which a script replaces with further lines.

@@ -32,13 +32,21 @@ fn apply_edits(runs: &[BlueprintRun]) -> (Vec<FixedFile<'_>>, usize) {
             }
         }
     }
-    let Some(document) = runs.first().map(|run| &run.loaded.document) else { return (Vec::new(), impossible) };
+    let Some(document) = runs.first().map(|run| &run.loaded.document) else {
+        return (Vec::new(), impossible);
+    };
     let of_file = |(file, source): (usize, &'_ Source)| {
         let text = edit::apply(document, file as u32, &replacements)?;
         (text != source.text).then_some((file, text))
     };
     let texts: Vec<(usize, String)> = document.sources.iter().enumerate().filter_map(of_file).collect();
-    let files = texts.into_iter().map(|(file, text)| FixedFile { source: source_at(document, file), text }).collect();
+    let files = texts
+        .into_iter()
+        .map(|(file, text)| FixedFile {
+            source: source_at(document, file),
+            text,
+        })
+        .collect();
     (files, impossible)
 }
 
@@ -67,7 +75,9 @@ pub(crate) fn run(runs: &[BlueprintRun], diff: bool, output: &mut Console) -> Re
         output.note("there is nothing to fix automatically");
     }
     if impossible > 0 {
-        output.note(&format!("{impossible} not fixed: hagen cannot safely edit the text where the value belongs"));
+        output.note(&format!(
+            "{impossible} not fixed: hagen cannot safely edit the text where the value belongs"
+        ));
     }
     Ok(())
 }
@@ -96,6 +106,10 @@ fn replace_file(path: &Path, text: &str) -> Result<(), Failure> {
     let bytes = std::fs::read(path).map_err(failed)?;
     let encoding = Encoding::of(&bytes);
     let has_returns = crate::document::text::decode(bytes).is_ok_and(|old| old.contains('\r') && !old.contains('\n'));
-    let text = &if has_returns { text.replace('\n', "\r") } else { text.to_owned() };
+    let text = &if has_returns {
+        text.replace('\n', "\r")
+    } else {
+        text.to_owned()
+    };
     write_whole(path, encoding.encode(text))
 }

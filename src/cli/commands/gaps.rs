@@ -16,7 +16,9 @@ pub(super) fn unread_gaps(
     sources: &mut Vec<Source>,
 ) -> Vec<CoverageGap> {
     let indices: BTreeMap<String, u32> = sources.iter().map(|source| source.name.clone()).zip(0..).collect();
-    let charts = charts.keys().map(|chart| (portable_name(&chart.join("Chart.yaml")), (GapReason::Chart, "")));
+    let charts = charts
+        .keys()
+        .map(|chart| (portable_name(&chart.join("Chart.yaml")), (GapReason::Chart, "")));
     let gaps = charts.chain(unread).map(|(name, (reason, cause))| {
         let index = indices.get(&name).copied().unwrap_or_else(|| {
             sources.push(Source::new(name, String::new()));

@@ -14,7 +14,11 @@ pub(crate) fn run(args: &Graph, output: &mut Console) -> Result<ExitStatus, Fail
         rendering::show_problems(&loaded, output);
         return Ok(ExitStatus::DoesNotPass);
     };
-    let suffix = args.output.as_ref().and_then(|file| file.extension()?.to_str()).map(str::to_ascii_lowercase);
+    let suffix = args
+        .output
+        .as_ref()
+        .and_then(|file| file.extension()?.to_str())
+        .map(str::to_ascii_lowercase);
     let format = args.format.unwrap_or(match suffix.as_deref() {
         Some("svg") => Format::Svg,
         Some("dot" | "gv") => Format::Dot,

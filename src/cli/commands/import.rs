@@ -12,7 +12,9 @@ use crate::state::QueryOptions;
 
 /// Reads the sources, writes the blueprint, and says whether it is valid.
 pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Failure> {
-    let live = args.live.then_some((args.context.as_deref(), QueryOptions { timeout: args.timeout }));
+    let live = args
+        .live
+        .then_some((args.context.as_deref(), QueryOptions { timeout: args.timeout }));
     let selection = SourceSelection {
         paths: &args.dumps,
         prefers_top_level: true,
@@ -25,7 +27,10 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
     };
     let mut imported = running::import_sources(&selection, output)?;
     running::remove_refused_values(&mut imported)?;
-    let name = args.output.as_ref().map_or_else(|| "blueprint.yaml".to_owned(), |file| file.display().to_string());
+    let name = args
+        .output
+        .as_ref()
+        .map_or_else(|| "blueprint.yaml".to_owned(), |file| file.display().to_string());
     match &args.output {
         Some(file) => {
             init::create_new(file, &imported.text).map_err(|error| Failure::from_io("write", file, &error))?
@@ -35,25 +40,40 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
     if output.has_failed() {
         return Ok(ExitStatus::CouldNotRun);
     }
-    imported.conflicts.iter().for_each(|conflict| output.note(&report::one_line(&format!("note: {conflict}"))));
+    imported
+        .conflicts
+        .iter()
+        .for_each(|conflict| output.note(&report::one_line(&format!("note: {conflict}"))));
     if !imported.conflicts.is_empty() {
         output.note("note: `hagen diff` exits with 2 on these sources; name only the files that are deployed");
     }
     let loaded = rendering::load_from_texts(vec![Decoded::new(name.clone(), imported.text.into_bytes(), None)], None)?;
     if loaded.blueprint.is_none() && !imported.is_empty {
         rendering::show_problems(&loaded, output);
-        output.note(&format!("{name} is written, but is not valid yet: correct these errors"));
+        output.note(&format!(
+            "{name} is written, but is not valid yet: correct these errors"
+        ));
         return Ok(ExitStatus::DoesNotPass);
     }
-    let faults = loaded.blueprint.as_ref().map(rendering::verification_errors).transpose()?.unwrap_or_default();
+    let faults = loaded
+        .blueprint
+        .as_ref()
+        .map(rendering::verification_errors)
+        .transpose()?
+        .unwrap_or_default();
     if !faults.is_empty() {
         faults
             .iter()
             .for_each(|fault| output.print_stderr(&format!("{}\n", report::one_line(&Masks::default().text(fault)))));
-        output.note(&format!("{name} is written, but does not render yet: correct these values from the sources"));
+        output.note(&format!(
+            "{name} is written, but does not render yet: correct these values from the sources"
+        ));
         return Ok(ExitStatus::DoesNotPass);
     }
-    let services = loaded.blueprint.iter().flat_map(|it| it.services.iter().chain(&it.jobs));
+    let services = loaded
+        .blueprint
+        .iter()
+        .flat_map(|it| it.services.iter().chain(&it.jobs));
     let covered = services.clone().count();
     let all = imported.workloads;
     for (name, reason) in &imported.misfits {
@@ -67,13 +87,20 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
             "note: {object} is assessed, but not rendered; its comment in the blueprint gives the reason"
         )));
     }
-    imported.gaps.iter().for_each(|gap| output.note(&report::one_line(&format!("not read: {gap}"))));
+    imported
+        .gaps
+        .iter()
+        .for_each(|gap| output.note(&report::one_line(&format!("not read: {gap}"))));
     let stores = match loaded.blueprint.as_ref().map_or(0, |it| it.declared_stores().count()) {
         0 => String::new(),
         1 => " and 1 store".to_owned(),
         count => format!(" and {count} stores"),
     };
-    let against = if args.live { "--live".to_owned() } else { format!("--against {}", imported.paths.join(" ")) };
+    let against = if args.live {
+        "--live".to_owned()
+    } else {
+        format!("--against {}", imported.paths.join(" "))
+    };
     let workloads = match (covered, all) {
         (1, 1) => "1 workload".to_owned(),
         (0, 1) => "no workload (the sources have 1)".to_owned(),

@@ -15,7 +15,10 @@ const SCHEMA: &str = "hagen.schema.json";
 /// Writes `blueprint.yaml` and the schema of the language into a directory; never over a file that is there.
 pub(crate) fn run(args: &Init, output: &mut Console) -> Result<ExitStatus, Failure> {
     // The names were checked with the arguments.
-    let text = SHIPPED.iter().find(|(name, _)| *name == args.from).map_or("", |(_, text)| text);
+    let text = SHIPPED
+        .iter()
+        .find(|(name, _)| *name == args.from)
+        .map_or("", |(_, text)| text);
     let path = args.directory.join(BLUEPRINT_FILE);
     let made = std::fs::create_dir_all(&args.directory);
     made.map_err(|error| Failure::from_io("create", &args.directory, &error))?;

@@ -51,10 +51,15 @@ pub(super) fn mark_existing(
         None => None,
     };
     if let Some(mut revision) = before.revision {
-        let names: HashSet<&str> =
-            parts.iter().flat_map(|part| &part.document.sources).map(|source| source.name.as_str()).collect();
+        let names: HashSet<&str> = parts
+            .iter()
+            .flat_map(|part| &part.document.sources)
+            .map(|source| source.name.as_str())
+            .collect();
         let mut candidates = baseline_candidates(args, parts, |name| name.to_owned(), finding_fingerprint);
-        baseline::compare(&mut revision, &mut candidates, BaselineState::Unchanged, |file| !names.contains(file));
+        baseline::compare(&mut revision, &mut candidates, BaselineState::Unchanged, |file| {
+            !names.contains(file)
+        });
     }
     Ok(note)
 }
@@ -70,8 +75,17 @@ fn apply_baseline(
     let read: BTreeSet<String> = read.iter().map(|name| file.relative_name(name)).collect();
     let mut candidates = baseline_candidates(args, parts, |name| file.relative_name(name), |_, _| String::new());
     candidates.retain(|candidate| !baseline::is_unreadable(&candidate.entry.rule));
-    let mut known = if args.write_baseline { file.salvage_entries()? } else { file.read_baseline(args)? };
-    let scope = BaselineScope { run: file.run_record(args), read, runs: known.runs.clone(), file };
+    let mut known = if args.write_baseline {
+        file.salvage_entries()?
+    } else {
+        file.read_baseline(args)?
+    };
+    let scope = BaselineScope {
+        run: file.run_record(args),
+        read,
+        runs: known.runs.clone(),
+        file,
+    };
     let reads_all = scope.reads_all(&known);
     // Keep the entries of other runs: other files, and Rego rules not given here.
     let is_in_scope = |entry: &Entry| {
@@ -79,20 +93,29 @@ fn apply_baseline(
     };
     if args.write_baseline {
         // With a configuration one command may write both parts.
-        let part = args
-            .typed
-            .as_ref()
-            .map_or("", |_| if args.from.is_empty() { " (blueprint)" } else { " (hand-written files)" });
+        let part = args.typed.as_ref().map_or("", |_| {
+            if args.from.is_empty() {
+                " (blueprint)"
+            } else {
+                " (hand-written files)"
+            }
+        });
         output.note(&(write_baseline(file, known, candidates, scope.merged_runs(), is_in_scope)? + part));
         return Ok(None);
     }
-    baseline::compare(&mut known, &mut candidates, BaselineState::Recorded, |name| !file.directory.join(name).exists());
+    baseline::compare(&mut known, &mut candidates, BaselineState::Recorded, |name| {
+        !file.directory.join(name).exists()
+    });
     // With `--environment`, another environment may still need the entry.
-    let obsolete: Vec<&Entry> =
-        known.entries().filter(|entry| args.environment.is_none() && is_in_scope(entry)).collect();
+    let obsolete: Vec<&Entry> = known
+        .entries()
+        .filter(|entry| args.environment.is_none() && is_in_scope(entry))
+        .collect();
     for entry in &obsolete {
-        output
-            .detail(&format!("{}: no longer found: {} {} {}", file.display_name, entry.file, entry.rule, entry.about));
+        output.detail(&format!(
+            "{}: no longer found: {} {} {}",
+            file.display_name, entry.file, entry.rule, entry.about
+        ));
     }
     Ok(obsolete.first().map(|first| {
         let count = if obsolete.len() == 1 {
@@ -127,16 +150,32 @@ fn write_baseline(
     }
     let count = new.len();
     let files = new.entries().map(|entry| &entry.file).collect::<BTreeSet<_>>().len();
-    new.keep(former.clone(), |entry| !is_in_scope(entry) && !baseline::is_unreadable(&entry.rule));
+    new.keep(former.clone(), |entry| {
+        !is_in_scope(entry) && !baseline::is_unreadable(&entry.rule)
+    });
     write_whole(&file.path, new.text())?;
     baseline::compare(&mut former, &mut candidates, BaselineState::Recorded, |name| {
         !file.directory.join(name).exists()
     });
-    let added = candidates.iter().filter(|candidate| !candidate.finding.is_known()).count();
-    candidates.iter_mut().for_each(|candidate| candidate.finding.past = Some(BaselineState::Recorded));
+    let added = candidates
+        .iter()
+        .filter(|candidate| !candidate.finding.is_known())
+        .count();
+    candidates
+        .iter_mut()
+        .for_each(|candidate| candidate.finding.past = Some(BaselineState::Recorded));
     let plural = |count: usize, word: &str| format!("{count} {word}{}", if count == 1 { "" } else { "s" });
-    let summary = format!("{}: {} in {} recorded", file.display_name, plural(count, "finding"), plural(files, "file"));
-    Ok(if is_first { summary } else { format!("{summary}, {added} of them new") })
+    let summary = format!(
+        "{}: {} in {} recorded",
+        file.display_name,
+        plural(count, "finding"),
+        plural(files, "file")
+    );
+    Ok(if is_first {
+        summary
+    } else {
+        format!("{summary}, {added} of them new")
+    })
 }
 
 /// The scope of this run and of the runs that wrote the baseline.
@@ -152,7 +191,9 @@ impl BaselineScope<'_> {
     /// Whether everything of the baseline that is still there is read now.
     fn reads_all(&self, baseline: &Baseline) -> bool {
         let files: BTreeSet<&String> = baseline.entries().map(|entry| &entry.file).collect();
-        files.into_iter().all(|name| self.read.contains(name) || !self.file.path_exists(name))
+        files
+            .into_iter()
+            .all(|name| self.read.contains(name) || !self.file.path_exists(name))
     }
 
     /// Whether this run can retire a file's entries: the file was read or deleted, and the recorded context was read
@@ -162,7 +203,12 @@ impl BaselineScope<'_> {
             || !self.read.is_empty() && self.file.is_below(name, &self.run) && !self.file.path_exists(name);
         let same = |run: &&Run| run.in_files == self.run.in_files && self.file.is_below(name, run);
         let mut former = self.runs.iter().filter(same).peekable();
-        is_read && if former.peek().is_none() { reads_all } else { former.all(|run| self.covers(&self.run, run)) }
+        is_read
+            && if former.peek().is_none() {
+                reads_all
+            } else {
+                former.all(|run| self.covers(&self.run, run))
+            }
     }
 
     /// Whether a run looks at all that another one looked at, as far as it is still there.
@@ -199,7 +245,11 @@ fn baseline_candidates<'a>(
             }
             let entry = Entry::of(finding, name(finding_file(document, finding)));
             let fingerprint = fingerprint(document, finding);
-            all.push(Held { finding, entry, said: fingerprint });
+            all.push(Held {
+                finding,
+                entry,
+                said: fingerprint,
+            });
         }
     }
     all
@@ -221,7 +271,10 @@ pub(super) fn to_baseline<'a>(parts: impl Iterator<Item = (&'a Document, &'a [Di
 
 fn finding_file<'a>(document: &'a Document, finding: &Diagnostic) -> &'a str {
     let span = document.span(&finding.primary.place);
-    document.sources.get(span.file as usize).map_or("", |source| source.name.as_str())
+    document
+        .sources
+        .get(span.file as usize)
+        .map_or("", |source| source.name.as_str())
 }
 
 /// A finding's title and source lines; if they differ, a change has touched the finding.
@@ -255,7 +308,11 @@ struct BaselineFile {
 impl BaselineFile {
     fn new(path: &Path) -> Self {
         let directory = normalize(path).parent().map_or_else(PathBuf::new, Path::to_path_buf);
-        Self { path: path.to_path_buf(), display_name: one_line(&path.display().to_string()), directory }
+        Self {
+            path: path.to_path_buf(),
+            display_name: one_line(&path.display().to_string()),
+            directory,
+        }
     }
 
     /// The name of a file as the baseline has it.
@@ -292,9 +349,18 @@ impl BaselineFile {
 
     /// The inputs of a check, as the baseline records them.
     fn run_record(&self, args: &Check) -> Run {
-        let named = args.blueprint.iter().chain(&args.from).map(|root| self.relative_name(&root.to_string_lossy()));
-        let roots = named.map(|name| if name.is_empty() { ".".to_owned() } else { name }).collect();
-        Run { in_files: !args.from.is_empty(), roots }
+        let named = args
+            .blueprint
+            .iter()
+            .chain(&args.from)
+            .map(|root| self.relative_name(&root.to_string_lossy()));
+        let roots = named
+            .map(|name| if name.is_empty() { ".".to_owned() } else { name })
+            .collect();
+        Run {
+            in_files: !args.from.is_empty(),
+            roots,
+        }
     }
 
     fn read_text(&self) -> Result<String, Failure> {
@@ -304,14 +370,20 @@ impl BaselineFile {
             return Err(Failure::new(format!("{} is larger than 64 MiB", self.display_name))
                 .hint("name the file that `--write-baseline` wrote"));
         }
-        text::decode(bytes)
-            .map_err(|_| Failure::new(format!("{}: this is not a baseline: it is not a text file", self.display_name)))
+        text::decode(bytes).map_err(|_| {
+            Failure::new(format!(
+                "{}: this is not a baseline: it is not a text file",
+                self.display_name
+            ))
+        })
     }
 
     fn read_baseline(&self, args: &Check) -> Result<Baseline, Failure> {
         if !self.path.exists() {
-            return Err(Failure::new(format!("cannot read {}: it does not exist", self.display_name))
-                .hint(format!("`{}` writes it", rewrite_command(args))));
+            return Err(
+                Failure::new(format!("cannot read {}: it does not exist", self.display_name))
+                    .hint(format!("`{}` writes it", rewrite_command(args))),
+            );
         }
         Baseline::parse(&self.read_text()?).map_err(|broken| self.parse_failure(&broken, args))
     }
@@ -339,9 +411,10 @@ impl BaselineFile {
                 return Failure::new(format!("{}: {what}", self.display_name)).hint("use that version here, too");
             }
             Broken::Conflict(line) => (format!(":{line}"), "the file has merge conflict markers".to_owned()),
-            Broken::Line(line) => {
-                (format!(":{line}"), "this line does not have the baseline format `FILE RULE PLACE`".to_owned())
-            }
+            Broken::Line(line) => (
+                format!(":{line}"),
+                "this line does not have the baseline format `FILE RULE PLACE`".to_owned(),
+            ),
         };
         let anew = format!("`{}` rewrites it", rewrite_command(args));
         let hint = match broken {
@@ -361,7 +434,11 @@ fn rewrite_command(args: &Check) -> String {
     let args = args.typed.as_deref().unwrap_or(args);
     let quoted = |text: &str| {
         let plain = !text.is_empty() && text.chars().all(|c| c.is_alphanumeric() || "-_./=,:+@\\".contains(c));
-        if plain { text.to_owned() } else { format!("'{}'", one_line(text).replace('\'', "'\\''")) }
+        if plain {
+            text.to_owned()
+        } else {
+            format!("'{}'", one_line(text).replace('\'', "'\\''"))
+        }
     };
     let mut words = vec!["hagen".to_owned(), "check".to_owned()];
     let mut add = |option: &str, values: Vec<String>| {
@@ -374,10 +451,19 @@ fn rewrite_command(args: &Check) -> String {
     add("", paths(&args.blueprint));
     add("--files", paths(&args.from));
     add("--exclude", args.exclude.clone());
-    add("--exclude-directories", args.exclude_directories.iter().map(|names| names.join(",")).collect());
+    add(
+        "--exclude-directories",
+        args.exclude_directories.iter().map(|names| names.join(",")).collect(),
+    );
     add("--config", paths(args.config.config.as_slice()));
     let name = |level: PolicyLevel| Option::<Level>::from(level).map_or("off", Level::name);
-    add("--level", args.levels.iter().map(|(rule, level)| format!("{rule}={}", name(*level))).collect());
+    add(
+        "--level",
+        args.levels
+            .iter()
+            .map(|(rule, level)| format!("{rule}={}", name(*level)))
+            .collect(),
+    );
     add("--templates", paths(args.templates.as_slice()));
     add("--policy", paths(&args.own.policies));
     add("--namespace", args.own.namespaces.clone());

@@ -32,16 +32,26 @@ pub(super) fn query_sources(
 ) -> Result<LiveQueryResult, Failure> {
     let named = !kinds.is_empty();
     // By default, query only the kinds that are rendered.
-    let all = LiveKind::value_variants().iter().copied().filter(|kind| is_rendered(set, *kind));
+    let all = LiveKind::value_variants()
+        .iter()
+        .copied()
+        .filter(|kind| is_rendered(set, *kind));
     let kinds: Vec<LiveKind> = if named { kinds.to_vec() } else { all.collect() };
     let mut endpoints: BTreeMap<_, Vec<String>> = BTreeMap::new();
     for endpoint in &args.endpoints {
-        endpoints.entry((endpoint.kind, endpoint.name.clone())).or_default().push(endpoint.address.clone());
+        endpoints
+            .entry((endpoint.kind, endpoint.name.clone()))
+            .or_default()
+            .push(endpoint.address.clone());
     }
     let Reach { wanted, unreached } = reach(blueprint, set, &kinds, &endpoints).map_err(Failure::new)?;
     let (state, mut errors) = run_queries(args.manager(), &wanted, QueryOptions { timeout: args.timeout })?;
     if !named {
-        return Ok(LiveQueryResult { state, errors, unreached });
+        return Ok(LiveQueryResult {
+            state,
+            errors,
+            unreached,
+        });
     }
     // An explicitly requested kind must be reachable.
     let hint = "use `--live` without kinds to query every available source";
@@ -50,7 +60,11 @@ pub(super) fn query_sources(
         why,
         hint: hint.to_owned(),
     }));
-    Ok(LiveQueryResult { state, errors, unreached: Vec::new() })
+    Ok(LiveQueryResult {
+        state,
+        errors,
+        unreached: Vec::new(),
+    })
 }
 
 #[cfg(feature = "live")]
@@ -70,9 +84,10 @@ fn run_queries(_: &str, _: &crate::state::Wanted, _: QueryOptions) -> Result<(St
 
 #[cfg(not(feature = "live"))]
 fn missing_feature(option: &str) -> Failure {
-    Failure::new(format!("this hagen was built without the clients that `{option}` needs")).hint(
-        "build it with `cargo install --path . --features live`, or pass the output of other programs to `--against`",
-    )
+    Failure::new(format!(
+        "this hagen was built without the clients that `{option}` needs"
+    ))
+    .hint("build it with `cargo install --path . --features live`, or pass the output of other programs to `--against`")
 }
 
 /// Removes the metrics of an earlier run, for one that ends before it compares: a collector would go on serving their counts.
@@ -87,7 +102,12 @@ pub(super) fn drop_metrics(args: &Diff) {
 
 /// Writes `--metrics` and sends `--push`.
 pub(super) fn publish_metrics(args: &Diff, text: &str) -> Result<(), Failure> {
-    send_metrics(args.metrics.as_ref(), args.push.as_deref(), text, QueryOptions { timeout: args.timeout })
+    send_metrics(
+        args.metrics.as_ref(),
+        args.push.as_deref(),
+        text,
+        QueryOptions { timeout: args.timeout },
+    )
 }
 
 /// Writes metrics to a file and sends them to a Pushgateway, as far as those are given.
@@ -102,10 +122,12 @@ pub(super) fn send_metrics(
         let mut temporary = file.clone().into_os_string();
         temporary.push(".tmp");
         let temporary = PathBuf::from(temporary);
-        Os.write(&temporary, text.as_bytes(), false).and_then(|()| Os.rename(&temporary, file)).map_err(|error| {
-            let _ = Os.remove_file(&temporary);
-            Failure::new(format!("{}: {error}", file.display())).hint("name a writable file")
-        })?;
+        Os.write(&temporary, text.as_bytes(), false)
+            .and_then(|()| Os.rename(&temporary, file))
+            .map_err(|error| {
+                let _ = Os.remove_file(&temporary);
+                Failure::new(format!("{}: {error}", file.display())).hint("name a writable file")
+            })?;
     }
     url.map_or(Ok(()), |url| push_metrics(url, text, manner))
 }

@@ -42,14 +42,18 @@ use crate::blueprint::load::{Files, environment};
 
 /// An unknown environment is a usage error, like an unknown region.
 fn check_environment(files: &Files, name: Option<&str>) -> Result<(), Failure> {
-    let Some(name) = name.filter(|_| files.is_readable() && files.bases() > 0) else { return Ok(()) };
+    let Some(name) = name.filter(|_| files.is_readable() && files.bases() > 0) else {
+        return Ok(());
+    };
     let known: Vec<String> = (0..files.bases()).flat_map(|base| files.environments(base)).collect();
     if known.iter().any(|other| other == name) {
         return Ok(());
     }
     let names: Vec<&str> = known.iter().map(String::as_str).collect();
-    Err(Failure::new(format!("there is no environment `{}`", name.escape_debug()))
-        .hint(environment::instead(name, &names)))
+    Err(
+        Failure::new(format!("there is no environment `{}`", name.escape_debug()))
+            .hint(environment::instead(name, &names)),
+    )
 }
 
 /// Runs the command that was given.

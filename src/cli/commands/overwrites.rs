@@ -21,8 +21,10 @@ pub(super) fn check_report_paths(args: &Check, sections: &[Section<'_>]) -> Resu
             );
         }
         if path.is_file() && is_input(args, sections, &path) {
-            return Err(Failure::new(format!("{shown}: the report would overwrite an input of the check"))
-                .hint("name another file after `=`"));
+            return Err(
+                Failure::new(format!("{shown}: the report would overwrite an input of the check"))
+                    .hint("name another file after `=`"),
+            );
         }
         reports.push(path);
     }
@@ -32,7 +34,10 @@ pub(super) fn check_report_paths(args: &Check, sections: &[Section<'_>]) -> Resu
 /// The canonical path of a file that need not exist; `None` if its directory does not.
 fn canonical_target(file: &Path) -> Option<PathBuf> {
     file.canonicalize().ok().or_else(|| {
-        let directory = file.parent().filter(|directory| !directory.as_os_str().is_empty()).unwrap_or(Path::new("."));
+        let directory = file
+            .parent()
+            .filter(|directory| !directory.as_os_str().is_empty())
+            .unwrap_or(Path::new("."));
         Some(directory.canonicalize().ok()?.join(file.file_name()?))
     })
 }
@@ -42,18 +47,30 @@ fn is_input(args: &Check, sections: &[Section<'_>], report: &Path) -> bool {
     // A scanned directory may also hold earlier reports, which are of no supported kind.
     let is_known = |name: &str, text: &str| {
         args.from.is_empty() && !args.changed
-            || FileSet::read(vec![(name.to_owned(), text.to_owned())]).unknown.is_empty()
+            || FileSet::read(vec![(name.to_owned(), text.to_owned())])
+                .unknown
+                .is_empty()
     };
     let sources = sections.iter().flat_map(|section| &section.document.sources);
-    let named = args.blueprint.iter().chain(&args.from).chain(&args.own.policies).chain(&args.own.data);
-    let named = named.chain(&args.baseline).chain(&args.config.config).chain(&args.touched);
+    let named = args
+        .blueprint
+        .iter()
+        .chain(&args.from)
+        .chain(&args.own.policies)
+        .chain(&args.own.data);
+    let named = named
+        .chain(&args.baseline)
+        .chain(&args.config.config)
+        .chain(&args.touched);
     let below = |directories: &[PathBuf], kinds: &[&str]| {
         let kind = report.extension().and_then(OsStr::to_str).unwrap_or_default();
         let inside = |directory: &PathBuf| directory.canonicalize().is_ok_and(|path| report.starts_with(path));
         kinds.contains(&kind) && directories.iter().any(inside)
     };
     named.into_iter().any(|path| is(path))
-        || sources.into_iter().any(|source| is(Path::new(&source.name)) && is_known(&source.name, &source.text))
+        || sources
+            .into_iter()
+            .any(|source| is(Path::new(&source.name)) && is_known(&source.name, &source.text))
         || config_name::matches(report)
         || (args.excluded.has(report)
             || ExcludedNames::new(args.exclude_directories.as_deref(), &args.from).has(report))
@@ -62,5 +79,8 @@ fn is_input(args: &Check, sections: &[Section<'_>], report: &Path) -> bool {
         || !args.from.is_empty() && below(&args.blueprint, &["yaml", "yml"])
         || below(&args.own.policies, &["rego"])
         || below(&args.own.data, &["json", "yaml", "yml"])
-        || args.templates.iter().any(|directory| below(std::slice::from_ref(directory), &["tera"]))
+        || args
+            .templates
+            .iter()
+            .any(|directory| below(std::slice::from_ref(directory), &["tera"]))
 }

@@ -39,10 +39,16 @@ impl RegoRules {
         let policies = Arc::new(policies.map_err(|problems| policy_failure(&problems))?);
         let known = policies.namespaces();
         if let Some(absent) = args.namespaces.iter().find(|name| !known.contains(&name.as_str())) {
-            return Err(Failure::new(format!("no policy has the package `{}`", absent.escape_debug()))
-                .hint(format!("the packages are: {}", known.join(", "))));
+            return Err(
+                Failure::new(format!("no policy has the package `{}`", absent.escape_debug()))
+                    .hint(format!("the packages are: {}", known.join(", "))),
+            );
         }
-        let rules = Self { policies, namespaces: args.namespaces.clone(), spent };
+        let rules = Self {
+            policies,
+            namespaces: args.namespaces.clone(),
+            spent,
+        };
         if rules.ids().is_empty() {
             return Err(Failure::new("the policies have no rule that can report a finding")
                 .hint("name a rule `deny`, `violation` or `warn`, or start its name with one of these and `_`"));
@@ -71,9 +77,14 @@ impl RegoRules {
     /// Runs the rules on hand-written Kubernetes objects.
     pub(crate) fn check_files(&self, file_set: &FileSet, output: &mut Console) -> Result<Vec<Diagnostic>, Failure> {
         let name = |node: &crate::document::Node| {
-            file_set.sources.get(node.span.file as usize).map_or("", |source| source.name.as_str())
+            file_set
+                .sources
+                .get(node.span.file as usize)
+                .map_or("", |source| source.name.as_str())
         };
-        let objects = file_set.of(Kind::Kubernetes).filter_map(|node| policies::written(node, name(node)));
+        let objects = file_set
+            .of(Kind::Kubernetes)
+            .filter_map(|node| policies::written(node, name(node)));
         self.evaluate_subjects(objects.collect(), output)
     }
 
@@ -83,12 +94,18 @@ impl RegoRules {
         let result = run_bounded(&self.spent, move |progress| {
             policies::evaluate(&policies, &namespaces, &subjects, |at| progress.set(at))
         })?;
-        let Outcome { findings, excepted, prints } = result.map_err(|problems| policy_failure(&problems))?;
+        let Outcome {
+            findings,
+            excepted,
+            prints,
+        } = result.map_err(|problems| policy_failure(&problems))?;
         for print in prints {
             output.detail(&format!("a policy prints: {print}"));
         }
         if excepted > 0 {
-            output.detail(&format!("`exception` rules of the policies suppress {excepted} results"));
+            output.detail(&format!(
+                "`exception` rules of the policies suppress {excepted} results"
+            ));
         }
         Ok(findings)
     }
@@ -101,7 +118,14 @@ impl From<Test> for PolicyTestResult {
             Verdict::Failed(why) => (Some(false), why),
             Verdict::Skipped => (None, None),
         };
-        Self { name: test.name, file: test.file, line: test.line, passed, why, prints: test.prints }
+        Self {
+            name: test.name,
+            file: test.file,
+            line: test.line,
+            passed,
+            why,
+            prints: test.prints,
+        }
     }
 }
 
@@ -154,7 +178,10 @@ fn run_bounded<T: Send + 'static>(
     spent: &Cell<Duration>,
     work: impl FnOnce(&PolicyProgress) -> T + Send + 'static,
 ) -> Result<T, Failure> {
-    let bounds = Bounds { time: limits::ALL.time.saturating_sub(spent.get()), ..limits::ALL };
+    let bounds = Bounds {
+        time: limits::ALL.time.saturating_sub(spent.get()),
+        ..limits::ALL
+    };
     let progress = PolicyProgress::default();
     let of_work = progress.clone();
     let began = Instant::now();
@@ -162,10 +189,14 @@ fn run_bounded<T: Send + 'static>(
     spent.set(spent.get() + began.elapsed());
     result.map_err(|why| {
         let (what, hint) = match why {
-            GivenUp::Time => (format!("the policies run longer than {} s", limits::ALL.time.as_secs()), BISECT_HINT),
-            GivenUp::Memory => {
-                (format!("the policies take more than {} MiB of memory", limits::ALL.memory >> 20), MEMORY_HINT)
-            }
+            GivenUp::Time => (
+                format!("the policies run longer than {} s", limits::ALL.time.as_secs()),
+                BISECT_HINT,
+            ),
+            GivenUp::Memory => (
+                format!("the policies take more than {} MiB of memory", limits::ALL.memory >> 20),
+                MEMORY_HINT,
+            ),
             GivenUp::Broken => ("the policy engine crashed".to_owned(), BISECT_HINT),
         };
         Failure::new(format!("{what}{}", progress.message_suffix())).hint(hint)
@@ -179,10 +210,26 @@ const MEMORY_HINT: &str = "look for a string or list that grows with each step, 
 
 /// Formats errors in policies like findings. They fail the command, not the blueprint.
 fn policy_failure(problems: &Problems) -> Failure {
-    let section = Section { environment: None, document: &problems.document, findings: &problems.found, fail_on: None };
-    let message = report(&[section], Format::Human, Look { color: false, width: 140 });
+    let section = Section {
+        environment: None,
+        document: &problems.document,
+        findings: &problems.found,
+        fail_on: None,
+    };
+    let message = report(
+        &[section],
+        Format::Human,
+        Look {
+            color: false,
+            width: 140,
+        },
+    );
     let many = problems.found.len();
-    let count = if many == 1 { "a policy has an error".to_owned() } else { format!("the policies have {many} errors") };
+    let count = if many == 1 {
+        "a policy has an error".to_owned()
+    } else {
+        format!("the policies have {many} errors")
+    };
     Failure::new(format!("{count}\n\n{}\n", message.trim_end()))
         .hint("run `hagen explain` with an id for details; docs/policies.md describes what policies may do")
 }

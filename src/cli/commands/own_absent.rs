@@ -20,7 +20,11 @@ fn absent() -> Failure {
 impl RegoRules {
     /// Refuses policies.
     pub(crate) fn read(args: &Own) -> Result<Option<Self>, Failure> {
-        if args.policies.is_empty() { Ok(None) } else { Err(absent()) }
+        if args.policies.is_empty() {
+            Ok(None)
+        } else {
+            Err(absent())
+        }
     }
 
     /// Nobody can ask.

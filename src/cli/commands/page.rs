@@ -13,8 +13,13 @@ fn is_input(file: &Path, args: &Assess, document: &Document) -> bool {
     let read = |path: &Path| path.is_file().then(|| std::fs::read(path).ok()).flatten();
     let Some(old) = read(file) else { return false };
     let named = document.sources.iter().map(|source| Path::new(&source.name));
-    named.chain(args.blueprint.config.config.as_deref()).any(|input| read(input).as_ref() == Some(&old))
-        || document.sources.iter().any(|source| !source.text.is_empty() && old.ends_with(source.text.as_bytes()))
+    named
+        .chain(args.blueprint.config.config.as_deref())
+        .any(|input| read(input).as_ref() == Some(&old))
+        || document
+            .sources
+            .iter()
+            .any(|source| !source.text.is_empty() && old.ends_with(source.text.as_bytes()))
         || config_name::matches(file)
         || file.canonicalize().is_ok_and(|real| config_name::matches(&real))
 }

@@ -28,7 +28,11 @@ fn test_policies(args: &PolicyTest, output: &mut Console) -> Result<ExitStatus, 
         TestFormat::Junit => format_junit(&tests),
     });
     let failed = tests.iter().any(|test| test.passed == Some(false));
-    Ok(if failed { ExitStatus::DoesNotPass } else { ExitStatus::Ok })
+    Ok(if failed {
+        ExitStatus::DoesNotPass
+    } else {
+        ExitStatus::Ok
+    })
 }
 
 fn count_outcomes(tests: &[PolicyTestResult], passed: Option<bool>) -> usize {
@@ -44,7 +48,12 @@ fn format_human(tests: &[PolicyTestResult]) -> String {
             let _ = writeln!(out, "    it prints {print}");
         }
     }
-    let _ = write!(out, "{} passed, {} failed", count_outcomes(tests, Some(true)), count_outcomes(tests, Some(false)));
+    let _ = write!(
+        out,
+        "{} passed, {} failed",
+        count_outcomes(tests, Some(true)),
+        count_outcomes(tests, Some(false))
+    );
     match count_outcomes(tests, None) {
         0 => {}
         skipped => {
@@ -88,13 +97,18 @@ fn format_junit(tests: &[PolicyTestResult]) -> String {
     let all = tests.len();
     let failed = count_outcomes(tests, Some(false));
     let skipped = count_outcomes(tests, None);
-    let _ =
-        writeln!(out, "  <testsuite name=\"policies\" tests=\"{all}\" failures=\"{failed}\" skipped=\"{skipped}\">");
+    let _ = writeln!(
+        out,
+        "  <testsuite name=\"policies\" tests=\"{all}\" failures=\"{failed}\" skipped=\"{skipped}\">"
+    );
     for test in tests {
         let file = escaped(&paths::in_repository(&test.file));
         let name = escaped(&test.name);
-        let _ =
-            write!(out, "    <testcase classname=\"{file}\" name=\"{name}\" file=\"{file}\" line=\"{}\"", test.line);
+        let _ = write!(
+            out,
+            "    <testcase classname=\"{file}\" name=\"{name}\" file=\"{file}\" line=\"{}\"",
+            test.line
+        );
         let why = escaped(test.why.as_deref().unwrap_or("the test failed"));
         let _ = match test.passed {
             Some(true) => writeln!(out, "/>"),

@@ -59,8 +59,11 @@ struct ChangedTree {
 
 /// Says what to read and do after a render. `render` neither runs the rules nor applies anything.
 fn next_steps(trees: &[ChangedTree]) -> String {
-    let readmes: Vec<String> =
-        trees.iter().filter(|tree| tree.has_readme).map(|tree| tree.root.join(README).display().to_string()).collect();
+    let readmes: Vec<String> = trees
+        .iter()
+        .filter(|tree| tree.has_readme)
+        .map(|tree| tree.root.join(README).display().to_string())
+        .collect();
     let review = if trees.iter().all(|tree| tree.is_new) {
         "Run `hagen check` and `hagen assess` on the blueprint: `render` does not look for risks."
     } else {
@@ -69,7 +72,10 @@ fn next_steps(trees: &[ChangedTree]) -> String {
     let read = if readmes.is_empty() {
         format!("Render the whole tree to get its {README}, which has the prerequisites and the commands to deploy.")
     } else {
-        format!("Read {} for the prerequisites and the commands to deploy.", readmes.join(", "))
+        format!(
+            "Read {} for the prerequisites and the commands to deploy.",
+            readmes.join(", ")
+        )
     };
     format!("Nothing is applied yet. Next:\n  1. {review}\n  2. {read}")
 }
@@ -100,7 +106,11 @@ fn render_tree(
         }
         format => output.print_findings(std::slice::from_ref(&section), format),
     }
-    let VerifiedRender { set, objects, selection } = rendering::render_verified(&args.rendering, blueprint)?;
+    let VerifiedRender {
+        set,
+        objects,
+        selection,
+    } = rendering::render_verified(&args.rendering, blueprint)?;
     if args.stdout {
         if args.format == FindingsFormat::Json {
             output.print_stderr(&report::render(&[section], Format::Json, output.report_style()));
@@ -126,7 +136,11 @@ fn render_tree(
         let mut masks = Masks::default();
         differences.iter_mut().for_each(|(_, diff)| *diff = masks.patch(diff));
         stale::report_differences(args, section, &root, &differences, &before, output);
-        return Ok(if differences.is_empty() { ExitStatus::Ok } else { ExitStatus::DoesNotPass });
+        return Ok(if differences.is_empty() {
+            ExitStatus::Ok
+        } else {
+            ExitStatus::DoesNotPass
+        });
     }
     let (outcome, before) = write::write_with(&Os, &root, &request, &history).map_err(write_failure)?;
     if args.format == FindingsFormat::Json {
@@ -143,7 +157,11 @@ fn render_tree(
     let changes = outcome.created.len() + outcome.changed.len() + outcome.removed.len();
     // After a merge, the next step is to finish it, which `report_written` has said.
     if changes > 0 && before.conflicted.is_empty() {
-        changed_trees.push(ChangedTree { root, has_readme: set.contains_key(README), is_new: is_first });
+        changed_trees.push(ChangedTree {
+            root,
+            has_readme: set.contains_key(README),
+            is_new: is_first,
+        });
     }
     Ok(ExitStatus::Ok)
 }
@@ -152,7 +170,9 @@ fn render_tree(
 fn write_failure(mut error: write::WriteError) -> Failure {
     if let write::WriteError::Conflicts { conflicts, .. } = &mut error {
         let mut masks = Masks::default();
-        conflicts.iter_mut().for_each(|conflict| conflict.diff = masks.patch(&conflict.diff));
+        conflicts
+            .iter_mut()
+            .for_each(|conflict| conflict.diff = masks.patch(&conflict.diff));
     }
     Failure::new(error.to_string())
 }
@@ -166,7 +186,11 @@ fn report_written(root: &Path, outcome: &write::Outcome, before: &Before, output
         }
         None => {}
     }
-    for (marker, paths) in [("+", &outcome.created), ("~", &outcome.changed), ("-", &outcome.removed)] {
+    for (marker, paths) in [
+        ("+", &outcome.created),
+        ("~", &outcome.changed),
+        ("-", &outcome.removed),
+    ] {
         for path in paths {
             output.detail(&format!("{marker} {path}"));
         }
@@ -177,19 +201,33 @@ fn report_written(root: &Path, outcome: &write::Outcome, before: &Before, output
         (outcome.removed.len(), "removed"),
         (outcome.unchanged, "unchanged"),
     ];
-    let counts: Vec<String> = counts.iter().filter(|(n, _)| *n > 0).map(|(n, what)| format!("{n} {what}")).collect();
-    let counts = if counts.is_empty() { "no files".to_owned() } else { counts.join(", ") };
+    let counts: Vec<String> = counts
+        .iter()
+        .filter(|(n, _)| *n > 0)
+        .map(|(n, what)| format!("{n} {what}"))
+        .collect();
+    let counts = if counts.is_empty() {
+        "no files".to_owned()
+    } else {
+        counts.join(", ")
+    };
     let root = root.display();
     output.note(&format!("{root}: {counts}"));
     if let Some(version) = &before.other_version {
-        output.note(&format!("hagen {version} wrote {root} before, and this is hagen {VERSION}; {CHANGES}"));
+        output.note(&format!(
+            "hagen {version} wrote {root} before, and this is hagen {VERSION}; {CHANGES}"
+        ));
     }
     let is_resolved =
         |path: &String| path == write::LOCK || outcome.changed.contains(path) || outcome.removed.contains(path);
     if let Some(left) = before.conflicted.iter().find(|path| !is_resolved(path)) {
-        output.note(&format!("{left} still has merge conflicts; render without --only, --skip and --region"));
+        output.note(&format!(
+            "{left} still has merge conflicts; render without --only, --skip and --region"
+        ));
     } else if !before.conflicted.is_empty() {
-        output.note(&format!("the merge conflicts in {root} are resolved; next: `git add {root}`"));
+        output.note(&format!(
+            "the merge conflicts in {root} are resolved; next: `git add {root}`"
+        ));
     }
 }
 
@@ -206,7 +244,9 @@ fn stream_objects(
             .hint(format!("pick one with --region: {}", names.join(", "))));
     }
     // The objects of a stopped region have the names of the living ones, and would stop them.
-    let picked = set.values().filter(|artifact| selection.regions.len() == 1 || !artifact.is_stopped());
+    let picked = set
+        .values()
+        .filter(|artifact| selection.regions.len() == 1 || !artifact.is_stopped());
     for artifact in picked.filter(|artifact| artifact.kind == ArtifactKind::Kubernetes) {
         let separator = if artifact.text.starts_with("---") { "" } else { "---\n" };
         output.print_result(&format!("{separator}{}", artifact.text));

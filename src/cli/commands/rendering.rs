@@ -41,16 +41,27 @@ pub(super) struct VerifiedRender {
 /// Renders the selection, and fails if verification finds a problem.
 pub(super) fn render_verified(args: &Rendering, blueprint: &Blueprint) -> Result<VerifiedRender, Failure> {
     let is_stopped = |name: &String| blueprint.stopped.iter().any(|region| region.name == *name);
-    args.region.iter().filter(|region| !is_stopped(region)).try_for_each(|region| check_region(blueprint, region))?;
+    args.region
+        .iter()
+        .filter(|region| !is_stopped(region))
+        .try_for_each(|region| check_region(blueprint, region))?;
     let engine = templates::load_engine(args.templates.as_deref())?;
-    let selection = Selection { only: args.only.clone(), skip: args.skip.clone(), regions: args.region.clone() };
+    let selection = Selection {
+        only: args.only.clone(),
+        skip: args.skip.clone(),
+        regions: args.region.clone(),
+    };
     let set = render(blueprint, &engine, &selection).map_err(|errors| templates::render_failure(&errors))?;
     drop(engine);
     let verified = verify(blueprint, &set, &selection);
     if !verified.problems.is_empty() {
         return Err(templates::verify_failure(&verified.problems));
     }
-    Ok(VerifiedRender { set, objects: verified.objects, selection })
+    Ok(VerifiedRender {
+        set,
+        objects: verified.objects,
+        selection,
+    })
 }
 
 /// The verification problems of the rendered files, one line each.
@@ -59,7 +70,10 @@ pub(super) fn verification_errors(blueprint: &Blueprint) -> Result<Vec<String>, 
     let set =
         render(blueprint, &templates::load_engine(None)?, &all).map_err(|errors| templates::render_failure(&errors))?;
     let problems = verify(blueprint, &set, &all).problems;
-    Ok(problems.iter().filter_map(|problem| problem.to_string().lines().next().map(str::to_owned)).collect())
+    Ok(problems
+        .iter()
+        .filter_map(|problem| problem.to_string().lines().next().map(str::to_owned))
+        .collect())
 }
 
 /// An unknown region is a usage error.
@@ -74,7 +88,12 @@ pub(super) fn check_region(blueprint: &Blueprint, region: &str) -> Result<(), Fa
 /// Prints the problems of an invalid blueprint.
 pub(super) fn report_invalid(loaded: &Loaded, output: &mut Console) -> ExitStatus {
     let environment = loaded.environment.as_deref();
-    let section = Section { environment, document: &loaded.document, findings: &loaded.problems, fail_on: None };
+    let section = Section {
+        environment,
+        document: &loaded.document,
+        findings: &loaded.problems,
+        fail_on: None,
+    };
     output.print_findings(&[section], FindingsFormat::Human);
     ExitStatus::DoesNotPass
 }

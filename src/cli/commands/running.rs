@@ -38,24 +38,47 @@ pub(super) struct SourceSelection<'a> {
 }
 
 pub(super) fn import_sources(selection: &SourceSelection<'_>, output: &mut Console) -> Result<Imported, Failure> {
-    let mut sources = RunningSources { prefers_top_level: selection.prefers_top_level, ..RunningSources::default() };
+    let mut sources = RunningSources {
+        prefers_top_level: selection.prefers_top_level,
+        ..RunningSources::default()
+    };
     let mut namespace = selection.namespace.map(str::to_owned);
-    selection.paths.iter().try_for_each(|path| sources.read(path)).map_err(|problem| to_failure(&problem))?;
+    selection
+        .paths
+        .iter()
+        .try_for_each(|path| sources.read(path))
+        .map_err(|problem| to_failure(&problem))?;
     refuse_overwrite(selection.output, sources.texts.iter().map(|it| (&*it.name, &*it.text)))?;
     if let Some((context, options)) = selection.live {
-        let more = import::managed::MANAGED_KINDS.into_iter().filter(|_| selection.is_managed);
+        let more = import::managed::MANAGED_KINDS
+            .into_iter()
+            .filter(|_| selection.is_managed);
         let kinds: Vec<_> = import::kinds::listed_kinds().chain(more).collect();
         let listed = live::list_namespace(context, selection.namespace, &kinds, options)?;
-        sources.add_listed(listed.objects).map_err(|problem| to_failure(&problem))?;
+        sources
+            .add_listed(listed.objects)
+            .map_err(|problem| to_failure(&problem))?;
         sources.gaps.extend(listed.gaps);
         sources.unlisted = listed.unlisted;
         namespace = Some(listed.name);
     }
-    sources.skipped.iter().for_each(|problem| output.detail(&format!("skipped {}", to_failure(problem))));
-    sources.gaps.iter_mut().for_each(|gap| gap.why = Masks::default().text(&gap.why).to_string());
-    let mode = if selection.is_managed { ImportMode::Managed(find_misfits) } else { ImportMode::Adopted };
+    sources
+        .skipped
+        .iter()
+        .for_each(|problem| output.detail(&format!("skipped {}", to_failure(problem))));
+    sources
+        .gaps
+        .iter_mut()
+        .for_each(|gap| gap.why = Masks::default().text(&gap.why).to_string());
+    let mode = if selection.is_managed {
+        ImportMode::Managed(find_misfits)
+    } else {
+        ImportMode::Adopted
+    };
     let options = ImportOptions {
-        namespaces: namespace.as_deref().map_or(selection.default_namespaces, NamespaceChoice::Named),
+        namespaces: namespace
+            .as_deref()
+            .map_or(selection.default_namespaces, NamespaceChoice::Named),
         mode,
         now: selection.live.map(|_| crate::env::clock::seconds()),
         answered: &answered_services(selection.overlays),
@@ -74,10 +97,16 @@ fn answered_services(overlays: &[Decoded]) -> BTreeSet<String> {
     let mut answered = BTreeSet::new();
     for overlay in overlays {
         // A broken overlay is reported when it is applied.
-        let Ok(tree) = serde_yaml::from_str::<serde_json::Value>(&overlay.input.text) else { continue };
+        let Ok(tree) = serde_yaml::from_str::<serde_json::Value>(&overlay.input.text) else {
+            continue;
+        };
         for (name, service) in tree["services"].entries() {
             let unread = service["adopted"].get("unread");
-            answered.extend(unread.is_some_and(|list| list.items().is_empty()).then(|| name.to_owned()));
+            answered.extend(
+                unread
+                    .is_some_and(|list| list.items().is_empty())
+                    .then(|| name.to_owned()),
+            );
         }
     }
     answered
@@ -89,7 +118,9 @@ fn refuse_overwrite<'a>(
     mut read: impl Iterator<Item = (&'a str, &'a str)>,
 ) -> Result<(), Failure> {
     let content = |path: &Path| path.is_file().then(|| std::fs::read(path).ok()).flatten();
-    let Some((file, old)) = file.zip(file.and_then(content)) else { return Ok(()) };
+    let Some((file, old)) = file.zip(file.and_then(content)) else {
+        return Ok(());
+    };
     if read.any(|(name, text)| old == text.as_bytes() || content(Path::new(name)).as_ref() == Some(&old)) {
         let why = format!("{}: the output would overwrite an input", file.display());
         return Err(Failure::new(why).hint("name another file"));
@@ -116,9 +147,14 @@ pub(super) fn load_system(
         if let Some(rejected) = wrong_input::reject_sources(&named.files, &texts) {
             return Ok((rejected, None));
         }
-        return Ok((rendering::load_from_texts([texts, overlays].concat(), environment)?, None));
+        return Ok((
+            rendering::load_from_texts([texts, overlays].concat(), environment)?,
+            None,
+        ));
     }
-    let live = args.live.then_some((args.context.as_deref(), QueryOptions { timeout: args.timeout }));
+    let live = args
+        .live
+        .then_some((args.context.as_deref(), QueryOptions { timeout: args.timeout }));
     let selection = SourceSelection {
         paths: &args.from,
         prefers_top_level: false,
@@ -146,7 +182,11 @@ pub(super) fn load_system(
 }
 
 fn load_imported(text: &str, overlays: &[Decoded], environment: Option<&str>) -> Result<Loaded, Failure> {
-    let base = Input { name: "(the output of `hagen import`)".to_owned(), text: text.to_owned(), directory: None };
+    let base = Input {
+        name: "(the output of `hagen import`)".to_owned(),
+        text: text.to_owned(),
+        directory: None,
+    };
     let files = load::parse_generated(base, overlays);
     if files.bases() > 1 {
         return Err(Failure::new("`--overlay` names a blueprint").hint("write `kind: Overlay` in that file"));
@@ -159,7 +199,9 @@ fn load_imported(text: &str, overlays: &[Decoded], environment: Option<&str>) ->
 pub(super) fn remove_refused_values(imported: &mut Imported) -> Result<(), Failure> {
     for _ in 0..MAX_ROUNDS {
         let loaded = load_imported(&imported.text, &[], None)?;
-        let Some(text) = repair::remove_refused(&loaded.document, &loaded.problems, &imported.origins) else { break };
+        let Some(text) = repair::remove_refused(&loaded.document, &loaded.problems, &imported.origins) else {
+            break;
+        };
         imported.text = text;
     }
     Ok(())
@@ -169,12 +211,16 @@ pub(super) fn remove_refused_values(imported: &mut Imported) -> Result<(), Failu
 fn find_misfits(text: &str, origins: &LocatedOrigins) -> BTreeMap<String, String> {
     let mut text = text.to_owned();
     for _ in 0..MAX_ROUNDS {
-        let Ok(loaded) = load_imported(&text, &[], None) else { break };
+        let Ok(loaded) = load_imported(&text, &[], None) else {
+            break;
+        };
         let refused = repair::find_refused_services(&loaded.document, &loaded.problems);
         if !refused.is_empty() {
             return refused;
         }
-        let Some(repaired) = repair::remove_refused(&loaded.document, &loaded.problems, origins) else { break };
+        let Some(repaired) = repair::remove_refused(&loaded.document, &loaded.problems, origins) else {
+            break;
+        };
         text = repaired;
     }
     BTreeMap::new()

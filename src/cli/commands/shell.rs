@@ -14,7 +14,9 @@ pub(crate) fn print_completions(args: &Completions, output: &mut Console) -> Exi
 pub(crate) fn print_man_page(args: &Man, output: &mut Console) -> Result<ExitStatus, Failure> {
     let mut hagen = described_command().disable_help_subcommand(true);
     let after = hagen.get_after_help().map(ToString::to_string).unwrap_or_default();
-    hagen = hagen.after_long_help(format!("{after}\n\n`hagen man COMMAND` prints the page of one command."));
+    hagen = hagen.after_long_help(format!(
+        "{after}\n\n`hagen man COMMAND` prints the page of one command."
+    ));
     // The options of every command reach the commands only when the whole is built.
     hagen.build();
     let command = match &args.command {

@@ -20,10 +20,18 @@ impl InputHistory {
             if input.as_os_str() == "-" {
                 return Err(Failure::new("standard input has no revision").hint("name the file instead of `-`"));
             }
-            places.push(input.canonicalize().map_err(|error| Failure::from_io("read", input, &error))?);
+            places.push(
+                input
+                    .canonicalize()
+                    .map_err(|error| Failure::from_io("read", input, &error))?,
+            );
         }
         let first = places.first().map_or_else(|| Path::new("."), PathBuf::as_path);
-        let directory = if first.is_dir() { first } else { first.parent().unwrap_or(first) };
+        let directory = if first.is_dir() {
+            first
+        } else {
+            first.parent().unwrap_or(first)
+        };
         let changes = since::read(revision, directory).map_err(|problem| super::source_error::to_failure(&problem))?;
         if let Some(at) = places.iter().position(|place| !place.starts_with(&changes.top)) {
             let input = inputs[at].display();
@@ -51,7 +59,11 @@ impl InputHistory {
     /// The files below a directory that are gone, by the names that they would have, with their bytes.
     pub(crate) fn deleted_files(&self, directory: &Path) -> Vec<(PathBuf, &[u8])> {
         let whole = directory.canonicalize().unwrap_or_else(|_| directory.to_path_buf());
-        let former = self.changes.files.iter().filter_map(|(path, bytes)| Some((path, bytes.as_deref()?)));
+        let former = self
+            .changes
+            .files
+            .iter()
+            .filter_map(|(path, bytes)| Some((path, bytes.as_deref()?)));
         let mut gone = Vec::new();
         for (path, bytes) in former {
             let file = self.changes.top.join(path);
@@ -84,7 +96,11 @@ impl InputHistory {
             let is_read = |path: &Path| {
                 path.parent() == Some(directory) && path.extension().is_some_and(|e| e == "yaml" || e == "yml")
             };
-            for (path, bytes) in self.deleted_files(directory).into_iter().filter(|(path, _)| is_read(path)) {
+            for (path, bytes) in self
+                .deleted_files(directory)
+                .into_iter()
+                .filter(|(path, _)| is_read(path))
+            {
                 is_same = false;
                 let shown = Some(directory.display().to_string());
                 former.push(Decoded::new(path.display().to_string(), bytes.to_vec(), shown));

@@ -22,7 +22,10 @@ pub(super) fn report_differences(
 ) {
     match args.format {
         FindingsFormat::Json => {
-            let all: Vec<_> = differences.iter().map(|(difference, diff)| difference_json(difference, diff)).collect();
+            let all: Vec<_> = differences
+                .iter()
+                .map(|(difference, diff)| difference_json(difference, diff))
+                .collect();
             output.print_result(&report::with(&[section], "stale", all.into()));
         }
         FindingsFormat::Human => {
@@ -81,7 +84,9 @@ fn difference_json(difference: &Difference, diff: &str) -> serde_json::Value {
 /// Whether a tree is up to date; if not, the likely cause and what to do.
 fn summary_line(root: &Path, differences: &[(Difference, String)], before: &Before) -> String {
     let root = root.display();
-    let is_edited = differences.iter().all(|(difference, _)| difference.what == Staleness::Edited);
+    let is_edited = differences
+        .iter()
+        .all(|(difference, _)| difference.what == Staleness::Edited);
     match &before.other_version {
         None if differences.is_empty() => format!("{root} is up to date"),
         Some(version) if differences.is_empty() => {

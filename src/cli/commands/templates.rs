@@ -18,21 +18,31 @@ pub(super) fn read_overrides(directory: Option<&Path>) -> Result<BTreeMap<String
     let mut found = BTreeMap::new();
     let Some(directory) = directory else { return Ok(found) };
     // A mounted directory may hold links to its files.
-    let all = walkdir::WalkDir::new(directory).follow_links(true).sort_by_file_name().into_iter();
+    let all = walkdir::WalkDir::new(directory)
+        .follow_links(true)
+        .sort_by_file_name()
+        .into_iter();
     // Such a mount keeps the links' targets in hidden directories.
     let shown =
         |entry: &walkdir::DirEntry| entry.depth() == 0 || !entry.file_name().as_encoded_bytes().starts_with(b".");
     for entry in all.filter_entry(shown) {
         let entry = entry.map_err(|error| Failure::new(format!("templates: {error}")))?;
-        let name = entry.path().strip_prefix(directory).unwrap_or(entry.path()).to_string_lossy().replace('\\', "/");
+        let name = entry
+            .path()
+            .strip_prefix(directory)
+            .unwrap_or(entry.path())
+            .to_string_lossy()
+            .replace('\\', "/");
         if !entry.file_type().is_file() {
             continue;
         }
         if entry.path().extension().is_none_or(|e| e != "tera") {
             let whole = format!("{name}.tera");
             if known::embedded_paths().any(|known| known == whole) {
-                return Err(Failure::new(format!("{}: hagen would not use this file", entry.path().display()))
-                    .hint(format!("call it `{whole}`")));
+                return Err(
+                    Failure::new(format!("{}: hagen would not use this file", entry.path().display()))
+                        .hint(format!("call it `{whole}`")),
+                );
             }
             continue;
         }
@@ -43,8 +53,10 @@ pub(super) fn read_overrides(directory: Option<&Path>) -> Result<BTreeMap<String
         found.insert(name, text);
     }
     if found.is_empty() {
-        return Err(Failure::new(format!("{}: no *.tera in this directory", directory.display()))
-            .hint("name the files like the built-in templates, such as `kubernetes/deployment.yaml.tera`"));
+        return Err(
+            Failure::new(format!("{}: no *.tera in this directory", directory.display()))
+                .hint("name the files like the built-in templates, such as `kubernetes/deployment.yaml.tera`"),
+        );
     }
     Ok(found)
 }

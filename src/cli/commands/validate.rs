@@ -14,13 +14,16 @@ pub(crate) fn run(args: &Validate, output: &mut Console) -> Result<ExitStatus, F
     let files = load::parse_decoded(inputs::read(&args.blueprint.files)?);
     let environment = args.blueprint.environment.as_deref();
     super::check_environment(&files, environment)?;
-    let runs: Vec<Loaded> =
-        (0..files.bases().max(1)).flat_map(|base| loading::load_all(&files, base, environment)).collect();
+    let runs: Vec<Loaded> = (0..files.bases().max(1))
+        .flat_map(|base| loading::load_all(&files, base, environment))
+        .collect();
     let invalid = runs.iter().any(Loaded::is_invalid);
     // The blueprints themselves: what was asked for with `--environment`, otherwise the bases alone.
     let wanted = || {
         let is_selected = |run: &&Loaded| run.environment.as_deref() == environment;
-        runs.iter().filter(is_selected).filter_map(|run| Some((run.blueprint.as_ref()?, &run.document)))
+        runs.iter()
+            .filter(is_selected)
+            .filter_map(|run| Some((run.blueprint.as_ref()?, &run.document)))
     };
     let sections: Vec<Section<'_>> = runs
         .iter()
@@ -32,8 +35,13 @@ pub(crate) fn run(args: &Validate, output: &mut Console) -> Result<ExitStatus, F
         })
         .collect();
     if args.resolved && !invalid && args.format == FindingsFormat::Json {
-        let resolved: Vec<_> = wanted().map(|(blueprint, document)| resolved::json(blueprint, document)).collect();
-        output.print_result(&format!("{}\n", serde_json::to_string_pretty(&resolved).unwrap_or_default()));
+        let resolved: Vec<_> = wanted()
+            .map(|(blueprint, document)| resolved::json(blueprint, document))
+            .collect();
+        output.print_result(&format!(
+            "{}\n",
+            serde_json::to_string_pretty(&resolved).unwrap_or_default()
+        ));
         return Ok(ExitStatus::Ok);
     }
     output.print_findings(&sections, args.format);

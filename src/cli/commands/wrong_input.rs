@@ -14,22 +14,38 @@ pub(super) fn reject_non_blueprint(args: &Check, inputs: &[Decoded]) -> Option<L
         [path] if path.as_os_str() != "-" => path.display().to_string(),
         _ => "PATH".to_owned(),
     };
-    reject_foreign(inputs, format!("to check hand-written files, run `hagen check --files {path}`"))
+    reject_foreign(
+        inputs,
+        format!("to check hand-written files, run `hagen check --files {path}`"),
+    )
 }
 
 /// If no input is a blueprint, returns one error instead of one for each missing field.
 fn reject_foreign(inputs: &[Decoded], fix: String) -> Option<Loaded> {
-    let sources = inputs.iter().map(|decoded| Source::new(decoded.input.name.clone(), decoded.input.text.clone()));
+    let sources = inputs
+        .iter()
+        .map(|decoded| Source::new(decoded.input.name.clone(), decoded.input.text.clone()));
     let sources: Vec<Source> = sources.collect();
-    let places =
-        inputs.iter().zip(&sources).enumerate().map(|(at, (decoded, source))| {
-            if decoded.fault.is_some() { None } else { foreign_span(source, at as u32) }
-        });
+    let places = inputs.iter().zip(&sources).enumerate().map(|(at, (decoded, source))| {
+        if decoded.fault.is_some() {
+            None
+        } else {
+            foreign_span(source, at as u32)
+        }
+    });
     let place = *places.collect::<Option<Vec<Span>>>()?.first()?;
     let problem = Diagnostic::error("BP017", Place::Span(place), "this is not a blueprint").fix(fix);
-    let root = Node { span: Span::default(), kind: NodeKind::Map(Vec::new()) };
+    let root = Node {
+        span: Span::default(),
+        kind: NodeKind::Map(Vec::new()),
+    };
     let document = Document { sources, root };
-    Some(Loaded { environment: None, document, blueprint: None, problems: vec![problem] })
+    Some(Loaded {
+        environment: None,
+        document,
+        blueprint: None,
+        problems: vec![problem],
+    })
 }
 
 /// Points to `--from` if the inputs are objects of Kubernetes or a state of Terraform.
@@ -38,30 +54,50 @@ pub(super) fn reject_sources(named: &[PathBuf], inputs: &[Decoded]) -> Option<Lo
     if has("hagen.dev/v1") || !(has("apiVersion") || has("terraform_version")) {
         return None;
     }
-    let names = crate::report::one_line(&named.iter().map(|it| it.to_string_lossy()).collect::<Vec<_>>().join(" "));
-    reject_foreign(inputs, format!("to read manifests, a dump or Terraform's state, write `--from {names}`"))
+    let names = crate::report::one_line(
+        &named
+            .iter()
+            .map(|it| it.to_string_lossy())
+            .collect::<Vec<_>>()
+            .join(" "),
+    );
+    reject_foreign(
+        inputs,
+        format!("to read manifests, a dump or Terraform's state, write `--from {names}`"),
+    )
 }
 
 /// The span that shows a file is for another program; `None` if it may be an invalid blueprint.
 fn foreign_span(source: &Source, file: u32) -> Option<Span> {
     let (documents, _) = yaml::parse_foreign(source, file);
     if documents.is_empty()
-        || documents.iter().any(|document| may_be_blueprint(document) && !is_chart_values(source, document))
+        || documents
+            .iter()
+            .any(|document| may_be_blueprint(document) && !is_chart_values(source, document))
     {
         return None;
     }
     let first = documents.first()?;
-    let start = first.map().and_then(|entries| entries.first()).map_or(first.span, |entry| entry.key_span);
+    let start = first
+        .map()
+        .and_then(|entries| entries.first())
+        .map_or(first.span, |entry| entry.key_span);
     Some(first.get("apiVersion").map_or(start, |version| version.span))
 }
 
 /// Whether a document holds the values of a Helm chart, whose sections may be named like those of a blueprint.
 fn is_chart_values(source: &Source, document: &Node) -> bool {
     let name = source.name.rsplit(['/', '\\']).next().unwrap_or_default();
-    let is_switched = |key| document.get(key).is_some_and(|section| string_field(section, "enabled").is_some());
+    let is_switched = |key| {
+        document
+            .get(key)
+            .is_some_and(|section| string_field(section, "enabled").is_some())
+    };
     ["apiVersion", "kind"].iter().all(|key| document.get(key).is_none())
         && (name.split(['.', '-', '_']).any(|word| word == "values")
-            || ["global", "image", "replicaCount"].iter().any(|key| document.get(key).is_some())
+            || ["global", "image", "replicaCount"]
+                .iter()
+                .any(|key| document.get(key).is_some())
             || ["postgres", "redis"].into_iter().any(is_switched))
 }
 
@@ -74,7 +110,9 @@ fn may_be_blueprint(document: &Node) -> bool {
         return true;
     }
     // Objects of Kubernetes have these as well.
-    let distinctive = entries.iter().filter(|entry| !matches!(&*entry.key, "apiVersion" | "kind" | "metadata"));
+    let distinctive = entries
+        .iter()
+        .filter(|entry| !matches!(&*entry.key, "apiVersion" | "kind" | "metadata"));
     let (known, others): (Vec<_>, Vec<_>) =
         distinctive.partition(|entry| SCHEMA["properties"].get(&*entry.key).is_some());
     if known.is_empty() && others.is_empty() {

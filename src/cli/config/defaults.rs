@@ -21,7 +21,10 @@ pub(crate) fn apply_defaults(cli: &mut Cli, output: &mut Console) -> Result<(), 
         Command::Assess(args) if args.running.has_sources() => return Ok(()),
         Command::Graph(args) if args.running.has_sources() => return Ok(()),
         Command::Validate(args) => (&args.blueprint.config, args.format == FindingsFormat::Github),
-        Command::Render(args) => (&args.blueprint.config, args.format == FindingsFormat::Github && !args.stdout),
+        Command::Render(args) => (
+            &args.blueprint.config,
+            args.format == FindingsFormat::Github && !args.stdout,
+        ),
         Command::Check(args) => (&args.config, args.formats.contains(&(CheckFormat::Github, None))),
         Command::Assess(args) if !args.constants => (&args.blueprint.config, false),
         Command::Diff(args) => (&args.blueprint.config, false),
@@ -32,12 +35,20 @@ pub(crate) fn apply_defaults(cli: &mut Cli, output: &mut Console) -> Result<(), 
     let file = CliConfig::find_file(flags);
     if let Command::Check(args) = &mut cli.command {
         let named = args.files.clone().unwrap_or_default();
-        *if args.changed { &mut args.touched } else { &mut args.from } = named;
+        *if args.changed {
+            &mut args.touched
+        } else {
+            &mut args.from
+        } = named;
         let excluded = Excluded::new(Path::new("."), &args.exclude);
         args.excluded = excluded.map_err(|why| Failure::new(format!("--exclude: {why}")).hint(Excluded::FORM))?;
     }
     if let Some(file) = file {
-        let format = if annotates { FindingsFormat::Github } else { FindingsFormat::Human };
+        let format = if annotates {
+            FindingsFormat::Github
+        } else {
+            FindingsFormat::Human
+        };
         CliConfig::read(&file, format, output)?.fill_command(&mut cli.command);
     } else if let Some(files) = unnamed_blueprint(&mut cli.command) {
         files.extend(Some(PathBuf::from(BLUEPRINT_FILE)).filter(|path| path.is_file()));
@@ -79,16 +90,22 @@ fn missing_argument(command: &Command) -> Option<(&'static str, &'static str, &'
             };
             ("output directory", "`--output DIR`", field)
         }
-        Command::Check(args) if args.blueprint.is_empty() && args.from.is_empty() && !args.changed => {
-            ("blueprint or file", "a blueprint <FILE> or `--files PATH…`", "`blueprint: FILE` or `files: [PATH]`")
-        }
+        Command::Check(args) if args.blueprint.is_empty() && args.from.is_empty() && !args.changed => (
+            "blueprint or file",
+            "a blueprint <FILE> or `--files PATH…`",
+            "`blueprint: FILE` or `files: [PATH]`",
+        ),
         Command::Check(args) if args.write_baseline && args.baseline.is_none() => {
             ("baseline", "`--baseline FILE`", "`baseline: FILE`")
         }
         Command::Check(Check { own, .. })
             if own.policies.is_empty() && !(own.data.is_empty() && own.namespaces.is_empty()) =>
         {
-            ("policy for `--data` or `--namespace`", "`--policy DIR`", "`policies: [DIR]`")
+            (
+                "policy for `--data` or `--namespace`",
+                "`--policy DIR`",
+                "`policies: [DIR]`",
+            )
         }
         _ => return None,
     })
@@ -119,7 +136,10 @@ impl CliConfig {
                     let output_for = |name: &String| settings.outputs.get(name);
                     self.fill_path(
                         &mut args.output,
-                        args.blueprint.environment.as_ref().map_or(settings.output.as_ref(), output_for),
+                        args.blueprint
+                            .environment
+                            .as_ref()
+                            .map_or(settings.output.as_ref(), output_for),
                     );
                 }
             }
@@ -150,11 +170,19 @@ impl CliConfig {
         if args.exclude.is_empty() {
             args.excluded = Excluded::new(&self.directory, &settings.exclude).unwrap_or_default();
         }
-        args.exclude_directories = args.exclude_directories.take().or_else(|| settings.exclude_directories.clone());
+        args.exclude_directories = args
+            .exclude_directories
+            .take()
+            .or_else(|| settings.exclude_directories.clone());
         args.charts.clone_from(&settings.charts);
-        args.charts.iter_mut().for_each(|chart| chart.directory.clone_from(&self.directory));
+        args.charts
+            .iter_mut()
+            .for_each(|chart| chart.directory.clone_from(&self.directory));
         args.require_coverage |= settings.require_coverage;
-        args.path_levels = PathLevels { overrides: self.path_overrides(), flags: args.levels.clone() };
+        args.path_levels = PathLevels {
+            overrides: self.path_overrides(),
+            flags: args.levels.clone(),
+        };
         self.fill_path(&mut args.baseline, settings.baseline.as_ref());
         self.fill_paths(&mut args.own.policies, &settings.policies);
         if !args.own.policies.is_empty() {
@@ -163,7 +191,9 @@ impl CliConfig {
         args.fail_on = args.fail_on.or(settings.fail_on);
         if args.formats.is_empty() {
             let formats = settings.formats.iter().flat_map(|format| parse_check_format(format));
-            args.formats = formats.map(|(format, file)| (format, file.map(|file| self.resolve_path(file)))).collect();
+            args.formats = formats
+                .map(|(format, file)| (format, file.map(|file| self.resolve_path(file))))
+                .collect();
             // Whoever runs the command did not choose these, and must not see it fail in silence.
             if args.formats.iter().all(|(_, file)| file.is_some()) {
                 args.formats.push((CheckFormat::Human, None));
@@ -182,13 +212,18 @@ impl CliConfig {
         let overrides = self.settings.overrides.iter().enumerate().map(|(at, entry)| {
             let path = path!["overrides"].index(at);
             let place = |name: &String| policy::place(&self.document, &path.key("levels").key(name));
-            let mut levels: Vec<_> =
-                entry.levels.iter().map(|(name, level)| (name.clone(), *level, place(name))).collect();
+            let mut levels: Vec<_> = entry
+                .levels
+                .iter()
+                .map(|(name, level)| (name.clone(), *level, place(name)))
+                .collect();
             levels.sort_by_key(|(name, ..)| policy::precision(name));
             PathOverride {
                 paths: Excluded::new(&self.directory, &entry.paths).unwrap_or_default(),
                 levels,
-                max_level: entry.max_level.map(|level| (level, policy::place(&self.document, &path.key("maxLevel")))),
+                max_level: entry
+                    .max_level
+                    .map(|level| (level, policy::place(&self.document, &path.key("maxLevel")))),
             }
         });
         overrides.collect()

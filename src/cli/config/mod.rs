@@ -31,9 +31,17 @@ impl CliConfig {
             return flags.config.clone();
         }
         let here = std::env::current_dir().ok()?;
-        let steps = here.ancestors().position(paths::is_repository_root).map_or(usize::MAX, |top| top + 1);
-        let mut files = here.ancestors().take(steps).flat_map(|directory| NAMES.map(|name| directory.join(name)));
-        files.find(|file| file.is_file()).map(|file| paths::relative_to_cwd(&file))
+        let steps = here
+            .ancestors()
+            .position(paths::is_repository_root)
+            .map_or(usize::MAX, |top| top + 1);
+        let mut files = here
+            .ancestors()
+            .take(steps)
+            .flat_map(|directory| NAMES.map(|name| directory.join(name)));
+        files
+            .find(|file| file.is_file())
+            .map(|file| paths::relative_to_cwd(&file))
     }
 
     /// Reads a file and reports its problems with their locations.
@@ -48,19 +56,45 @@ impl CliConfig {
             return Err(Failure::new(format!("{} is not UTF-8 text of at most 4 MiB", file.display())).hint(HINT));
         }
         let source = Source::new(decoded.input.name, decoded.input.text);
-        let is_empty =
-            source.text.lines().map(str::trim).all(|line| matches!(line, "" | "---") || line.starts_with('#'));
-        let (root, problems) = if is_empty { (None, Vec::new()) } else { yaml::parse(&source, 0) };
-        let root = root.unwrap_or(Node { span: Span::default(), kind: NodeKind::Map(Vec::new()) });
-        let document = Document { sources: vec![source], root };
-        match if problems.is_empty() { CliSettings::from_node(&document.root) } else { Err(problems) } {
+        let is_empty = source
+            .text
+            .lines()
+            .map(str::trim)
+            .all(|line| matches!(line, "" | "---") || line.starts_with('#'));
+        let (root, problems) = if is_empty {
+            (None, Vec::new())
+        } else {
+            yaml::parse(&source, 0)
+        };
+        let root = root.unwrap_or(Node {
+            span: Span::default(),
+            kind: NodeKind::Map(Vec::new()),
+        });
+        let document = Document {
+            sources: vec![source],
+            root,
+        };
+        match if problems.is_empty() {
+            CliSettings::from_node(&document.root)
+        } else {
+            Err(problems)
+        } {
             Ok(settings) => {
                 output.detail(&format!("configuration: {}", file.display()));
-                Ok(Self { settings, document, directory: paths::normalize(&file.join("..")) })
+                Ok(Self {
+                    settings,
+                    document,
+                    directory: paths::normalize(&file.join("..")),
+                })
             }
             Err(findings) => {
                 output.print_findings(
-                    &[Section { environment: None, document: &document, findings: &findings, fail_on: None }],
+                    &[Section {
+                        environment: None,
+                        document: &document,
+                        findings: &findings,
+                        fail_on: None,
+                    }],
                     format,
                 );
                 Err(Failure::new(format!("{} cannot be used", file.display())).hint(HINT))
@@ -70,6 +104,10 @@ impl CliConfig {
 
     /// A path of the file, as somebody would type it where the command runs.
     fn resolve_path(&self, written: impl AsRef<Path>) -> PathBuf {
-        paths::relative_to_cwd(&self.directory.join(written.as_ref().to_string_lossy().replace('\\', "/")))
+        paths::relative_to_cwd(
+            &self
+                .directory
+                .join(written.as_ref().to_string_lossy().replace('\\', "/")),
+        )
     }
 }

@@ -100,11 +100,17 @@ pub(crate) struct OverrideSettings {
 /// The JSON Schema of the file.
 pub(crate) fn schema() -> Value {
     let settings = SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
-    let mut schema = settings.into_generator().into_root_schema_for::<CliSettings>().to_value();
+    let mut schema = settings
+        .into_generator()
+        .into_root_schema_for::<CliSettings>()
+        .to_value();
     blueprint::schema_form::normalize_schema(&mut schema);
     // An editor would offer `null`, which is not valid here.
-    for field in
-        schema["properties"].as_object_mut().into_iter().flatten().filter_map(|(_, field)| field.as_object_mut())
+    for field in schema["properties"]
+        .as_object_mut()
+        .into_iter()
+        .flatten()
+        .filter_map(|(_, field)| field.as_object_mut())
     {
         field.shift_remove("default");
     }
@@ -124,11 +130,17 @@ impl CliSettings {
         match Self::deserialize(root) {
             Ok(settings) => {
                 problems.extend(settings.check_values());
-                if problems.is_empty() { Ok(settings) } else { Err(problems) }
+                if problems.is_empty() {
+                    Ok(settings)
+                } else {
+                    Err(problems)
+                }
             }
-            Err(error) if problems.is_empty() => {
-                Err(vec![Diagnostic::error("BP099", Place::Span(error.span.unwrap_or_default()), error.message)])
-            }
+            Err(error) if problems.is_empty() => Err(vec![Diagnostic::error(
+                "BP099",
+                Place::Span(error.span.unwrap_or_default()),
+                error.message,
+            )]),
             Err(_) => Err(problems),
         }
     }
@@ -142,7 +154,13 @@ impl CliSettings {
             let problem = Diagnostic::error("BP303", item("formats", at), "this is not a report format");
             problems.extend(parse_check_format(format).err().map(|fix| problem.fix(fix)));
         }
-        for (at, _) in self.formats.iter().enumerate().filter(|(_, format)| !format.contains('=')).skip(1) {
+        for (at, _) in self
+            .formats
+            .iter()
+            .enumerate()
+            .filter(|(_, format)| !format.contains('='))
+            .skip(1)
+        {
             let problem = Diagnostic::error("BP303", item("formats", at), "two reports cannot share the terminal");
             problems.push(problem.fix("give this one a file: `FORMAT=FILE`"));
         }
@@ -153,7 +171,9 @@ impl CliSettings {
         }
         for (at, entry) in self.overrides.iter().enumerate() {
             let path = path!["overrides"].index(at);
-            problems.extend(check_patterns(&entry.paths, |at| Place::Value(path.key("paths").index(at))));
+            problems.extend(check_patterns(&entry.paths, |at| {
+                Place::Value(path.key("paths").index(at))
+            }));
             let misnamed = |name: &String| policy::misnamed(Place::Key(path.key("levels").key(name)), name);
             problems.extend(entry.levels.keys().filter_map(misnamed));
             if entry.paths.is_empty() || entry.levels.is_empty() && entry.max_level.is_none() {

@@ -10,7 +10,11 @@ use crate::diff::{Risk, RiskRating};
 pub(super) fn parse_file(text: &str) -> Option<Value> {
     let mut file = parse_yaml(text)?;
     if file.is_array() {
-        let name = |play: &Value| play.pointer("/tasks/0/vars/hagen_step").or_else(|| play.get("name")).map(plain_text);
+        let name = |play: &Value| {
+            play.pointer("/tasks/0/vars/hagen_step")
+                .or_else(|| play.get("name"))
+                .map(plain_text)
+        };
         return Some(json!({"plays": group_by_name(&file, name).unwrap_or(file)}));
     }
     for list in ["hagen_files", "hagen_vault_files"] {
@@ -22,8 +26,10 @@ pub(super) fn parse_file(text: &str) -> Option<Value> {
 }
 
 pub(super) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
-    let scope =
-        RiskRating::new(Risk::Reload, "the playbook covers other machines or files, which are rated separately");
+    let scope = RiskRating::new(
+        Risk::Reload,
+        "the playbook covers other machines or files, which are rated separately",
+    );
     let is_step = |play: &Value| match list_items(play.get("tasks")) {
         [task] => task["ansible.builtin.import_tasks"] == "tasks/step.yaml",
         _ => false,

@@ -12,7 +12,9 @@ use crate::diff::{Risk, RiskRating};
 pub(super) fn parse_batch(text: &str) -> Option<Value> {
     let mut batch = parse_json(text)?;
     let name = |change: &Value| {
-        let identifier = change["ResourceRecordSet"]["SetIdentifier"].as_str().map(|name| format!("/{name}"));
+        let identifier = change["ResourceRecordSet"]["SetIdentifier"]
+            .as_str()
+            .map(|name| format!("/{name}"));
         Some(question(change)? + identifier.as_deref().unwrap_or_default())
     };
     let records = group_by_name(&batch.pointer_mut("/ChangeBatch/Changes")?.take(), name)?;
@@ -29,7 +31,12 @@ fn question(change: &Value) -> Option<String> {
 /// The names and types that a batch answers.
 pub(super) fn batch_questions(text: &str) -> Vec<String> {
     let batch = parse_batch(text).unwrap_or_default();
-    batch["records"].as_object().into_iter().flat_map(|records| records.values()).filter_map(question).collect()
+    batch["records"]
+        .as_object()
+        .into_iter()
+        .flat_map(|records| records.values())
+        .filter_map(question)
+        .collect()
 }
 
 /// `answered` holds the questions of all old batches.
@@ -52,9 +59,10 @@ pub(super) fn rate_batch(edit: &SettingEdit<'_>, answered: &BTreeSet<String>) ->
 
 pub(super) fn rate_check(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     match edit.path {
-        ["CallerReference"] => {
-            Some(RiskRating::new(Risk::DnsVisible, "a new health check decides which region gets the clients"))
-        }
+        ["CallerReference"] => Some(RiskRating::new(
+            Risk::DnsVisible,
+            "a new health check decides which region gets the clients",
+        )),
         ["HealthCheckConfig", field, ..] => Some(rate_check_field(field)),
         _ => None,
     }
@@ -70,8 +78,11 @@ pub(crate) fn new_record(has_answers: bool) -> RiskRating {
 }
 
 pub(crate) fn leftover_record() -> RiskRating {
-    RiskRating::new(Risk::DnsVisible, "Route 53 still serves this record in addition to the rendered records")
-        .by("delete it when it is no longer needed: apply.sh deletes nothing")
+    RiskRating::new(
+        Risk::DnsVisible,
+        "Route 53 still serves this record in addition to the rendered records",
+    )
+    .by("delete it when it is no longer needed: apply.sh deletes nothing")
 }
 
 /// Rates a field of the record set `old`. `is_one_sided` says that the field is added or removed.
@@ -102,11 +113,17 @@ pub(crate) fn leftover_check() -> RiskRating {
 
 pub(crate) fn rate_check_field(field: &str) -> RiskRating {
     match field {
-        "Type" | "RequestInterval" | "MeasureLatency" => {
-            RiskRating::new(Risk::DnsVisible, "Route 53 cannot change this field of an existing health check")
-                .by("create a new check, point the records to it, then delete the old one: apply.sh does this for a \
-                     new reference")
-        }
-        _ => RiskRating::new(Risk::DnsVisible, "this health check decides which region gets the clients"),
+        "Type" | "RequestInterval" | "MeasureLatency" => RiskRating::new(
+            Risk::DnsVisible,
+            "Route 53 cannot change this field of an existing health check",
+        )
+        .by(
+            "create a new check, point the records to it, then delete the old one: apply.sh does this for a \
+                     new reference",
+        ),
+        _ => RiskRating::new(
+            Risk::DnsVisible,
+            "this health check decides which region gets the clients",
+        ),
     }
 }

@@ -31,6 +31,9 @@ pub(super) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
 }
 
 pub(super) fn lost_member() -> RiskRating {
-    RiskRating::new(Risk::Outage, "an etcd member leaves or moves, but still counts for the quorum that Patroni needs")
-        .by("use `etcdctl member remove` or `member update`, one member at a time")
+    RiskRating::new(
+        Risk::Outage,
+        "an etcd member leaves or moves, but still counts for the quorum that Patroni needs",
+    )
+    .by("use `etcdctl member remove` or `member update`, one member at a time")
 }

@@ -54,7 +54,11 @@ impl FileFormat {
             ArtifactKind::Haproxy => Self::Haproxy,
             ArtifactKind::Pgbouncer => Self::Pgbouncer,
             ArtifactKind::Systemd if text.lines().any(|line| matches!(line, "[Timer]" | "Type=oneshot")) => {
-                Self::Unit(if parts.get(1) == Some(&"redis") { UnitRole::Snapshot } else { UnitRole::Backup })
+                Self::Unit(if parts.get(1) == Some(&"redis") {
+                    UnitRole::Snapshot
+                } else {
+                    UnitRole::Backup
+                })
             }
             ArtifactKind::Systemd if text.lines().any(starts_exporter) => Self::Unit(UnitRole::Exporter),
             ArtifactKind::Systemd => Self::Unit(UnitRole::Server),
@@ -106,11 +110,16 @@ impl FileFormat {
 
     /// Whether the order of different settings can change their effect.
     pub(super) const fn is_ordered(self) -> bool {
-        matches!(self, Self::Haproxy | Self::Keepalived | Self::Ansible | Self::Redis | Self::Sentinel)
+        matches!(
+            self,
+            Self::Haproxy | Self::Keepalived | Self::Ansible | Self::Redis | Self::Sentinel
+        )
     }
 }
 
 fn starts_exporter(line: &str) -> bool {
-    let program = line.strip_prefix("ExecStart=").and_then(|command| command.split(' ').next());
+    let program = line
+        .strip_prefix("ExecStart=")
+        .and_then(|command| command.split(' ').next());
     program.is_some_and(|program| program.ends_with("exporter"))
 }

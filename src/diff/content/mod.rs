@@ -71,13 +71,18 @@ pub(super) fn compare_file(format: FileFormat, before: &str, after: &str, trees:
         FileFormat::DnsBatch => by_setting(dns::parse_batch, &|edit| dns::rate_batch(edit, trees.answered())),
         FileFormat::HealthCheck => by_setting(syntax::parse_json, &dns::rate_check),
         FileFormat::Script => scripts::compare_script(before, after),
-        FileFormat::Monitoring => {
-            whole(RiskRating::new(Risk::Reload, "the program reloads this file without a restart"))
-        }
-        FileFormat::Dashboard => {
-            whole(RiskRating::new(Risk::Reload, "Grafana reloads the dashboard without a restart"))
-        }
-        FileFormat::Description => whole(RiskRating::new(Risk::Metadata, "this file configures no running program")),
+        FileFormat::Monitoring => whole(RiskRating::new(
+            Risk::Reload,
+            "the program reloads this file without a restart",
+        )),
+        FileFormat::Dashboard => whole(RiskRating::new(
+            Risk::Reload,
+            "Grafana reloads the dashboard without a restart",
+        )),
+        FileFormat::Description => whole(RiskRating::new(
+            Risk::Metadata,
+            "this file configures no running program",
+        )),
         FileFormat::Unknown => whole(RiskRating::unrated("hagen does not know what reads this file")),
     }
 }

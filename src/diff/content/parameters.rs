@@ -92,7 +92,10 @@ pub(crate) fn rate_parameter(
 /// The rating of a deployed value that switches protection off.
 pub(crate) fn parameter_drift(name: &str, deployed: &Value) -> Option<RiskRating> {
     let effect = lost_protection(&name.to_ascii_lowercase(), deployed)?;
-    let rating = RiskRating::new(Risk::DataLoss, format!("protection is off: with the deployed value, {effect}"));
+    let rating = RiskRating::new(
+        Risk::DataLoss,
+        format!("protection is off: with the deployed value, {effect}"),
+    );
     Some(rating.by("find out why it was set, set it back, and take a full backup"))
 }
 
@@ -100,7 +103,12 @@ const NO_ARCHIVE: &str = "WAL is not archived, so a restore cannot reach later w
 
 /// The effect of a value that switches protection off.
 fn lost_protection(name: &str, value: &Value) -> Option<&'static str> {
-    let does_nothing = || matches!(plain_text(value).trim(), "" | ":" | "true" | "/bin/true" | "/usr/bin/true");
+    let does_nothing = || {
+        matches!(
+            plain_text(value).trim(),
+            "" | ":" | "true" | "/bin/true" | "/usr/bin/true"
+        )
+    };
     match name {
         "fsync" | "full_page_writes" if is_off(value) => Some("a crash of the machine can corrupt the database"),
         "synchronous_commit" if is_off(value) => Some("a crash loses acknowledged commits"),
@@ -134,5 +142,7 @@ fn commit_strength(value: Option<&Value>) -> u8 {
 /// In seconds. Without a timeout, WAL waits until its segment is full.
 fn archive_delay(value: Option<&Value>) -> u64 {
     let time = value.and_then(|value| postgres_time(&plain_text(value), 1000)?.ok());
-    time.map(|time| time.secs()).filter(|seconds| *seconds > 0).unwrap_or(u64::MAX)
+    time.map(|time| time.secs())
+        .filter(|seconds| *seconds > 0)
+        .unwrap_or(u64::MAX)
 }

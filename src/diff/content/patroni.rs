@@ -17,7 +17,11 @@ pub(super) fn parse_config(text: &str) -> Option<Value> {
 /// Patroni takes a null for an absent setting.
 pub(crate) fn without_nulls(config: Value) -> Value {
     let Value::Object(group) = config else { return config };
-    group.into_iter().filter(|(_, value)| !value.is_null()).map(|(key, value)| (key, without_nulls(value))).collect()
+    group
+        .into_iter()
+        .filter(|(_, value)| !value.is_null())
+        .map(|(key, value)| (key, without_nulls(value)))
+        .collect()
 }
 
 pub(super) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
@@ -29,29 +33,42 @@ pub(super) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
             if rating.how.is_some() {
                 return Some(rating);
             }
-            rating.by("use `patronictl edit-config`, because Patroni reads `bootstrap.dcs` only when it creates the \
-                     cluster")
+            rating.by(
+                "use `patronictl edit-config`, because Patroni reads `bootstrap.dcs` only when it creates the \
+                     cluster",
+            )
         }
-        ["bootstrap", "method" | "initdb" | "pgbackrest" | "former_backups" | "post_init" | "post_bootstrap", ..] => {
-            RiskRating::new(Risk::Reload, "Patroni reads this setting only when it creates the cluster")
-        }
+        [
+            "bootstrap",
+            "method" | "initdb" | "pgbackrest" | "former_backups" | "post_init" | "post_bootstrap",
+            ..,
+        ] => RiskRating::new(
+            Risk::Reload,
+            "Patroni reads this setting only when it creates the cluster",
+        ),
         ["scope" | "namespace" | "etcd3" | "kubernetes"]
         | ["kubernetes", "namespace" | "labels" | "scope_label", ..] => RiskRating::new(
             Risk::DataLoss,
             "the cluster gets another identity: members no longer see its leader, and a second leader can take writes",
         )
         .by("keep the names of the blueprint and the store, and its `consensus`; or move the data to a new store"),
-        ["postgresql", "data_dir"] => {
-            RiskRating::new(Risk::DataLoss, "members start in another directory, without the current data")
-                .by("do not just restart them: stop the cluster and move the data first, with pg_upgrade for a new \
-                     major version")
-        }
+        ["postgresql", "data_dir"] => RiskRating::new(
+            Risk::DataLoss,
+            "members start in another directory, without the current data",
+        )
+        .by(
+            "do not just restart them: stop the cluster and move the data first, with pg_upgrade for a new \
+                     major version",
+        ),
         ["postgresql", "bin_dir"] => RiskRating::new(
             Risk::Outage,
             "other PostgreSQL binaries will run, and those of another major version cannot read the data",
         )
         .by("a new major version needs pg_upgrade while the cluster is stopped"),
-        ["name"] => RiskRating::new(Risk::Failover, "the member rejoins under another name; a leader loses its lock"),
+        ["name"] => RiskRating::new(
+            Risk::Failover,
+            "the member rejoins under another name; a leader loses its lock",
+        ),
         ["postgresql" | "restapi", "listen" | "connect_address"] => moved_address(),
         ["etcd3", "hosts"] if items_beyond(edit.before, edit.after).len() < list_items(edit.before).len() => reload(),
         ["etcd3", "hosts"] => RiskRating::new(
@@ -62,12 +79,14 @@ pub(super) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         ["postgresql" | "restapi", "authentication", ..]
         | ["restapi", "certfile" | "keyfile" | "cafile"]
         | ["etcd3" | "ctl", "protocol" | "cacert" | "cert" | "key"] => changed_login(),
-        ["watchdog", "mode"] if edit.after.is_some_and(is_off) => {
-            RiskRating::new(Risk::DataLoss, "without the watchdog, a primary whose Patroni hangs keeps taking writes")
-        }
-        ["watchdog", "mode"] => {
-            RiskRating::new(Risk::Failover, "this setting decides whether a member without a working watchdog may lead")
-        }
+        ["watchdog", "mode"] if edit.after.is_some_and(is_off) => RiskRating::new(
+            Risk::DataLoss,
+            "without the watchdog, a primary whose Patroni hangs keeps taking writes",
+        ),
+        ["watchdog", "mode"] => RiskRating::new(
+            Risk::Failover,
+            "this setting decides whether a member without a working watchdog may lead",
+        ),
         ["tags", "nofailover" | "nosync"] => {
             RiskRating::new(Risk::Failover, "this tag decides whether the member can take over")
         }
@@ -80,7 +99,10 @@ pub(super) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
 pub(crate) fn rate_dynamic_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     let [was_on, is_on] = [edit.before, edit.after].map(|side| side.is_some_and(|value| !is_off(value)));
     let reload = RiskRating::new(Risk::Reload, "members apply the change within one Patroni loop");
-    let weaker = RiskRating::new(Risk::DataLoss, "a failover can lose commits that the old value protects");
+    let weaker = RiskRating::new(
+        Risk::DataLoss,
+        "a failover can lose commits that the old value protects",
+    );
     Some(match edit.path {
         ["standby_cluster"] if edit.is_added() => RiskRating::demotion(),
         ["standby_cluster", ..] => RiskRating::new(
@@ -95,10 +117,11 @@ pub(crate) fn rate_dynamic_setting(edit: &SettingEdit<'_>) -> Option<RiskRating>
             Risk::Recreate,
             "a removed slot is dropped: you may have to rebuild whatever streams from it",
         ),
-        ["pause"] if was_on || is_on => {
-            RiskRating::new(Risk::Outage, "there is no automatic failover while the cluster is paused")
-                .by("run `patronictl resume` when the maintenance is over")
-        }
+        ["pause"] if was_on || is_on => RiskRating::new(
+            Risk::Outage,
+            "there is no automatic failover while the cluster is paused",
+        )
+        .by("run `patronictl resume` when the maintenance is over"),
         ["synchronous_mode" | "synchronous_mode_strict" | "check_timeline"] if was_on && !is_on => weaker,
         ["synchronous_node_count"] if edit.falls(1)? => weaker,
         ["maximum_lag_on_failover"] if !edit.falls(1 << 20)? => weaker,
@@ -151,7 +174,10 @@ fn adds_only_reserve(edit: &SettingEdit<'_>) -> bool {
 
 fn rate_host_rules(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     if !edit.keeps_items() {
-        return Some(RiskRating::new(Risk::Outage, "clients that only a removed rule admits are refused"));
+        return Some(RiskRating::new(
+            Risk::Outage,
+            "clients that only a removed rule admits are refused",
+        ));
     }
     // A new router gets a pair of rules, of which one keeps the replication accounts out.
     let is_ordinary = |line: &String| match line.split_whitespace().collect::<Vec<_>>()[..] {

@@ -46,21 +46,27 @@ pub(super) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     let reload = RiskRating::new(Risk::Reload, "the change applies to the next backup");
     Some(match edit.path {
         [section] if section.starts_with("global") || section.contains(':') => return None,
-        [_] => RiskRating::new(Risk::DataLoss, "the stanza has another name: a restore no longer finds the backups")
-            .by("keep the name of the store, or create the new stanza and take a full backup at once"),
-        [_, _, "path"] => {
-            RiskRating::new(Risk::DataLoss, "archiving and backups fail until PostgreSQL runs in the new directory")
-        }
-        [_, _, "port" | "socket-path" | "user" | "host" | "host-port"] => {
-            RiskRating::new(Risk::RollingRestart, "backups fail until the member has restarted with the same value")
-        }
+        [_] => RiskRating::new(
+            Risk::DataLoss,
+            "the stanza has another name: a restore no longer finds the backups",
+        )
+        .by("keep the name of the store, or create the new stanza and take a full backup at once"),
+        [_, _, "path"] => RiskRating::new(
+            Risk::DataLoss,
+            "archiving and backups fail until PostgreSQL runs in the new directory",
+        ),
+        [_, _, "port" | "socket-path" | "user" | "host" | "host-port"] => RiskRating::new(
+            Risk::RollingRestart,
+            "backups fail until the member has restarted with the same value",
+        ),
         [_, member] if *member != "pg1" && edit.before.or(edit.after)?.is_object() => reload,
         [_, name] if is_listed(TUNING, name) => reload,
         [_, "cmd"] => RiskRating::new(Risk::Reload, "the change applies to the next restore"),
         [_, name] if name.starts_with("tls-server-") && edit.is_added() => reload,
-        [_, name] if name.starts_with("tls-server-") => {
-            RiskRating::new(Risk::RollingRestart, "pgBackRest's server must restart, or backups cannot reach it")
-        }
+        [_, name] if name.starts_with("tls-server-") => RiskRating::new(
+            Risk::RollingRestart,
+            "pgBackRest's server must restart, or backups cannot reach it",
+        ),
         [_, "archive-push-queue-max"] if edit.is_added() => {
             RiskRating::new(Risk::DataLoss, "pgBackRest drops WAL when the queue exceeds this limit")
         }
@@ -79,11 +85,14 @@ fn rate_repository(edit: &SettingEdit<'_>, (repository, option): (&str, &str)) -
         // An absent retention keeps everything.
         "retention-full" | "retention-diff" | "retention-archive" if edit.falls(u64::MAX)? => shorter_retention(),
         "retention-full" | "retention-diff" | "retention-archive" => longer_retention(),
-        "cipher-type" | "cipher-pass" => {
-            RiskRating::new(Risk::DataLoss, "pgBackRest cannot read the repository with another cipher or passphrase")
-                .by("add a new destination with the new cipher or passphrase, and keep the old one until the new one \
-                     covers the retention")
-        }
+        "cipher-type" | "cipher-pass" => RiskRating::new(
+            Risk::DataLoss,
+            "pgBackRest cannot read the repository with another cipher or passphrase",
+        )
+        .by(
+            "add a new destination with the new cipher or passphrase, and keep the old one until the new one \
+                     covers the retention",
+        ),
         "bundle" | "block" => RiskRating::new(Risk::Reload, "the change applies to the next backup"),
         _ => return None,
     })

@@ -46,7 +46,10 @@ impl<'a> TreePair<'a> {
             count.all += 1;
             count.kept += usize::from(old.files.contains_key(path));
         }
-        let batches = old.files.values().filter(|(file, _)| file.kind == ArtifactKind::Route53Changes.name());
+        let batches = old
+            .files
+            .values()
+            .filter(|(file, _)| file.kind == ArtifactKind::Route53Changes.name());
         let answered = batches.flat_map(|(_, text)| dns::batch_questions(text)).collect();
         let one_sided = old
             .files
@@ -55,7 +58,12 @@ impl<'a> TreePair<'a> {
             .filter(|path| old.files.contains_key(*path) != new.contains_key(*path))
             .filter_map(|path| Some(path.split_once("/kubernetes/")?.1))
             .collect();
-        Self { is_first: old.files.is_empty(), hosts, answered, one_sided }
+        Self {
+            is_first: old.files.is_empty(),
+            hosts,
+            answered,
+            one_sided,
+        }
     }
 
     pub(super) const fn answered(&self) -> &BTreeSet<String> {
@@ -63,9 +71,16 @@ impl<'a> TreePair<'a> {
     }
 
     pub(super) fn rate_kustomization(&self, edit: &SettingEdit<'_>) -> Option<RiskRating> {
-        let differing = [items_beyond(edit.before, edit.after), items_beyond(edit.after, edit.before)].concat();
+        let differing = [
+            items_beyond(edit.before, edit.after),
+            items_beyond(edit.after, edit.before),
+        ]
+        .concat();
         (edit.path == ["resources"] && differing.iter().all(|name| self.one_sided.contains(name.as_str()))).then(|| {
-            RiskRating::new(Risk::Metadata, "this file only lists other files, whose objects are rated separately")
+            RiskRating::new(
+                Risk::Metadata,
+                "this file only lists other files, whose objects are rated separately",
+            )
         })
     }
 
@@ -73,20 +88,27 @@ impl<'a> TreePair<'a> {
         if self.is_first {
             RiskRating::new(Risk::None, "it is new")
         } else if format == FileFormat::DnsBatch {
-            dns::new_record(dns::batch_questions(text).iter().any(|question| self.answered.contains(question)))
+            dns::new_record(
+                dns::batch_questions(text)
+                    .iter()
+                    .any(|question| self.answered.contains(question)),
+            )
         } else {
             rate_addition(format, text)
         }
     }
 
     pub(crate) fn rate_removed_file(&self, format: FileFormat, path: &str, text: &str) -> RiskRating {
-        let others = store_and_name(path).and_then(|key| self.hosts.get(&key).copied()).unwrap_or_default();
+        let others = store_and_name(path)
+            .and_then(|key| self.hosts.get(&key).copied())
+            .unwrap_or_default();
         match format {
             // A new member has no data yet, so only those that stay count.
-            FileFormat::Patroni | FileFormat::Redis if others.kept == 1 => {
-                RiskRating::new(Risk::DataLoss, "only one member with the data remains, so the store has no standby")
-                    .by("add new members first, and remove this one when they have caught up")
-            }
+            FileFormat::Patroni | FileFormat::Redis if others.kept == 1 => RiskRating::new(
+                Risk::DataLoss,
+                "only one member with the data remains, so the store has no standby",
+            )
+            .by("add new members first, and remove this one when they have caught up"),
             FileFormat::Patroni | FileFormat::Redis if others.kept > 1 => {
                 RiskRating::new(Risk::Failover, "a member leaves, and it may be the primary")
                     .by("switch over if it is the primary, then stop it on its machine")
@@ -130,20 +152,25 @@ pub(super) fn rate_addition(format: FileFormat, text: &str) -> RiskRating {
 /// Rates the removal of a file whose job no other host takes over.
 pub(super) fn rate_last_removal(format: FileFormat, text: &str) -> RiskRating {
     match format {
-        FileFormat::Patroni | FileFormat::Redis | FileFormat::RedisLayout => {
-            RiskRating::new(Risk::DataLoss, "the tree drops every member that holds the store's data in this region")
-                .by("keep the names of the region, the store and its hosts; to retire the store, save its data first")
-        }
+        FileFormat::Patroni | FileFormat::Redis | FileFormat::RedisLayout => RiskRating::new(
+            Risk::DataLoss,
+            "the tree drops every member that holds the store's data in this region",
+        )
+        .by("keep the names of the region, the store and its hosts; to retire the store, save its data first"),
         FileFormat::Pgbackrest => moved_backups(),
         FileFormat::Unit(UnitRole::Backup | UnitRole::Snapshot) | FileFormat::Workflow => units::ended_schedule(),
         FileFormat::Etcd => etcd::lost_member(),
-        FileFormat::Sentinel => {
-            RiskRating::new(Risk::Failover, "the other sentinels still count this one towards their majority")
-                .by("stop it, then run `SENTINEL RESET` on one sentinel at a time")
-        }
+        FileFormat::Sentinel => RiskRating::new(
+            Risk::Failover,
+            "the other sentinels still count this one towards their majority",
+        )
+        .by("stop it, then run `SENTINEL RESET` on one sentinel at a time"),
         FileFormat::Haproxy | FileFormat::Pgbouncer | FileFormat::Keepalived | FileFormat::Unit(UnitRole::Server) => {
-            RiskRating::new(Risk::Outage, "whatever connects to this program fails once it is stopped")
-                .by("move its clients first")
+            RiskRating::new(
+                Risk::Outage,
+                "whatever connects to this program fails once it is stopped",
+            )
+            .by("move its clients first")
         }
         FileFormat::Monitoring | FileFormat::Dashboard | FileFormat::Unit(UnitRole::Exporter) => {
             RiskRating::new(Risk::Reload, "the monitoring keeps running without this file")

@@ -56,9 +56,15 @@ pub(crate) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     let [name] = *edit.path else { return None };
     let [before, after] = edit.texts();
     let loss = |why: &'static str| RiskRating::new(Risk::DataLoss, why);
-    let settable = restart()
-        .by(format!("restart one node at a time, replicas before primaries; or use `CONFIG SET {name}` on each node"));
-    let strength = |policy: &str| ["no", "everysec", "always"].iter().position(|known| *known == policy).unwrap_or(1);
+    let settable = restart().by(format!(
+        "restart one node at a time, replicas before primaries; or use `CONFIG SET {name}` on each node"
+    ));
+    let strength = |policy: &str| {
+        ["no", "everysec", "always"]
+            .iter()
+            .position(|known| *known == policy)
+            .unwrap_or(1)
+    };
     Some(match name {
         "dir" | "dbfilename" | "appenddirname" | "appendfilename" | "cluster-config-file" => {
             loss("the node looks for its files elsewhere, and starts without its data or its identity")
@@ -81,16 +87,22 @@ pub(crate) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         "maxmemory-policy" if after != "noeviction" => loss("after this change, keys are evicted when memory is full"),
         "maxmemory" if memory_limit(&after)? < memory_limit(&before)? => {
             let rating = if edit.new["maxmemory-policy"] == "noeviction" {
-                RiskRating::new(Risk::Outage, "writes are refused if more memory is in use than the new limit")
+                RiskRating::new(
+                    Risk::Outage,
+                    "writes are refused if more memory is in use than the new limit",
+                )
             } else {
                 loss("keys are evicted if more memory is in use than the new limit")
             };
             rating.by("first compare the limit with `used_memory` in `INFO memory`")
         }
-        "replica-priority" | "cluster-replica-no-failover" => {
-            RiskRating::new(Risk::Outage, "this setting can keep the replica from taking over when its primary fails")
-                .by(format!("unless a restore is running, reset it with `CONFIG SET {name}`"))
-        }
+        "replica-priority" | "cluster-replica-no-failover" => RiskRating::new(
+            Risk::Outage,
+            "this setting can keep the replica from taking over when its primary fails",
+        )
+        .by(format!(
+            "unless a restore is running, reset it with `CONFIG SET {name}`"
+        )),
         "appendfsync"
         | "no-appendfsync-on-rewrite"
         | "save"
@@ -107,7 +119,11 @@ pub(crate) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
 }
 
 fn memory_limit(text: &str) -> Option<u64> {
-    if matches!(text, "" | "0") { Some(u64::MAX) } else { redis_size(text) }
+    if matches!(text, "" | "0") {
+        Some(u64::MAX)
+    } else {
+        redis_size(text)
+    }
 }
 
 /// Whether each old pair of seconds and changes has a new one that takes a snapshot at least as early.
@@ -120,7 +136,10 @@ fn keeps_snapshots(edit: &SettingEdit<'_>) -> Option<bool> {
     };
     let old = numbers(edit.before)?;
     let new = numbers(edit.after)?;
-    Some(old.chunks_exact(2).all(|old| new.chunks_exact(2).any(|new| new[0] <= old[0] && new[1] <= old[1])))
+    Some(
+        old.chunks_exact(2)
+            .all(|old| new.chunks_exact(2).any(|new| new[0] <= old[0] && new[1] <= old[1])),
+    )
 }
 
 pub(super) fn rate_sentinel_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
@@ -133,12 +152,19 @@ pub(super) fn rate_sentinel_setting(edit: &SettingEdit<'_>) -> Option<RiskRating
         ["sentinel", "monitor"] => RiskRating::new(Risk::Failover, "the sentinels are pointed to another primary"),
         ["sentinel", "down-after-milliseconds" | "failover-timeout"] => at_runtime,
         ["sentinel", "parallel-syncs"] => restart(),
-        ["sentinel", "myid"] | ["dir"] => {
-            RiskRating::new(Risk::Failover, "the sentinel loses its identity or its record of the primary")
-                .by("change one sentinel at a time, then run `SENTINEL RESET` on the others")
-        }
-        ["sentinel", "announce-ip" | "announce-port" | "announce-hostnames" | "resolve-hostnames"] => moved_address(),
-        ["sentinel", "auth-user" | "sentinel-user" | "auth-pass" | "sentinel-pass"] => changed_login(),
+        ["sentinel", "myid"] | ["dir"] => RiskRating::new(
+            Risk::Failover,
+            "the sentinel loses its identity or its record of the primary",
+        )
+        .by("change one sentinel at a time, then run `SENTINEL RESET` on the others"),
+        [
+            "sentinel",
+            "announce-ip" | "announce-port" | "announce-hostnames" | "resolve-hostnames",
+        ] => moved_address(),
+        [
+            "sentinel",
+            "auth-user" | "sentinel-user" | "auth-pass" | "sentinel-pass",
+        ] => changed_login(),
         _ => return rate_setting(edit),
     })
 }
@@ -156,9 +182,10 @@ pub(super) fn parse_layout(text: &str) -> Option<Value> {
 
 pub(super) fn rate_layout(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     Some(match edit.path {
-        ["cluster" | "region" | "sentinels"] => {
-            RiskRating::new(Risk::DataLoss, "the store gets another identity or topology, and starts without its keys")
-        }
+        ["cluster" | "region" | "sentinels"] => RiskRating::new(
+            Risk::DataLoss,
+            "the store gets another identity or topology, and starts without its keys",
+        ),
         ["shards", _] if edit.is_removed() => {
             RiskRating::new(Risk::DataLoss, "the shard is removed together with its keys")
                 .by("move its slots first, with `redis-cli --cluster reshard`")
@@ -176,9 +203,10 @@ pub(super) fn rate_layout(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         ["nodes" | "sentinels", _] if edit.is_added() => {
             RiskRating::new(Risk::Reload, "a new member joins the running store")
         }
-        ["nodes" | "sentinels", _] => {
-            RiskRating::new(Risk::Failover, "a member leaves, which may be a primary or part of a quorum")
-        }
+        ["nodes" | "sentinels", _] => RiskRating::new(
+            Risk::Failover,
+            "a member leaves, which may be a primary or part of a quorum",
+        ),
         ["nodes" | "sentinels", _, "host" | "port" | "bus"] => moved_address(),
         ["nodes" | "sentinels", _, "zone"] | ["survivesAnyZone" | "zoneLosses"] => {
             RiskRating::new(Risk::Metadata, "only the description of the layout changes")
@@ -188,6 +216,9 @@ pub(super) fn rate_layout(edit: &SettingEdit<'_>) -> Option<RiskRating> {
 }
 
 pub(crate) fn moved_slots() -> RiskRating {
-    RiskRating::new(Risk::BriefOutage, "slots move: clients are redirected while their keys are copied")
-        .by("run `redis-cli --cluster reshard`; bootstrap.sh does not change a cluster that has another layout")
+    RiskRating::new(
+        Risk::BriefOutage,
+        "slots move: clients are redirected while their keys are copied",
+    )
+    .by("run `redis-cli --cluster reshard`; bootstrap.sh does not change a cluster that has another layout")
 }

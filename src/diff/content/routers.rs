@@ -41,9 +41,10 @@ pub(super) fn rate_haproxy(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     let without_units = |line: &str| line.replace(" ms", " s");
     Some(match edit.path {
         [section] if section.starts_with("listen.") && edit.is_added() => reload(),
-        [_] | [_, "server"] if edit.is_removed() => {
-            RiskRating::new(Risk::Outage, "clients that depend on this section can no longer connect")
-        }
+        [_] | [_, "server"] if edit.is_removed() => RiskRating::new(
+            Risk::Outage,
+            "clients that depend on this section can no longer connect",
+        ),
         ["frontend.metrics", "bind"] => reload(),
         [_, "bind"] if edit.keeps_items() => reload(),
         [_, "server", _] if edit.is_added() => reload(),
@@ -53,9 +54,10 @@ pub(super) fn rate_haproxy(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         // Only intervals, counts or the allowed lag differ.
         [_, "default-server"] | [_, "option", "httpchk"] if without_units(&before) == without_units(&after) => reload(),
         [_, "default-server"] if before.contains("check-ssl") != after.contains("check-ssl") => changed_login(),
-        [_, "option", "httpchk"] if !edit.is_removed() => {
-            RiskRating::new(Risk::Failover, "the router sends its clients to members in another role")
-        }
+        [_, "option", "httpchk"] if !edit.is_removed() => RiskRating::new(
+            Risk::Failover,
+            "the router sends its clients to members in another role",
+        ),
         [_, "option", name] if is_listed(HAPROXY_TUNING, name) => reload(),
         [_, name, ..] if is_listed(HAPROXY_TUNING, name) => reload(),
         _ => return None,
@@ -69,7 +71,10 @@ pub(super) fn rate_pgbouncer(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         ["databases", _] if edit.is_removed() => RiskRating::new(Risk::Outage, "clients of this database are refused"),
         ["databases", _] => RiskRating::new(Risk::Failover, "the pool sends its clients to another server"),
         ["pgbouncer", "listen_addr"] if before.split(',').all(|old| after.split(',').any(|new| new == old)) => {
-            RiskRating::new(Risk::BriefOutage, "PgBouncer must restart for this change, which closes its connections")
+            RiskRating::new(
+                Risk::BriefOutage,
+                "PgBouncer must restart for this change, which closes its connections",
+            )
         }
         ["pgbouncer", "listen_addr" | "listen_port" | "unix_socket_dir"] => moved_address(),
         ["pgbouncer", "pool_mode"] => RiskRating::new(
@@ -102,9 +107,10 @@ pub(super) fn rate_keepalived(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     Some(match edit.path {
         [_, "virtual_ipaddress" | "unicast_src_ip", ..] => moved_address(),
         [_, "unicast_peer", _] if edit.is_added() => reload(),
-        [_, "virtual_router_id" | "advert_int" | "unicast_peer", ..] => {
-            RiskRating::new(Risk::BriefOutage, "two routers can hold the virtual address until all have the change")
-        }
+        [_, "virtual_router_id" | "advert_int" | "unicast_peer", ..] => RiskRating::new(
+            Risk::BriefOutage,
+            "two routers can hold the virtual address until all have the change",
+        ),
         [_, "priority" | "interval" | "timeout" | "fall" | "rise" | "router_id"] => reload(),
         _ => return None,
     })

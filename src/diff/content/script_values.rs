@@ -36,12 +36,17 @@ fn script_templates() -> impl Iterator<Item = (&'static str, &'static str)> {
     embedded_templates().filter_map(|(path, text)| Some((path.strip_suffix(".sh.tera")?, text)))
 }
 
-static COMPILED: LazyLock<Vec<(&str, Vec<MatchStep>)>> =
-    LazyLock::new(|| script_templates().filter_map(|(name, text)| Some((name, compile_template(text)?))).collect());
+static COMPILED: LazyLock<Vec<(&str, Vec<MatchStep>)>> = LazyLock::new(|| {
+    script_templates()
+        .filter_map(|(name, text)| Some((name, compile_template(text)?)))
+        .collect()
+});
 
 /// The template that gives exactly this script, without its suffix, and the values in it.
 pub(super) fn read_script(text: &str) -> Option<(&'static str, ScriptValues<'_>)> {
-    COMPILED.iter().find_map(|(name, steps)| Some((*name, match_steps(steps, text)?)))
+    COMPILED
+        .iter()
+        .find_map(|(name, steps)| Some((*name, match_steps(steps, text)?)))
 }
 
 /// The values of some expressions in a script that no template gives as a whole, from the assignments that match.
@@ -52,7 +57,10 @@ pub(super) fn read_assignments<'t>(text: &'t str, names: &[&'static str]) -> Scr
         let lines = script_templates().flat_map(|(_, text)| text.lines());
         let assignments = lines.filter(|line| line.split_once(&tag).is_some_and(|(head, _)| head.contains('=')));
         for steps in assignments.filter_map(|line| compile_template(line.trim())) {
-            for values in text.lines().filter_map(|line| match_steps(&steps, line.trim())?.remove(name)) {
+            for values in text
+                .lines()
+                .filter_map(|line| match_steps(&steps, line.trim())?.remove(name))
+            {
                 found.entry(*name).or_default().extend(values);
             }
         }
@@ -67,7 +75,11 @@ fn compile_template(text: &'static str) -> Option<Vec<MatchStep>> {
 
 fn append_template(mut rest: &'static str, steps: &mut Vec<MatchStep>) -> Option<()> {
     let mut blocks = Vec::new();
-    while let Some(start) = rest.as_bytes().windows(2).position(|pair| matches!(pair, b"{{" | b"{%" | b"{#")) {
+    while let Some(start) = rest
+        .as_bytes()
+        .windows(2)
+        .position(|pair| matches!(pair, b"{{" | b"{%" | b"{#"))
+    {
         let text = &rest[..start];
         let opener = &rest[start..start + 2];
         let closer = match opener {
@@ -76,13 +88,20 @@ fn append_template(mut rest: &'static str, steps: &mut Vec<MatchStep>) -> Option
             _ => "#}",
         };
         let (tag, tail) = rest[start + 2..].split_once(closer)?;
-        steps.push(MatchStep::Text(if tag.starts_with('-') { text.trim_end() } else { text }));
+        steps.push(MatchStep::Text(if tag.starts_with('-') {
+            text.trim_end()
+        } else {
+            text
+        }));
         rest = if tag.ends_with('-') { tail.trim_start() } else { tail };
         let tag = tag.trim_matches('-').trim();
         match opener {
             "{{" => {
                 let name = tag.split(" | ").next()?;
-                let value = MatchStep::Value { name, is_filtered: name != tag };
+                let value = MatchStep::Value {
+                    name,
+                    is_filtered: name != tag,
+                };
                 steps.push(unquoted(name).map_or(value, MatchStep::Text));
             }
             "{%" => append_statement(tag, &mut blocks, steps)?,
@@ -102,11 +121,17 @@ fn append_statement(tag: &'static str, blocks: &mut Vec<OpenBlock>, steps: &mut 
     let (keyword, argument) = tag.split_once(' ').unwrap_or((tag, ""));
     let here = steps.len();
     match keyword {
-        "include" => {
-            append_template(embedded_templates().find(|(path, _)| Some(*path) == unquoted(argument))?.1, steps)?
-        }
+        "include" => append_template(
+            embedded_templates()
+                .find(|(path, _)| Some(*path) == unquoted(argument))?
+                .1,
+            steps,
+        )?,
         "if" | "for" => {
-            blocks.push(OpenBlock { branch: Some(here), exits: Vec::new() });
+            blocks.push(OpenBlock {
+                branch: Some(here),
+                exits: Vec::new(),
+            });
             steps.push(MatchStep::Branch(0));
             steps.extend((keyword == "if").then_some(MatchStep::Condition(argument)));
         }
@@ -173,7 +198,11 @@ fn match_steps<'t>(steps: &[MatchStep], text: &'t str) -> Option<ScriptValues<'t
             Some(MatchStep::Value { name, is_filtered }) if tried.insert((step, at)) => {
                 let line = || text[..at].rsplit('\n').next().unwrap_or_default();
                 let is_comment = is_filtered && line().trim_start().starts_with('#');
-                let ends = if is_comment { comment_ends(rest) } else { word_ends(rest, is_filtered) };
+                let ends = if is_comment {
+                    comment_ends(rest)
+                } else {
+                    word_ends(rest, is_filtered)
+                };
                 let next = |end: usize| (step + 1, at + end, kept, (!is_comment).then(|| (name, &rest[..end])));
                 pending.extend(ends.into_iter().map(next));
             }
@@ -184,7 +213,10 @@ fn match_steps<'t>(steps: &[MatchStep], text: &'t str) -> Option<ScriptValues<'t
 }
 
 fn comment_ends(text: &str) -> Vec<usize> {
-    text.char_indices().take_while(|(_, c)| *c != '\n').map(|(at, c)| at + c.len_utf8()).collect()
+    text.char_indices()
+        .take_while(|(_, c)| *c != '\n')
+        .map(|(at, c)| at + c.len_utf8())
+        .collect()
 }
 
 /// The offsets at which a value can end. It holds nothing that the shell would expand or run.

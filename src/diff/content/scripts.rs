@@ -65,7 +65,9 @@ struct KnownScript {
 
 fn recognise_script(text: &str) -> Option<KnownScript> {
     let (template, values) = read_script(text)?;
-    let (role, _) = ROLES.into_iter().find(|(_, templates)| is_listed(templates, template))?;
+    let (role, _) = ROLES
+        .into_iter()
+        .find(|(_, templates)| is_listed(templates, template))?;
     (template != "machines/install" || calls_own_functions(text)).then(|| KnownScript {
         template,
         role,
@@ -75,14 +77,24 @@ fn recognise_script(text: &str) -> Option<KnownScript> {
 
 /// Whether the steps of install.sh call only its own functions. Its template would match any command there.
 fn calls_own_functions(text: &str) -> bool {
-    let Some((functions, steps)) = text.rsplit_once("\ncase $machine in\n") else { return false };
-    let names: Vec<&str> = functions.lines().filter_map(|line| Some(line.split_once("() ")?.0)).collect();
-    let mut calls = steps.lines().filter_map(|line| line.strip_prefix("        ")?.split(' ').next());
+    let Some((functions, steps)) = text.rsplit_once("\ncase $machine in\n") else {
+        return false;
+    };
+    let names: Vec<&str> = functions
+        .lines()
+        .filter_map(|line| Some(line.split_once("() ")?.0))
+        .collect();
+    let mut calls = steps
+        .lines()
+        .filter_map(|line| line.strip_prefix("        ")?.split(' ').next());
     calls.all(|name| name == ":" || names.contains(&name))
 }
 
 fn to_settings(values: ScriptValues<'_>) -> Value {
-    values.into_iter().map(|(name, values)| (name, Value::from(values))).collect()
+    values
+        .into_iter()
+        .map(|(name, values)| (name, Value::from(values)))
+        .collect()
 }
 
 pub(super) fn compare_script(before: &str, after: &str) -> Vec<Change> {
@@ -90,7 +102,9 @@ pub(super) fn compare_script(before: &str, after: &str) -> Vec<Change> {
     if old_code == new_code {
         return vec![text_change("", before, after, comments_only())];
     }
-    let known = recognise_script(before).zip(recognise_script(after)).filter(|(old, new)| old.template == new.template);
+    let known = recognise_script(before)
+        .zip(recognise_script(after))
+        .filter(|(old, new)| old.template == new.template);
     let mut changes = match &known {
         Some((old, new)) => compare_settings(&old.values, &new.values, &|edit| rate_value(new.role, edit)),
         // Whoever accepts the commands must still see a shorter retention among them.
@@ -118,7 +132,11 @@ fn drop_common_values(change: &mut Change) {
         let Some(value) = side else { continue };
         items.dedup();
         let count = list_items(Some(&*value)).len();
-        *value = Value::from(if only_counts { format!("occurrences: {count}") } else { items.join(" ") });
+        *value = Value::from(if only_counts {
+            format!("occurrences: {count}")
+        } else {
+            items.join(" ")
+        });
     }
 }
 
@@ -142,14 +160,21 @@ fn rate_value(role: ScriptRole, edit: &SettingEdit<'_>) -> Option<RiskRating> {
 /// The pairs `NAME SECRET/KEY` among the words of secrets.sh.
 fn secret_sources(words: Option<&Value>) -> BTreeSet<(&str, &str)> {
     let words: Vec<&str> = list_items(words).iter().filter_map(Value::as_str).collect();
-    words.windows(2).filter(|pair| pair[1].matches('/').count() == 1).map(|pair| (pair[0], pair[1])).collect()
+    words
+        .windows(2)
+        .filter(|pair| pair[1].matches('/').count() == 1)
+        .map(|pair| (pair[0], pair[1]))
+        .collect()
 }
 
 /// The script generates a new password for a source that it has not seen.
 fn rate_secret_sources(edit: &SettingEdit<'_>) -> RiskRating {
     let [old, new] = [edit.before, edit.after].map(secret_sources);
     let reassigned: BTreeSet<&str> = new.difference(&old).map(|(name, _)| *name).collect();
-    let replaced = old.difference(&new).map(|(name, _)| *name).filter(|name| reassigned.contains(name));
+    let replaced = old
+        .difference(&new)
+        .map(|(name, _)| *name)
+        .filter(|name| reassigned.contains(name));
     let ratings = replaced.map(|name| {
         if name.ends_with("_CIPHER_PASS") || name.ends_with("_PASSPHRASE") {
             changed_passphrase()
@@ -163,17 +188,32 @@ fn rate_secret_sources(edit: &SettingEdit<'_>) -> RiskRating {
 fn rate_backup_value(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     let [name] = *edit.path else { return None };
     let added_items = |name: &str| items_beyond(edit.new.get(name), edit.old.get(name));
-    let added = DESTINATIONS.into_iter().flat_map(added_items).collect::<BTreeSet<_>>().len();
+    let added = DESTINATIONS
+        .into_iter()
+        .flat_map(added_items)
+        .collect::<BTreeSet<_>>()
+        .len();
     if name == "retention" {
         let seconds = |side: Option<&Value>| -> Option<Vec<u64>> {
-            list_items(side).iter().map(|value| plain_text(value).parse().ok()).collect()
+            list_items(side)
+                .iter()
+                .map(|value| plain_text(value).parse().ok())
+                .collect()
         };
         let old = seconds(edit.before)?;
         let new = seconds(edit.after)?;
         // A destination without a retention keeps everything.
         let starts_deleting = new.len() > old.len() + added;
-        let falls = new.iter().min().zip(old.iter().max()).is_some_and(|(new, old)| new < old);
-        return Some(if falls || starts_deleting { shorter_retention() } else { longer_retention() });
+        let falls = new
+            .iter()
+            .min()
+            .zip(old.iter().max())
+            .is_some_and(|(new, old)| new < old);
+        return Some(if falls || starts_deleting {
+            shorter_retention()
+        } else {
+            longer_retention()
+        });
     }
     if matches!(name, "option" | "setting") {
         let [old, new] = [edit.before, edit.after].map(server_options);
@@ -186,7 +226,10 @@ fn rate_backup_value(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     } else if DESTINATIONS.contains(&name) && !edit.keeps_items() {
         Some(moved_backups())
     } else if name == "bucket" && !edit.keeps_items() {
-        Some(RiskRating::new(Risk::DataLoss, "the job copies another bucket, so the previous one gets no more copies"))
+        Some(RiskRating::new(
+            Risk::DataLoss,
+            "the job copies another bucket, so the previous one gets no more copies",
+        ))
     } else if name == "place.passphrase" && !edit.keeps_items() {
         Some(changed_passphrase())
     } else {
@@ -196,10 +239,23 @@ fn rate_backup_value(edit: &SettingEdit<'_>) -> Option<RiskRating> {
 
 /// The endpoints and regions among the options of the AWS command line or of rclone.
 fn server_options(options: Option<&Value>) -> BTreeSet<&str> {
-    let words: Vec<&str> =
-        list_items(options).iter().filter_map(Value::as_str).map(|it| it.trim_matches('\'')).collect();
-    let flagged = words.windows(2).filter(|pair| matches!(pair[0], "--endpoint-url" | "--region")).map(|pair| pair[1]);
-    flagged.chain(words.iter().copied().filter(|word| is_listed("ENDPOINT=* REGION=*", word))).collect()
+    let words: Vec<&str> = list_items(options)
+        .iter()
+        .filter_map(Value::as_str)
+        .map(|it| it.trim_matches('\''))
+        .collect();
+    let flagged = words
+        .windows(2)
+        .filter(|pair| matches!(pair[0], "--endpoint-url" | "--region"))
+        .map(|pair| pair[1]);
+    flagged
+        .chain(
+            words
+                .iter()
+                .copied()
+                .filter(|word| is_listed("ENDPOINT=* REGION=*", word)),
+        )
+        .collect()
 }
 
 fn by_hand() -> RiskRating {
@@ -220,9 +276,10 @@ pub(super) fn rate_removed_script(text: &str) -> RiskRating {
     match recognise_script(text).map(|script| script.role) {
         Some(ScriptRole::ByHand | ScriptRole::Secrets) => by_hand(),
         Some(ScriptRole::Backup) => ended_schedule(),
-        Some(ScriptRole::Helper | ScriptRole::Setup) => {
-            RiskRating::new(Risk::Reload, "only other files use this script, and they are rated separately")
-        }
+        Some(ScriptRole::Helper | ScriptRole::Setup) => RiskRating::new(
+            Risk::Reload,
+            "only other files use this script, and they are rated separately",
+        ),
         None => RiskRating::unrated("hagen does not know what needs this script"),
     }
 }

@@ -60,7 +60,11 @@ pub(super) fn list_items(value: Option<&Value>) -> &[Value] {
 /// The items of `list` that `other` lacks.
 pub(super) fn items_beyond(list: Option<&Value>, other: Option<&Value>) -> Vec<String> {
     let known: BTreeSet<String> = list_items(other).iter().map(plain_text).collect();
-    list_items(list).iter().map(plain_text).filter(|item| !known.contains(item)).collect()
+    list_items(list)
+        .iter()
+        .map(plain_text)
+        .filter(|item| !known.contains(item))
+        .collect()
 }
 
 pub(super) fn plain_text(value: &Value) -> String {
@@ -69,13 +73,26 @@ pub(super) fn plain_text(value: &Value) -> String {
 
 /// Whether a list of names, separated by spaces, has a name. `log_*` stands for all names with that prefix.
 pub(super) fn is_listed(list: &str, name: &str) -> bool {
-    list.split_whitespace().any(|item| item.strip_suffix('*').map_or(item == name, |prefix| name.starts_with(prefix)))
+    list.split_whitespace().any(|item| {
+        item.strip_suffix('*')
+            .map_or(item == name, |prefix| name.starts_with(prefix))
+    })
 }
 
 /// One change for each setting that differs.
 pub(crate) fn compare_settings(old: &Value, new: &Value, rule: SettingRule<'_>) -> Vec<Change> {
     let mut changes = Vec::new();
-    collect_changes(&SettingEdit { path: &[], before: Some(old), after: Some(new), old, new }, rule, &mut changes);
+    collect_changes(
+        &SettingEdit {
+            path: &[],
+            before: Some(old),
+            after: Some(new),
+            old,
+            new,
+        },
+        rule,
+        &mut changes,
+    );
     changes
 }
 
@@ -84,7 +101,11 @@ fn collect_changes(edit: &SettingEdit<'_>, rule: SettingRule<'_>, changes: &mut 
         return;
     }
     let [old, new] = [edit.before, edit.after].map(|side| side.and_then(Value::as_object));
-    let rating = if old.is_some() && new.is_some() { None } else { rule(edit) };
+    let rating = if old.is_some() && new.is_some() {
+        None
+    } else {
+        rule(edit)
+    };
     let is_group = [edit.before, edit.after].into_iter().flatten().all(Value::is_object);
     let keys: BTreeSet<&String> = old.into_iter().chain(new).flat_map(|group| group.keys()).collect();
     if rating.is_some() || !is_group || keys.is_empty() {
@@ -96,13 +117,29 @@ fn collect_changes(edit: &SettingEdit<'_>, rule: SettingRule<'_>, changes: &mut 
         let before = edit.before.cloned();
         let after = edit.after.cloned();
         let graded = rating.unwrap_or_else(unknown_setting);
-        changes.push(Change { at: edit.path.join("."), what, before, after, owner: None, graded });
+        changes.push(Change {
+            at: edit.path.join("."),
+            what,
+            before,
+            after,
+            owner: None,
+            graded,
+        });
         return;
     }
     for key in keys {
         let path = [edit.path, &[key.as_str()]].concat();
         let [before, after] = [old, new].map(|group| group.and_then(|group| group.get(key)));
-        collect_changes(&SettingEdit { path: &path, before, after, ..*edit }, rule, changes);
+        collect_changes(
+            &SettingEdit {
+                path: &path,
+                before,
+                after,
+                ..*edit
+            },
+            rule,
+            changes,
+        );
     }
 }
 
@@ -113,7 +150,14 @@ pub(super) fn text_change(at: &str, before: &str, after: &str, graded: RiskRatin
         let lines = diff.iter_all_changes().filter(|line| line.tag() == tag);
         Some(Value::from(lines.map(|line| line.to_string()).collect::<String>()))
     });
-    Change { at: at.to_owned(), what: ChangeKind::Changed, before, after, owner: None, graded }
+    Change {
+        at: at.to_owned(),
+        what: ChangeKind::Changed,
+        before,
+        after,
+        owner: None,
+        graded,
+    }
 }
 
 pub(super) fn unknown_setting() -> RiskRating {
@@ -125,8 +169,11 @@ pub(super) fn comments_only() -> RiskRating {
 }
 
 pub(super) fn shorter_retention() -> RiskRating {
-    RiskRating::new(Risk::DataLoss, "the retention is shorter: the next run deletes the older backups")
-        .by("keep the retention, or first copy the backups that you still need")
+    RiskRating::new(
+        Risk::DataLoss,
+        "the retention is shorter: the next run deletes the older backups",
+    )
+    .by("keep the retention, or first copy the backups that you still need")
 }
 
 pub(super) fn longer_retention() -> RiskRating {
@@ -134,22 +181,34 @@ pub(super) fn longer_retention() -> RiskRating {
 }
 
 pub(super) fn moved_backups() -> RiskRating {
-    RiskRating::new(Risk::DataLoss, "a destination is removed or moved: a restore no longer finds the backups in it")
-        .by("add the new destination first, and remove the old one when the new one covers the retention")
+    RiskRating::new(
+        Risk::DataLoss,
+        "a destination is removed or moved: a restore no longer finds the backups in it",
+    )
+    .by("add the new destination first, and remove the old one when the new one covers the retention")
 }
 
 pub(crate) fn rarer_backups() -> RiskRating {
-    RiskRating::new(Risk::DataLoss, "backups become less frequent, and a restore loses all writes since the last one")
+    RiskRating::new(
+        Risk::DataLoss,
+        "backups become less frequent, and a restore loses all writes since the last one",
+    )
 }
 
 pub(crate) fn changed_passphrase() -> RiskRating {
-    RiskRating::new(Risk::DataLoss, "the existing backups can be read only with the passphrase that encrypted them")
-        .by("keep the old Secret, and make sure that a new one holds the same passphrase")
+    RiskRating::new(
+        Risk::DataLoss,
+        "the existing backups can be read only with the passphrase that encrypted them",
+    )
+    .by("keep the old Secret, and make sure that a new one holds the same passphrase")
 }
 
 pub(crate) fn other_database() -> RiskRating {
-    RiskRating::new(Risk::DataLoss, "clients are sent to another database, which lacks the current data")
-        .by("keep the name, or rename the database with `ALTER DATABASE` while its clients are stopped")
+    RiskRating::new(
+        Risk::DataLoss,
+        "clients are sent to another database, which lacks the current data",
+    )
+    .by("keep the name, or rename the database with `ALTER DATABASE` while its clients are stopped")
 }
 
 pub(super) fn new_destination() -> RiskRating {
@@ -157,11 +216,17 @@ pub(super) fn new_destination() -> RiskRating {
 }
 
 pub(super) fn moved_address() -> RiskRating {
-    RiskRating::new(Risk::Outage, "clients and peers that use the old address or port cannot connect")
-        .by("change them in the same maintenance window")
+    RiskRating::new(
+        Risk::Outage,
+        "clients and peers that use the old address or port cannot connect",
+    )
+    .by("change them in the same maintenance window")
 }
 
 pub(super) fn changed_login() -> RiskRating {
-    RiskRating::new(Risk::Outage, "clients and peers with the old login or TLS settings may be refused")
-        .by("put the new accounts and certificates in place first")
+    RiskRating::new(
+        Risk::Outage,
+        "clients and peers with the old login or TLS settings may be refused",
+    )
+    .by("put the new accounts and certificates in place first")
 }

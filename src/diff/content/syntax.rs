@@ -21,14 +21,20 @@ pub(super) fn parse_ini(text: &str) -> Option<Value> {
     let options = code_lines(text).filter(|line| !line.starts_with(['[', ';'])).count();
     for entry in &entries {
         let path = [entry.section, entry.key];
-        insert_setting(&mut settings, &path[usize::from(entry.section.is_empty())..], entry.value)?;
+        insert_setting(
+            &mut settings,
+            &path[usize::from(entry.section.is_empty())..],
+            entry.value,
+        )?;
     }
     (options == entries.len()).then_some(settings)
 }
 
 /// The lines that are neither empty nor comments, trimmed.
 pub(super) fn code_lines(text: &str) -> impl Iterator<Item = &str> {
-    text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'))
+    text.lines()
+        .map(str::trim)
+        .filter(|line| !line.is_empty() && !line.starts_with('#'))
 }
 
 /// Adds a setting. A repeated one becomes a list. `None` if a group and a setting have the same name.
@@ -36,7 +42,10 @@ pub(super) fn insert_setting(settings: &mut Value, path: &[&str], value: &str) -
     let (name, groups) = path.split_last()?;
     let mut group = settings.as_object_mut()?;
     for key in groups {
-        group = group.entry(*key).or_insert_with(|| Value::Object(Map::new())).as_object_mut()?;
+        group = group
+            .entry(*key)
+            .or_insert_with(|| Value::Object(Map::new()))
+            .as_object_mut()?;
     }
     match group.entry(*name).or_insert(Value::Null) {
         Value::Object(_) => return None,
@@ -50,6 +59,9 @@ pub(super) fn insert_setting(settings: &mut Value, path: &[&str], value: &str) -
 /// Turns a list into a group whose names `name_of` gives. `None` if a name is missing or repeated.
 pub(super) fn group_by_name(list: &Value, name_of: impl Fn(&Value) -> Option<String>) -> Option<Value> {
     let items = list.as_array()?;
-    let group: Map<String, Value> = items.iter().filter_map(|item| Some((name_of(item)?, item.clone()))).collect();
+    let group: Map<String, Value> = items
+        .iter()
+        .filter_map(|item| Some((name_of(item)?, item.clone())))
+        .collect();
     (group.len() == items.len()).then_some(Value::Object(group))
 }

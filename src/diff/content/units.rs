@@ -30,10 +30,11 @@ pub(super) fn rate_unit(role: UnitRole, edit: &SettingEdit<'_>) -> Option<RiskRa
         ["Service", "ExecStart" | "Environment" | "EnvironmentFile" | "User"] if role == UnitRole::Exporter => {
             next_start
         }
-        ["Service", "User" | "Group" | "ReadWritePaths"] => {
-            RiskRating::new(Risk::Outage, "the program may lose access to its files, and then does not start")
-                .by("stop it on one host at a time, and give it access to the files first")
-        }
+        ["Service", "User" | "Group" | "ReadWritePaths"] => RiskRating::new(
+            Risk::Outage,
+            "the program may lose access to its files, and then does not start",
+        )
+        .by("stop it on one host at a time, and give it access to the files first"),
         ["Service", name] if is_listed(TUNING, name) => next_start,
         _ => return None,
     })
@@ -56,7 +57,10 @@ fn rate_schedule(edit: &SettingEdit<'_>, bounds_loss: bool) -> Option<RiskRating
     Some(if list_items(edit.after).last().is_none_or(|time| time == "") {
         ended_schedule()
     } else if longest_gap(edit.after)? <= longest_gap(edit.before)? {
-        RiskRating::new(Risk::Reload, "the schedule changes, but the longest time between two runs does not grow")
+        RiskRating::new(
+            Risk::Reload,
+            "the schedule changes, but the longest time between two runs does not grow",
+        )
     } else if bounds_loss {
         rarer_backups()
     } else {

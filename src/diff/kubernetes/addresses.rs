@@ -28,9 +28,14 @@ pub(super) fn configures_balancer(annotation: &str) -> bool {
 
 /// Whether a new annotation of external-dns has the value that the object already had under the other prefix.
 pub(super) fn repeats_dns_annotation(field: &ChangedField<'_>, annotation: &str) -> bool {
-    let Some(setting) = external_dns::setting(annotation) else { return false };
+    let Some(setting) = external_dns::setting(annotation) else {
+        return false;
+    };
     let former = &field.old["metadata"]["annotations"];
-    field.is_added() && external_dns::annotations(setting).iter().any(|key| former[key] == *field.after)
+    field.is_added()
+        && external_dns::annotations(setting)
+            .iter()
+            .any(|key| former[key] == *field.after)
 }
 
 pub(super) fn rate_balancer_annotation(annotation: &str) -> Option<RiskRating> {
@@ -38,13 +43,22 @@ pub(super) fn rate_balancer_annotation(annotation: &str) -> Option<RiskRating> {
     if ends_with(&["/hostname", "/target"]) {
         Some(RiskRating::new(Risk::DnsVisible, "external-dns changes its records"))
     } else if ends_with(&["ip-address-type"]) {
-        Some(RiskRating::new(Risk::DnsVisible, "the load balancer gains or loses its IPv6 addresses"))
+        Some(RiskRating::new(
+            Risk::DnsVisible,
+            "the load balancer gains or loses its IPv6 addresses",
+        ))
     } else if ends_with(&["scheme", "balancer-type", "balancer-internal", "balancer-name"]) {
-        Some(RiskRating::new(Risk::Recreate, "the change needs a new load balancer, which gets another address"))
+        Some(RiskRating::new(
+            Risk::Recreate,
+            "the change needs a new load balancer, which gets another address",
+        ))
     } else if ends_with(&["/ttl", "target-group-attributes", "-timeout", "-body-size"])
         || ends_with(&["/limit-rps", "/limit-rpm", "/limit-connections"])
     {
-        Some(RiskRating::new(Risk::Reload, "the controller applies the change, and the address stays the same"))
+        Some(RiskRating::new(
+            Risk::Reload,
+            "the controller applies the change, and the address stays the same",
+        ))
     } else {
         None
     }
@@ -57,13 +71,18 @@ pub(super) fn rate_service_field(field: &ChangedField<'_>) -> Option<RiskRating>
         ["type"] if field.before == "LoadBalancer" => {
             RiskRating::new(Risk::Outage, "the load balancer is deleted, and its address with it")
         }
-        ["selector" | "ports" | "type" | "externalName" | "externalTrafficPolicy", ..] => {
-            RiskRating::new(Risk::BriefOutage, "connections immediately go to other endpoints, or fail")
-        }
+        [
+            "selector" | "ports" | "type" | "externalName" | "externalTrafficPolicy",
+            ..,
+        ] => RiskRating::new(
+            Risk::BriefOutage,
+            "connections immediately go to other endpoints, or fail",
+        ),
         ["loadBalancerSourceRanges"] if field.only_adds_items() => admits_more(),
-        ["trafficDistribution" | "sessionAffinity" | "sessionAffinityConfig", ..] => {
-            RiskRating::new(Risk::Reload, "new connections are spread differently over the same pods")
-        }
+        ["trafficDistribution" | "sessionAffinity" | "sessionAffinityConfig", ..] => RiskRating::new(
+            Risk::Reload,
+            "new connections are spread differently over the same pods",
+        ),
         _ => return None,
     })
 }
@@ -83,16 +102,23 @@ pub(super) fn rate_route_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         ["rules"] if drops_host(field) => {
             RiskRating::new(Risk::Outage, "clients that still use a removed host name get no answer")
         }
-        ["gatewayClassName" | "ingressClassName"] => {
-            RiskRating::new(Risk::Outage, "another controller serves these routes, at another address")
-        }
+        ["gatewayClassName" | "ingressClassName"] => RiskRating::new(
+            Risk::Outage,
+            "another controller serves these routes, at another address",
+        ),
         ["rules" | "http", "timeouts" | "timeout" | "retry" | "retries", ..]
-        | ["trafficPolicy", "connectionPool" | "outlierDetection" | "loadBalancer" | "retryBudget", ..] => {
-            RiskRating::new(Risk::Reload, "the proxies apply the change to new requests, which go to the same backends")
-        }
-        ["rules" | "http" | "tcp" | "tls" | "ports" | "listeners" | "parentRefs" | "defaultBackend", ..] => {
-            RiskRating::new(Risk::BriefOutage, "requests immediately take another route")
-        }
+        | [
+            "trafficPolicy",
+            "connectionPool" | "outlierDetection" | "loadBalancer" | "retryBudget",
+            ..,
+        ] => RiskRating::new(
+            Risk::Reload,
+            "the proxies apply the change to new requests, which go to the same backends",
+        ),
+        [
+            "rules" | "http" | "tcp" | "tls" | "ports" | "listeners" | "parentRefs" | "defaultBackend",
+            ..,
+        ] => RiskRating::new(Risk::BriefOutage, "requests immediately take another route"),
         _ => return None,
     })
 }
@@ -100,7 +126,9 @@ pub(super) fn rate_route_field(field: &ChangedField<'_>) -> Option<RiskRating> {
 /// Whether an Ingress no longer has a rule for one of its hosts.
 fn drops_host(field: &ChangedField<'_>) -> bool {
     let [old, new] = [field.old, field.new].map(|ingress| array_or_empty(&ingress["spec"]["rules"]));
-    old.iter().filter_map(|rule| rule.get("host")).any(|host| new.iter().all(|rule| rule["host"] != *host))
+    old.iter()
+        .filter_map(|rule| rule.get("host"))
+        .any(|host| new.iter().all(|rule| rule["host"] != *host))
 }
 
 /// The peer and port of each path that a policy allows in a direction. Null stands for any.
@@ -123,14 +151,20 @@ pub(super) fn lost_peers<'a>(old: &'a Value, new: &[&Value], direction: &str) ->
     let path_key = |peer: &Value, port: &Value| {
         let mut peer = peer.clone();
         peer.sort_all_objects();
-        let protocol = if port.is_null() { "" } else { port["protocol"].as_str().unwrap_or("TCP") };
+        let protocol = if port.is_null() {
+            ""
+        } else {
+            port["protocol"].as_str().unwrap_or("TCP")
+        };
         format!("{peer} {protocol} {} {}", port["port"], port["endPort"])
     };
     let paths = new.iter().flat_map(|policy| allowed_paths(policy, direction));
     let kept: BTreeSet<String> = paths.map(|(peer, port)| path_key(peer, port)).collect();
     let is_kept = |peer: &Value, port: &Value| {
         let any = &Value::Null;
-        [(peer, port), (any, port), (peer, any), (any, any)].iter().any(|(to, at)| kept.contains(&path_key(to, at)))
+        [(peer, port), (any, port), (peer, any), (any, any)]
+            .iter()
+            .any(|(to, at)| kept.contains(&path_key(to, at)))
     };
     allowed_paths(old, direction)
         .into_iter()
@@ -144,7 +178,9 @@ pub(super) fn closed_path_rating() -> RiskRating {
 }
 
 pub(super) fn rate_policy_field(field: &ChangedField<'_>) -> Option<RiskRating> {
-    let ["spec", direction @ ("ingress" | "egress"), ..] = field.keys else { return None };
+    let ["spec", direction @ ("ingress" | "egress"), ..] = field.keys else {
+        return None;
+    };
     let lost = lost_peers(field.old, &[field.new], direction);
     // The paths of a service follow its `needs`, so its new pods do not use a path that closes.
     let is_service = |caller: &Value| caller["podSelector"]["matchLabels"][COMPONENT] == "service";

@@ -42,13 +42,18 @@ pub(super) fn never_runs(schedule: &Value) -> bool {
 }
 
 pub(super) fn rate_schedule(field: &ChangedField<'_>) -> Option<RiskRating> {
-    let Some(new) = parse_schedule(field.after)?.longest_gap() else { return stopped_rating(field.subject) };
+    let Some(new) = parse_schedule(field.after)?.longest_gap() else {
+        return stopped_rating(field.subject);
+    };
     Some(match parse_schedule(field.before)?.longest_gap() {
         Some(old) if new > old && field.subject.part == Some(StorePart::Snapshot) => rarer_backups(),
         Some(old) if new > old => RiskRating::unrated(format!(
             "the longest time between two runs grows from {old:#} to {new:#}; `hagen assess` shows the effect"
         )),
-        _ => RiskRating::new(Risk::Reload, "the schedule changes, but the longest time between two runs does not grow"),
+        _ => RiskRating::new(
+            Risk::Reload,
+            "the schedule changes, but the longest time between two runs does not grow",
+        ),
     })
 }
 
@@ -74,16 +79,22 @@ pub(super) fn moved_archive_rating() -> RiskRating {
 /// Rates a field of an ObjectStore. `restart` is the rating of a restart of the members.
 pub(super) fn rate_object_store(field: &ChangedField<'_>, restart: RiskRating) -> Option<RiskRating> {
     Some(match field.keys.strip_prefix(&["spec"])? {
-        ["retentionPolicy"] if retention_days(field.after)? < retention_days(field.before)? => {
-            RiskRating::new(Risk::DataLoss, "the retention is shorter, so older backups and their WAL are deleted")
-                .by("copy the backups that you still need first")
-        }
+        ["retentionPolicy"] if retention_days(field.after)? < retention_days(field.before)? => RiskRating::new(
+            Risk::DataLoss,
+            "the retention is shorter, so older backups and their WAL are deleted",
+        )
+        .by("copy the backups that you still need first"),
         ["retentionPolicy"] => RiskRating::new(Risk::Reload, "backups are kept at least as long as before"),
         ["configuration", "destinationPath" | "endpointURL" | "serverName"] => moved_archive_rating(),
-        ["configuration", "data" | "wal", "compression" | "jobs" | "maxParallel"] => {
-            RiskRating::new(Risk::Reload, "the change applies to new files, and the old ones stay readable")
-        }
-        ["configuration", "s3Credentials" | "googleCredentials" | "azureCredentials", ..] => other_login_rating(),
+        ["configuration", "data" | "wal", "compression" | "jobs" | "maxParallel"] => RiskRating::new(
+            Risk::Reload,
+            "the change applies to new files, and the old ones stay readable",
+        ),
+        [
+            "configuration",
+            "s3Credentials" | "googleCredentials" | "azureCredentials",
+            ..,
+        ] => other_login_rating(),
         ["instanceSidecarConfiguration", "env", "value"] if field.item_of("env") == Some("AWS_DEFAULT_REGION") => {
             moved_archive_rating()
         }
@@ -103,5 +114,7 @@ fn retention_days(policy: &Value) -> Option<u64> {
     }
     let text = policy.as_str()?;
     let units = [('d', 1), ('w', 7), ('m', 31)];
-    units.into_iter().find_map(|(unit, days)| text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(days))
+    units
+        .into_iter()
+        .find_map(|(unit, days)| text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(days))
 }

@@ -58,13 +58,13 @@ const DEFAULT_PARAMETERS: [(&str, &str); 23] = [
 /// Whether the webhook sets this value. The defaults of the schema are filled in elsewhere.
 pub(super) fn is_webhook_default(keys: &[&str], value: &Value) -> bool {
     match keys.strip_prefix(&["spec"]).unwrap_or_default() {
-        ["postgresql", "parameters", name] => {
-            DEFAULT_PARAMETERS.iter().any(|(known, default)| known == name && value == *default)
-        }
+        ["postgresql", "parameters", name] => DEFAULT_PARAMETERS
+            .iter()
+            .any(|(known, default)| known == name && value == *default),
         ["bootstrap", "initdb", "encoding" | "localeCollate" | "localeCType"] => true,
-        ["monitoring", "customQueriesConfigMap" | "customQueriesSecret"] => {
-            array_or_empty(value).iter().all(|source| source["name"] == "cnpg-default-monitoring")
-        }
+        ["monitoring", "customQueriesConfigMap" | "customQueriesSecret"] => array_or_empty(value)
+            .iter()
+            .all(|source| source["name"] == "cnpg-default-monitoring"),
         ["probes", "liveness", "isolationCheck", _] => value == true || value == 1000,
         ["replicationSlots", "synchronizeReplicas", "enabled"] => value == true,
         _ => false,
@@ -96,22 +96,28 @@ fn rate_cluster_field(field: &ChangedField<'_>) -> Option<RiskRating> {
     Some(match field.keys.strip_prefix(&["spec"])? {
         ["bootstrap", _, "database"] if field.is_replaced() => content::settings::other_database(),
         ["bootstrap", _, "owner"] if field.is_replaced() => containers::renamed_role_rating(),
-        ["bootstrap", "initdb", "postInitSQL" | "postInitTemplateSQL" | "postInitApplicationSQL"] => {
-            RiskRating::new(Risk::None, "the operator runs these statements only in a new, empty Cluster").by(
-                "run the grants and your own statements on the primary; an existing database needs no archive guard",
-            )
-        }
-        ["bootstrap", ..] => {
-            RiskRating::new(Risk::None, "the operator reads this field only for a Cluster that has no volumes yet")
-                .by("to start from other data, follow \"Data is wrong or gone\" in the runbooks")
-        }
+        [
+            "bootstrap",
+            "initdb",
+            "postInitSQL" | "postInitTemplateSQL" | "postInitApplicationSQL",
+        ] => RiskRating::new(
+            Risk::None,
+            "the operator runs these statements only in a new, empty Cluster",
+        )
+        .by("run the grants and your own statements on the primary; an existing database needs no archive guard"),
+        ["bootstrap", ..] => RiskRating::new(
+            Risk::None,
+            "the operator reads this field only for a Cluster that has no volumes yet",
+        )
+        .by("to start from other data, follow \"Data is wrong or gone\" in the runbooks"),
         ["instances"] => workloads::rate_replicas(field)?,
         ["imageName"] => rate_image(field)?,
         ["storage" | "walStorage", "size"] => workloads::rate_volume_size(field)?,
         ["storage" | "walStorage", "storageClass"] => {
-            RiskRating::new(Risk::Recreate, "only new volumes get another storage class")
-                .by("replace one standby at a time with `kubectl cnpg destroy`, then switch over and replace the old \
-                     primary")
+            RiskRating::new(Risk::Recreate, "only new volumes get another storage class").by(
+                "replace one standby at a time with `kubectl cnpg destroy`, then switch over and replace the old \
+                     primary",
+            )
         }
         ["postgresql", "parameters", name] => {
             let [before, after] = [field.before, field.after].map(|value| (!value.is_null()).then_some(value));
@@ -120,13 +126,15 @@ fn rate_cluster_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         ["postgresql", "shared_preload_libraries"] => restart_rating(),
         ["postgresql", "synchronous", keys @ ..] => rate_synchronous(field, keys)?,
         ["postgresql", "pg_hba"] if only_admits_replication(field) => reload_rating(),
-        ["postgresql", "pg_hba"] | ["certificates", ..] => {
-            RiskRating::new(Risk::BriefOutage, "clients that do not meet the new login rules or certificates fail")
-        }
+        ["postgresql", "pg_hba"] | ["certificates", ..] => RiskRating::new(
+            Risk::BriefOutage,
+            "clients that do not meet the new login rules or certificates fail",
+        ),
         ["plugins", ..] => match (archive_of(field.old), archive_of(field.new)) {
-            (Some(_), None) => {
-                RiskRating::new(Risk::DataLoss, "WAL is no longer archived, so no later write is backed up")
-            }
+            (Some(_), None) => RiskRating::new(
+                Risk::DataLoss,
+                "WAL is no longer archived, so no later write is backed up",
+            ),
             // No backup in the former archive fits the new version, so this move costs nothing beyond the upgrade.
             (Some(_), Some(_)) if is_major_upgrade(field) && starts_later_generation(field) => {
                 major_upgrade_rating(field)
@@ -142,9 +150,10 @@ fn rate_cluster_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         ["replica"] | ["replica", "self" | "primary" | "source" | "promotionToken"] => reload_rating(),
         ["enableSuperuserAccess"] if field.before != true => reload_rating(),
         ["enableSuperuserAccess"] => RiskRating::new(Risk::Outage, "clients that log in as postgres are refused"),
-        ["managed", ..] if locks_out_role(field) => {
-            RiskRating::new(Risk::Outage, "a role is dropped or loses its login, so its clients are refused")
-        }
+        ["managed", ..] if locks_out_role(field) => RiskRating::new(
+            Risk::Outage,
+            "a role is dropped or loses its login, so its clients are refused",
+        ),
         ["managed", "roles", "login" | "createdb"] if field.after == true => reload_rating(),
         ["managed", "roles", "inRoles"] if field.is_added() || field.only_adds_items() => reload_rating(),
         ["managed"] | ["managed", "roles"] if field.is_added() || field.after.is_null() => reload_rating(),
@@ -157,23 +166,36 @@ fn rate_cluster_field(field: &ChangedField<'_>) -> Option<RiskRating> {
 fn locks_out_role(field: &ChangedField<'_>) -> bool {
     let [old, new] = [field.old, field.new].map(|cluster| array_or_empty(&cluster["spec"]["managed"]["roles"]));
     new.iter().any(|role| {
-        let before = old.iter().find(|before| before["name"] == role["name"]).unwrap_or(&Value::Null);
+        let before = old
+            .iter()
+            .find(|before| before["name"] == role["name"])
+            .unwrap_or(&Value::Null);
         (role["ensure"] == "absent" && before["ensure"] != "absent")
             || (before["login"] == true && role["login"] != true)
     })
 }
 
 fn only_admits_replication(field: &ChangedField<'_>) -> bool {
-    let mut added = array_or_empty(field.after).iter().filter(|line| !array_or_empty(field.before).contains(line));
+    let mut added = array_or_empty(field.after)
+        .iter()
+        .filter(|line| !array_or_empty(field.before).contains(line));
     (field.is_added() || field.only_adds_items())
-        && added.all(|line| line.as_str().is_some_and(|line| line.starts_with("hostssl replication ")))
+        && added.all(|line| {
+            line.as_str()
+                .is_some_and(|line| line.starts_with("hostssl replication "))
+        })
 }
 
 /// The ObjectStore, and the directory in it, to which a Cluster archives.
 pub(super) fn archive_of(cluster: &Value) -> Option<(&str, &str)> {
     let plugins = array_or_empty(&cluster["spec"]["plugins"]);
-    let plugin = plugins.iter().find(|plugin| plugin["isWALArchiver"] == true && plugin["enabled"] != false)?;
-    Some((string_at(plugin, "/parameters/barmanObjectName"), string_at(plugin, "/parameters/serverName")))
+    let plugin = plugins
+        .iter()
+        .find(|plugin| plugin["isWALArchiver"] == true && plugin["enabled"] != false)?;
+    Some((
+        string_at(plugin, "/parameters/barmanObjectName"),
+        string_at(plugin, "/parameters/serverName"),
+    ))
 }
 
 fn rate_image(field: &ChangedField<'_>) -> Option<RiskRating> {
@@ -195,8 +217,11 @@ fn rate_image(field: &ChangedField<'_>) -> Option<RiskRating> {
 
 fn major_upgrade_rating(field: &ChangedField<'_>) -> RiskRating {
     if followed_region(field.new).is_some() {
-        return RiskRating::new(Risk::Outage, "pg_upgrade cannot upgrade a standby, so this region stops replicating")
-            .by("upgrade the primary region first, then copy this region again (runbook network-partition.md)");
+        return RiskRating::new(
+            Risk::Outage,
+            "pg_upgrade cannot upgrade a standby, so this region stops replicating",
+        )
+        .by("upgrade the primary region first, then copy this region again (runbook network-partition.md)");
     }
     RiskRating::new(
         Risk::Outage,
@@ -207,7 +232,9 @@ fn major_upgrade_rating(field: &ChangedField<'_>) -> RiskRating {
 
 fn is_major_upgrade(field: &ChangedField<'_>) -> bool {
     let major = |cluster: &Value| image_version(&cluster["spec"]["imageName"])?.1.first().copied();
-    major(field.old).zip(major(field.new)).is_some_and(|(old, new)| new > old)
+    major(field.old)
+        .zip(major(field.new))
+        .is_some_and(|(old, new)| new > old)
 }
 
 fn keeps_archive(field: &ChangedField<'_>) -> bool {
@@ -216,8 +243,12 @@ fn keeps_archive(field: &ChangedField<'_>) -> bool {
 
 /// Whether only `backup.generation` rises. Any other directory may already hold the WAL of a database.
 fn starts_later_generation(field: &ChangedField<'_>) -> bool {
-    let Some((old_store, old_name)) = archive_of(field.old) else { return false };
-    let Some((new_store, new_name)) = archive_of(field.new) else { return false };
+    let Some((old_store, old_name)) = archive_of(field.old) else {
+        return false;
+    };
+    let Some((new_store, new_name)) = archive_of(field.new) else {
+        return false;
+    };
     let (old_region, old_generation) = split_server_name(old_name);
     let (new_region, new_generation) = split_server_name(new_name);
     old_store == new_store && old_region == new_region && new_generation > old_generation
@@ -247,7 +278,10 @@ fn rate_synchronous(field: &ChangedField<'_>, keys: &[&str]) -> Option<RiskRatin
         _ => return None,
     };
     Some(if is_weaker {
-        RiskRating::new(Risk::DataLoss, "replication gets weaker, so a failover can lose confirmed commits")
+        RiskRating::new(
+            Risk::DataLoss,
+            "replication gets weaker, so a failover can lose confirmed commits",
+        )
     } else {
         RiskRating::new(
             Risk::BriefOutage,
@@ -261,16 +295,24 @@ fn rate_synchronous(field: &ChangedField<'_>, keys: &[&str]) -> Option<RiskRatin
 fn rate_external_clusters(field: &ChangedField<'_>, keys: &[&str]) -> Option<RiskRating> {
     let old = &field.old["spec"];
     let new = &field.new["spec"];
-    let entries = field.before.as_array().map_or(std::slice::from_ref(field.before), Vec::as_slice);
+    let entries = field
+        .before
+        .as_array()
+        .map_or(std::slice::from_ref(field.before), Vec::as_slice);
     let is_region = |entry: &Value| {
         let login = &entry["connectionParameters"]["user"];
-        array_or_empty(&old["managed"]["roles"]).iter().any(|role| role["name"] == *login)
+        array_or_empty(&old["managed"]["roles"])
+            .iter()
+            .any(|role| role["name"] == *login)
     };
-    let is_followed = field.item_of("externalClusters").is_some_and(|name| followed_region(field.new) == Some(name));
+    let is_followed = field
+        .item_of("externalClusters")
+        .is_some_and(|name| followed_region(field.new) == Some(name));
     match keys {
-        [] if entries.iter().any(is_region) => {
-            Some(RiskRating::new(Risk::DataLoss, "a region leaves the replication, so its copy is no longer kept"))
-        }
+        [] if entries.iter().any(is_region) => Some(RiskRating::new(
+            Risk::DataLoss,
+            "a region leaves the replication, so its copy is no longer kept",
+        )),
         [] => Some(reload_rating()),
         ["plugin", "parameters", "serverName"] if is_major_upgrade(field) && starts_later_generation(field) => {
             Some(major_upgrade_rating(field))
@@ -283,17 +325,25 @@ fn rate_external_clusters(field: &ChangedField<'_>, keys: &[&str]) -> Option<Ris
 /// The region that a Cluster follows, unless it writes.
 pub(super) fn followed_region(cluster: &Value) -> Option<&str> {
     let replica = &cluster["spec"]["replica"];
-    let own = replica["self"].as_str().or_else(|| cluster["metadata"]["name"].as_str());
+    let own = replica["self"]
+        .as_str()
+        .or_else(|| cluster["metadata"]["name"].as_str());
     replica["primary"].as_str().filter(|primary| Some(*primary) != own)
 }
 
 fn rate_pooler_field(field: &ChangedField<'_>) -> Option<RiskRating> {
-    let restart = RiskRating::new(Risk::RollingRestart, "every pod of the pool is replaced, and its clients reconnect");
+    let restart = RiskRating::new(
+        Risk::RollingRestart,
+        "every pod of the pool is replaced, and its clients reconnect",
+    );
     match field.keys.strip_prefix(&["spec"])? {
         ["instances"] => workloads::rate_replicas(field),
         ["template", keys @ ..] => containers::rate_template_field(field, keys, restart),
         ["deploymentStrategy" | "monitoring", ..] => Some(reload_rating()),
-        ["cluster" | "type", ..] => Some(RiskRating::new(Risk::Outage, "the pool sends its clients to other servers")),
+        ["cluster" | "type", ..] => Some(RiskRating::new(
+            Risk::Outage,
+            "the pool sends its clients to other servers",
+        )),
         ["pgbouncer", "poolMode"] => rate_pool_setting(field, "pool_mode"),
         ["pgbouncer", "parameters", name] => rate_pool_setting(field, name),
         _ => None,
@@ -303,8 +353,17 @@ fn rate_pooler_field(field: &ChangedField<'_>) -> Option<RiskRating> {
 /// Rates a setting as the line of pgbouncer.ini that the operator makes of it.
 fn rate_pool_setting(field: &ChangedField<'_>, name: &str) -> Option<RiskRating> {
     let [before, after] = [field.before, field.after].map(|value| {
-        format!("[pgbouncer]\n{}", value.as_str().map(|value| format!("{name} = {value}\n")).unwrap_or_default())
+        format!(
+            "[pgbouncer]\n{}",
+            value
+                .as_str()
+                .map(|value| format!("{name} = {value}\n"))
+                .unwrap_or_default()
+        )
     });
     let changes = content::compare_entry("pgbouncer.ini", &before, &after)?;
-    changes.into_iter().map(|change| change.graded).max_by_key(|rating| rating.risk)
+    changes
+        .into_iter()
+        .map(|change| change.graded)
+        .max_by_key(|rating| rating.risk)
 }

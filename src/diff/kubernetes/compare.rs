@@ -141,21 +141,33 @@ impl<'w> ObjectDiffer<'w> {
         {
             for (name, item) in a.iter().zip(wanted) {
                 let other = b.iter().position(|other| other == name).and_then(|at| live.get(at));
-                self.with_step(Step::Item(name.clone()), Some(other.unwrap_or(item)), |walk| match other {
-                    Some(other) => walk.compare_values(item, other),
-                    None => walk.report_missing(item),
-                });
+                self.with_step(
+                    Step::Item(name.clone()),
+                    Some(other.unwrap_or(item)),
+                    |walk| match other {
+                        Some(other) => walk.compare_values(item, other),
+                        None => walk.report_missing(item),
+                    },
+                );
             }
             for (name, item) in b.iter().zip(live).filter(|(name, _)| !a.contains(name)) {
                 self.with_step(Step::Item(name.clone()), Some(item), |walk| walk.report_extra(item));
             }
             let common = |names: &[String], others: &[String]| -> Vec<Value> {
-                names.iter().filter(|name| others.contains(name)).map(|name| Value::from(name.as_str())).collect()
+                names
+                    .iter()
+                    .filter(|name| others.contains(name))
+                    .map(|name| Value::from(name.as_str()))
+                    .collect()
             };
             let before = common(&b, &a);
             let after = common(&a, &b);
             if before != after && order_counts(&keys, wanted, live) {
-                self.push_change(ChangeKind::Changed, Some(&Value::from(before)), Some(&Value::from(after)));
+                self.push_change(
+                    ChangeKind::Changed,
+                    Some(&Value::from(before)),
+                    Some(&Value::from(after)),
+                );
             }
             return;
         }
@@ -189,21 +201,29 @@ impl<'w> ObjectDiffer<'w> {
             FieldOwner::Unknown => !self.against.was_scaled && has_path(Some(self.live), &self.steps()),
             FieldOwner::Other(_) | FieldOwner::Nobody => false,
         };
-        let rating = if is_released && live.as_u64() <= Some(1) {
-            RiskRating::new(Risk::Reload, "the autoscaler takes over, starting from one pod")
-        } else if is_released {
-            RiskRating::new(
+        let rating =
+            if is_released && live.as_u64() <= Some(1) {
+                RiskRating::new(Risk::Reload, "the autoscaler takes over, starting from one pod")
+            } else if is_released {
+                RiskRating::new(
                 Risk::BriefOutage,
                 "the apply gives up this field, so the API server sets it to 1 until the autoscaler raises it again",
             )
             .by("transfer the field first: apply only `spec.replicas`, with its current value, as another field \
              manager (Kubernetes, \"Server-Side Apply\", transferring ownership)")
-        } else {
-            return;
-        };
+            } else {
+                return;
+            };
         let at = format_path(&self.steps());
         let before = Some(live.clone());
-        self.changes.push(Change { at, what: ChangeKind::Changed, before, after: None, owner: None, graded: rating });
+        self.changes.push(Change {
+            at,
+            what: ChangeKind::Changed,
+            before,
+            after: None,
+            owner: None,
+            graded: rating,
+        });
     }
 
     /// Handles a field that is rendered but not deployed.
@@ -283,7 +303,9 @@ impl<'w> ObjectDiffer<'w> {
             FieldOwner::Other(name) if name == CLIENT_SIDE && !self.is_harmless(&keys) => {
                 let first = self.changes.len();
                 self.push_change(ChangeKind::Left, Some(live), None);
-                self.changes[first..].iter_mut().for_each(|change| change.owner = Some(name.clone()));
+                self.changes[first..]
+                    .iter_mut()
+                    .for_each(|change| change.owner = Some(name.clone()));
             }
             FieldOwner::Hagen => self.push_change(ChangeKind::Left, Some(live), None),
             _ if !self.against.unmanaged && self.is_harmless(&keys) => {}
@@ -325,14 +347,22 @@ impl<'w> ObjectDiffer<'w> {
             }
             ["metadata", "labels" | "annotations" | "finalizers", ..] => true,
             // `kubectl rollout restart`.
-            [.., "template", "metadata", "annotations", "kubectl.kubernetes.io/restartedAt"] => true,
+            [
+                ..,
+                "template",
+                "metadata",
+                "annotations",
+                "kubectl.kubernetes.io/restartedAt",
+            ] => true,
             _ => false,
         }
     }
 
     /// Whether nothing is rendered of the map that the last step is in: then it is not applied.
     fn is_parent_unrendered(&self, steps: &[Step]) -> bool {
-        steps.split_last().is_some_and(|(_, above)| !has_path(Some(self.rendered), above))
+        steps
+            .split_last()
+            .is_some_and(|(_, above)| !has_path(Some(self.rendered), above))
     }
 
     /// The owner of the current field, or else of one of its children.
@@ -392,7 +422,8 @@ impl<'w> ObjectDiffer<'w> {
             owner,
             graded: risk::rate_field(&field),
         };
-        self.changes.extend(config_maps::split_entry(&field, &change).unwrap_or_else(|| vec![change]));
+        self.changes
+            .extend(config_maps::split_entry(&field, &change).unwrap_or_else(|| vec![change]));
     }
 }
 

@@ -54,9 +54,19 @@ pub(super) fn rate_config_field(field: &ChangedField<'_>) -> Option<RiskRating> 
 
 /// The Cluster of a restore test, without the fields that it takes from the original, where they are rated.
 fn copy_frame(manifest: &Value) -> Option<Value> {
-    const COPIED: [&str; 7] =
-        ["bootstrap", "externalClusters", "imageName", "inheritedMetadata", "postgresql", "resources", "storage"];
+    const COPIED: [&str; 7] = [
+        "bootstrap",
+        "externalClusters",
+        "imageName",
+        "inheritedMetadata",
+        "postgresql",
+        "resources",
+        "storage",
+    ];
     let mut cluster: Value = serde_yaml::from_str(manifest.as_str()?).ok()?;
-    cluster.get_mut("spec")?.as_object_mut()?.retain(|key, _| !COPIED.contains(&key.as_str()));
+    cluster
+        .get_mut("spec")?
+        .as_object_mut()?
+        .retain(|key, _| !COPIED.contains(&key.as_str()));
     Some(cluster)
 }

@@ -30,7 +30,9 @@ pub(super) fn rate_template_field(field: &ChangedField<'_>, keys: &[&str], resta
         let why = "a persistent volume is no longer mounted where it was, so the pods start without its data";
         return Some(RiskRating::new(Risk::DataLoss, why).by("keep the volume and its path, or copy the data first"));
     }
-    let is_exporter = field.item_of("containers").is_some_and(|name| name.ends_with("exporter"));
+    let is_exporter = field
+        .item_of("containers")
+        .is_some_and(|name| name.ends_with("exporter"));
     match keys {
         _ if field.subject.part.is_none() || is_exporter => Some(restart),
         _ if is_in_fence(field, keys) => Some(rate_fence(field, keys, restart)),
@@ -53,23 +55,29 @@ fn is_in_fence(field: &ChangedField<'_>, keys: &[&str]) -> bool {
 
 fn rate_fence(field: &ChangedField<'_>, keys: &[&str], restart: RiskRating) -> RiskRating {
     match keys {
-        ["spec", _] if field.after.is_null() => {
-            RiskRating::new(Risk::DataLoss, "without the fence, an old primary that returns takes writes again")
-        }
+        ["spec", _] if field.after.is_null() => RiskRating::new(
+            Risk::DataLoss,
+            "without the fence, an old primary that returns takes writes again",
+        ),
         _ => restart,
     }
 }
 
 /// Whether the change takes a persistent volume from the path at which a container had it.
 fn loses_claim(field: &ChangedField<'_>, keys: &[&str]) -> bool {
-    if !matches!(keys, ["spec", "volumes", ..] | ["spec", "containers", "volumeMounts", ..]) {
+    if !matches!(
+        keys,
+        ["spec", "volumes", ..] | ["spec", "containers", "volumeMounts", ..]
+    ) {
         return false;
     }
     let old = claim_mounts(field.old);
     let new = claim_mounts(field.new);
     old.difference(&new).any(|[volume, _, path, _]| {
         field.item_of("volumes").is_none_or(|item| item == *volume)
-            && field.item_of("volumeMounts").is_none_or(|item| item.split(':').next() == Some(*path))
+            && field
+                .item_of("volumeMounts")
+                .is_none_or(|item| item.split(':').next() == Some(*path))
     })
 }
 
@@ -78,14 +86,22 @@ fn claim_mounts(object: &Value) -> BTreeSet<[&str; 4]> {
     let pod = &pod_template(object).unwrap_or(&Value::Null)["spec"];
     let templates = array_or_empty(&object["spec"]["volumeClaimTemplates"]);
     let mut found = BTreeSet::new();
-    for mount in
-        array_or_empty(&pod["containers"]).iter().flat_map(|container| array_or_empty(&container["volumeMounts"]))
+    for mount in array_or_empty(&pod["containers"])
+        .iter()
+        .flat_map(|container| array_or_empty(&container["volumeMounts"]))
     {
         let name = string_at(mount, "/name");
-        let volume = array_or_empty(&pod["volumes"]).iter().find(|volume| volume["name"] == name);
+        let volume = array_or_empty(&pod["volumes"])
+            .iter()
+            .find(|volume| volume["name"] == name);
         let claim = volume.map_or("", |volume| string_at(volume, "/persistentVolumeClaim/claimName"));
         if !claim.is_empty() || templates.iter().any(|template| template["metadata"]["name"] == name) {
-            found.insert([name, claim, string_at(mount, "/mountPath"), string_at(mount, "/subPath")]);
+            found.insert([
+                name,
+                claim,
+                string_at(mount, "/mountPath"),
+                string_at(mount, "/subPath"),
+            ]);
         }
     }
     found
@@ -99,8 +115,11 @@ fn rate_container_field(field: &ChangedField<'_>, keys: &[&str], restart: RiskRa
             RiskRating::new(Risk::DataLoss, "without this container, no backup can read the member")
         }),
         ["image"] if is_downgrade(field) => Some(
-            RiskRating::new(Risk::Recreate, "an earlier version may not read the files that the deployed one wrote")
-                .by("keep the deployed version, or copy the data into a new store"),
+            RiskRating::new(
+                Risk::Recreate,
+                "an earlier version may not read the files that the deployed one wrote",
+            )
+            .by("keep the deployed version, or copy the data into a new store"),
         ),
         ["image" | "imagePullPolicy" | "resources" | "ports", ..]
         | ["livenessProbe" | "readinessProbe" | "startupProbe", ..] => Some(restart),
@@ -115,11 +134,18 @@ fn rate_container_field(field: &ChangedField<'_>, keys: &[&str], restart: RiskRa
 /// The tag of a Patroni image is the user's own; its major version shows in the data directory instead.
 fn is_downgrade(field: &ChangedField<'_>) -> bool {
     matches!(field.subject.part, Some(StorePart::Redis | StorePart::Etcd))
-        && image_version(field.before).zip(image_version(field.after)).is_some_and(|((from, old), (to, new))| {
-            // The same image may come from another registry.
-            from.rsplit('/').next() == to.rsplit('/').next()
-                && new.iter().zip(&old).take(2).find(|(new, old)| new != old).is_some_and(|(new, old)| new < old)
-        })
+        && image_version(field.before)
+            .zip(image_version(field.after))
+            .is_some_and(|((from, old), (to, new))| {
+                // The same image may come from another registry.
+                from.rsplit('/').next() == to.rsplit('/').next()
+                    && new
+                        .iter()
+                        .zip(&old)
+                        .take(2)
+                        .find(|(new, old)| new != old)
+                        .is_some_and(|(new, old)| new < old)
+            })
 }
 
 fn rate_variable(field: &ChangedField<'_>, name: &str, restart: RiskRating) -> Option<RiskRating> {
@@ -132,7 +158,12 @@ fn rate_variable(field: &ChangedField<'_>, name: &str, restart: RiskRating) -> O
         "STANZA" => loss("new backups and WAL no longer go to the existing archive"),
         "REPOSITORIES" => {
             let kept: BTreeSet<&str> = field.after.as_str()?.split(' ').collect();
-            if field.before.as_str()?.split(' ').all(|repository| kept.contains(repository)) {
+            if field
+                .before
+                .as_str()?
+                .split(' ')
+                .all(|repository| kept.contains(repository))
+            {
                 restart
             } else {
                 loss("the job no longer covers one of the backup repositories")
@@ -161,8 +192,11 @@ fn identity_rating() -> RiskRating {
 }
 
 pub(super) fn renamed_role_rating() -> RiskRating {
-    RiskRating::new(Risk::Outage, "the services get the new name, but only a new cluster creates that role")
-        .by("create or rename it with SQL first, and give the role its rights")
+    RiskRating::new(
+        Risk::Outage,
+        "the services get the new name, but only a new cluster creates that role",
+    )
+    .by("create or rename it with SQL first, and give the role its rights")
 }
 
 fn rate_etcd_flags(field: &ChangedField<'_>, restart: RiskRating) -> Option<RiskRating> {
@@ -175,10 +209,20 @@ fn rate_etcd_flags(field: &ChangedField<'_>, restart: RiskRating) -> Option<Risk
         "--initial-cluster",
         "--quota-backend-bytes",
     ];
-    let [old, new] = [field.before, field.after]
-        .map(|command| array_or_empty(command).iter().filter_map(Value::as_str).collect::<BTreeSet<_>>());
-    let flags: Vec<&str> = old.symmetric_difference(&new).filter_map(|word| word.split('=').next()).collect();
-    if flags.iter().any(|flag| matches!(*flag, "--data-dir" | "--name" | "--initial-cluster-token")) {
+    let [old, new] = [field.before, field.after].map(|command| {
+        array_or_empty(command)
+            .iter()
+            .filter_map(Value::as_str)
+            .collect::<BTreeSet<_>>()
+    });
+    let flags: Vec<&str> = old
+        .symmetric_difference(&new)
+        .filter_map(|word| word.split('=').next())
+        .collect();
+    if flags
+        .iter()
+        .any(|flag| matches!(*flag, "--data-dir" | "--name" | "--initial-cluster-token"))
+    {
         return Some(identity_rating());
     }
     flags.iter().all(|flag| TUNING.contains(flag)).then_some(restart)

@@ -27,10 +27,14 @@ pub(super) fn is_built_in(group: &str) -> bool {
 pub(super) fn is_omitted_zero(keys: &[&str], value: &Value) -> bool {
     match keys {
         [.., "initialDelaySeconds" | "minReadySeconds" | "hostPort" | "nodePort"] => value == 0,
-        [.., "hostNetwork" | "hostPID" | "hostIPC" | "stdin" | "stdinOnce" | "tty" | "readOnly"]
-        | [.., "paused" | "suspend" | "publishNotReadyAddresses" | "failoverQuorum" | "isWALArchiver"] => {
-            value == false
-        }
+        [
+            ..,
+            "hostNetwork" | "hostPID" | "hostIPC" | "stdin" | "stdinOnce" | "tty" | "readOnly",
+        ]
+        | [
+            ..,
+            "paused" | "suspend" | "publishNotReadyAddresses" | "failoverQuorum" | "isWALArchiver",
+        ] => value == false,
         _ => false,
     }
 }
@@ -101,14 +105,25 @@ pub(crate) fn fill_defaults(kind: &str, object: &mut Value) {
                     ("revisionHistoryLimit", json!(10)),
                     ("podManagementPolicy", json!("OrderedReady")),
                     ("updateStrategy", json!({"type": "RollingUpdate"})),
-                    ("persistentVolumeClaimRetentionPolicy", json!({"whenDeleted": "Retain", "whenScaled": "Retain"})),
+                    (
+                        "persistentVolumeClaimRetentionPolicy",
+                        json!({"whenDeleted": "Retain", "whenScaled": "Retain"}),
+                    ),
                 ],
             );
             if has_string(object, "/spec/updateStrategy/type", "RollingUpdate") {
-                set_defaults(object, &["spec", "updateStrategy"], &[("rollingUpdate", json!({"partition": 0}))]);
+                set_defaults(
+                    object,
+                    &["spec", "updateStrategy"],
+                    &[("rollingUpdate", json!({"partition": 0}))],
+                );
             }
             for claim in items_mut(object, "/spec/volumeClaimTemplates") {
-                set_defaults(claim, &[], &[("apiVersion", json!("v1")), ("kind", json!("PersistentVolumeClaim"))]);
+                set_defaults(
+                    claim,
+                    &[],
+                    &[("apiVersion", json!("v1")), ("kind", json!("PersistentVolumeClaim"))],
+                );
                 set_defaults(claim, &["spec"], &[("volumeMode", json!("Filesystem"))]);
             }
         }
@@ -149,11 +164,18 @@ pub(crate) fn fill_defaults(kind: &str, object: &mut Value) {
         "PriorityClass" => set_defaults(
             object,
             &[],
-            &[("preemptionPolicy", json!("PreemptLowerPriority")), ("globalDefault", json!(false))],
+            &[
+                ("preemptionPolicy", json!("PreemptLowerPriority")),
+                ("globalDefault", json!(false)),
+            ],
         ),
         "Namespace" => {
             let name = object.pointer("/metadata/name").cloned().unwrap_or_default();
-            set_defaults(object, &["metadata", "labels"], &[("kubernetes.io/metadata.name", name)]);
+            set_defaults(
+                object,
+                &["metadata", "labels"],
+                &[("kubernetes.io/metadata.name", name)],
+            );
             set_defaults(object, &["spec"], &[("finalizers", json!(["kubernetes"]))]);
         }
         _ => {}
@@ -179,7 +201,11 @@ pub(crate) fn is_cluster_assigned(kind: &str, keys: &[&str]) -> bool {
         (_, ["status", ..]) => true,
         (
             "Service",
-            ["spec", "clusterIP" | "clusterIPs" | "healthCheckNodePort" | "ipFamilies" | "ipFamilyPolicy", ..],
+            [
+                "spec",
+                "clusterIP" | "clusterIPs" | "healthCheckNodePort" | "ipFamilies" | "ipFamilyPolicy",
+                ..,
+            ],
         )
         | ("Service", ["spec", "ports", "nodePort"])
         | ("PersistentVolumeClaim", ["spec", "volumeName" | "storageClassName"])
@@ -191,7 +217,8 @@ pub(crate) fn is_cluster_assigned(kind: &str, keys: &[&str]) -> bool {
         // The server and the Job controller add these to every Job.
         ("Job", ["spec", "selector", ..]) => true,
         ("Job", ["spec" | "metadata", rest @ ..]) => {
-            rest.last().is_some_and(|key| key.ends_with("controller-uid") || key.ends_with("job-name"))
+            rest.last()
+                .is_some_and(|key| key.ends_with("controller-uid") || key.ends_with("job-name"))
                 || matches!(rest, ["finalizers"])
         }
         _ => keys.last() == Some(&"creationTimestamp"),
@@ -241,7 +268,9 @@ fn fill_service(object: &mut Value) {
 fn fill_autoscaler(object: &mut Value) {
     set_defaults(object, &["spec"], &[("minReplicas", json!(1))]);
     for (direction, window) in [("scaleUp", Some(0)), ("scaleDown", None)] {
-        let Some(rules) = object.pointer_mut("/spec/behavior").and_then(Value::as_object_mut) else { return };
+        let Some(rules) = object.pointer_mut("/spec/behavior").and_then(Value::as_object_mut) else {
+            return;
+        };
         let rules = rules.entry(direction).or_insert_with(|| json!({}));
         set_defaults(rules, &[], &[("selectPolicy", json!("Max"))]);
         if let Some(window) = window {
@@ -304,9 +333,14 @@ fn fill_container(container: &mut Value) {
         }
     }
     for probe in ["livenessProbe", "readinessProbe", "startupProbe"] {
-        let Some(probe) = container.get_mut(probe).filter(|probe| probe.is_object()) else { continue };
+        let Some(probe) = container.get_mut(probe).filter(|probe| probe.is_object()) else {
+            continue;
+        };
         // The server takes 0 in a probe as "not set".
-        probe.as_object_mut().into_iter().for_each(|fields| fields.retain(|_, value| *value != 0));
+        probe
+            .as_object_mut()
+            .into_iter()
+            .for_each(|fields| fields.retain(|_, value| *value != 0));
         set_defaults(
             probe,
             &[],
@@ -379,5 +413,9 @@ fn has_string(object: &Value, pointer: &str, text: &str) -> bool {
 }
 
 fn items_mut<'a>(object: &'a mut Value, pointer: &str) -> impl Iterator<Item = &'a mut Value> {
-    object.pointer_mut(pointer).and_then(Value::as_array_mut).into_iter().flatten()
+    object
+        .pointer_mut(pointer)
+        .and_then(Value::as_array_mut)
+        .into_iter()
+        .flatten()
 }

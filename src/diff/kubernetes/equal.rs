@@ -50,9 +50,24 @@ fn scalar_text(value: &Value) -> Option<String> {
 
 /// Whether the path holds a quantity, like `resources.requests.cpu`.
 fn is_quantity(keys: &[&str]) -> bool {
-    const MAPS: [&str; 8] =
-        ["requests", "limits", "capacity", "hard", "default", "defaultRequest", "maxAllowed", "minAllowed"];
-    const FIELDS: [&str; 6] = ["sizeLimit", "averageValue", "value", "divisor", "targetAverageValue", "quantity"];
+    const MAPS: [&str; 8] = [
+        "requests",
+        "limits",
+        "capacity",
+        "hard",
+        "default",
+        "defaultRequest",
+        "maxAllowed",
+        "minAllowed",
+    ];
+    const FIELDS: [&str; 6] = [
+        "sizeLimit",
+        "averageValue",
+        "value",
+        "divisor",
+        "targetAverageValue",
+        "quantity",
+    ];
     let above = keys.len().checked_sub(2).and_then(|at| keys.get(at));
     let last = keys.last();
     above.is_some_and(|above| MAPS.contains(above))
@@ -61,7 +76,10 @@ fn is_quantity(keys: &[&str]) -> bool {
 
 /// Whether the path may hold a duration. Opaque strings such as `env` values do not.
 fn is_duration(keys: &[&str]) -> bool {
-    keys.first() == Some(&"spec") && !keys.iter().any(|key| matches!(*key, "env" | "labels" | "annotations" | "args"))
+    keys.first() == Some(&"spec")
+        && !keys
+            .iter()
+            .any(|key| matches!(*key, "env" | "labels" | "annotations" | "args"))
 }
 
 #[cfg(test)]
@@ -81,7 +99,11 @@ mod tests {
         ] {
             assert!(scalars_equal(&requests, &a, &b), "{a} {b}");
         }
-        for (a, b) in [(json!("0.1"), json!("110m")), (json!("1G"), json!("1Gi")), (json!("x"), json!("y"))] {
+        for (a, b) in [
+            (json!("0.1"), json!("110m")),
+            (json!("1G"), json!("1Gi")),
+            (json!("x"), json!("y")),
+        ] {
             assert!(!scalars_equal(&requests, &a, &b), "{a} {b}");
         }
         assert!(scalars_equal(&["spec", "timeout"], &json!("60s"), &json!("1m0s")));

@@ -17,7 +17,10 @@ pub(crate) fn pruned_by(manager: &str, change: &mut Change) {
     if change.graded.how.as_deref() != Some(LEFTOVER_ADVICE) {
         return;
     }
-    let is_kept = change.before.as_ref().is_some_and(|object| RiskSubject::of(object).is_kept);
+    let is_kept = change
+        .before
+        .as_ref()
+        .is_some_and(|object| RiskSubject::of(object).is_kept);
     change.graded.set_how(if is_kept {
         "its annotations keep Argo CD and Flux from deleting it; decide yourself whether to delete it".to_owned()
     } else {
@@ -40,14 +43,18 @@ pub(super) fn rate_creation(object: &Value, old: &[&Value], was_rendered: bool) 
         "PodDisruptionBudget" | "HorizontalPodAutoscaler" | "ScaledObject" => {
             RiskRating::new(Risk::Reload, "this new object affects running pods")
         }
-        "AuthorizationPolicy" | "PeerAuthentication" => {
-            RiskRating::new(Risk::Reload, "this policy immediately changes who may call the mesh pods that it selects")
-        }
+        "AuthorizationPolicy" | "PeerAuthentication" => RiskRating::new(
+            Risk::Reload,
+            "this policy immediately changes who may call the mesh pods that it selects",
+        ),
         "Job" if !old.is_empty() && RiskSubject::of(object).part.is_none() => RiskRating::new(
             Risk::RollingRestart,
             "this Job runs a service's code at once, as a release does, and may change data",
         ),
-        "Job" => RiskRating::new(Risk::Reload, "this Job runs at once unless it is suspended, and may change data"),
+        "Job" => RiskRating::new(
+            Risk::Reload,
+            "this Job runs at once unless it is suspended, and may change data",
+        ),
         "StatefulSet" if RiskSubject::of(object).holds_data() && (was_rendered || has_remains(object, old)) => {
             RiskRating::unrated(
                 "this store seems to have existed before; it starts empty unless its volumes are still there",
@@ -74,8 +81,11 @@ pub(super) fn rate_creation(object: &Value, old: &[&Value], was_rendered: bool) 
 /// Whether a store's configuration exists without any of its StatefulSets.
 fn has_remains(workload: &Value, old: &[&Value]) -> bool {
     let key = component_key(workload);
-    let kinds: BTreeSet<&str> =
-        old.iter().filter(|object| component_key(object) == key).map(|object| string_at(object, "/kind")).collect();
+    let kinds: BTreeSet<&str> = old
+        .iter()
+        .filter(|object| component_key(object) == key)
+        .map(|object| string_at(object, "/kind"))
+        .collect();
     kinds.contains("ConfigMap") && !kinds.contains("StatefulSet")
 }
 
@@ -83,7 +93,9 @@ fn has_remains(workload: &Value, old: &[&Value]) -> bool {
 fn rate_lost_cluster(cluster: &Value, old: &[&Value], was_rendered: bool) -> Option<RiskRating> {
     let metadata = &cluster["metadata"];
     let archive = cloudnative::archive_of(cluster);
-    let mut neighbours = old.iter().filter(|object| object["metadata"]["namespace"] == metadata["namespace"]);
+    let mut neighbours = old
+        .iter()
+        .filter(|object| object["metadata"]["namespace"] == metadata["namespace"]);
     let store = neighbours.clone().find(|object| {
         object["kind"] == "ObjectStore" && archive.is_some_and(|(name, _)| object["metadata"]["name"] == name)
     });
@@ -132,8 +144,11 @@ pub(super) fn rate_takeover(rendered: &Value, old: &Value) -> Option<RiskRating>
         Some(RiskRating::new(Risk::DataLoss, why).by(how))
     } else {
         differs("app.kubernetes.io/part-of").then(|| {
-            RiskRating::new(Risk::DataLoss, "this store and its backups were rendered for a system with another name")
-                .by("keep `metadata.name`, or give this system a namespace of its own")
+            RiskRating::new(
+                Risk::DataLoss,
+                "this store and its backups were rendered for a system with another name",
+            )
+            .by("keep `metadata.name`, or give this system a namespace of its own")
         })
     }
 }
@@ -142,7 +157,10 @@ pub(super) fn rate_takeover(rendered: &Value, old: &Value) -> Option<RiskRating>
 pub(super) fn scale_target(object: &Value) -> Option<Id> {
     let target = &object["spec"]["scaleTargetRef"];
     matches!(string_at(object, "/kind"), "HorizontalPodAutoscaler" | "ScaledObject").then(|| Id {
-        group: string_at(target, "/apiVersion").split_once('/').map_or("apps", |(group, _)| group).to_owned(),
+        group: string_at(target, "/apiVersion")
+            .split_once('/')
+            .map_or("apps", |(group, _)| group)
+            .to_owned(),
         kind: target["kind"].as_str().unwrap_or("Deployment").to_owned(),
         namespace: string_at(object, "/metadata/namespace").to_owned(),
         name: string_at(target, "/name").to_owned(),
@@ -162,9 +180,16 @@ fn component_key(object: &Value) -> [&str; 4] {
 
 /// The Secrets in the variables and volumes of a pod template.
 fn secret_names(template: &Value) -> impl Iterator<Item = &str> {
-    let variables = array_or_empty(&template["spec"]["containers"]).iter().flat_map(|it| array_or_empty(&it["env"]));
-    let mounted = array_or_empty(&template["spec"]["volumes"]).iter().map(|it| &it["secret"]["secretName"]);
-    variables.map(|it| &it["valueFrom"]["secretKeyRef"]["name"]).chain(mounted).filter_map(Value::as_str)
+    let variables = array_or_empty(&template["spec"]["containers"])
+        .iter()
+        .flat_map(|it| array_or_empty(&it["env"]));
+    let mounted = array_or_empty(&template["spec"]["volumes"])
+        .iter()
+        .map(|it| &it["secret"]["secretName"]);
+    variables
+        .map(|it| &it["valueFrom"]["secretKeyRef"]["name"])
+        .chain(mounted)
+        .filter_map(Value::as_str)
 }
 
 fn second_autoscaler(target: &Id) -> RiskRating {
@@ -196,7 +221,13 @@ impl<'a> RemainingObjects<'a> {
         let scaled = objects().filter_map(scale_target).collect();
         let workloads = workloads.map(component_key).collect();
         let secrets = objects().filter_map(pod_template).flat_map(secret_names).collect();
-        Self { rendered, scaled, secrets, workloads, policies }
+        Self {
+            rendered,
+            scaled,
+            secrets,
+            workloads,
+            policies,
+        }
     }
 
     /// Rates an object of somebody else, if it scales a workload whose replicas the tree decides.
@@ -222,13 +253,15 @@ impl<'a> RemainingObjects<'a> {
             }
             "ObjectStore" => RiskRating::new(Risk::DataLoss, "archiving and backups end; the bucket keeps its files"),
             "CronJob" | "ScheduledBackup" => backups::stopped_rating(subject).unwrap_or(harmless),
-            "Pooler" => {
-                RiskRating::new(Risk::Outage, "once this pool is deleted, its remaining clients reach no database")
-            }
+            "Pooler" => RiskRating::new(
+                Risk::Outage,
+                "once this pool is deleted, its remaining clients reach no database",
+            ),
             "Deployment" | "DaemonSet" | "Service" | "Ingress" | "HTTPRoute" | "GRPCRoute" | "Gateway"
-            | "VirtualService" | "ServiceEntry" => {
-                RiskRating::new(Risk::BriefOutage, "once this object is deleted, its remaining clients get no answer")
-            }
+            | "VirtualService" | "ServiceEntry" => RiskRating::new(
+                Risk::BriefOutage,
+                "once this object is deleted, its remaining clients get no answer",
+            ),
             "HorizontalPodAutoscaler" | "ScaledObject" => {
                 let target = scale_target(object).filter(|target| self.scaled.contains(target));
                 target.as_ref().map_or(harmless, second_autoscaler)
@@ -238,7 +271,9 @@ impl<'a> RemainingObjects<'a> {
                 "a store used this object's Secret, and hagen cannot tell whether data or backups need it",
             ),
             "ExternalSecret"
-                if self.secrets.contains(object["spec"]["target"]["name"].as_str().unwrap_or(subject.name)) =>
+                if self
+                    .secrets
+                    .contains(object["spec"]["target"]["name"].as_str().unwrap_or(subject.name)) =>
             {
                 RiskRating::new(
                     Risk::Outage,
@@ -263,9 +298,13 @@ impl<'a> RemainingObjects<'a> {
         let selector = &policy["spec"]["podSelector"];
         let has_pods = key[1].is_empty() || self.workloads.contains(&key);
         let others = self.policies.get(&key).into_iter().flatten().copied();
-        let others: Vec<&Value> = others.filter(|other| other["spec"]["podSelector"] == *selector).collect();
+        let others: Vec<&Value> = others
+            .filter(|other| other["spec"]["podSelector"] == *selector)
+            .collect();
         has_pods
             && !self.policies.is_empty()
-            && ["ingress", "egress"].iter().any(|way| !addresses::lost_peers(policy, &others, way).is_empty())
+            && ["ingress", "egress"]
+                .iter()
+                .any(|way| !addresses::lost_peers(policy, &others, way).is_empty())
     }
 }

@@ -32,7 +32,10 @@ pub(crate) fn item_key(keys: &[&str], item: &Value) -> Option<String> {
         "volumeDevices" => text("devicePath"),
         "ports" => {
             let port = text("containerPort").or_else(|| text("port").filter(|_| !keys.contains(&"ingress")))?;
-            Some(format!("{port}/{}", text("protocol").unwrap_or_else(|| "TCP".to_owned())))
+            Some(format!(
+                "{port}/{}",
+                text("protocol").unwrap_or_else(|| "TCP".to_owned())
+            ))
         }
         "volumeClaimTemplates" => Some(item.pointer("/metadata/name")?.as_str()?.to_owned()),
         "topologySpreadConstraints" => Some(format!("{}/{}", text("topologyKey")?, text("whenUnsatisfiable")?)),
@@ -47,8 +50,10 @@ pub(crate) fn item_key(keys: &[&str], item: &Value) -> Option<String> {
         "tolerations" | "subjects" => {
             let map = item.as_object()?;
             let sorted: std::collections::BTreeMap<&String, &Value> = map.iter().collect();
-            let parts: Vec<String> =
-                sorted.into_iter().map(|(key, value)| format!("{key}={}", unquoted_text(value))).collect();
+            let parts: Vec<String> = sorted
+                .into_iter()
+                .map(|(key, value)| format!("{key}={}", unquoted_text(value)))
+                .collect();
             Some(parts.join(","))
         }
         _ => None,
@@ -61,12 +66,18 @@ fn unquoted_text(value: &Value) -> String {
 
 fn lower_first(text: &str) -> String {
     let mut chars = text.chars();
-    chars.next().map_or_else(String::new, |first| first.to_ascii_lowercase().to_string() + chars.as_str())
+    chars.next().map_or_else(String::new, |first| {
+        first.to_ascii_lowercase().to_string() + chars.as_str()
+    })
 }
 
 /// Whether a keyed list is order-sensitive: init containers, and variables that reference earlier ones.
 pub(super) fn order_counts(keys: &[&str], wanted: &[Value], live: &[Value]) -> bool {
-    let refers = |item: &Value| item.get("value").and_then(Value::as_str).is_some_and(|value| value.contains("$("));
+    let refers = |item: &Value| {
+        item.get("value")
+            .and_then(Value::as_str)
+            .is_some_and(|value| value.contains("$("))
+    };
     match keys.last() {
         Some(&"initContainers") => true,
         Some(&"env") => wanted.iter().chain(live).any(refers),
@@ -78,8 +89,16 @@ pub(super) fn order_counts(keys: &[&str], wanted: &[Value], live: &[Value]) -> b
 pub(super) const ATOMIC: [&str; 4] = ["externalClusters", "metrics", "subjects", "tolerations"];
 
 /// Unordered string lists.
-pub(super) const SETS: [&str; 8] =
-    ["accessModes", "dnsNames", "finalizers", "hostnames", "namespaces", "policyTypes", "resources", "verbs"];
+pub(super) const SETS: [&str; 8] = [
+    "accessModes",
+    "dnsNames",
+    "finalizers",
+    "hostnames",
+    "namespaces",
+    "policyTypes",
+    "resources",
+    "verbs",
+];
 
 pub(super) fn value_at<'a>(value: &'a Value, steps: &[Step]) -> Option<&'a Value> {
     let mut here = Some(value);

@@ -16,7 +16,14 @@ pub(crate) fn rejected_change(why: &str) -> Change {
     // Nothing running is affected, but the rollout will fail, so no gate may pass it.
     let rating = RiskRating::new(Risk::Recreate, format!("the API server refuses this object: {why}"))
         .by("fix the reported problem; if the field is immutable, delete the object and apply it again");
-    Change { at: String::new(), what: ChangeKind::Changed, before: None, after: None, owner: None, graded: rating }
+    Change {
+        at: String::new(),
+        what: ChangeKind::Changed,
+        before: None,
+        after: None,
+        owner: None,
+        graded: rating,
+    }
 }
 
 /// Detects a terminating object, which looks unchanged while a finalizer holds it.
@@ -28,7 +35,11 @@ pub(crate) fn pending_deletion(live: &Value) -> Option<Change> {
         .flatten()
         .filter_map(Value::as_str)
         .collect();
-    let waits = if finalizers.is_empty() { String::new() } else { format!(" and waits for {}", finalizers.join(", ")) };
+    let waits = if finalizers.is_empty() {
+        String::new()
+    } else {
+        format!(" and waits for {}", finalizers.join(", "))
+    };
     let rating = RiskRating::new(
         Risk::Recreate,
         format!("the object is being deleted{waits}; an apply does not stop the deletion"),
@@ -59,7 +70,11 @@ pub(super) fn outdated_pods(
         return None;
     }
     let text = |object: &'_ Value, pointer: &str| {
-        object.pointer(pointer).and_then(Value::as_str).unwrap_or_default().to_owned()
+        object
+            .pointer(pointer)
+            .and_then(Value::as_str)
+            .unwrap_or_default()
+            .to_owned()
     };
     let namespace = text(live, "/metadata/namespace");
     let name = text(live, "/metadata/name");
@@ -83,10 +98,16 @@ pub(super) fn outdated_pods(
     }
     let template = rendered.pointer("/spec/template").cloned().unwrap_or_default();
     let of_pod = RiskSubject { kind: "Pod", ..subject };
-    let against = CompareSettings { deployed: true, ..CompareSettings::RENDERED };
+    let against = CompareSettings {
+        deployed: true,
+        ..CompareSettings::RENDERED
+    };
     // Ignore fields that only the pod has, such as injected tokens and volumes.
-    let differs =
-        |pod: &&&Value| compare_object(of_pod, &template, pod, &against).iter().any(|change| change.after.is_some());
+    let differs = |pod: &&&Value| {
+        compare_object(of_pod, &template, pod, &against)
+            .iter()
+            .any(|change| change.after.is_some())
+    };
     if !old.iter().any(differs) {
         return Some(Err(format!("{waits}; a restart would not change what runs there")));
     }
@@ -110,13 +131,19 @@ pub(super) fn merge_dry_run(
     against: &CompareSettings<'_>,
 ) -> Vec<Change> {
     let scaled = against.scaled;
-    let rendered = CompareSettings { unmanaged: true, manager: against.manager, ..CompareSettings::RENDERED };
+    let rendered = CompareSettings {
+        unmanaged: true,
+        manager: against.manager,
+        ..CompareSettings::RENDERED
+    };
     let mut all = compare_object(subject, applied, live, &rendered);
     // An autoscaler may change the replicas between the two requests. The local comparison covers them.
     all.retain(|change| !(scaled && change.at == "spec.replicas"));
     // Applying removes another manager's field if it is in an atomic list.
     for change in all.iter_mut().filter(|change| change.what == ChangeKind::Left) {
-        let foreign = changes.iter().find(|known| known.at == change.at && known.what != ChangeKind::Left);
+        let foreign = changes
+            .iter()
+            .find(|known| known.at == change.at && known.what != ChangeKind::Left);
         if let Some(foreign) = foreign {
             change.what = ChangeKind::Changed;
             change.owner = match &foreign.what {
@@ -139,8 +166,9 @@ pub(super) fn merge_dry_run(
             // Previously rendered, but applied by another manager, so the server keeps it.
             change.what = ChangeKind::Foreign(None);
             if change.graded.is_rated() {
-                change.graded =
-                    change.graded.by("an earlier tree had this field; remove it by hand if nothing else needs it");
+                change.graded = change
+                    .graded
+                    .by("an earlier tree had this field; remove it by hand if nothing else needs it");
             }
         }
         all.push(change);
@@ -171,7 +199,11 @@ impl<'a> Adoption<'a> {
 
     /// Returns `None` if hagen manages every object, or the managers are unknown.
     pub(crate) fn describe_takeover(&self, region: &str, manager: &str) -> Option<String> {
-        let whose: Vec<String> = self.managers.iter().map(|(name, count)| format!("{name}: {count}")).collect();
+        let whose: Vec<String> = self
+            .managers
+            .iter()
+            .map(|(name, count)| format!("{name}: {count}"))
+            .collect();
         (self.objects > 0).then(|| {
             let share = match self.existing {
                 1 => "the only existing object".to_owned(),

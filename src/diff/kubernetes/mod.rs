@@ -55,7 +55,11 @@ pub(crate) fn parse_objects(path: &str, text: &str) -> Result<Vec<Value>, String
     if let Some(problem) = problems.first() {
         return Err(format!("{path}: {}", problem.title));
     }
-    Ok(documents.iter().map(plain::json).filter(|value| !value.is_null()).collect())
+    Ok(documents
+        .iter()
+        .map(plain::json)
+        .filter(|value| !value.is_null())
+        .collect())
 }
 
 /// The rendered objects of a region.
@@ -68,7 +72,14 @@ fn rendered_objects(set: &ArtifactSet, region: &str) -> Result<BTreeMap<Id, Rend
         for value in parse_objects(&artifact.path, &artifact.text)? {
             if let Some(id) = Id::of(&value) {
                 let origin = super::origin_field(artifact);
-                all.insert(id, RenderedDiffObject { value, artifact: artifact.path.clone(), origin });
+                all.insert(
+                    id,
+                    RenderedDiffObject {
+                        value,
+                        artifact: artifact.path.clone(),
+                        origin,
+                    },
+                );
             }
         }
     }
@@ -78,12 +89,16 @@ fn rendered_objects(set: &ArtifactSet, region: &str) -> Result<BTreeMap<Id, Rend
 /// Whether objects are rendered for a region.
 pub(super) fn has_objects(set: &ArtifactSet, region: &str) -> bool {
     let own = |artifact: &crate::render::Artifact| artifact.region.as_deref() == Some(region);
-    set.values().any(|artifact| artifact.kind == ArtifactKind::Kubernetes && own(artifact))
+    set.values()
+        .any(|artifact| artifact.kind == ArtifactKind::Kubernetes && own(artifact))
 }
 
 /// The rendered objects of a region, as they are applied.
 pub(crate) fn rendered_values(set: &ArtifactSet, region: &str) -> Result<Vec<Value>, String> {
-    Ok(rendered_objects(set, region)?.into_values().map(|rendered| rendered.value).collect())
+    Ok(rendered_objects(set, region)?
+        .into_values()
+        .map(|rendered| rendered.value)
+        .collect())
 }
 
 /// The kinds to search for leftovers. Omits those that controllers create, and Secrets, to avoid reading them.
@@ -97,13 +112,22 @@ pub(super) fn prunable_kinds() -> Vec<(String, String)> {
         "ValidatingAdmissionPolicy",
         "ValidatingAdmissionPolicyBinding",
     ];
-    let split = |kind: &str| kind.rsplit_once('/').map(|(version, kind)| (version.to_owned(), kind.to_owned()));
-    crate::verify::kinds().filter_map(split).filter(|(_, kind)| !NOT.contains(&kind.as_str())).collect()
+    let split = |kind: &str| {
+        kind.rsplit_once('/')
+            .map(|(version, kind)| (version.to_owned(), kind.to_owned()))
+    };
+    crate::verify::kinds()
+        .filter_map(split)
+        .filter(|(_, kind)| !NOT.contains(&kind.as_str()))
+        .collect()
 }
 
 /// Selects all objects that hagen rendered for a blueprint.
 pub(super) fn label_selector(blueprint: &Blueprint) -> String {
-    format!("app.kubernetes.io/managed-by=hagen,app.kubernetes.io/part-of={}", blueprint.name)
+    format!(
+        "app.kubernetes.io/managed-by=hagen,app.kubernetes.io/part-of={}",
+        blueprint.name
+    )
 }
 
 /// The objects of the tree that was rendered before, for a region.
@@ -137,15 +161,34 @@ pub(crate) fn compare_region(
     let live = deployed_objects(region, dumps, &mut all.refused);
     let queried: Vec<&DryRunResults> = dumps.iter().filter_map(|dump| dump.asked.as_ref()).collect();
     let kinds: BTreeSet<(&str, &str)> = live.keys().map(|id| (&*id.group, &*id.kind)).collect();
-    let cluster = ClusterEvidence { former: &former, queried: &queried, manager, unmanaged: options.unmanaged };
-    let sides = RegionSides { blueprint, region, rendered: &rendered, old: &live, cluster: Some(cluster) };
+    let cluster = ClusterEvidence {
+        former: &former,
+        queried: &queried,
+        manager,
+        unmanaged: options.unmanaged,
+    };
+    let sides = RegionSides {
+        blueprint,
+        region,
+        rendered: &rendered,
+        old: &live,
+        cluster: Some(cluster),
+    };
     // The reader has already reported the objects that it could not read.
     all.add(sides.compare_rendered(|id, _| !queried.iter().any(|queried| queried.hidden.contains(id))));
     let mut adoption = Adoption::default();
-    rendered.keys().filter_map(|id| live.get(id)).for_each(|live| adoption.add(live.object, manager));
+    rendered
+        .keys()
+        .filter_map(|id| live.get(id))
+        .for_each(|live| adoption.add(live.object, manager));
     let is_unseen = |id: &&Id| queried.is_empty() && !kinds.contains(&(&*id.group, &*id.kind));
     let unseen: BTreeSet<&str> = rendered.keys().filter(is_unseen).map(|id| &*id.kind).collect();
-    all.unknown.extend(queried.iter().flat_map(|queried| &queried.unsure).map(|why| format!("in {region}, {why}")));
+    all.unknown.extend(
+        queried
+            .iter()
+            .flat_map(|queried| &queried.unsure)
+            .map(|why| format!("in {region}, {why}")),
+    );
     all.adopted.extend(adoption.describe_takeover(region, manager));
     if !unseen.is_empty() {
         let kinds: Vec<&str> = unseen.into_iter().collect();
@@ -155,7 +198,8 @@ pub(crate) fn compare_region(
         ));
     }
     // With a part of the output only, what is not rendered may be of the other parts.
-    all.differences.extend(sides.compare_unrendered(selection.only.is_empty() && selection.skip.is_empty()));
+    all.differences
+        .extend(sides.compare_unrendered(selection.only.is_empty() && selection.skip.is_empty()));
     Ok(all)
 }
 
@@ -180,7 +224,13 @@ fn deployed_objects<'a>(
                     dump.source
                 ));
             }
-            live.insert(id, DeployedObject { object, source: &dump.source });
+            live.insert(
+                id,
+                DeployedObject {
+                    object,
+                    source: &dump.source,
+                },
+            );
         }
     }
     live

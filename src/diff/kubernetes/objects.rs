@@ -47,7 +47,11 @@ impl RegionSides<'_> {
         let mut all = Comparison::default();
         let cluster = self.cluster.as_ref();
         let shown: Vec<&Value> = self.old.values().map(|old| old.object).collect();
-        let scaled: BTreeSet<Id> = self.rendered.values().filter_map(|it| scale_target(&it.value)).collect();
+        let scaled: BTreeSet<Id> = self
+            .rendered
+            .values()
+            .filter_map(|it| scale_target(&it.value))
+            .collect();
         let was_scaled: BTreeSet<Id> = shown.iter().copied().filter_map(scale_target).collect();
         let pods = ClusterPods::new(&shown, self.rendered);
         let selected = pods::namespace_selector_labels(&shown, self.rendered);
@@ -68,7 +72,10 @@ impl RegionSides<'_> {
                 Some(old) => compare_object(RiskSubject::of(new), new, old, &settings),
                 None => {
                     let rating = existence::rate_creation(new, &shown, settings.former.is_some());
-                    vec![Change { after: Some(new.clone()), ..whole_change(ChangeKind::Missing, rating) }]
+                    vec![Change {
+                        after: Some(new.clone()),
+                        ..whole_change(ChangeKind::Missing, rating)
+                    }]
                 }
             };
             if let Some(Ok(applied)) = dry_run
@@ -77,9 +84,13 @@ impl RegionSides<'_> {
                 changes = lifecycle::merge_dry_run(changes, RiskSubject::of(new), applied, old, &settings);
             }
             changes.iter_mut().for_each(qualify_foreign_reason);
-            all.notes.extend(pods.rate_changes(new, old, &mut changes).filter(|_| settings.deployed));
-            changes
-                .extend(dry_run.and_then(|outcome| outcome.as_ref().err()).map(|why| lifecycle::rejected_change(why)));
+            all.notes
+                .extend(pods.rate_changes(new, old, &mut changes).filter(|_| settings.deployed));
+            changes.extend(
+                dry_run
+                    .and_then(|outcome| outcome.as_ref().err())
+                    .map(|why| lifecycle::rejected_change(why)),
+            );
             if let Some(old) = old {
                 cloudnative::add_split_advice(new, &mut changes);
                 recovered::rate_recovery_changes(self.blueprint, new, old, &mut changes);
@@ -103,9 +114,16 @@ impl RegionSides<'_> {
                 all.same += 1;
                 continue;
             }
-            let what = if old.is_some() { ChangeKind::Changed } else { ChangeKind::Missing };
+            let what = if old.is_some() {
+                ChangeKind::Changed
+            } else {
+                ChangeKind::Missing
+            };
             let difference = self.difference(id, &rendered.artifact, what, changes);
-            all.differences.push(Difference { origin: rendered.origin.clone(), ..difference });
+            all.differences.push(Difference {
+                origin: rendered.origin.clone(),
+                ..difference
+            });
         }
         all
     }
@@ -128,7 +146,10 @@ impl RegionSides<'_> {
         for (id, old) in self.old.iter().filter(|(id, _)| !self.rendered.contains_key(id)) {
             let is_own = self.cluster.is_none() || self.is_labelled(id, old.object);
             let (what, rating) = if is_own {
-                (ChangeKind::Left, with_leftovers.then(|| remaining.rate_removal(old.object)))
+                (
+                    ChangeKind::Left,
+                    with_leftovers.then(|| remaining.rate_removal(old.object)),
+                )
             } else {
                 (ChangeKind::Foreign(None), remaining.rate_foreign(old.object))
             };
@@ -149,8 +170,15 @@ impl RegionSides<'_> {
     /// Whether the labels of a deployed object show that hagen rendered it for this region.
     fn is_labelled(&self, id: &Id, object: &Value) -> bool {
         // These kinds inherit hagen's labels from their parents.
-        const MADE: [&str; 7] =
-            ["ControllerRevision", "EndpointSlice", "Endpoints", "Event", "PersistentVolumeClaim", "Pod", "ReplicaSet"];
+        const MADE: [&str; 7] = [
+            "ControllerRevision",
+            "EndpointSlice",
+            "Endpoints",
+            "Event",
+            "PersistentVolumeClaim",
+            "Pod",
+            "ReplicaSet",
+        ];
         let labels = &object["metadata"]["labels"];
         labels["app.kubernetes.io/managed-by"] == "hagen"
             && labels["app.kubernetes.io/part-of"] == self.blueprint.name.as_str()
@@ -174,5 +202,12 @@ impl RegionSides<'_> {
 }
 
 fn whole_change(what: ChangeKind, rating: RiskRating) -> Change {
-    Change { at: String::new(), what, before: None, after: None, owner: None, graded: rating }
+    Change {
+        at: String::new(),
+        what,
+        before: None,
+        after: None,
+        owner: None,
+        graded: rating,
+    }
 }

@@ -32,27 +32,46 @@ pub(crate) struct Owners<'a> {
 pub(crate) const CLIENT_SIDE: &str = "kubectl-client-side-apply";
 
 /// The managers of Argo CD and Flux.
-pub(crate) const GITOPS: [&str; 3] = ["argocd-application-controller", "argocd-controller", "kustomize-controller"];
+pub(crate) const GITOPS: [&str; 3] = [
+    "argocd-application-controller",
+    "argocd-controller",
+    "kustomize-controller",
+];
 
 /// Whether Argo CD or Flux adds a label or an annotation of this name to what it applies, at every sync anew.
 pub(crate) fn is_tracking(name: &str) -> bool {
     name == "app.kubernetes.io/instance"
-        || ["argocd.argoproj.io/", "kustomize.toolkit.fluxcd.io/"].iter().any(|start| name.starts_with(start))
+        || ["argocd.argoproj.io/", "kustomize.toolkit.fluxcd.io/"]
+            .iter()
+            .any(|start| name.starts_with(start))
 }
 
 impl<'a> Owners<'a> {
     /// Includes the managers of the status and scale subresources.
     pub(crate) fn from_object(object: &'a Value, own: &'a str) -> Self {
-        let entries = object.pointer("/metadata/managedFields").and_then(Value::as_array).map(Vec::as_slice);
+        let entries = object
+            .pointer("/metadata/managedFields")
+            .and_then(Value::as_array)
+            .map(Vec::as_slice);
         let owner = |entry: &'a Value| {
             let name = entry.get("manager").and_then(Value::as_str)?;
             Some((name, entry.get("fieldsV1").and_then(Value::as_object)?))
         };
         let entries = entries.unwrap_or_default();
-        let of_all = entries.iter().filter(|entry| entry.get("subresource").is_none()).filter_map(owner);
+        let of_all = entries
+            .iter()
+            .filter(|entry| entry.get("subresource").is_none())
+            .filter_map(owner);
         // Controllers also record status in annotations.
-        let names = of_all.map(|(name, _)| name).filter(|name| *name != "kube-controller-manager").collect();
-        Self { fields: entries.iter().filter_map(owner).collect(), names, own }
+        let names = of_all
+            .map(|(name, _)| name)
+            .filter(|name| *name != "kube-controller-manager")
+            .collect();
+        Self {
+            fields: entries.iter().filter_map(owner).collect(),
+            names,
+            own,
+        }
     }
 
     /// The managers that wrote more than status.
@@ -85,7 +104,10 @@ impl<'a> Owners<'a> {
 
 /// The fast path for lists keyed by `name` alone. The outer `None` means that the list has other keys and must be
 /// searched.
-#[expect(clippy::option_option, reason = "not of this kind, and of this kind without it, are two things")]
+#[expect(
+    clippy::option_option,
+    reason = "not of this kind, and of this kind without it, are two things"
+)]
 fn lookup_by_name<'a>(fields: &'a Map<String, Value>, item: Option<&Value>) -> Option<Option<&'a Value>> {
     const START: &str = "k:{\"name\":";
     let name = item?.get("name").filter(|name| name.is_string())?;
@@ -106,10 +128,12 @@ fn owns_path(fields: &Map<String, Value>, steps: &[(Step, Option<&Value>)]) -> b
             Step::Key(key) => here.get(&format!("f:{key}")),
             Step::Item(_) | Step::Index(_) => lookup_by_name(here, *item).unwrap_or_else(|| {
                 here.iter().find_map(|(key, below)| {
-                    let known =
-                        key.strip_prefix("k:").and_then(|keys| serde_json::from_str::<Map<String, Value>>(keys).ok());
+                    let known = key
+                        .strip_prefix("k:")
+                        .and_then(|keys| serde_json::from_str::<Map<String, Value>>(keys).ok());
                     let by_key = known.is_some_and(|keys| {
-                        keys.iter().all(|(key, value)| item.is_some_and(|item| item.get(key) == Some(value)))
+                        keys.iter()
+                            .all(|(key, value)| item.is_some_and(|item| item.get(key) == Some(value)))
                     });
                     let by_value = key
                         .strip_prefix("v:")
@@ -151,13 +175,28 @@ mod tests {
         let a = json!({"name": "a"});
         let b = json!({"name": "b"});
         let key = |key: &str| (Step::Key(key.to_owned()), None);
-        let path =
-            |item, field| vec![key("spec"), key("containers"), (Step::Item("x".to_owned()), Some(item)), key(field)];
+        let path = |item, field| {
+            vec![
+                key("spec"),
+                key("containers"),
+                (Step::Item("x".to_owned()), Some(item)),
+                key(field),
+            ]
+        };
         assert_eq!(owners.owner_at(&path(&a, "image")), FieldOwner::Hagen);
-        assert_eq!(owners.owner_at(&path(&a, "tty")), FieldOwner::Other("kubectl-edit".to_owned()));
+        assert_eq!(
+            owners.owner_at(&path(&a, "tty")),
+            FieldOwner::Other("kubectl-edit".to_owned())
+        );
         assert_eq!(owners.owner_at(&path(&a, "stdin")), FieldOwner::Nobody);
         assert_eq!(owners.owner_at(&path(&b, "image")), FieldOwner::Nobody);
-        assert_eq!(owners.owner_at(&[key("spec"), key("selector"), key("matchLabels")]), FieldOwner::Hagen);
-        assert_eq!(Owners::from_object(&json!({}), "hagen").owner_at(&[key("spec")]), FieldOwner::Unknown);
+        assert_eq!(
+            owners.owner_at(&[key("spec"), key("selector"), key("matchLabels")]),
+            FieldOwner::Hagen
+        );
+        assert_eq!(
+            Owners::from_object(&json!({}), "hagen").owner_at(&[key("spec")]),
+            FieldOwner::Unknown
+        );
     }
 }

@@ -44,16 +44,24 @@ fn object_namespace(object: &Value) -> &str {
 
 impl<'a> ClusterPods<'a> {
     pub(crate) fn new(live: &[&'a Value], rendered: &'a BTreeMap<Id, RenderedDiffObject>) -> Self {
-        let of_kind =
-            |kind: &'static str| live.iter().copied().filter(move |object| string_at(object, "/kind") == kind);
+        let of_kind = |kind: &'static str| {
+            live.iter()
+                .copied()
+                .filter(move |object| string_at(object, "/kind") == kind)
+        };
         let own: Vec<(&str, &Value)> = rendered
             .values()
             .filter_map(|made| {
-                Some((object_namespace(&made.value), pod_template(&made.value)?.pointer("/metadata/labels")?))
+                Some((
+                    object_namespace(&made.value),
+                    pod_template(&made.value)?.pointer("/metadata/labels")?,
+                ))
             })
             .collect();
-        let is_managed =
-            |pod: &Pod<'_>| own.iter().any(|(at, labels)| *at == pod.namespace && has_labels(pod.labels, labels));
+        let is_managed = |pod: &Pod<'_>| {
+            own.iter()
+                .any(|(at, labels)| *at == pod.namespace && has_labels(pod.labels, labels))
+        };
         let running = of_kind("Pod").filter(|pod| !matches!(string_at(pod, "/status/phase"), "Succeeded" | "Failed"));
         let mut others: Vec<Pod<'_>> = running
             .map(|pod| Pod {
@@ -78,7 +86,12 @@ impl<'a> ClusterPods<'a> {
                 let labels = template.pointer("/metadata/labels");
                 let spec = template.get("spec");
                 let shown = format!("{} {}", string_at(object, "/kind"), string_at(object, "/metadata/name"));
-                Some(Pod { namespace: object_namespace(object), shown, labels, spec })
+                Some(Pod {
+                    namespace: object_namespace(object),
+                    shown,
+                    labels,
+                    spec,
+                })
             })
             .filter(|made| {
                 !others.iter().any(|pod| {
@@ -88,20 +101,44 @@ impl<'a> ClusterPods<'a> {
             .collect();
         others.extend(made);
         others.retain(|pod| !is_managed(pod));
-        let ids: BTreeSet<Id> = rendered.keys().filter(|id| id.kind == "NetworkPolicy").cloned().collect();
+        let ids: BTreeSet<Id> = rendered
+            .keys()
+            .filter(|id| id.kind == "NetworkPolicy")
+            .cloned()
+            .collect();
         let now: Vec<&Value> = of_kind("NetworkPolicy").collect();
-        let kept = now.iter().copied().filter(|policy| Id::of(policy).is_none_or(|id| !ids.contains(&id)));
+        let kept = now
+            .iter()
+            .copied()
+            .filter(|policy| Id::of(policy).is_none_or(|id| !ids.contains(&id)));
         let of_rendered = |kind: &'static str| {
-            rendered.iter().filter(move |(id, _)| id.kind == kind).map(|(id, made)| (id, &made.value))
+            rendered
+                .iter()
+                .filter(move |(id, _)| id.kind == kind)
+                .map(|(id, made)| (id, &made.value))
         };
-        let then = kept.chain(of_rendered("NetworkPolicy").map(|(_, policy)| policy)).collect();
+        let then = kept
+            .chain(of_rendered("NetworkPolicy").map(|(_, policy)| policy))
+            .collect();
         let namespaces: BTreeMap<&str, &Value> = of_kind("Namespace")
             .filter_map(|one| Some((string_at(one, "/metadata/name"), one.pointer("/metadata/labels")?)))
             .collect();
         // A namespace is known to be new only if the source lists namespaces.
-        let missing = of_rendered("Namespace").map(|(id, _)| &*id.name).filter(|name| !namespaces.contains_key(name));
-        let new = if namespaces.is_empty() { BTreeSet::new() } else { missing.collect() };
-        Self { others, now, then, namespaces, new }
+        let missing = of_rendered("Namespace")
+            .map(|(id, _)| &*id.name)
+            .filter(|name| !namespaces.contains_key(name));
+        let new = if namespaces.is_empty() {
+            BTreeSet::new()
+        } else {
+            missing.collect()
+        };
+        Self {
+            others,
+            now,
+            then,
+            namespaces,
+            new,
+        }
     }
 
     /// Raises the risk of changes that affect unmanaged pods. May return a note if none is affected.
@@ -121,7 +158,11 @@ impl<'a> ClusterPods<'a> {
                 let mut reaching = changes.iter_mut().filter(may_apply).filter(is_spec).peekable();
                 reaching.peek()?;
                 let Some(rating) = self.isolation_risk(rendered, live) else {
-                    return if live.is_none() { self.isolation_warning(rendered) } else { None };
+                    return if live.is_none() {
+                        self.isolation_warning(rendered)
+                    } else {
+                        None
+                    };
                 };
                 reaching.for_each(|change| change.graded = rating.clone());
             }
@@ -168,11 +209,17 @@ impl<'a> ClusterPods<'a> {
         if !refused.is_empty() {
             cut.insert("these are no longer admitted:", refused);
         }
-        let effects: Vec<String> = cut.iter().map(|(how, pods)| format!("{how} {}", abbreviate_names(pods))).collect();
+        let effects: Vec<String> = cut
+            .iter()
+            .map(|(how, pods)| format!("{how} {}", abbreviate_names(pods)))
+            .collect();
         (!effects.is_empty()).then(|| {
             RiskRating::new(
                 Risk::Outage,
-                format!("this policy immediately cuts off pods that hagen does not render ({})", effects.join("; ")),
+                format!(
+                    "this policy immediately cuts off pods that hagen does not render ({})",
+                    effects.join("; ")
+                ),
             )
             .by("before you apply, write a NetworkPolicy that allows their traffic, or move them to another namespace")
         })
@@ -198,8 +245,12 @@ impl<'a> ClusterPods<'a> {
     /// Rates a pod security level that would reject unmanaged pods when they are recreated.
     fn pod_security_risk(&self, namespace: &str, level: &str) -> Option<RiskRating> {
         let fits = |pod: &Pod<'_>| pod.spec.is_none_or(|spec| allows_pod(level, spec));
-        let refused: Vec<&str> =
-            self.others.iter().filter(|pod| pod.namespace == namespace && !fits(pod)).map(|pod| &*pod.shown).collect();
+        let refused: Vec<&str> = self
+            .others
+            .iter()
+            .filter(|pod| pod.namespace == namespace && !fits(pod))
+            .map(|pod| &*pod.shown)
+            .collect();
         (!refused.is_empty()).then(|| {
             let why = format!(
                 "pods that hagen does not render keep running, but are rejected when they are recreated: {}",
@@ -218,10 +269,17 @@ impl<'a> ClusterPods<'a> {
                 Some(selector) => self.matches_namespace(selector, pod.namespace),
                 None => peer.get("podSelector").is_some() && object_namespace(policy) == pod.namespace,
             };
-            place && peer.get("podSelector").is_none_or(|selector| matches_selector(selector, pod.labels))
+            place
+                && peer
+                    .get("podSelector")
+                    .is_none_or(|selector| matches_selector(selector, pod.labels))
         };
         policy_rules(policy, "Ingress").any(|rule| {
-            match rule.get("from").and_then(Value::as_array).filter(|from| !from.is_empty()) {
+            match rule
+                .get("from")
+                .and_then(Value::as_array)
+                .filter(|from| !from.is_empty())
+            {
                 Some(peers) => peers.iter().any(peer),
                 None => !named,
             }
@@ -229,8 +287,12 @@ impl<'a> ClusterPods<'a> {
     }
 
     fn matches_namespace(&self, selector: &Value, name: &str) -> bool {
-        let mut labels =
-            self.namespaces.get(name).copied().cloned().unwrap_or_else(|| Value::Object(serde_json::Map::new()));
+        let mut labels = self
+            .namespaces
+            .get(name)
+            .copied()
+            .cloned()
+            .unwrap_or_else(|| Value::Object(serde_json::Map::new()));
         if let Some(labels) = labels.as_object_mut() {
             labels.insert("kubernetes.io/metadata.name".to_owned(), name.into());
         }
@@ -252,9 +314,11 @@ pub(crate) fn namespace_selector_labels<'a>(
                             found.extend(labels.keys().map(String::as_str))
                         }
                         Value::String(label) if inside && key == "key" => drop(found.insert(label)),
-                        _ => {
-                            collect_labels(value, inside || matches!(&**key, "namespaceSelector" | "namespaces"), found)
-                        }
+                        _ => collect_labels(
+                            value,
+                            inside || matches!(&**key, "namespaceSelector" | "namespaces"),
+                            found,
+                        ),
                     }
                 }
             }
@@ -265,7 +329,10 @@ pub(crate) fn namespace_selector_labels<'a>(
     let mut found = BTreeSet::new();
     for object in live.iter().copied().chain(rendered.values().map(|made| &made.value)) {
         if matches!(string_at(object, "/kind"), "Gateway" | "NetworkPolicy") {
-            object.get("spec").into_iter().for_each(|spec| collect_labels(spec, false, &mut found));
+            object
+                .get("spec")
+                .into_iter()
+                .for_each(|spec| collect_labels(spec, false, &mut found));
         }
     }
     found
@@ -275,15 +342,25 @@ pub(crate) fn namespace_selector_labels<'a>(
 fn abbreviate_names(names: &[&str]) -> String {
     const SOME: usize = 8;
     let more = names.len().saturating_sub(SOME);
-    let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-    format!("{}{more}", names.iter().take(SOME).copied().collect::<Vec<_>>().join(", "))
+    let more = if more > 0 {
+        format!(" and {more} more")
+    } else {
+        String::new()
+    };
+    format!(
+        "{}{more}",
+        names.iter().take(SOME).copied().collect::<Vec<_>>().join(", ")
+    )
 }
 
 /// Whether labels hold all of some others.
 fn has_labels(labels: Option<&Value>, others: &Value) -> bool {
     let others = others.as_object();
     others.is_some_and(|others| {
-        !others.is_empty() && others.iter().all(|(key, value)| labels.and_then(|l| l.get(key)) == Some(value))
+        !others.is_empty()
+            && others
+                .iter()
+                .all(|(key, value)| labels.and_then(|l| l.get(key)) == Some(value))
     })
 }
 
@@ -299,7 +376,11 @@ fn matches_selector(selector: &Value, labels: Option<&Value>) -> bool {
 /// Whether a policy is about a direction: without `policyTypes`, always about ingress, and about egress if it has such
 /// rules.
 fn covers_direction(policy: &Value, direction: &str) -> bool {
-    match policy.pointer("/spec/policyTypes").and_then(Value::as_array).filter(|types| !types.is_empty()) {
+    match policy
+        .pointer("/spec/policyTypes")
+        .and_then(Value::as_array)
+        .filter(|types| !types.is_empty())
+    {
         Some(types) => types.iter().any(|policy_type| policy_type == direction),
         None => direction == "Ingress" || policy_rules(policy, direction).next().is_some(),
     }
@@ -310,11 +391,17 @@ fn selects_pod(policy: &Value, pod: &Pod<'_>, direction: &str) -> bool {
     object_namespace(policy) == pod.namespace
         && pod.spec.and_then(|spec| spec.get("hostNetwork")) != Some(&Value::Bool(true))
         && covers_direction(policy, direction)
-        && policy.pointer("/spec/podSelector").is_none_or(|selector| matches_selector(selector, pod.labels))
+        && policy
+            .pointer("/spec/podSelector")
+            .is_none_or(|selector| matches_selector(selector, pod.labels))
 }
 
 fn policy_rules<'a>(policy: &'a Value, direction: &str) -> impl Iterator<Item = &'a Value> {
-    let at = if direction == "Ingress" { "/spec/ingress" } else { "/spec/egress" };
+    let at = if direction == "Ingress" {
+        "/spec/ingress"
+    } else {
+        "/spec/egress"
+    };
     policy.pointer(at).and_then(Value::as_array).into_iter().flatten()
 }
 
@@ -323,7 +410,10 @@ fn allows_beyond_dns(policy: &Value, direction: &str) -> bool {
     // The pods of OpenShift's DNS listen on 5353.
     let of_dns = |port: &Value| matches!(port.get("port"), Some(port) if port == 53 || port == 5353 || port == "dns");
     policy_rules(policy, direction).any(|rule| {
-        let ports = rule.get("ports").and_then(Value::as_array).filter(|ports| !ports.is_empty());
+        let ports = rule
+            .get("ports")
+            .and_then(Value::as_array)
+            .filter(|ports| !ports.is_empty());
         ports.is_none_or(|ports| !ports.iter().all(of_dns))
     })
 }

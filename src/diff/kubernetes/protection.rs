@@ -16,7 +16,9 @@ const UNDO: &str = "find out why it was set, then undo it on the deployed object
 
 /// The rating of an annotation, if this value of it switches protection off.
 pub(super) fn rate_switch_annotation(name: &str, value: &Value) -> Option<RiskRating> {
-    let text = value.as_str().map_or_else(|| value.to_string(), str::to_ascii_lowercase);
+    let text = value
+        .as_str()
+        .map_or_else(|| value.to_string(), str::to_ascii_lowercase);
     let (risk, why) = match (name, text.trim()) {
         (_, "" | "null" | "[]") => return None,
         ("cnpg.io/skipWalArchiving", "enabled") => {
@@ -27,17 +29,22 @@ pub(super) fn rate_switch_annotation(name: &str, value: &Value) -> Option<RiskRa
         }
         ("cnpg.io/validation", "disabled") => (Risk::DataLoss, "the operator accepts changes that destroy data"),
         ("cnpg.io/hibernation", "on" | "true") => (Risk::Outage, "the Cluster hibernates: no member runs"),
-        ("cnpg.io/fencedInstances", _) => (Risk::Outage, "fenced members are stopped, and no failover replaces them"),
-        ("cnpg.io/reconciliationLoop", "disabled") => {
-            (Risk::Outage, "the operator neither repairs this Cluster nor fails it over")
-        }
+        ("cnpg.io/fencedInstances", _) => (
+            Risk::Outage,
+            "fenced members are stopped, and no failover replaces them",
+        ),
+        ("cnpg.io/reconciliationLoop", "disabled") => (
+            Risk::Outage,
+            "the operator neither repairs this Cluster nor fails it over",
+        ),
         ("cnpg.io/reconcilePodSpec", "disabled") => {
             (Risk::Outage, "the operator does not roll changes out to the pods")
         }
         ("kustomize.toolkit.fluxcd.io/reconcile", "disabled")
-        | ("kustomize.toolkit.fluxcd.io/ssa", "ignore" | "ifnotpresent") => {
-            (Risk::Outage, "Flux applies no change to this object, not even during a recovery")
-        }
+        | ("kustomize.toolkit.fluxcd.io/ssa", "ignore" | "ifnotpresent") => (
+            Risk::Outage,
+            "Flux applies no change to this object, not even during a recovery",
+        ),
         ("argocd.argoproj.io/skip-reconcile", "true") => (Risk::Outage, "Argo CD does not reconcile this object"),
         ("autoscaling.keda.sh/paused" | "autoscaling.keda.sh/paused-scale-out", "true")
         | ("autoscaling.keda.sh/paused-replicas", _) => (Risk::Outage, "KEDA is paused, so more load starts no pods"),
@@ -70,19 +77,22 @@ fn rate_switch_field(subject: RiskSubject<'_>, keys: &[&str], value: &Value) -> 
         ("Cluster", ["plugins", "enabled" | "isWALArchiver"]) if value == false => {
             (Risk::DataLoss, "the plugin is switched off, so WAL is not archived")
         }
-        ("Cluster", ["probes", "liveness", "isolationCheck", "enabled"]) if value == false => {
-            (Risk::DataLoss, "an isolated primary keeps taking writes, which a failover discards")
-        }
+        ("Cluster", ["probes", "liveness", "isolationCheck", "enabled"]) if value == false => (
+            Risk::DataLoss,
+            "an isolated primary keeps taking writes, which a failover discards",
+        ),
         ("Cluster", ["enablePDB"]) if value == false => (Risk::Outage, "a drain may evict all members at once"),
         ("Cluster", ["nodeMaintenanceWindow", "inProgress"]) if value == true => {
             (Risk::Outage, "the operator limits its repairs during node maintenance")
         }
-        ("StatefulSet", ["persistentVolumeClaimRetentionPolicy", _]) if value == "Delete" => {
-            (Risk::DataLoss, "Kubernetes deletes the volumes of pods that are removed for good")
-        }
-        ("Deployment" | "StatefulSet", ["replicas"]) | ("Pooler", ["instances"]) if value == 0 => {
-            (Risk::Outage, "the workload was scaled to 0 pods, which also switches off an autoscaler")
-        }
+        ("StatefulSet", ["persistentVolumeClaimRetentionPolicy", _]) if value == "Delete" => (
+            Risk::DataLoss,
+            "Kubernetes deletes the volumes of pods that are removed for good",
+        ),
+        ("Deployment" | "StatefulSet", ["replicas"]) | ("Pooler", ["instances"]) if value == 0 => (
+            Risk::Outage,
+            "the workload was scaled to 0 pods, which also switches off an autoscaler",
+        ),
         ("Deployment", ["paused"]) if value == true => {
             (Risk::Outage, "no change rolls out while the Deployment is paused")
         }
@@ -119,9 +129,20 @@ fn collect_switches<'a>(
         ["spec", keys @ ..] => rate_switch_field(subject, keys, live),
         _ => None,
     };
-    found.extend(rating.map(|rating| ProtectionSwitch { steps: steps.clone(), value: live, rating }));
-    let fields = live.as_object().into_iter().flatten().map(|(key, it)| (Step::Key(key.clone()), &rendered[key], it));
-    let items = array_or_empty(live).iter().enumerate().map(|(at, item)| (Step::Index(at), &rendered[at], item));
+    found.extend(rating.map(|rating| ProtectionSwitch {
+        steps: steps.clone(),
+        value: live,
+        rating,
+    }));
+    let fields = live
+        .as_object()
+        .into_iter()
+        .flatten()
+        .map(|(key, it)| (Step::Key(key.clone()), &rendered[key], it));
+    let items = array_or_empty(live)
+        .iter()
+        .enumerate()
+        .map(|(at, item)| (Step::Index(at), &rendered[at], item));
     for (step, rendered, live) in fields.chain(items) {
         steps.push(step);
         collect_switches(subject, steps, (rendered, live), found);
@@ -142,12 +163,23 @@ pub(super) fn add_drift(
     for name in [FLUX_PRUNE, ARGO_OPTIONS].into_iter().filter(|_| subject.holds_data()) {
         let [wanted, value] = [rendered, live].map(|object| &object["metadata"]["annotations"][name]);
         if prevents_pruning(name, wanted) && !prevents_pruning(name, value) {
-            let steps = ["metadata", "annotations", name].map(|key| Step::Key(key.to_owned())).to_vec();
-            switches.push(ProtectionSwitch { steps, value, rating: prunable_rating().by("apply the tree") });
+            let steps = ["metadata", "annotations", name]
+                .map(|key| Step::Key(key.to_owned()))
+                .to_vec();
+            switches.push(ProtectionSwitch {
+                steps,
+                value,
+                rating: prunable_rating().by("apply the tree"),
+            });
         }
     }
     let owners = Owners::from_object(live, manager);
-    for ProtectionSwitch { steps, value, mut rating } in switches {
+    for ProtectionSwitch {
+        steps,
+        value,
+        mut rating,
+    } in switches
+    {
         let at = format_path(&steps);
         let was_rendered = former.and_then(|former| super::keys::value_at(former, &steps)) == Some(value);
         let owner = owners.owner_at(&steps.into_iter().map(|step| (step, None)).collect::<Vec<_>>());
@@ -158,7 +190,11 @@ pub(super) fn add_drift(
             Some(change) => change.graded = rating,
             None => changes.push(Change {
                 at,
-                what: ChangeKind::Foreign(if let FieldOwner::Other(name) = owner { Some(name) } else { None }),
+                what: ChangeKind::Foreign(if let FieldOwner::Other(name) = owner {
+                    Some(name)
+                } else {
+                    None
+                }),
                 before: Some(value.clone()),
                 after: None,
                 owner: None,

@@ -8,13 +8,18 @@ use crate::blueprint::names::EPOCH;
 use crate::diff::{Change, ChangeKind, Risk, RiskRating, Step, path};
 
 /// The settings that name the writer.
-const WRITER_SETTINGS: [&str; 3] =
-    ["spec.replica", "data[\"patroni.yml\"].bootstrap.dcs.standby_cluster", "data[\"pgbouncer.ini\"].databases"];
+const WRITER_SETTINGS: [&str; 3] = [
+    "spec.replica",
+    "data[\"patroni.yml\"].bootstrap.dcs.standby_cluster",
+    "data[\"pgbouncer.ini\"].databases",
+];
 
 /// Rates the changes of an object that would lose data.
 pub(crate) fn rate_recovery_changes(blueprint: &Blueprint, rendered: &Value, live: &Value, changes: &mut Vec<Change>) {
     let annotation = |object: &Value| object["metadata"]["annotations"].get(EPOCH).cloned();
-    let deployed: u32 = annotation(live).and_then(|epoch| epoch.as_str()?.parse().ok()).unwrap_or(0);
+    let deployed: u32 = annotation(live)
+        .and_then(|epoch| epoch.as_str()?.parse().ok())
+        .unwrap_or(0);
     let epoch = blueprint.spec.metadata.epoch;
     // A later epoch explains another writer, and nothing else: anybody can raise it.
     if let Some(rating) = redirect_risk(blueprint, rendered, live, epoch > deployed) {
@@ -31,15 +36,23 @@ pub(crate) fn rate_recovery_changes(blueprint: &Blueprint, rendered: &Value, liv
             "this tree is older than the last recovery and would undo it: the cluster has epoch {deployed}, and the \
              tree has epoch {epoch}"
         );
-        let rating = RiskRating::new(Risk::DataLoss, why)
-            .by("do not apply this tree: add the last overlay that `hagen recover` applied (in the plan's overlays/) \
-                 to the blueprint");
+        let rating = RiskRating::new(Risk::DataLoss, why).by(
+            "do not apply this tree: add the last overlay that `hagen recover` applied (in the plan's overlays/) \
+                 to the blueprint",
+        );
         let at = path::format_path(&["metadata", "annotations", EPOCH].map(|key| Step::Key(key.to_owned())));
         // The server's refusal has the same cause, and its usual advice, to delete the object, would do harm.
         changes.retain(|change| change.at != at && !(change.at.is_empty() && change.graded.risk == Risk::Recreate));
         let before = annotation(live);
         let after = annotation(rendered);
-        changes.push(Change { at, what: ChangeKind::Changed, before, after, owner: None, graded: rating });
+        changes.push(Change {
+            at,
+            what: ChangeKind::Changed,
+            before,
+            after,
+            owner: None,
+            graded: rating,
+        });
     }
 }
 
@@ -59,10 +72,16 @@ fn configured_writer(blueprint: &Blueprint, object: &Value) -> Option<WriterLoca
         let host = config["bootstrap"]["dcs"]["standby_cluster"]["host"].as_str();
         return Some(host.map_or(WriterLocation::Here, |host| WriterLocation::At(host.to_owned())));
     }
-    let host =
-        object["data"]["pgbouncer.ini"].as_str()?.split_whitespace().find_map(|word| word.strip_prefix("host="))?;
+    let host = object["data"]["pgbouncer.ini"]
+        .as_str()?
+        .split_whitespace()
+        .find_map(|word| word.strip_prefix("host="))?;
     let local = blueprint.postgres.iter().any(|cluster| cluster.object() == host);
-    Some(if local { WriterLocation::Here } else { WriterLocation::At(host.to_owned()) })
+    Some(if local {
+        WriterLocation::Here
+    } else {
+        WriterLocation::At(host.to_owned())
+    })
 }
 
 /// The risk of a configuration that leads to another writer than the deployed one does.

@@ -45,8 +45,11 @@ pub(crate) fn by_region<'a>(blueprint: &Blueprint, dumps: impl Iterator<Item = &
             all.dumps.entry((*region).clone()).or_default().push(dump);
             continue;
         }
-        let names: Vec<String> =
-            blueprint.regions.iter().map(|region| format!("{}={}", region.name, dump.source)).collect();
+        let names: Vec<String> = blueprint
+            .regions
+            .iter()
+            .map(|region| format!("{}={}", region.name, dump.source))
+            .collect();
         all.refused.push(format!(
             "{}: the file does not name its region; pass one of: {}",
             dump.source,
@@ -83,7 +86,9 @@ fn infer_region(blueprint: &Blueprint, dump: &Dump) -> Result<Option<String>, St
     }
     // The objects' labels reveal a dump that was given the wrong region.
     let own = |object: &&Value| {
-        let part = object.pointer("/metadata/labels/app.kubernetes.io~1part-of").and_then(Value::as_str);
+        let part = object
+            .pointer("/metadata/labels/app.kubernetes.io~1part-of")
+            .and_then(Value::as_str);
         part == Some(blueprint.name.as_str())
     };
     let elsewhere: BTreeSet<&str> = dump.objects.iter().filter(own).filter_map(label).collect();

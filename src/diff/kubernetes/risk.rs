@@ -42,9 +42,10 @@ fn rate_metadata(field: &ChangedField<'_>, keys: &[&str]) -> Option<RiskRating> 
                 "this annotation sets the cloud permissions of the pods that use the account",
             ),
         },
-        ["annotations", name] if addresses::repeats_dns_annotation(field, name) => {
-            RiskRating::new(Risk::Reload, "this repeats an existing annotation for other versions of external-dns")
-        }
+        ["annotations", name] if addresses::repeats_dns_annotation(field, name) => RiskRating::new(
+            Risk::Reload,
+            "this repeats an existing annotation for other versions of external-dns",
+        ),
         ["annotations", name] if addresses::configures_balancer(name) => addresses::rate_balancer_annotation(name)?,
         ["annotations", name]
             if (subject.holds_data() || matches!(subject.kind, "Namespace" | "ObjectStore"))
@@ -97,9 +98,10 @@ fn rate_supporting_field(field: &ChangedField<'_>) -> Option<RiskRating> {
                 .by("delete the Secret after the apply; the operator creates it again")
         }
         ("ExternalSecret", _) => reload("the operator updates the Secret; variables change when a pod restarts"),
-        ("Certificate", ["spec", "dnsNames"]) if !field.only_adds_items() && subject.part.is_none() => {
-            RiskRating::new(Risk::Outage, "clients that still use a removed name refuse the new certificate")
-        }
+        ("Certificate", ["spec", "dnsNames"]) if !field.only_adds_items() && subject.part.is_none() => RiskRating::new(
+            Risk::Outage,
+            "clients that still use a removed name refuse the new certificate",
+        ),
         ("Certificate", ["spec", "dnsNames"]) if !field.only_adds_items() => return None,
         ("Certificate", ["spec", "dnsNames" | "duration" | "renewBefore" | "privateKey", ..]) => {
             reload("cert-manager renews the certificate, and the old one serves until then")
@@ -112,7 +114,9 @@ fn rate_supporting_field(field: &ChangedField<'_>) -> Option<RiskRating> {
 }
 
 fn secret_type(external_secret: &Value) -> &str {
-    external_secret["spec"]["target"]["template"]["type"].as_str().unwrap_or("Opaque")
+    external_secret["spec"]["target"]["template"]["type"]
+        .as_str()
+        .unwrap_or("Opaque")
 }
 
 /// Whether a key that an ExternalSecret had may now come from another place in the store.
@@ -123,7 +127,9 @@ fn fetches_other_values(field: &ChangedField<'_>) -> bool {
     let entries =
         |spec: &Value| Vec::from_iter(array_or_empty(&spec["dataFrom"]).iter().map(|it| place(&it["extract"])));
     let is_moved = |before: &Value| {
-        let after = array_or_empty(&new["data"]).iter().find(|after| after["secretKey"] == before["secretKey"]);
+        let after = array_or_empty(&new["data"])
+            .iter()
+            .find(|after| after["secretKey"] == before["secretKey"]);
         after.is_some_and(|after| place(&after["remoteRef"]) != place(&before["remoteRef"]))
     };
     entries(old) != entries(new) || array_or_empty(&old["data"]).iter().any(is_moved)
@@ -140,10 +146,24 @@ pub(crate) fn is_policy_label(label: &str) -> bool {
         "linkerd.io",
         "pod-security.kubernetes.io",
     ];
-    const WORDS: [&str; 10] =
-        ["admission", "ambient", "dataplane", "enforce", "exclude", "inject", "mesh", "policy", "security", "webhook"];
+    const WORDS: [&str; 10] = [
+        "admission",
+        "ambient",
+        "dataplane",
+        "enforce",
+        "exclude",
+        "inject",
+        "mesh",
+        "policy",
+        "security",
+        "webhook",
+    ];
     let (domain, name) = label.split_once('/').unwrap_or(("", label));
-    let of_domain = |known: &str| domain.strip_suffix(known).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'));
+    let of_domain = |known: &str| {
+        domain
+            .strip_suffix(known)
+            .is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
+    };
     DOMAINS.into_iter().any(of_domain) || WORDS.iter().any(|word| name.contains(word))
 }
 

@@ -42,7 +42,9 @@ pub(super) struct RiskSubject<'a> {
 impl<'a> RiskSubject<'a> {
     pub(super) fn of(object: &'a Value) -> Self {
         Self {
-            group: string_at(object, "/apiVersion").split_once('/').map_or("", |(group, _)| group),
+            group: string_at(object, "/apiVersion")
+                .split_once('/')
+                .map_or("", |(group, _)| group),
             kind: string_at(object, "/kind"),
             name: string_at(object, "/metadata/name"),
             part: store_part(object),
@@ -75,7 +77,11 @@ fn store_part(object: &Value) -> Option<StorePart> {
         "pool" | "router" => StorePart::Proxy,
         "job" if program == "export" && object["kind"] == "CronJob" => {
             let command = array_or_empty(&pod_template(object)?["spec"]["containers"][0]["command"]);
-            if command.last().is_some_and(|word| word == "test") { StorePart::RestoreTest } else { StorePart::Snapshot }
+            if command.last().is_some_and(|word| word == "test") {
+                StorePart::RestoreTest
+            } else {
+                StorePart::Snapshot
+            }
         }
         "job" if program == "redis" && container == "backup" => StorePart::Snapshot,
         "job" if container == "backup" || object["kind"] == "ScheduledBackup" => StorePart::Backup,
@@ -119,11 +125,16 @@ impl ChangedField<'_> {
     /// Whether both values are lists, and the new one has every item of the old one.
     pub(super) fn only_adds_items(&self) -> bool {
         self.before.is_array()
-            && array_or_empty(self.before).iter().all(|item| array_or_empty(self.after).contains(item))
+            && array_or_empty(self.before)
+                .iter()
+                .all(|item| array_or_empty(self.after).contains(item))
     }
 
     pub(super) fn unrated(&self) -> RiskRating {
-        RiskRating::unrated(format!("hagen has no rule for this change to the {}", self.subject.kind))
+        RiskRating::unrated(format!(
+            "hagen has no rule for this change to the {}",
+            self.subject.kind
+        ))
     }
 }
 
@@ -134,7 +145,9 @@ pub(super) fn string_at<'a>(value: &'a Value, pointer: &str) -> &'a str {
 
 /// The template of the pods that an object makes.
 pub(super) fn pod_template(object: &Value) -> Option<&Value> {
-    object.pointer("/spec/template").or_else(|| object.pointer("/spec/jobTemplate/spec/template"))
+    object
+        .pointer("/spec/template")
+        .or_else(|| object.pointer("/spec/jobTemplate/spec/template"))
 }
 
 /// Whether a controller made the object.
@@ -145,7 +158,10 @@ pub(super) fn has_owner(object: &Value) -> bool {
 /// The repository of an image, and the numbers with which its tag starts.
 pub(super) fn image_version(image: &Value) -> Option<(&str, Vec<u32>)> {
     let ImageName { repository, tag, .. } = ImageName::parse(image.as_str()?);
-    let version = tag.trim_start_matches('v').split(|c: char| !c.is_ascii_digit() && c != '.').next()?;
+    let version = tag
+        .trim_start_matches('v')
+        .split(|c: char| !c.is_ascii_digit() && c != '.')
+        .next()?;
     let numbers: Vec<u32> = version.split('.').map_while(|number| number.parse().ok()).collect();
     (!numbers.is_empty()).then_some((repository, numbers))
 }

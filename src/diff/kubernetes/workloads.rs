@@ -14,18 +14,23 @@ pub(super) fn immutable() -> RiskRating {
 /// The rating of a new pod template.
 pub(super) fn restart_rating(subject: RiskSubject<'_>) -> RiskRating {
     match (subject.on_delete, subject.part) {
-        (false, _) => {
-            RiskRating::new(Risk::RollingRestart, "the pod template changes, so Kubernetes replaces every pod")
-        }
-        (true, Some(StorePart::Postgres)) => {
-            RiskRating::new(Risk::BriefOutage, "you must restart the members by hand, and the primary has to move once")
-                .by("follow \"Roll a change\" in REGION/patroni/CLUSTER/README.md: restart the replicas, switch over, \
-                     then restart the old primary")
-        }
-        (true, Some(StorePart::Redis)) => {
-            RiskRating::new(Risk::BriefOutage, "you must restart the nodes by hand, and each primary has to move once")
-                .by("run REGION/redis/CLUSTER/roll.sh, which restarts replicas before primaries")
-        }
+        (false, _) => RiskRating::new(
+            Risk::RollingRestart,
+            "the pod template changes, so Kubernetes replaces every pod",
+        ),
+        (true, Some(StorePart::Postgres)) => RiskRating::new(
+            Risk::BriefOutage,
+            "you must restart the members by hand, and the primary has to move once",
+        )
+        .by(
+            "follow \"Roll a change\" in REGION/patroni/CLUSTER/README.md: restart the replicas, switch over, \
+                     then restart the old primary",
+        ),
+        (true, Some(StorePart::Redis)) => RiskRating::new(
+            Risk::BriefOutage,
+            "you must restart the nodes by hand, and each primary has to move once",
+        )
+        .by("run REGION/redis/CLUSTER/roll.sh, which restarts replicas before primaries"),
         (true, _) => RiskRating::new(Risk::RollingRestart, "a pod gets the change only when you delete it")
             .by("delete its pods one at a time"),
     }
@@ -40,9 +45,10 @@ pub(super) fn rate_workload_field(field: &ChangedField<'_>) -> Option<RiskRating
         ["replicas"] => rate_replicas(field)?,
         ["volumeClaimTemplates", keys @ ..] => rate_claim_template(field, keys),
         ["serviceName" | "podManagementPolicy"] => immutable().by(orphan_advice(subject)),
-        ["persistentVolumeClaimRetentionPolicy", _] if field.after == "Delete" => {
-            RiskRating::new(Risk::DataLoss, "Kubernetes then deletes the volumes of pods that are removed for good")
-        }
+        ["persistentVolumeClaimRetentionPolicy", _] if field.after == "Delete" => RiskRating::new(
+            Risk::DataLoss,
+            "Kubernetes then deletes the volumes of pods that are removed for good",
+        ),
         ["persistentVolumeClaimRetentionPolicy", _] => RiskRating::new(Risk::Reload, "volumes outlive their pods"),
         ["paused"] if field.after == true => {
             RiskRating::new(Risk::Outage, "no change rolls out while the Deployment is paused")
@@ -59,7 +65,10 @@ pub(super) fn rate_workload_field(field: &ChangedField<'_>) -> Option<RiskRating
 }
 
 fn orphan_advice(subject: RiskSubject<'_>) -> String {
-    format!("run `kubectl delete statefulset {} --cascade=orphan`, then apply", subject.name)
+    format!(
+        "run `kubectl delete statefulset {} --cascade=orphan`, then apply",
+        subject.name
+    )
 }
 
 /// Rates the number of pods, also of CloudNativePG's objects.
@@ -69,23 +78,26 @@ pub(super) fn rate_replicas(field: &ChangedField<'_>) -> Option<RiskRating> {
     let new = field.after.as_u64()?;
     Some(match subject.kind {
         _ if new == 0 => RiskRating::new(Risk::Outage, "every pod is stopped"),
-        _ if subject.holds_data() && new == 1 && old > 1 => {
-            RiskRating::new(Risk::DataLoss, "the last standby is removed, so one volume holds the only current copy")
-                .by("keep two members or more; otherwise take a backup and move the primary to the member that stays")
-        }
+        _ if subject.holds_data() && new == 1 && old > 1 => RiskRating::new(
+            Risk::DataLoss,
+            "the last standby is removed, so one volume holds the only current copy",
+        )
+        .by("keep two members or more; otherwise take a backup and move the primary to the member that stays"),
         _ if subject.part == Some(StorePart::Etcd) && old > 0 => RiskRating::new(
             Risk::Outage,
             "etcd does not adjust its membership to the number of pods; if it loses its quorum, PostgreSQL may stop \
              writing",
         )
         .by("add or remove one member at a time with `etcdctl member`"),
-        "StatefulSet" if new < old => {
-            RiskRating::new(Risk::Failover, "the last pods are removed, and one of them may be the primary")
-                .by("before you apply, check the roles and move the primary to a pod that stays")
-        }
-        "Cluster" if new < old => {
-            RiskRating::new(Risk::BriefOutage, "standbys are removed with their volumes, and their readers reconnect")
-        }
+        "StatefulSet" if new < old => RiskRating::new(
+            Risk::Failover,
+            "the last pods are removed, and one of them may be the primary",
+        )
+        .by("before you apply, check the roles and move the primary to a pod that stays"),
+        "Cluster" if new < old => RiskRating::new(
+            Risk::BriefOutage,
+            "standbys are removed with their volumes, and their readers reconnect",
+        ),
         _ => RiskRating::new(Risk::Reload, "pods are started or stopped"),
     })
 }
@@ -93,13 +105,14 @@ pub(super) fn rate_replicas(field: &ChangedField<'_>) -> Option<RiskRating> {
 fn rate_claim_template(field: &ChangedField<'_>, keys: &[&str]) -> RiskRating {
     let orphan = orphan_advice(field.subject);
     match keys {
-        [] if !field.is_added() => {
-            RiskRating::new(Risk::DataLoss, "the pods no longer get this volume, so they start without its data")
-        }
+        [] if !field.is_added() => RiskRating::new(
+            Risk::DataLoss,
+            "the pods no longer get this volume, so they start without its data",
+        ),
         ["spec", "resources", ..] if shrinks_volume(field) == Some(true) => shrink_rating(),
-        ["spec", "resources", ..] => {
-            immutable().by(format!("{orphan}; existing volumes keep their size, so expand each claim"))
-        }
+        ["spec", "resources", ..] => immutable().by(format!(
+            "{orphan}; existing volumes keep their size, so expand each claim"
+        )),
         _ => immutable().by(format!("{orphan}; existing volumes stay as they are")),
     }
 }
@@ -118,7 +131,10 @@ pub(super) fn rate_volume_size(field: &ChangedField<'_>) -> Option<RiskRating> {
     Some(if shrinks_volume(field)? {
         shrink_rating()
     } else {
-        RiskRating::new(Risk::Reload, "the volumes grow while in use if their storage class allows it")
+        RiskRating::new(
+            Risk::Reload,
+            "the volumes grow while in use if their storage class allows it",
+        )
     })
 }
 
@@ -127,9 +143,14 @@ pub(super) fn rate_job_field(field: &ChangedField<'_>) -> Option<RiskRating> {
     let next_run = RiskRating::new(Risk::Reload, "the change applies to the next run");
     Some(match field.keys.strip_prefix(&["spec"])? {
         ["selector" | "template" | "completions" | "completionMode", ..] => immutable(),
-        ["jobTemplate", "spec", "template", "spec", "containers", "command" | "args"]
-            if field.subject.part.is_none() =>
-        {
+        [
+            "jobTemplate",
+            "spec",
+            "template",
+            "spec",
+            "containers",
+            "command" | "args",
+        ] if field.subject.part.is_none() => {
             RiskRating::unrated("the job runs another command, and hagen cannot tell what that does to the data")
         }
         ["jobTemplate", "spec", "template", keys @ ..] => rate_template_field(field, keys, next_run)?,
@@ -146,7 +167,12 @@ pub(super) fn rate_job_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         ["timeZone" | "startingDeadlineSeconds" | "successfulJobsHistoryLimit" | "failedJobsHistoryLimit"]
         | ["backoffLimit"]
         | ["jobTemplate", "metadata", ..]
-        | ["jobTemplate", "spec", "backoffLimit" | "podFailurePolicy" | "ttlSecondsAfterFinished", ..] => next_run,
+        | [
+            "jobTemplate",
+            "spec",
+            "backoffLimit" | "podFailurePolicy" | "ttlSecondsAfterFinished",
+            ..,
+        ] => next_run,
         _ => return None,
     })
 }

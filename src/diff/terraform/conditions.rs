@@ -79,7 +79,10 @@ impl AttributeEdit<'_> {
             ValueTransition::Minor => matches!(self.version_order(), Some((1.., Ordering::Greater))),
             ValueTransition::Grown => self.after.is_some_and(|after| {
                 let new = as_document(after.content());
-                !denies(&new) && self.before.is_none_or(|before| covers(&new, &as_document(before.content())))
+                !denies(&new)
+                    && self
+                        .before
+                        .is_none_or(|before| covers(&new, &as_document(before.content())))
             }),
             ValueTransition::AsFrequent => self.gap_order().is_some_and(Ordering::is_le),
             ValueTransition::Rarer => self.gap_order().is_some_and(Ordering::is_gt),
@@ -110,8 +113,13 @@ impl AttributeEdit<'_> {
 pub(super) fn level(value: Option<&TerraformValue>) -> Option<f64> {
     let Some(value) = value else { return Some(0.0) };
     let text = plain_text(value.literal()?).to_ascii_lowercase();
-    let named = LEVELS.iter().zip(0u8..).find(|(words, _)| words.contains(&text.as_str()));
-    named.map(|(_, level)| f64::from(level)).or_else(|| text.strip_suffix('s').unwrap_or(&text).parse().ok())
+    let named = LEVELS
+        .iter()
+        .zip(0u8..)
+        .find(|(words, _)| words.contains(&text.as_str()));
+    named
+        .map(|(_, level)| f64::from(level))
+        .or_else(|| text.strip_suffix('s').unwrap_or(&text).parse().ok())
 }
 
 /// Whether a value is absent, or what providers store for an argument that nobody set.
@@ -122,7 +130,8 @@ pub(super) fn is_unset(value: Option<&TerraformValue>) -> bool {
 /// Policies are JSON inside a string.
 fn as_document(value: &Value) -> Cow<'_, Value> {
     let text = value.as_str().filter(|text| text.starts_with('{'));
-    text.and_then(|text| serde_json::from_str(text).ok()).map_or(Cow::Borrowed(value), Cow::Owned)
+    text.and_then(|text| serde_json::from_str(text).ok())
+        .map_or(Cow::Borrowed(value), Cow::Owned)
 }
 
 /// Whether `new` differs from `old` only by more items in lists. IAM takes a single item for a list of one.
@@ -130,12 +139,16 @@ fn covers(new: &Value, old: &Value) -> bool {
     match (new, old) {
         (Value::Array(new), Value::Array(old)) => {
             let kept: BTreeSet<String> = new.iter().map(Value::to_string).collect();
-            old.iter().all(|item| kept.contains(&item.to_string()) || new.iter().any(|own| covers(own, item)))
+            old.iter()
+                .all(|item| kept.contains(&item.to_string()) || new.iter().any(|own| covers(own, item)))
         }
         (_, Value::Array(old)) => old.iter().all(|item| covers(new, item)),
         (Value::Array(new), _) => new.iter().any(|item| covers(item, old)),
         (Value::Object(new), Value::Object(old)) => {
-            new.len() == old.len() && old.iter().all(|(key, old)| new.get(key).is_some_and(|new| covers(new, old)))
+            new.len() == old.len()
+                && old
+                    .iter()
+                    .all(|(key, old)| new.get(key).is_some_and(|new| covers(new, old)))
         }
         _ => new == old,
     }

@@ -27,13 +27,20 @@ fn last_word(name: &str) -> &str {
 
 /// The name under which other resources refer to this one: `role/deploy`.
 pub(super) fn reference_to(resource: &TerraformResource) -> Option<String> {
-    let name = ["name", "function_name", "bucket"].into_iter().find_map(|key| resource.text(key))?;
+    let name = ["name", "function_name", "bucket"]
+        .into_iter()
+        .find_map(|key| resource.text(key))?;
     Some(format!("{}/{name}", last_word(&resource.kind)))
 }
 
 /// An attribute with which a resource of any type replaces or exposes data that exists.
 pub(super) fn find_intrusion(resource: &TerraformResource) -> Option<&str> {
-    let is_set = |name: &&str| resource.attributes.get(*name).is_some_and(|value| value.content() != false);
+    let is_set = |name: &&str| {
+        resource
+            .attributes
+            .get(*name)
+            .is_some_and(|value| value.content() != false)
+    };
     WORDS.intrusive.iter().map(String::as_str).find(is_set)
 }
 
@@ -54,7 +61,10 @@ fn governs_only_new(resource: &TerraformResource, created: &BTreeSet<String>) ->
     for (path, value) in &resource.attributes {
         let is_target = WORDS.targets.contains(path);
         let may_be_target = matches!(last_word(path), "id" | "ids" | "arn" | "identifier") && !path.contains('.');
-        if let Some(literal) = value.literal().filter(|_| is_target || may_be_target && path != "policy_arn") {
+        if let Some(literal) = value
+            .literal()
+            .filter(|_| is_target || may_be_target && path != "policy_arn")
+        {
             let noun = last_word(path.trim_end_matches("_name"));
             if !created.contains(&format!("{noun}/{}", literal.as_str().unwrap_or_default())) {
                 return false;

@@ -30,7 +30,11 @@ pub(super) struct HclScope<'a> {
 
 impl<'a> HclScope<'a> {
     pub(super) fn new(module: &'a ModuleValues) -> Self {
-        Self { module, iterators: BTreeMap::new(), assumes_defaults: false }
+        Self {
+            module,
+            iterators: BTreeMap::new(),
+            assumes_defaults: false,
+        }
     }
 
     pub(super) fn with(&self, reference: &str, value: Value) -> Self {
@@ -41,7 +45,11 @@ impl<'a> HclScope<'a> {
 
     /// The value while nobody overrides a variable. Those that select something are set only during an incident.
     pub(super) fn usual_value(&self, code: &Expression) -> Value {
-        Self { assumes_defaults: true, ..self.clone() }.evaluate(code)
+        Self {
+            assumes_defaults: true,
+            ..self.clone()
+        }
+        .evaluate(code)
     }
 
     /// The arguments of a body, and its blocks as lists.
@@ -52,16 +60,33 @@ impl<'a> HclScope<'a> {
                 .unwrap_or_else(|| (block_name(block), vec![self.evaluate_body(&block.body).into()]));
             blocks.entry(name).or_default().extend(items);
         }
-        let arguments = body.attributes().map(|it| (it.key.as_str().to_owned(), self.evaluate(&it.value)));
-        arguments.chain(blocks.into_iter().map(|(name, items)| (name, items.into()))).collect()
+        let arguments = body
+            .attributes()
+            .map(|it| (it.key.as_str().to_owned(), self.evaluate(&it.value)));
+        arguments
+            .chain(blocks.into_iter().map(|(name, items)| (name, items.into())))
+            .collect()
     }
 
     fn expand_dynamic(&self, block: &Block) -> Option<(String, Vec<Value>)> {
         let name = block.labels.first().filter(|_| block.has_ident("dynamic"))?.as_str();
         let items = self.usual_value(&block.body.get_attribute("for_each")?.value);
-        let content = block.body.get_blocks("content").next().filter(|_| !block.body.has_attribute("iterator"))?;
-        let expand = |item: &Value| self.with(&format!("{name}.value"), item.clone()).evaluate_body(&content.body);
-        Some((name.to_owned(), string_set(&items)?.into_iter().map(|item| expand(&item.into()).into()).collect()))
+        let content = block
+            .body
+            .get_blocks("content")
+            .next()
+            .filter(|_| !block.body.has_attribute("iterator"))?;
+        let expand = |item: &Value| {
+            self.with(&format!("{name}.value"), item.clone())
+                .evaluate_body(&content.body)
+        };
+        Some((
+            name.to_owned(),
+            string_set(&items)?
+                .into_iter()
+                .map(|item| expand(&item.into()).into())
+                .collect(),
+        ))
     }
 
     pub(super) fn evaluate(&self, code: &Expression) -> Value {
@@ -89,7 +114,10 @@ impl<'a> HclScope<'a> {
                     ObjectKey::Ident(name) => name.as_str().to_owned(),
                     ObjectKey::Expression(code) => plain_text(&self.evaluate(code)),
                 };
-                fields.iter().map(|(key, value)| (name(key), self.evaluate(value.expr()))).collect()
+                fields
+                    .iter()
+                    .map(|(key, value)| (name(key), self.evaluate(value.expr())))
+                    .collect()
             }
             Expression::StringTemplate(template) => self.interpolate(template)?.into(),
             Expression::Parenthesis(inner) => self.evaluate(inner.inner()),
@@ -97,9 +125,11 @@ impl<'a> HclScope<'a> {
                 let holds = self.evaluate(&choice.cond_expr).as_bool()?;
                 self.evaluate(if holds { &choice.true_expr } else { &choice.false_expr })
             }
-            Expression::BinaryOp(sum) if *sum.operator.value() == BinaryOperator::Plus => {
-                self.evaluate(&sum.lhs_expr).as_u64()?.checked_add(self.evaluate(&sum.rhs_expr).as_u64()?)?.into()
-            }
+            Expression::BinaryOp(sum) if *sum.operator.value() == BinaryOperator::Plus => self
+                .evaluate(&sum.lhs_expr)
+                .as_u64()?
+                .checked_add(self.evaluate(&sum.rhs_expr).as_u64()?)?
+                .into(),
             Expression::Traversal(_) => {
                 let name = without_first_index(code);
                 let default = self.module.defaults.get(&name).filter(|_| self.assumes_defaults);
@@ -153,7 +183,8 @@ struct UsedReferences(BTreeSet<String>);
 impl Visit for UsedReferences {
     fn visit_traversal(&mut self, traversal: &Traversal) {
         if let Some(TraversalOperator::GetAttr(name)) = traversal.operators.first().map(|it| it.value()) {
-            self.0.insert(format!("{}.{}", code_text(&traversal.expr), name.as_str()));
+            self.0
+                .insert(format!("{}.{}", code_text(&traversal.expr), name.as_str()));
         }
         visit::visit_traversal(self, traversal);
     }
@@ -178,5 +209,9 @@ pub(super) fn code_text(code: &Expression) -> String {
 /// The opening word and the labels, joined by dots.
 pub(super) fn block_name(block: &Block) -> String {
     let labels = block.labels.iter().map(|label| label.as_str());
-    [block.ident.as_str()].into_iter().chain(labels).collect::<Vec<_>>().join(".")
+    [block.ident.as_str()]
+        .into_iter()
+        .chain(labels)
+        .collect::<Vec<_>>()
+        .join(".")
 }

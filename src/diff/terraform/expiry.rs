@@ -86,8 +86,15 @@ impl BucketHistory {
             existing.extend(name.filter(|_| resource.kind == "aws_s3_bucket"));
         }
         let buckets = after.into_iter().filter(|resource| resource.kind == "aws_s3_bucket");
-        let wanted: BTreeSet<String> = buckets.filter_map(|bucket| bucket.text("bucket")).map(str::to_owned).collect();
-        Self { new: &wanted - &existing, unversioned: &existing - &versioned, created }
+        let wanted: BTreeSet<String> = buckets
+            .filter_map(|bucket| bucket.text("bucket"))
+            .map(str::to_owned)
+            .collect();
+        Self {
+            new: &wanted - &existing,
+            unversioned: &existing - &versioned,
+            created,
+        }
     }
 
     pub(super) fn is_new(&self, bucket: &str) -> bool {
@@ -121,13 +128,20 @@ type ExpiryDays = BTreeMap<(&'static str, String), u64>;
 impl ExpirySyntax {
     /// The effect of one rule; none if it has other conditions or actions.
     fn read_rule(&self, mut fields: BTreeMap<&str, &TerraformValue>) -> Option<ExpiryDays> {
-        fields.remove(self.active.0).filter(|value| value.content() == self.active.1)?;
+        fields
+            .remove(self.active.0)
+            .filter(|value| value.content() == self.active.1)?;
         fields.retain(|name, value| {
             !self.neutral.contains(name) && (self.prefixes.contains(name) || !is_unset(Some(value)))
         });
         // Google fills this in where the files leave it out.
         fields.retain(|name, value| *name != "condition.with_state" || value.literal().is_some_and(|it| it != "ANY"));
-        let prefixes = match self.prefixes.iter().find_map(|name| fields.remove(name)).map(TerraformValue::literal) {
+        let prefixes = match self
+            .prefixes
+            .iter()
+            .find_map(|name| fields.remove(name))
+            .map(TerraformValue::literal)
+        {
             Some(Some(Value::Array(items))) => items.iter().map(plain_text).collect(),
             Some(prefix) => vec![plain_text(prefix?)],
             None => vec![String::new()],
@@ -148,7 +162,9 @@ impl ExpirySyntax {
     fn split_rules(&self, resource: &TerraformResource) -> (ExpiryDays, TerraformResource) {
         let mut rules: BTreeMap<&str, BTreeMap<&str, &TerraformValue>> = BTreeMap::new();
         for (path, value) in &resource.attributes {
-            let block = path_prefixes(path).next().filter(|block| without_keys(block) == self.block);
+            let block = path_prefixes(path)
+                .next()
+                .filter(|block| without_keys(block) == self.block);
             if let Some((block, field)) = block.and_then(|block| Some((block, path.get(block.len() + 1..)?)))
                 && !OTHER_ACTIONS.iter().any(|action| field.starts_with(action))
             {
@@ -158,9 +174,13 @@ impl ExpirySyntax {
         let mut all = ExpiryDays::new();
         let mut rest = resource.clone();
         for (block, fields) in rules {
-            let Some(days) = self.read_rule(fields.clone()) else { continue };
+            let Some(days) = self.read_rule(fields.clone()) else {
+                continue;
+            };
             for (key, count) in days {
-                all.entry(key).and_modify(|least| *least = count.min(*least)).or_insert(count);
+                all.entry(key)
+                    .and_modify(|least| *least = count.min(*least))
+                    .or_insert(count);
             }
             for field in fields.keys() {
                 rest.attributes.remove(&format!("{block}.{field}"));
@@ -179,7 +199,11 @@ pub(super) fn compare_expiry(
     let syntax = syntax_of(after)?;
     let (old, old_rest) = syntax.split_rules(before);
     let (new, new_rest) = syntax.split_rules(after);
-    let keys: BTreeSet<_> = old.keys().chain(new.keys()).filter(|key| old.get(key) != new.get(key)).collect();
+    let keys: BTreeSet<_> = old
+        .keys()
+        .chain(new.keys())
+        .filter(|key| old.get(key) != new.get(key))
+        .collect();
     let changes = keys.into_iter().map(|key @ (name, prefix)| {
         let effective = |days: &ExpiryDays| {
             let wider = (0..=prefix.len()).filter_map(|end| days.get(&(*name, prefix.get(..end)?.to_owned())));
@@ -194,9 +218,20 @@ pub(super) fn compare_expiry(
         };
         let before = old.get(key).copied().map(Value::from);
         let after = new.get(key).copied().map(Value::from);
-        let scope = if prefix.is_empty() { String::new() } else { format!("[{prefix}]") };
+        let scope = if prefix.is_empty() {
+            String::new()
+        } else {
+            format!("[{prefix}]")
+        };
         let what = change_kind(before.is_some(), after.is_some());
-        Change { at: format!("{}{scope}.{name}", syntax.block), what, before, after, owner: None, graded }
+        Change {
+            at: format!("{}{scope}.{name}", syntax.block),
+            what,
+            before,
+            after,
+            owner: None,
+            graded,
+        }
     });
     Some((changes.collect(), [old_rest, new_rest]))
 }

@@ -2,7 +2,9 @@
 
 /// `env.value` for `env[PORT].value`.
 pub(super) fn without_keys(path: &str) -> String {
-    path.split('[').map(|part| part.split_once(']').map_or(part, |(_, rest)| rest)).collect()
+    path.split('[')
+        .map(|part| part.split_once(']').map_or(part, |(_, rest)| rest))
+        .collect()
 }
 
 /// `a`, `a.b[x.y]` and `a.b[x.y].c` for the last of them.

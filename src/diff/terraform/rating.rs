@@ -25,8 +25,12 @@ pub(crate) enum TerraformBasis {
 }
 
 fn rate_action(name: Option<&String>, action: &str, resource: &TerraformResource) -> RiskRating {
-    let unrated =
-        || RiskRating::unrated(format!("hagen does not know the effect of {action} this `{}`", resource.kind));
+    let unrated = || {
+        RiskRating::unrated(format!(
+            "hagen does not know the effect of {action} this `{}`",
+            resource.kind
+        ))
+    };
     name.and_then(|name| named_rating(name)).unwrap_or_else(unrated)
 }
 
@@ -46,8 +50,13 @@ pub(crate) fn rate_creation(resource: &TerraformResource, history: &BucketHistor
     let values = json!({"bucket": resource.text("bucket")});
     let bare = TerraformResource::from_json(&resource.kind, &resource.address, &values);
     let changes = compare_attributes(&bare, resource, TerraformBasis::Plan, history);
-    let of_rules = changes.into_iter().filter(|change| change.at.starts_with("rule")).map(|change| change.graded);
-    of_rules.max_by_key(|rating| (rating.risk, rating.is_rated())).unwrap_or(rating)
+    let of_rules = changes
+        .into_iter()
+        .filter(|change| change.at.starts_with("rule"))
+        .map(|change| change.graded);
+    of_rules
+        .max_by_key(|rating| (rating.risk, rating.is_rated()))
+        .unwrap_or(rating)
 }
 
 /// An attribute with which a new resource may take something from an existing one. A target whose name is not known
@@ -57,7 +66,11 @@ fn find_alteration<'a>(resource: &'a TerraformResource, history: &BucketHistory)
         let attribute = without_keys(path);
         let target_attribute = resource.rules.alters.get(&attribute)?;
         // Each of several blocks may name a target of its own.
-        let target = resource.text(if *target_attribute == attribute { path } else { target_attribute })?;
+        let target = resource.text(if *target_attribute == attribute {
+            path
+        } else {
+            target_attribute
+        })?;
         (!history.is_new(target) && !is_additive(value)).then_some(path.as_str())
     })
 }
@@ -67,12 +80,19 @@ pub(crate) fn rate_deletion(resource: &TerraformResource) -> RiskRating {
 }
 
 pub(crate) fn rate_replacement(resource: &TerraformResource) -> RiskRating {
-    rate_action(resource.rules.replace.as_ref().or(resource.rules.delete.as_ref()), "replacing", resource)
+    rate_action(
+        resource.rules.replace.as_ref().or(resource.rules.delete.as_ref()),
+        "replacing",
+        resource,
+    )
 }
 
 /// The rating of a `removed` block that destroys nothing.
 pub(crate) fn rate_forgetting() -> RiskRating {
-    RiskRating::new(Risk::Reload, "Terraform stops managing this resource, and deletes nothing")
+    RiskRating::new(
+        Risk::Reload,
+        "Terraform stops managing this resource, and deletes nothing",
+    )
 }
 
 /// One rated change for each attribute that differs. Of a state or a plan it shows only listed values.
@@ -85,7 +105,10 @@ pub(crate) fn compare_attributes(
     let (expiry, rest) = compare_expiry(before, after, history).unzip();
     let [before, after] = rest.as_ref().map_or([before, after], <[_; 2]>::each_ref);
     let paths: BTreeSet<&String> = before.attributes.keys().chain(after.attributes.keys()).collect();
-    let mut changes: Vec<_> = paths.into_iter().filter_map(|path| compare_at(before, after, path, basis)).collect();
+    let mut changes: Vec<_> = paths
+        .into_iter()
+        .filter_map(|path| compare_at(before, after, path, basis))
+        .collect();
     changes.extend(expiry.into_iter().flatten());
     changes
 }
@@ -94,17 +117,29 @@ fn compare_at(old: &TerraformResource, new: &TerraformResource, path: &str, basi
     let before = old.attributes.get(path);
     // Where a whole block is unknown, so is each attribute in it.
     let around = || path_prefixes(path).flat_map(|at| [at, at.rsplit_once('[').map_or(at, |(list, _)| list)]);
-    let unknown_block = || around().filter_map(|at| new.attributes.get(at)).find(|value| value.literal().is_none());
+    let unknown_block = || {
+        around()
+            .filter_map(|at| new.attributes.get(at))
+            .find(|value| value.literal().is_none())
+    };
     let after = new.attributes.get(path).or_else(unknown_block);
     if before == after {
         return None;
     }
-    let edit = AttributeEdit { before, after, is_ignored: new.ignores(path) };
+    let edit = AttributeEdit {
+        before,
+        after,
+        is_ignored: new.ignores(path),
+    };
     let rule = new.rules.rule_at(path);
     if edit.is_same(rule) || !is_comparable(old, new, (path, edit), basis) {
         return None;
     }
-    let name = rule.into_iter().flatten().find(|(transition, _)| edit.is(**transition)).map(|(_, name)| name);
+    let name = rule
+        .into_iter()
+        .flatten()
+        .find(|(transition, _)| edit.is(**transition))
+        .map(|(_, name)| name);
     let graded = name.and_then(|name| named_rating(name)).unwrap_or_else(|| {
         RiskRating::unrated(match after {
             Some(TerraformValue::Expression(_)) => "the new value is known only when Terraform runs".to_owned(),
@@ -116,7 +151,13 @@ fn compare_at(old: &TerraformResource, new: &TerraformResource, path: &str, basi
         return None;
     }
     let is_shown = basis == TerraformBasis::Tree || new.is_listed(path);
-    let shown = |value: &TerraformValue| if is_shown { value.content().clone() } else { Value::from(NOT_SHOWN) };
+    let shown = |value: &TerraformValue| {
+        if is_shown {
+            value.content().clone()
+        } else {
+            Value::from(NOT_SHOWN)
+        }
+    };
     Some(Change {
         at: path.to_owned(),
         what: change_kind(before.is_some(), after.is_some()),

@@ -25,7 +25,11 @@ impl TerraformValue {
     }
 
     pub(crate) fn literal(&self) -> Option<&Value> {
-        if let Self::Literal(value) = self { Some(value) } else { None }
+        if let Self::Literal(value) = self {
+            Some(value)
+        } else {
+            None
+        }
     }
 }
 
@@ -83,7 +87,9 @@ impl TerraformResource {
     }
 
     pub(super) fn ignores(&self, path: &str) -> bool {
-        self.ignored.iter().any(|name| name == "all" || path_prefixes(path).any(|prefix| prefix == name))
+        self.ignored
+            .iter()
+            .any(|name| name == "all" || path_prefixes(path).any(|prefix| prefix == name))
     }
 
     fn flatten(&mut self, path: String, value: &Value) {
@@ -93,7 +99,14 @@ impl TerraformResource {
             Value::String(text) if text.is_empty() => {}
             Value::Object(fields) if is_block(value) => {
                 for (name, field) in fields {
-                    self.flatten(if path.is_empty() { name.clone() } else { format!("{path}.{name}") }, field);
+                    self.flatten(
+                        if path.is_empty() {
+                            name.clone()
+                        } else {
+                            format!("{path}.{name}")
+                        },
+                        field,
+                    );
                 }
             }
             Value::Array(items) if items.iter().all(is_block) => {
@@ -112,7 +125,10 @@ impl TerraformResource {
                 }
             }
             _ if is_known(value) => drop(self.attributes.insert(path, TerraformValue::Literal(value.clone()))),
-            _ => drop(self.attributes.insert(path, TerraformValue::Expression(without_marks(value)))),
+            _ => drop(
+                self.attributes
+                    .insert(path, TerraformValue::Expression(without_marks(value))),
+            ),
         }
     }
 }
@@ -133,7 +149,12 @@ pub(super) fn is_known(value: &Value) -> bool {
 fn without_marks(value: &Value) -> Value {
     match value {
         Value::Object(fields) => fields.get(EXPRESSION).map_or_else(
-            || fields.iter().map(|(name, field)| (name.clone(), without_marks(field))).collect(),
+            || {
+                fields
+                    .iter()
+                    .map(|(name, field)| (name.clone(), without_marks(field)))
+                    .collect()
+            },
             without_marks,
         ),
         Value::Array(items) => items.iter().map(without_marks).collect(),
@@ -145,10 +166,15 @@ fn mark_unknown(value: &mut Value, unknown: &Value) {
     match (value, unknown) {
         (value, Value::Bool(true)) => *value = expression("(known after apply)"),
         (Value::Object(fields), Value::Object(marks)) => {
-            marks.iter().for_each(|(name, mark)| mark_unknown(fields.entry(name).or_insert(Value::Null), mark));
+            marks
+                .iter()
+                .for_each(|(name, mark)| mark_unknown(fields.entry(name).or_insert(Value::Null), mark));
         }
         (Value::Array(items), Value::Array(marks)) => {
-            items.iter_mut().zip(marks).for_each(|(item, mark)| mark_unknown(item, mark));
+            items
+                .iter_mut()
+                .zip(marks)
+                .for_each(|(item, mark)| mark_unknown(item, mark));
         }
         _ => {}
     }

@@ -48,31 +48,61 @@ pub(crate) fn read_roots<'a>(
     let mut bodies: BTreeMap<&str, Vec<(&str, Body)>> = BTreeMap::new();
     for (path, text) in files {
         let body = hcl_edit::parser::parse_body(text).map_err(|error| {
-            format!("{path}:{} is not valid Terraform: {}", error.location().line(), error.message())
+            format!(
+                "{path}:{} is not valid Terraform: {}",
+                error.location().line(),
+                error.message()
+            )
         })?;
-        bodies.entry(path.rsplit_once('/').map_or("", |(directory, _)| directory)).or_default().push((path, body));
+        bodies
+            .entry(path.rsplit_once('/').map_or("", |(directory, _)| directory))
+            .or_default()
+            .push((path, body));
     }
-    Ok(bodies.into_iter().map(|(directory, files)| (directory.to_owned(), read_root(&files))).collect())
+    Ok(bodies
+        .into_iter()
+        .map(|(directory, files)| (directory.to_owned(), read_root(&files)))
+        .collect())
 }
 
 fn read_root(files: &[(&str, Body)]) -> RootModule {
-    let blocks = || files.iter().flat_map(|(path, body)| body.blocks().map(move |block| (*path, block)));
+    let blocks = || {
+        files
+            .iter()
+            .flat_map(|(path, body)| body.blocks().map(move |block| (*path, block)))
+    };
     let values = module_values(blocks().map(|(_, block)| block));
     let scope = HclScope::new(&values);
     let mut root = RootModule::default();
     let imports: BTreeMap<String, Value> = (blocks().filter(|(_, block)| block.has_ident("import")))
-        .filter_map(|(_, it)| Some((argument_code(it, "to")?, scope.evaluate(&it.body.get_attribute("id")?.value))))
+        .filter_map(|(_, it)| {
+            Some((
+                argument_code(it, "to")?,
+                scope.evaluate(&it.body.get_attribute("id")?.value),
+            ))
+        })
         .collect();
     for (file, block) in blocks() {
-        let keeps = || lifecycle(block).and_then(|it| argument_code(it, "destroy")).is_some_and(|it| it == "false");
-        match (block.ident.as_str(), argument_code(block, "from"), argument_code(block, "to")) {
+        let keeps = || {
+            lifecycle(block)
+                .and_then(|it| argument_code(it, "destroy"))
+                .is_some_and(|it| it == "false")
+        };
+        match (
+            block.ident.as_str(),
+            argument_code(block, "from"),
+            argument_code(block, "to"),
+        ) {
             ("resource", ..) => root.resources.extend(read_instances(file, block, &scope, &imports)),
             ("moved", Some(from), Some(to)) => drop(root.moved.insert(from, to)),
             ("removed", Some(from), _) if keeps() => drop(root.forgotten.insert(from)),
             ("import", _, Some(to)) if block.body.len() == 2 && !to.starts_with("module.") => {}
             _ => {
                 // The place of the state is a block of its own, because even an empty `backend` moves it.
-                let states = block.body.blocks().filter(|it| it.has_ident("backend") || it.has_ident("cloud"));
+                let states = block
+                    .body
+                    .blocks()
+                    .filter(|it| it.has_ident("backend") || it.has_ident("cloud"));
                 for block in [block].into_iter().chain(states) {
                     root.other_blocks.extend(read_instances(file, block, &scope, &imports));
                 }
@@ -88,15 +118,25 @@ fn module_values<'a>(blocks: impl Iterator<Item = &'a Block>) -> ModuleValues {
     for block in blocks {
         let address = block_address(block);
         if block.has_ident("variable") {
-            let default = block.body.get_attribute("default").map(|it| HclScope::new(&nothing).evaluate(&it.value));
+            let default = block
+                .body
+                .get_attribute("default")
+                .map(|it| HclScope::new(&nothing).evaluate(&it.value));
             values.defaults.extend(default.map(|value| (address.clone(), value)));
-            values.literals.extend(required_version(block, &address).map(|major| (address, major.into())));
+            values
+                .literals
+                .extend(required_version(block, &address).map(|major| (address, major.into())));
         } else if block.has_ident("resource") {
             let ignored = ignored_arguments(block);
             for argument in block.body.attributes() {
                 let name = argument.key.as_str();
-                let text = argument.value.as_str().filter(|_| !ignored.iter().any(|it| it == name || it == "all"));
-                values.literals.extend(text.map(|text| (format!("{address}.{name}"), text.into())));
+                let text = argument
+                    .value
+                    .as_str()
+                    .filter(|_| !ignored.iter().any(|it| it == name || it == "all"));
+                values
+                    .literals
+                    .extend(text.map(|text| (format!("{address}.{name}"), text.into())));
             }
         }
     }
@@ -106,7 +146,12 @@ fn module_values<'a>(blocks: impl Iterator<Item = &'a Block>) -> ModuleValues {
 /// `16` for a variable that must start with `16.`. Versions are compared only as far as both sides state them.
 fn required_version(variable: &Block, address: &str) -> Option<String> {
     let condition = argument_code(variable.body.get_blocks("validation").next()?, "condition")?;
-    Some(condition.strip_prefix(&format!("startswith({address}, \""))?.strip_suffix(".\")")?.to_owned())
+    Some(
+        condition
+            .strip_prefix(&format!("startswith({address}, \""))?
+            .strip_suffix(".\")")?
+            .to_owned(),
+    )
 }
 
 fn read_instances(
@@ -115,7 +160,12 @@ fn read_instances(
     scope: &HclScope<'_>,
     imports: &BTreeMap<String, Value>,
 ) -> Vec<DeclaredResource> {
-    let usual = |name: &str| block.body.get_attribute(name).map_or(Value::Null, |it| scope.usual_value(&it.value));
+    let usual = |name: &str| {
+        block
+            .body
+            .get_attribute(name)
+            .map_or(Value::Null, |it| scope.usual_value(&it.value))
+    };
     let count = usual("count").as_u64().filter(|count| *count <= MAX_INSTANCES);
     let keys = usual("for_each");
     let by_index = |index: u64| (format!("[{index}]"), scope.with("count.index", index.into()));
@@ -138,7 +188,11 @@ fn read_instances(
         values.extend(imports.get(&address).map(|id| ("id".to_owned(), id.clone())));
         let mut resource = TerraformResource::from_json(&kind, &address, &values.into());
         resource.ignored = ignored_arguments(block);
-        DeclaredResource { file: file.to_owned(), resource, is_dormant: count == Some(0) }
+        DeclaredResource {
+            file: file.to_owned(),
+            resource,
+            is_dormant: count == Some(0),
+        }
     };
     instances.into_iter().map(declare).collect()
 }
@@ -157,7 +211,10 @@ fn block_address(block: &Block) -> String {
 }
 
 fn argument_code(block: &Block, name: &str) -> Option<String> {
-    block.body.get_attribute(name).map(|argument| code_text(&argument.value))
+    block
+        .body
+        .get_attribute(name)
+        .map(|argument| code_text(&argument.value))
 }
 
 fn lifecycle(block: &Block) -> Option<&Block> {
@@ -168,5 +225,8 @@ fn ignored_arguments(block: &Block) -> Vec<String> {
     let Some(ignored) = lifecycle(block).and_then(|it| it.body.get_attribute("ignore_changes")) else {
         return Vec::new();
     };
-    ignored.value.as_array().map_or_else(|| vec![code_text(&ignored.value)], |all| all.iter().map(code_text).collect())
+    ignored.value.as_array().map_or_else(
+        || vec![code_text(&ignored.value)],
+        |all| all.iter().map(code_text).collect(),
+    )
 }

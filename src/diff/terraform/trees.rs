@@ -21,7 +21,10 @@ pub(crate) fn is_compared_by_resource(path: &str) -> bool {
 /// One difference for each block that is added, changed or gone.
 pub(crate) fn compare_roots(set: &ArtifactSet, selection: &Selection, tree: &Tree) -> Result<Comparison, String> {
     let selected = tree.files.iter().filter(|(path, (file, _))| {
-        set.contains_key(*path) || file.family().is_none_or(|family| selection.picks(family, file.region.as_deref()))
+        set.contains_key(*path)
+            || file
+                .family()
+                .is_none_or(|family| selection.picks(family, file.region.as_deref()))
     });
     let old = read_modules(selected.map(|(path, (_, text))| (path.as_str(), text.as_str())))
         .map_err(|why| format!("{}: {why}", tree.source))?;
@@ -63,7 +66,13 @@ fn read_modules<'a>(files: impl Iterator<Item = (&'a str, &'a str)>) -> Result<B
         is_dormant: false,
     });
     let mut roots = read_roots(files.into_iter())?;
-    roots.insert(PROVIDER_SETTINGS.to_owned(), RootModule { resources: resources.collect(), ..RootModule::default() });
+    roots.insert(
+        PROVIDER_SETTINGS.to_owned(),
+        RootModule {
+            resources: resources.collect(),
+            ..RootModule::default()
+        },
+    );
     Ok(roots)
 }
 
@@ -76,12 +85,18 @@ fn index_blocks<'a>(
     let entry = |block: &'a DeclaredResource| {
         let own = &block.resource.address;
         let (name, key) = split_address(own);
-        let address = moved.get(own).cloned().or_else(|| Some(format!("{}{key}", moved.get(name)?)));
+        let address = moved
+            .get(own)
+            .cloned()
+            .or_else(|| Some(format!("{}{key}", moved.get(name)?)));
         // Terraform itself moves a resource that gains or loses its `count`, but not a module.
         let implied = if block.resource.kind == "module" { "" } else { "[0]" };
         let address = address.as_ref().unwrap_or(own);
         let address = address.strip_suffix(implied).unwrap_or(address).to_owned();
-        let number = counts.entry(address.clone()).and_modify(|count| *count += 1).or_default();
+        let number = counts
+            .entry(address.clone())
+            .and_modify(|count| *count += 1)
+            .or_default();
         ((address, *number), block)
     };
     root.resources.iter().chain(&root.other_blocks).map(entry).collect()
@@ -95,15 +110,23 @@ fn split_address(address: &str) -> (&str, &str) {
 fn compare_root<'a>(old: &'a RootModule, new: &'a RootModule) -> Vec<(&'a DeclaredResource, ChangeKind, Vec<Change>)> {
     let resources = |root: &'a RootModule| root.resources.iter().map(|block| &block.resource);
     let history = BucketHistory::new(resources(old), resources(new));
-    let whole = |what, graded| Change { at: String::new(), what, before: None, after: None, owner: None, graded };
+    let whole = |what, graded| Change {
+        at: String::new(),
+        what,
+        before: None,
+        after: None,
+        owner: None,
+        graded,
+    };
     let mut former = index_blocks(old, &new.moved);
     let mut all = Vec::new();
     let is_new_root = former.is_empty();
     for (address, after) in index_blocks(new, &BTreeMap::new()) {
         let created = || match rate_creation(&after.resource, &history) {
-            rating if is_new_root && !rating.is_rated() && after.resource.kind == "module" => {
-                whole(ChangeKind::Missing, RiskRating::new(Risk::None, "this module belongs to a new root module"))
-            }
+            rating if is_new_root && !rating.is_rated() && after.resource.kind == "module" => whole(
+                ChangeKind::Missing,
+                RiskRating::new(Risk::None, "this module belongs to a new root module"),
+            ),
             rating => whole(ChangeKind::Missing, rating),
         };
         let Some(before) = former.remove(&address) else {
@@ -121,7 +144,11 @@ fn compare_root<'a>(old: &'a RootModule, new: &'a RootModule) -> Vec<(&'a Declar
     }
     for before in former.into_values() {
         let is_kept = new.forgotten.contains(split_address(&before.resource.address).0);
-        let rating = if is_kept { rate_forgetting() } else { rate_deletion(&before.resource) };
+        let rating = if is_kept {
+            rate_forgetting()
+        } else {
+            rate_deletion(&before.resource)
+        };
         all.push((before, ChangeKind::Left, vec![whole(ChangeKind::Left, rating)]));
     }
     all

@@ -17,8 +17,11 @@ pub(super) fn rate_lowered_protection() -> RiskRating {
 }
 
 pub(super) fn rate_lost_store() -> RiskRating {
-    RiskRating::new(Risk::DataLoss, "this store seems to have existed before, and an apply would create an empty one")
-        .by("import it if it still exists, or else restore it")
+    RiskRating::new(
+        Risk::DataLoss,
+        "this store seems to have existed before, and an apply would create an empty one",
+    )
+    .by("import it if it still exists, or else restore it")
 }
 
 /// Raises the changes to a state that only undo such drift. `former` is the resource in the last applied tree.
@@ -29,11 +32,17 @@ pub(super) fn mark_repairs(
     former: Option<&TerraformResource>,
 ) {
     let is_switch = |change: &Change| {
-        SWITCHES.split(' ').any(|name| change.at.rsplit('.').next() == Some(name))
+        SWITCHES
+            .split(' ')
+            .any(|name| change.at.rsplit('.').next() == Some(name))
             || change.at == "backup_retention_period" && change.before.as_ref().is_some_and(|days| days == 0)
     };
-    let mut losses =
-        compare_attributes(former.unwrap_or(rendered), deployed, TerraformBasis::Plan, &BucketHistory::default());
+    let mut losses = compare_attributes(
+        former.unwrap_or(rendered),
+        deployed,
+        TerraformBasis::Plan,
+        &BucketHistory::default(),
+    );
     losses.retain(|loss| loss.after.is_some() && is_loss(&loss.graded));
     for change in changes.iter_mut().filter(|change| change.graded.risk <= Risk::Reload) {
         if (former.is_some() || is_switch(change)) && losses.iter().any(|loss| loss.at == change.at) {

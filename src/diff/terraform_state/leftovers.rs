@@ -28,13 +28,17 @@ pub(super) fn is_renderable(address: &ResourceAddress) -> bool {
 
 /// Whether a resource beside the rendered ones was rendered too. Without the former tree, any that can have been was.
 pub(super) fn was_rendered(former: Option<&RenderedIndex<'_>>, place: &str, address: &ResourceAddress) -> bool {
-    former.map_or_else(|| is_renderable(address), |former| former.find_by_address(place, &address.local).is_some())
+    former.map_or_else(
+        || is_renderable(address),
+        |former| former.find_by_address(place, &address.local).is_some(),
+    )
 }
 
 /// The outermost module call of an address, if it has the form of a rendered one: `module.NAME[0]`.
 pub(super) fn rendered_call(address: &ResourceAddress) -> Option<&str> {
     let (name, _) = address.module.strip_prefix("module.")?.split_once('.')?;
-    name.ends_with("[0]").then(|| &address.module[.."module.".len() + name.len()])
+    name.ends_with("[0]")
+        .then(|| &address.module[.."module.".len() + name.len()])
 }
 
 /// Whether a resource lies in a module that a root module has called, and no longer calls.
@@ -43,7 +47,13 @@ pub(super) fn has_lost_its_call(
     place: &str,
     address: &ResourceAddress,
 ) -> bool {
-    let Some(call) = rendered_call(address) else { return false };
-    let calls = |root: &&RootModule| root.other_blocks.iter().any(|it| it.resource.address == call && !it.is_dormant);
+    let Some(call) = rendered_call(address) else {
+        return false;
+    };
+    let calls = |root: &&RootModule| {
+        root.other_blocks
+            .iter()
+            .any(|it| it.resource.address == call && !it.is_dormant)
+    };
     !index.roots.get(place).is_some_and(calls) && former.is_none_or(|former| former.roots.get(place).is_some_and(calls))
 }

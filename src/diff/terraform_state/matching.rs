@@ -14,7 +14,15 @@ use crate::state::terraform::ResourceAddress;
 const NAMES: &str = "id identifier cluster_identifier global_cluster_identifier replication_group_id bucket role name \
     global_replication_group_id_suffix reference_name account_id role_id secret_id domain key slug display_name";
 /// The attributes that tell resources with one key apart.
-const QUALIFIERS: [&str; 7] = ["project", "zone_id", "name", "type", "set_identifier", "secret_id", "member"];
+const QUALIFIERS: [&str; 7] = [
+    "project",
+    "zone_id",
+    "name",
+    "type",
+    "set_identifier",
+    "secret_id",
+    "member",
+];
 
 /// A rendered resource, and the region or `global` whose root module has it.
 #[derive(Clone, Copy)]
@@ -57,7 +65,10 @@ impl<'a> RenderedIndex<'a> {
         let mut index = Self {
             set,
             has_all_regions: selection.regions.is_empty(),
-            roots: roots.iter().map(|(directory, root)| (directory.trim_end_matches("/terraform"), root)).collect(),
+            roots: roots
+                .iter()
+                .map(|(directory, root)| (directory.trim_end_matches("/terraform"), root))
+                .collect(),
             by_address: BTreeMap::new(),
             by_name: BTreeMap::new(),
         };
@@ -65,9 +76,19 @@ impl<'a> RenderedIndex<'a> {
             for declared in &root.resources {
                 let placed = PlacedResource { place, declared };
                 let resource = &declared.resource;
-                index.by_address.entry(without_first_index(&resource.address)).or_default().push(placed);
+                index
+                    .by_address
+                    .entry(without_first_index(&resource.address))
+                    .or_default()
+                    .push(placed);
                 if let Some((argument, name)) = cloud_names(resource).next() {
-                    index.by_name.entry(&resource.kind).or_default().entry(name).or_default().push((argument, placed));
+                    index
+                        .by_name
+                        .entry(&resource.kind)
+                        .or_default()
+                        .entry(name)
+                        .or_default()
+                        .push((argument, placed));
                 }
             }
         }
@@ -80,7 +101,9 @@ impl<'a> RenderedIndex<'a> {
         let block = block_address(address);
         let with_block = || Some(format!("{}{}", moved.get(block)?, &address[block.len()..]));
         let target = moved.get(address).cloned().or_else(with_block);
-        let candidates = self.by_address.get(without_first_index(target.as_deref().unwrap_or(address)))?;
+        let candidates = self
+            .by_address
+            .get(without_first_index(target.as_deref().unwrap_or(address)))?;
         candidates.iter().copied().find(|candidate| candidate.place == place)
     }
 
@@ -88,7 +111,12 @@ impl<'a> RenderedIndex<'a> {
     pub(super) fn find_by_name(&self, deployed: &TerraformResource) -> Option<PlacedResource<'a>> {
         let of_type = self.by_name.get(deployed.kind.as_str())?;
         let named = cloud_names(deployed).flat_map(|(argument, name)| {
-            of_type.get(name).into_iter().flatten().filter(move |(key, _)| *key == argument).map(|(_, placed)| *placed)
+            of_type
+                .get(name)
+                .into_iter()
+                .flatten()
+                .filter(move |(key, _)| *key == argument)
+                .map(|(_, placed)| *placed)
         });
         let mut same = named.filter(|placed| has_same_name(&placed.declared.resource, deployed));
         same.next().filter(|_| same.next().is_none())
@@ -102,9 +130,17 @@ impl<'a> RenderedIndex<'a> {
     ) -> BTreeMap<&'d str, &'a str> {
         let mut modules: BTreeMap<&str, BTreeMap<&str, RootVotes>> = BTreeMap::new();
         for (address, resource) in deployed {
-            let candidates = self.by_address.get(without_first_index(&address.local)).into_iter().flatten();
+            let candidates = self
+                .by_address
+                .get(without_first_index(&address.local))
+                .into_iter()
+                .flatten();
             for candidate in candidates.filter(|candidate| named.is_none_or(|name| name == candidate.place)) {
-                let votes = modules.entry(&address.module).or_default().entry(candidate.place).or_default();
+                let votes = modules
+                    .entry(&address.module)
+                    .or_default()
+                    .entry(candidate.place)
+                    .or_default();
                 let rendered = &candidate.declared.resource;
                 votes.regions += has_same_region(rendered, resource).map_or(0, |is_same| if is_same { 1 } else { -1 });
                 votes.names += usize::from(has_same_name(rendered, resource));
@@ -161,13 +197,23 @@ fn without_first_index(address: &str) -> &str {
 }
 
 fn cloud_names(resource: &TerraformResource) -> impl Iterator<Item = (&'static str, &str)> {
-    NAMES.split(' ').filter_map(|argument| Some((argument, resource.text(argument)?)))
+    NAMES
+        .split(' ')
+        .filter_map(|argument| Some((argument, resource.text(argument)?)))
 }
 
 fn has_same_name(rendered: &TerraformResource, deployed: &TerraformResource) -> bool {
-    let agrees = |argument: &str| rendered.text(argument).is_some_and(|own| deployed.text(argument) == Some(own));
-    let mut qualifiers = QUALIFIERS.into_iter().filter(|argument| rendered.attributes.contains_key(*argument));
-    cloud_names(rendered).next().is_some_and(|(key, _)| agrees(key) && (key == "id" || qualifiers.all(agrees)))
+    let agrees = |argument: &str| {
+        rendered
+            .text(argument)
+            .is_some_and(|own| deployed.text(argument) == Some(own))
+    };
+    let mut qualifiers = QUALIFIERS
+        .into_iter()
+        .filter(|argument| rendered.attributes.contains_key(*argument));
+    cloud_names(rendered)
+        .next()
+        .is_some_and(|(key, _)| agrees(key) && (key == "id" || qualifiers.all(agrees)))
         && has_same_region(rendered, deployed) != Some(false)
 }
 
@@ -178,6 +224,15 @@ fn has_same_region(rendered: &TerraformResource, deployed: &TerraformResource) -
 
 /// Before version 6, the AWS provider has the region only in the ARN.
 pub(super) fn cloud_region(resource: &TerraformResource) -> Option<&str> {
-    let in_arn = || resource.text("arn")?.split(':').nth(3).filter(|region| !region.is_empty());
-    resource.text("region").or_else(|| resource.text("location")).or_else(in_arn)
+    let in_arn = || {
+        resource
+            .text("arn")?
+            .split(':')
+            .nth(3)
+            .filter(|region| !region.is_empty())
+    };
+    resource
+        .text("region")
+        .or_else(|| resource.text("location"))
+        .or_else(in_arn)
 }

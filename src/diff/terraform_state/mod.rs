@@ -43,16 +43,20 @@ pub(super) fn compare_sources(
             TerraformContent::State(resources) if selection.picks(Family::Terraform, region) => {
                 all.refused.extend(states.add_state(source, resources).err());
             }
-            TerraformContent::State(_) => all
-                .unknown
-                .push(format!("{} is not compared: `--only`, `--skip` or `--region` excludes it", source.source)),
+            TerraformContent::State(_) => all.unknown.push(format!(
+                "{} is not compared: `--only`, `--skip` or `--region` excludes it",
+                source.source
+            )),
         }
     }
     all.add(states.finish(&mut shown));
     let unseen = index.roots.keys().filter(|place| !shown.contains(*place));
     let unseen: Vec<String> = unseen.map(|place| format!("{place}/terraform")).collect();
     if !unseen.is_empty() {
-        all.unknown.push(format!("not compared, because no state or plan shows them: {}", unseen.join(", ")));
+        all.unknown.push(format!(
+            "not compared, because no state or plan shows them: {}",
+            unseen.join(", ")
+        ));
     }
     Ok(all)
 }

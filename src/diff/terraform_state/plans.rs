@@ -31,23 +31,40 @@ pub(super) fn rate_plan<'a>(
     let file = source.source.as_str();
     let named = source.name.as_deref();
     let edits: Vec<PlannedEdit<'_>> = plan.changes.iter().map(PlannedEdit::new).collect();
-    let history = BucketHistory::new(edits.iter().map(|edit| &edit.before), edits.iter().map(|edit| &edit.after));
+    let history = BucketHistory::new(
+        edits.iter().map(|edit| &edit.before),
+        edits.iter().map(|edit| &edit.after),
+    );
     let places = index.place_modules(named, edits.iter().map(|edit| (&edit.planned.address, edit.latest())));
     let seen_in = (file, named.or(places.get("").copied()));
     shown.extend(places.values().copied().chain(named));
     let difference = |edit: &PlannedEdit<'_>, suffix: &str, changes: Vec<Change>| {
         let address = &edit.planned.address;
-        let rendered = places.get(address.module.as_str()).and_then(|at| index.find_by_address(at, &address.local));
+        let rendered = places
+            .get(address.module.as_str())
+            .and_then(|at| index.find_by_address(at, &address.local));
         (!changes.is_empty()).then(|| index.to_difference(format!("{address}{suffix}"), rendered, seen_in, changes))
     };
     let mut result = Comparison::default();
-    result.differences.extend(edits.iter().filter_map(|edit| difference(edit, "", edit.rate(&history))));
+    result.differences.extend(
+        edits
+            .iter()
+            .filter_map(|edit| difference(edit, "", edit.rate(&history))),
+    );
     result.same = edits.len() - result.differences.len();
     let drift = plan.drift.iter().map(PlannedEdit::new);
-    result.differences.extend(drift.filter_map(|edit| difference(&edit, " (drift)", edit.rate_drift(&history))));
+    result
+        .differences
+        .extend(drift.filter_map(|edit| difference(&edit, " (drift)", edit.rate_drift(&history))));
     for action in &plan.invocations {
-        let change = bare_change("", ChangeKind::Changed, RiskRating::unrated("the apply runs this action"));
-        result.differences.push(index.to_difference(action.clone(), None, seen_in, vec![change]));
+        let change = bare_change(
+            "",
+            ChangeKind::Changed,
+            RiskRating::unrated("the apply runs this action"),
+        );
+        result
+            .differences
+            .push(index.to_difference(action.clone(), None, seen_in, vec![change]));
     }
     if result.is_nothing() {
         // The plan itself is the evidence that an apply changes nothing.
@@ -55,10 +72,14 @@ pub(super) fn rate_plan<'a>(
         result.notes.push(format!("{file}: this plan lists no resources"));
     }
     let gap = match plan.deferred {
-        0 => plan.is_partial.then(|| "it leaves resources out, as `-target` does".to_owned()),
+        0 => plan
+            .is_partial
+            .then(|| "it leaves resources out, as `-target` does".to_owned()),
         count => Some(format!("Terraform has deferred {count} of its changes")),
     };
-    result.unknown.extend(gap.map(|gap| format!("{file}: this plan is incomplete: {gap}; rate the next plan too")));
+    result
+        .unknown
+        .extend(gap.map(|gap| format!("{file}: this plan is incomplete: {gap}; rate the next plan too")));
     result
 }
 
@@ -72,7 +93,11 @@ impl<'a> PlannedEdit<'a> {
     }
 
     fn latest(&self) -> &TerraformResource {
-        if self.planned.after.is_null() { &self.before } else { &self.after }
+        if self.planned.after.is_null() {
+            &self.before
+        } else {
+            &self.after
+        }
     }
 
     fn rate(&self, history: &BucketHistory) -> Vec<Change> {
@@ -84,16 +109,20 @@ impl<'a> PlannedEdit<'a> {
             PlannedAction::Replace => self.rate_replacement(history),
             PlannedAction::Delete => whole(ChangeKind::Left, rate_deletion(&self.before)),
             PlannedAction::Forget => whole(ChangeKind::Left, rate_forgetting()),
-            PlannedAction::Unknown => {
-                whole(ChangeKind::Changed, RiskRating::unrated("hagen does not know the action that Terraform plans"))
-            }
+            PlannedAction::Unknown => whole(
+                ChangeKind::Changed,
+                RiskRating::unrated("hagen does not know the action that Terraform plans"),
+            ),
         }
     }
 
     fn changed_attributes(&self, history: &BucketHistory) -> Vec<Change> {
         let mut changes = compare_attributes(&self.before, &self.after, TerraformBasis::Plan, history);
         // `Left` would say that hagen has rendered the value.
-        changes.iter_mut().filter(|it| it.what == ChangeKind::Left).for_each(|it| it.what = ChangeKind::Changed);
+        changes
+            .iter_mut()
+            .filter(|it| it.what == ChangeKind::Left)
+            .for_each(|it| it.what = ChangeKind::Changed);
         changes
     }
 
@@ -104,7 +133,13 @@ impl<'a> PlannedEdit<'a> {
             let why = format!("hagen does not know the effect of this change to `{}`", self.after.kind);
             bare_change(name, ChangeKind::Changed, RiskRating::unrated(why))
         };
-        let differing = || after.as_object().into_iter().flatten().filter(|(name, value)| before[*name] != **value);
+        let differing = || {
+            after
+                .as_object()
+                .into_iter()
+                .flatten()
+                .filter(|(name, value)| before[*name] != **value)
+        };
         for (name, value) in differing() {
             if switches_block(&before[name], value) && !changes.iter().any(|change| is_within(&change.at, name)) {
                 changes.push(unrated(name));
@@ -133,8 +168,15 @@ impl<'a> PlannedEdit<'a> {
             rating.why = format!("{} (forced by {})", rating.why, short_list(forced_by)).into();
         }
         // A new resource gets its id, address and defaults anew. That is a part of the replacement.
-        let unknown = self.after.attributes.iter().filter(|(_, value)| value.literal().is_none());
-        let renewed: Vec<&String> = unknown.map(|(path, _)| path).filter(|path| !forced_by.contains(*path)).collect();
+        let unknown = self
+            .after
+            .attributes
+            .iter()
+            .filter(|(_, value)| value.literal().is_none());
+        let renewed: Vec<&String> = unknown
+            .map(|(path, _)| path)
+            .filter(|path| !forced_by.contains(*path))
+            .collect();
         let mut changes = self.changed_attributes(history);
         changes.retain(|change| !renewed.iter().any(|outer| is_within(&change.at, outer)));
         if is_loss(&rating) {
@@ -153,7 +195,10 @@ impl<'a> PlannedEdit<'a> {
             )
             .by("restore it, or accept the loss with `terraform apply -refresh-only`");
             let change = bare_change("", ChangeKind::Changed, rating);
-            return is_loss(&rate_deletion(&self.before)).then_some(change).into_iter().collect();
+            return is_loss(&rate_deletion(&self.before))
+                .then_some(change)
+                .into_iter()
+                .collect();
         }
         let mut changes = self.changed_attributes(history);
         changes.retain(|change| change.before.is_some() && is_loss(&change.graded));

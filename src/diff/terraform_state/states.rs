@@ -41,7 +41,12 @@ impl<'a> StateComparison<'a> {
         Self {
             index,
             former,
-            obvious_place: index.roots.keys().next().copied().filter(|_| is_alone && index.roots.len() == 1),
+            obvious_place: index
+                .roots
+                .keys()
+                .next()
+                .copied()
+                .filter(|_| is_alone && index.roots.len() == 1),
             pairs: Vec::new(),
             applied: BTreeSet::new(),
             calls: BTreeSet::new(),
@@ -56,7 +61,10 @@ impl<'a> StateComparison<'a> {
         let places = self.place_state(source, stored, &deployed)?;
         let place_of = |address: &ResourceAddress| places.get(address.module.as_str()).copied();
         let by_address = |address: &ResourceAddress| index.find_by_address(place_of(address)?, &address.local);
-        let taken: BTreeSet<_> = stored.iter().filter_map(|it| Some(by_address(&it.address)?.key())).collect();
+        let taken: BTreeSet<_> = stored
+            .iter()
+            .filter_map(|it| Some(by_address(&it.address)?.key()))
+            .collect();
         let top = places.get("").copied();
         let mut others = BTreeSet::new();
         for (stored, deployed) in stored.iter().zip(deployed) {
@@ -65,14 +73,23 @@ impl<'a> StateComparison<'a> {
             self.calls.extend(top.zip(rendered_call(address)));
             let root = place.and_then(|place| index.roots.get(place));
             let is_forgotten = root.is_some_and(|root| root.forgotten.contains(block_address(&address.local)));
-            let by_name = || index.find_by_name(&deployed).filter(|found| !taken.contains(&found.key()));
+            let by_name = || {
+                index
+                    .find_by_name(&deployed)
+                    .filter(|found| !taken.contains(&found.key()))
+            };
             let rating = if address.deposed.is_some() {
                 rate_deletion(&deployed)
             } else if is_forgotten {
                 rate_forgetting()
             } else if let Some(rendered) = by_address(address).or_else(by_name) {
                 let is_displaced = place == Some(rendered.place) && by_address(address).is_none();
-                self.pairs.push(ResourcePair { stored, deployed, rendered, is_displaced });
+                self.pairs.push(ResourcePair {
+                    stored,
+                    deployed,
+                    rendered,
+                    is_displaced,
+                });
                 continue;
             } else if place.is_some_and(|place| was_rendered(self.former, place, address))
                 || top.is_some_and(|top| has_lost_its_call((index, self.former), top, address))
@@ -89,13 +106,17 @@ impl<'a> StateComparison<'a> {
             };
             let changes = vec![bare_change("", ChangeKind::Left, rating)];
             let seen_in = (source.source.as_str(), place.or(top));
-            self.result.differences.push(index.to_difference(address.to_string(), None, seen_in, changes));
+            self.result
+                .differences
+                .push(index.to_difference(address.to_string(), None, seen_in, changes));
         }
         self.applied.extend(places.values().copied());
         if !others.is_empty() {
             let source = &source.source;
             let others = short_list(&others);
-            self.result.unknown.push(format!("{source}: not compared, because hagen does not render them: {others}"));
+            self.result.unknown.push(format!(
+                "{source}: not compared, because hagen does not render them: {others}"
+            ));
         }
         Ok(())
     }
@@ -109,20 +130,33 @@ impl<'a> StateComparison<'a> {
     ) -> Result<BTreeMap<&'a str, &'a str>, String> {
         let file = &source.source;
         let named = source.name.as_deref();
-        let knows = |name: &str| self.former.into_iter().chain([self.index]).any(|it| it.roots.contains_key(name));
+        let knows = |name: &str| {
+            self.former
+                .into_iter()
+                .chain([self.index])
+                .any(|it| it.roots.contains_key(name))
+        };
         if let Some(name) = named.filter(|name| !knows(name)) {
-            return Err(format!("{file}: {name}/terraform is not rendered; if it was, pass that tree as `--previous`"));
+            return Err(format!(
+                "{file}: {name}/terraform is not rendered; if it was, pass that tree as `--previous`"
+            ));
         }
         let resources = || stored.iter().map(|it| &it.address).zip(deployed);
         let mut places = self.index.place_modules(named, resources());
-        places.extend(self.former.into_iter().flat_map(|former| former.place_modules(named, resources())));
+        places.extend(
+            self.former
+                .into_iter()
+                .flat_map(|former| former.place_modules(named, resources())),
+        );
         if !places.is_empty() || deployed.iter().any(|it| self.index.find_by_name(it).is_some()) {
             return Ok(places);
         }
         if let Some(place) = named.or(self.obvious_place) {
             places.insert("", place);
         } else if stored.iter().any(|it| is_renderable(&it.address)) {
-            return Err(format!("{file}: this state fits no rendered root module, or several equally well"));
+            return Err(format!(
+                "{file}: this state fits no rendered root module, or several equally well"
+            ));
         } else {
             let message = format!("{file}: this state has no rendered resource; name its region with `NAME={file}`");
             self.result.unknown.push(message);
@@ -132,8 +166,20 @@ impl<'a> StateComparison<'a> {
 
     /// Compares the pairs and finds what is missing. Adds the root modules that the states show to `shown`.
     pub(super) fn finish(self, shown: &mut BTreeSet<&'a str>) -> Comparison {
-        let Self { index, former, pairs, applied, calls: mut found, mut result, .. } = self;
-        let rendered = index.roots.values().flat_map(|root| &root.resources).map(|declared| &declared.resource);
+        let Self {
+            index,
+            former,
+            pairs,
+            applied,
+            calls: mut found,
+            mut result,
+            ..
+        } = self;
+        let rendered = index
+            .roots
+            .values()
+            .flat_map(|root| &root.resources)
+            .map(|declared| &declared.resource);
         let history = BucketHistory::new(pairs.iter().map(|pair| &pair.deployed), rendered);
         let mut unevaluated = BTreeSet::new();
         let mut unnamed = BTreeSet::new();
@@ -150,36 +196,64 @@ impl<'a> StateComparison<'a> {
             let mut changes = compare_pair(pair, &history, &mut unevaluated);
             let last_applied = former.and_then(|former| former.find_by_address(place, &pair.stored.address.local));
             let last_applied = last_applied.map(|placed| &placed.declared.resource);
-            mark_repairs(&mut changes, &pair.deployed, &pair.rendered.declared.resource, last_applied);
-            changes.extend(index.roots.get(place).into_iter().flat_map(|root| failed_checks(root, pair)));
+            mark_repairs(
+                &mut changes,
+                &pair.deployed,
+                &pair.rendered.declared.resource,
+                last_applied,
+            );
+            changes.extend(
+                index
+                    .roots
+                    .get(place)
+                    .into_iter()
+                    .flat_map(|root| failed_checks(root, pair)),
+            );
             if changes.is_empty() {
                 result.same += 1;
             } else {
-                result.differences.push(index.to_difference(subject, Some(pair.rendered), ("", None), changes));
+                result
+                    .differences
+                    .push(index.to_difference(subject, Some(pair.rendered), ("", None), changes));
             }
         }
         for (&place, root) in index.roots.iter().filter(|(place, _)| places.contains(*place)) {
             let modules = root.other_blocks.iter().filter(|block| block.resource.kind == "module");
-            let expected = root.resources.iter().chain(modules).filter(|declared| !declared.is_dormant);
+            let expected = root
+                .resources
+                .iter()
+                .chain(modules)
+                .filter(|declared| !declared.is_dormant);
             for declared in expected.filter(|it| !found.contains(&(place, it.resource.address.as_str()))) {
                 let subject = declared.resource.address.clone();
                 if applied.contains(place) || has_cloud_name(&declared.resource) {
                     let guard = format!("terraform_data.hagen_guard[\"{subject}\"]");
                     let has_existed = found.contains(&(place, guard.as_str()))
                         || former.is_some_and(|former| former.find_by_address(place, &guard).is_some());
-                    let rating =
-                        if has_existed { rate_lost_store() } else { rate_creation(&declared.resource, &history) };
+                    let rating = if has_existed {
+                        rate_lost_store()
+                    } else {
+                        rate_creation(&declared.resource, &history)
+                    };
                     let change = bare_change("", ChangeKind::Missing, rating);
                     let rendered = Some(PlacedResource { place, declared });
-                    result.differences.push(index.to_difference(subject, rendered, ("", None), vec![change]));
+                    result
+                        .differences
+                        .push(index.to_difference(subject, rendered, ("", None), vec![change]));
                 } else {
                     unnamed.insert(subject);
                 }
             }
         }
         let notes = [
-            ("not compared, because they are sensitive or only Terraform can evaluate them", unevaluated),
-            ("not compared, because they have no name by which to find them in your own Terraform", unnamed),
+            (
+                "not compared, because they are sensitive or only Terraform can evaluate them",
+                unevaluated,
+            ),
+            (
+                "not compared, because they have no name by which to find them in your own Terraform",
+                unnamed,
+            ),
             (
                 "hagen found these resources by name; move them to the rendered addresses before you apply the \
                  rendered files",
@@ -187,7 +261,9 @@ impl<'a> StateComparison<'a> {
             ),
         ];
         let notes = notes.iter().filter(|(_, names)| !names.is_empty());
-        result.unknown.extend(notes.map(|(why, names)| format!("{why}: {}", short_list(names))));
+        result
+            .unknown
+            .extend(notes.map(|(why, names)| format!("{why}: {}", short_list(names))));
         shown.extend(places);
         result
     }
@@ -206,31 +282,60 @@ fn compare_pair(pair: &ResourcePair<'_>, history: &BucketHistory, unevaluated: &
         rating.why += "; it stays only while you set the variable in its `count`";
         return vec![bare_change("", ChangeKind::Left, rating)];
     }
-    let withheld = pair.deployed.attributes.iter().filter(|(_, value)| value.literal().is_some_and(is_withheld));
+    let withheld = pair
+        .deployed
+        .attributes
+        .iter()
+        .filter(|(_, value)| value.literal().is_some_and(is_withheld));
     let mut hidden: Vec<&str> = withheld.map(|(path, _)| path.as_str()).collect();
     if after.text("region").is_some() && before.text("region").is_none() {
         match cloud_region(&pair.deployed) {
-            Some(region) => drop(before.attributes.insert("region".to_owned(), TerraformValue::Literal(region.into()))),
+            Some(region) => drop(
+                before
+                    .attributes
+                    .insert("region".to_owned(), TerraformValue::Literal(region.into())),
+            ),
             None => hidden.push("region"),
         }
     }
     let is_hidden = |path: &str| hidden.iter().any(|outer| is_within(path, outer));
-    let is_meta = |path: &str| ["lifecycle", "depends_on", "provider"].iter().any(|outer| is_within(path, outer));
-    let unknown = after.attributes.iter().filter(|(path, value)| is_hidden(path) || value.literal().is_none());
-    unevaluated.extend(unknown.filter(|(path, _)| !is_meta(path)).map(|(path, _)| format!("{}.{path}", after.kind)));
+    let is_meta = |path: &str| {
+        ["lifecycle", "depends_on", "provider"]
+            .iter()
+            .any(|outer| is_within(path, outer))
+    };
+    let unknown = after
+        .attributes
+        .iter()
+        .filter(|(path, value)| is_hidden(path) || value.literal().is_none());
+    unevaluated.extend(
+        unknown
+            .filter(|(path, _)| !is_meta(path))
+            .map(|(path, _)| format!("{}.{path}", after.kind)),
+    );
     for resource in [&mut before, &mut after] {
         resource.attributes.retain(|path, _| !is_hidden(path));
     }
     let mut changes = compare_attributes(&before, &after, TerraformBasis::State, history);
     let replacement = |cause: &str| {
         let rating = rate_replacement(&before);
-        bare_change("", ChangeKind::Changed, RiskRating { why: format!("{cause}: {}", rating.why).into(), ..rating })
+        bare_change(
+            "",
+            ChangeKind::Changed,
+            RiskRating {
+                why: format!("{cause}: {}", rating.why).into(),
+                ..rating
+            },
+        )
     };
     if pair.stored.is_tainted {
         changes.push(replacement("the resource is tainted"));
     }
     if pair.is_displaced {
-        changes.push(replacement(&format!("no `moved` block leads to its rendered address {}", after.address)));
+        changes.push(replacement(&format!(
+            "no `moved` block leads to its rendered address {}",
+            after.address
+        )));
     }
     changes
 }
@@ -238,22 +343,41 @@ fn compare_pair(pair: &ResourcePair<'_>, history: &BucketHistory, unevaluated: &
 /// Evaluates the rendered `check` blocks that want an item in a list. They cover settings which Terraform leaves alone,
 /// such as the region of Vercel's functions.
 fn failed_checks(root: &RootModule, pair: &ResourcePair<'_>) -> Vec<Change> {
-    let checks = root.other_blocks.iter().map(|block| &block.resource).filter(|block| block.kind == "check");
+    let checks = root
+        .other_blocks
+        .iter()
+        .map(|block| &block.resource)
+        .filter(|block| block.kind == "check");
     let failed = checks.filter_map(|check| {
-        let TerraformValue::Expression(code) = check.attributes.get("assert.condition")? else { return None };
+        let TerraformValue::Expression(code) = check.attributes.get("assert.condition")? else {
+            return None;
+        };
         let (list, rest) = code.as_str()?.strip_prefix("try(contains(")?.split_once(", \"")?;
-        let path = list.strip_prefix(&pair.rendered.declared.resource.address)?.strip_prefix('.')?;
+        let path = list
+            .strip_prefix(&pair.rendered.declared.resource.address)?
+            .strip_prefix('.')?;
         let (wanted, _) = rest.split_once('"')?;
         let actual = pair.deployed.attributes.get(path)?.literal()?;
         if actual.as_array()?.iter().any(|item| item == wanted) {
             return None;
         }
         let mut after = pair.deployed.clone();
-        after.attributes.insert(path.to_owned(), TerraformValue::Literal(vec![wanted].into()));
+        after
+            .attributes
+            .insert(path.to_owned(), TerraformValue::Literal(vec![wanted].into()));
         let change =
             compare_attributes(&pair.deployed, &after, TerraformBasis::Plan, &BucketHistory::default()).pop()?;
-        let why = format!("an apply does not change this setting. {}", check.text("assert.error_message")?);
-        Some(Change { graded: RiskRating { why: why.into(), ..change.graded }, ..change })
+        let why = format!(
+            "an apply does not change this setting. {}",
+            check.text("assert.error_message")?
+        );
+        Some(Change {
+            graded: RiskRating {
+                why: why.into(),
+                ..change.graded
+            },
+            ..change
+        })
     });
     failed.collect()
 }

@@ -20,7 +20,14 @@ fn amount_text(resource: &str, written: &Value) -> Option<String> {
     }
     let bytes = u64::try_from(billionths.div_ceil(1_000_000_000)).ok()?;
     let has_unit = bytes.is_multiple_of(1000) || bytes.is_multiple_of(1024);
-    Some(Bytes::new(if has_unit { bytes } else { bytes.checked_next_multiple_of(1 << 20)? }).to_string())
+    Some(
+        Bytes::new(if has_unit {
+            bytes
+        } else {
+            bytes.checked_next_multiple_of(1 << 20)?
+        })
+        .to_string(),
+    )
 }
 
 impl Conversion<'_> {
@@ -39,10 +46,19 @@ impl Conversion<'_> {
     pub(super) fn convert_variables(&mut self) {
         let plain = take_map(&mut self.fields, "env");
         let mut all = self.container.get("env").map_or(&[][..], array_or_empty).to_vec();
-        all.extend(plain.into_iter().map(|(name, value)| json!({"name": name, "value": value})));
+        all.extend(
+            plain
+                .into_iter()
+                .map(|(name, value)| json!({"name": name, "value": value})),
+        );
         let order = self.rest.get("order").map_or(&[][..], array_or_empty);
         // Without `order`, they were sorted by name.
-        all.sort_by_cached_key(|it| (order.iter().position(|name| *name == it["name"]), it["name"].to_string()));
+        all.sort_by_cached_key(|it| {
+            (
+                order.iter().position(|name| *name == it["name"]),
+                it["name"].to_string(),
+            )
+        });
         all.dedup();
         insert_nonempty(&mut self.container, "env", all);
         self.keep.insert(KeptPart::Variables);

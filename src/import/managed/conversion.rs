@@ -61,10 +61,20 @@ impl<'a> Conversion<'a> {
         insert_nonempty(&mut block, "container", self.container);
         insert_nonempty(&mut block, "pod", self.pod);
         insert_nonempty(&mut block, "spec", self.spec);
-        for key in ["podMetadata", "metadata", "service", "serviceMetadata", "eligibleNodes", "unread"] {
+        for key in [
+            "podMetadata",
+            "metadata",
+            "service",
+            "serviceMetadata",
+            "eligibleNodes",
+            "unread",
+        ] {
             insert_nonempty(&mut block, key, self.rest.shift_remove(key));
         }
         insert_nonempty(&mut self.fields, "kubernetes", block);
-        ManagedService { fields: self.fields, notes: self.notes }
+        ManagedService {
+            fields: self.fields,
+            notes: self.notes,
+        }
     }
 }

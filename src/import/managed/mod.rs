@@ -39,7 +39,11 @@ pub(super) const HEADER: [&str; 7] = [
 pub(super) type Conversions<'a> = BTreeMap<&'a str, Result<ManagedService, Misfit>>;
 
 pub(super) fn convert_workloads<'a>(objects: &NamespaceObjects<'_>, draft: &Draft<'a>) -> Conversions<'a> {
-    draft.services.iter().map(|(name, workload)| (*name, convert_workload(objects, draft, name, workload))).collect()
+    draft
+        .services
+        .iter()
+        .map(|(name, workload)| (*name, convert_workload(objects, draft, name, workload)))
+        .collect()
 }
 
 /// Leaves these services adopted, and returns whether any of them was managed.
@@ -73,7 +77,9 @@ fn check_kind(draft: &Draft<'_>, name: &str, workload: &ImportedWorkload) -> Res
 
 fn runs_database(draft: &Draft<'_>, name: &str) -> bool {
     let engines = draft.stores.iter().filter(|store| store.spec.engine.is_some());
-    engines.flat_map(|store| &store.spec.services).any(|service| service.as_str() == name)
+    engines
+        .flat_map(|store| &store.spec.services)
+        .any(|service| service.as_str() == name)
 }
 
 fn convert_workload(
@@ -107,10 +113,15 @@ impl Conversion<'_> {
     fn keep_identity(&mut self) {
         self.pod.retain(|_, value| value != "");
         let former = self.pod.shift_remove("serviceAccount");
-        self.pod.entry("serviceAccountName").or_insert(former.unwrap_or(json!("default")));
+        self.pod
+            .entry("serviceAccountName")
+            .or_insert(former.unwrap_or(json!("default")));
         self.keep_if(!self.pod.contains_key("automountServiceAccountToken"), KeptPart::Token);
         self.pod.entry("enableServiceLinks").or_insert(true.into());
-        remove_defaults(&mut self.pod, &json!({"automountServiceAccountToken": false, "enableServiceLinks": false}));
+        remove_defaults(
+            &mut self.pod,
+            &json!({"automountServiceAccountToken": false, "enableServiceLinks": false}),
+        );
         self.fields.insert("security".to_owned(), json!({"profile": "image"}));
         self.keep.insert(KeptPart::Network);
         self.keep_if(self.pod.contains_key("priorityClassName"), KeptPart::Priority);
@@ -144,7 +155,11 @@ impl Conversion<'_> {
         let mut template = take_map(&mut self.spec, "jobTemplate");
         remove_reserved_metadata(&mut template, "metadata", &IDENTITY_LABELS);
         insert_nonempty(&mut self.spec, "jobTemplate", template);
-        if self.rest.get("metadata").is_some_and(|it| it["annotations"][ARGO_WAVE].is_string()) {
+        if self
+            .rest
+            .get("metadata")
+            .is_some_and(|it| it["annotations"][ARGO_WAVE].is_string())
+        {
             self.note("Its sync wave is left out, because hagen orders a release by `job.before`.");
         }
         remove_reserved_metadata(&mut self.rest, "metadata", &IDENTITY_LABELS);
@@ -152,7 +167,10 @@ impl Conversion<'_> {
         for part in ["podMetadata", "serviceMetadata"] {
             remove_reserved_metadata(&mut self.rest, part, &[]);
             let labels = self.rest.get(part).map_or(&Value::Null, |metadata| &metadata["labels"]);
-            self.keep_if(IDENTITY_LABELS.iter().any(|key| labels[key].is_string()), KeptPart::Names);
+            self.keep_if(
+                IDENTITY_LABELS.iter().any(|key| labels[key].is_string()),
+                KeptPart::Names,
+            );
         }
         if let Some(name) = self.rest.shift_remove("serviceName") {
             self.rest.entry("serviceMetadata").or_insert_with(|| json!({}))["name"] = name;

@@ -18,19 +18,28 @@ impl Conversion<'_> {
         for constraint in array_or_empty(&self.pod.shift_remove("topologySpreadConstraints").unwrap_or_default()) {
             let key = str_or_empty(&constraint["topologyKey"]);
             if ![names::ZONE, names::HOSTNAME].contains(&key) {
-                return Err(Misfit(format!("`spread` knows only zones and nodes, but it is spread by {key}")));
+                return Err(Misfit(format!(
+                    "`spread` knows only zones and nodes, but it is spread by {key}"
+                )));
             }
             if constraint["maxSkew"] != 1
                 || constraint["minDomains"].is_number()
                 || !selects_labels(&constraint["labelSelector"], &self.workload.labels)
             {
-                self.note(&format!("`spread` replaces its constraint for {key}, with a skew of 1 among its own pods."));
+                self.note(&format!(
+                    "`spread` replaces its constraint for {key}, with a skew of 1 among its own pods."
+                ));
             }
         }
         // The scheduler follows no soft spread on a node that lacks the label of one of them.
         let lacks_zones = assumes_zones(objects) && objects.of_kind("Node").next().is_some();
         // A hard spread could leave pods without a node.
-        let modes = self.fields.get_mut("spread").and_then(Value::as_object_mut).into_iter().flatten();
+        let modes = self
+            .fields
+            .get_mut("spread")
+            .and_then(Value::as_object_mut)
+            .into_iter()
+            .flatten();
         for (_, mode) in modes.filter(|(domain, mode)| **mode == "none" && !(lacks_zones && *domain == "zone")) {
             *mode = json!("soft");
         }
@@ -56,7 +65,10 @@ impl Conversion<'_> {
         let written = self.pod.shift_remove("tolerations").unwrap_or_default();
         let mut others = array_or_empty(&written).to_vec();
         let is_timed = |it: &&Value| NODE_LOSS_TAINTS.contains(&str_or_empty(&it["key"])) && it["operator"] == "Exists";
-        let seconds = array_or_empty(&written).iter().filter(is_timed).find_map(|it| it.get("tolerationSeconds"));
+        let seconds = array_or_empty(&written)
+            .iter()
+            .filter(is_timed)
+            .find_map(|it| it.get("tolerationSeconds"));
         others.retain(|it| !is_timed(&it) || Some(&it["tolerationSeconds"]) != seconds);
         self.fields.shift_remove("toleration");
         insert_nonempty(&mut self.fields, "toleration", seconds.and_then(duration_text));
@@ -65,7 +77,9 @@ impl Conversion<'_> {
 
     /// The drain comes on top of the time that the container had for its own shutdown.
     pub(super) fn convert_shutdown(&mut self) {
-        let grace = self.workload.pod["terminationGracePeriodSeconds"].as_u64().unwrap_or(30);
+        let grace = self.workload.pod["terminationGracePeriodSeconds"]
+            .as_u64()
+            .unwrap_or(30);
         let mut shutdown = json!({"grace": duration_text(&grace.into())});
         if self.fields.contains_key("port") {
             let mut hooks = take_map(&mut self.container, "lifecycle");

@@ -15,7 +15,11 @@ impl Conversion<'_> {
         if !self.rest.contains_key("service") {
             return Ok(());
         }
-        let name = self.rest.get("serviceName").map_or(self.workload.name.as_str(), str_or_empty).to_owned();
+        let name = self
+            .rest
+            .get("serviceName")
+            .map_or(self.workload.name.as_str(), str_or_empty)
+            .to_owned();
         let mut spec = take_map(&mut self.rest, "service");
         if let Some(selector) = spec.get("selector") {
             self.keep.insert(KeptPart::Names);
@@ -23,7 +27,9 @@ impl Conversion<'_> {
             let of_workload = json!({"matchLabels": self.fields.get("selector")});
             let mut all_labels = draft.services.values().map(|workload| &workload.labels);
             if all_labels.any(|labels| selects_labels(&of_service, labels) != selects_labels(&of_workload, labels)) {
-                return Err(Misfit(format!("the Service {name} selects other pods than its own selector does")));
+                return Err(Misfit(format!(
+                    "the Service {name} selects other pods than its own selector does"
+                )));
             }
         }
         let mut ports = array_or_empty(&objects.find("Service", &name)["spec"]["ports"]).to_vec();
@@ -49,16 +55,28 @@ impl Conversion<'_> {
     /// Returns the number that a port of the Service leads to, and lists it in the container if no container does.
     fn declare_target(&mut self, port: &Value) -> Option<u64> {
         let target = port.get("targetPort").unwrap_or(&port["port"]);
-        let containers = CONTAINER_LISTS.into_iter().filter_map(|list| self.pod.get(list)).flat_map(array_or_empty);
-        let lists = self.container.get("ports").into_iter().chain(containers.map(|container| &container["ports"]));
-        let declared =
-            lists.flat_map(array_or_empty).find(|it| it["name"] == *target || it["containerPort"] == *target);
+        let containers = CONTAINER_LISTS
+            .into_iter()
+            .filter_map(|list| self.pod.get(list))
+            .flat_map(array_or_empty);
+        let lists = self
+            .container
+            .get("ports")
+            .into_iter()
+            .chain(containers.map(|container| &container["ports"]));
+        let declared = lists
+            .flat_map(array_or_empty)
+            .find(|it| it["name"] == *target || it["containerPort"] == *target);
         if let Some(declared) = declared {
             return declared["containerPort"].as_u64();
         }
         let mut added = json!({"containerPort": target.as_u64()?, "protocol": port["protocol"]});
         remove_nulls(&mut added);
-        self.container.entry("ports").or_insert_with(|| json!([])).as_array_mut()?.push(added);
+        self.container
+            .entry("ports")
+            .or_insert_with(|| json!([]))
+            .as_array_mut()?
+            .push(added);
         target.as_u64()
     }
 }

@@ -25,8 +25,13 @@ const PRIVATE_ENDINGS: &str = "internal local lan corp consul";
 /// Any other ending of more than three letters is taken for a namespace.
 const LONG_PUBLIC_ENDINGS: &str = "info cloud tech site online store link page wiki blog chat social tools example \
     test invalid domain localhost";
-const PROVIDER_ENDINGS: [&str; 5] =
-    [".cache.amazonaws.com", ".supabase.co", ".neon.tech", ".aivencloud.com", ".upstash.io"];
+const PROVIDER_ENDINGS: [&str; 5] = [
+    ".cache.amazonaws.com",
+    ".supabase.co",
+    ".neon.tech",
+    ".aivencloud.com",
+    ".upstash.io",
+];
 
 /// The reason why a host leads to nothing that hagen can judge.
 #[derive(Clone, Copy)]
@@ -64,24 +69,41 @@ pub(super) struct HostDirectory<'a> {
 }
 
 fn declares_target_port(workload: &ImportedWorkload, service: &Value) -> bool {
-    let mut ports = array_or_empty(&workload.pod["containers"]).iter().flat_map(|it| array_or_empty(&it["ports"]));
+    let mut ports = array_or_empty(&workload.pod["containers"])
+        .iter()
+        .flat_map(|it| array_or_empty(&it["ports"]));
     ports.any(|port| {
-        let mut targets =
-            array_or_empty(&service["ports"]).iter().map(|it| it.get("targetPort").unwrap_or(&it["port"]));
+        let mut targets = array_or_empty(&service["ports"])
+            .iter()
+            .map(|it| it.get("targetPort").unwrap_or(&it["port"]));
         targets.any(|target| *target == port["name"] || *target == port["containerPort"])
     })
 }
 
 impl<'a> HostDirectory<'a> {
     pub(super) fn new(objects: &'a NamespaceObjects<'a>, parties: &'a Parties<'a>) -> Self {
-        let mut own =
-            Self { objects, parties, stems: BTreeMap::new(), callees: BTreeMap::new(), workloads: BTreeMap::new() };
+        let mut own = Self {
+            objects,
+            parties,
+            stems: BTreeMap::new(),
+            callees: BTreeMap::new(),
+            workloads: BTreeMap::new(),
+        };
         for (id, party) in parties.all.iter().enumerate().filter(|(_, party)| !party.is_job()) {
-            own.stems.extend(party.store.and_then(|store| Some((store.host_stem.as_deref()?, vec![id]))));
+            own.stems.extend(
+                party
+                    .store
+                    .and_then(|store| Some((store.host_stem.as_deref()?, vec![id]))),
+            );
             if let Some(workload) = party.workload {
                 own.workloads.entry(&workload.name).or_default().push(id);
             }
-            for host in party.store.iter().filter(|_| !party.is_replica()).flat_map(|store| &store.hosts) {
+            for host in party
+                .store
+                .iter()
+                .filter(|_| !party.is_replica())
+                .flat_map(|store| &store.hosts)
+            {
                 own.callees.entry(host.to_ascii_lowercase()).or_default().push(id);
             }
         }
@@ -90,13 +112,24 @@ impl<'a> HostDirectory<'a> {
             if behind.is_empty() {
                 behind = own.callees.remove(name).unwrap_or_default();
             }
-            let address = service["spec"]["clusterIP"].as_str().filter(|it| it.parse::<Ipv4Addr>().is_ok());
-            own.callees.extend(address.into_iter().chain([name]).map(|host| (host.to_owned(), behind.clone())));
+            let address = service["spec"]["clusterIP"]
+                .as_str()
+                .filter(|it| it.parse::<Ipv4Addr>().is_ok());
+            own.callees.extend(
+                address
+                    .into_iter()
+                    .chain([name])
+                    .map(|host| (host.to_owned(), behind.clone())),
+            );
         }
         for (name, service) in objects.of_kind("Service") {
             let subsets = array_or_empty(&objects.find("Endpoints", name)["subsets"]).iter();
-            let addresses = subsets.flat_map(|subset| array_or_empty(&subset["addresses"])).map(|it| &it["ip"]);
-            let mut targets = addresses.chain([&service["spec"]["externalName"]]).filter_map(Value::as_str);
+            let addresses = subsets
+                .flat_map(|subset| array_or_empty(&subset["addresses"]))
+                .map(|it| &it["ip"]);
+            let mut targets = addresses
+                .chain([&service["spec"]["externalName"]])
+                .filter_map(Value::as_str);
             if let Some(behind) = targets.find_map(|it| own.look_up(&it.trim_end_matches('.').to_ascii_lowercase())) {
                 own.callees.insert(name.to_owned(), behind.clone());
             }
@@ -128,7 +161,10 @@ impl<'a> HostDirectory<'a> {
         let rank = |id: &PartyId| {
             parties.all[*id].workload.map_or((true, true), |workload| {
                 let is_running = workload.rest.get("spec").is_none_or(|spec| spec["replicas"] != 0);
-                (declares_target_port(workload, service) || workload.name == name, is_running)
+                (
+                    declares_target_port(workload, service) || workload.name == name,
+                    is_running,
+                )
             })
         };
         let best = found.iter().map(rank).max();
@@ -138,7 +174,9 @@ impl<'a> HostDirectory<'a> {
 
     /// The StatefulSet of a pod called `NAME-ORDINAL`.
     fn find_pod_owner(&self, pod: &str) -> Option<&Vec<PartyId>> {
-        let (name, _) = pod.rsplit_once('-').filter(|(_, ordinal)| ordinal.parse::<u32>().is_ok())?;
+        let (name, _) = pod
+            .rsplit_once('-')
+            .filter(|(_, ordinal)| ordinal.parse::<u32>().is_ok())?;
         self.workloads.get(name)
     }
 
@@ -167,7 +205,9 @@ impl<'a> HostDirectory<'a> {
 
     fn look_up(&self, host: &str) -> Option<&Vec<PartyId>> {
         self.callees.get(host).or_else(|| self.find_service(host)).or_else(|| {
-            let Some((pod, service)) = host.split_once('.') else { return self.find_pod_owner(host) };
+            let Some((pod, service)) = host.split_once('.') else {
+                return self.find_pod_owner(host);
+            };
             let behind = self.find_service(service)?;
             // `db.shop` is a Service of the namespace shop, even if there is a Service called shop.
             let is_pod = pod.ends_with(|c: char| c.is_ascii_digit()) || service.contains('.');
@@ -191,17 +231,28 @@ impl<'a> HostDirectory<'a> {
             return None;
         }
         let host = Some(self.external_name(host).unwrap_or(host)).filter(|host| host.contains(['.', ':']))?;
-        let named = host.split('.').skip(1).take(2).filter_map(|label| self.objects.cluster.scope.find(label));
+        let named = host
+            .split('.')
+            .skip(1)
+            .take(2)
+            .filter_map(|label| self.objects.cluster.scope.find(label));
         named.chain([0]).find_map(|at| {
             let behind = cluster[at].look_up(host).filter(|behind| !behind.is_empty())?;
-            Some(behind.iter().map(|id| cluster[at].parties.all[*id].reference()).collect())
+            Some(
+                behind
+                    .iter()
+                    .map(|id| cluster[at].parties.all[*id].reference())
+                    .collect(),
+            )
         })
     }
 
     /// The unknown store whose name begins or ends that of a Service.
     fn find_by_stem(&self, host: &str) -> Option<&Vec<PartyId>> {
         let service = host.split('.').next()?;
-        let parts = service.rmatch_indices('-').flat_map(|(at, _)| [&service[..at], &service[at + 1..]]);
+        let parts = service
+            .rmatch_indices('-')
+            .flat_map(|(at, _)| [&service[..at], &service[at + 1..]]);
         [service].into_iter().chain(parts).find_map(|stem| self.stems.get(stem))
     }
 
@@ -232,7 +283,11 @@ impl<'a> HostDirectory<'a> {
     fn classify_unknown_host(&self, mention: &HostMention) -> Option<DeadEnd> {
         let is_store = mention.is_store || PROVIDER_ENDINGS.iter().any(|ending| mention.host.ends_with(ending));
         let outside = |is_private: bool| {
-            if is_store { Some(DeadEnd::OutsideStore) } else { is_private.then_some(DeadEnd::OutsideHost) }
+            if is_store {
+                Some(DeadEnd::OutsideStore)
+            } else {
+                is_private.then_some(DeadEnd::OutsideHost)
+            }
         };
         if let Ok(address) = mention.host.parse::<Ipv4Addr>() {
             return outside(address.is_private()).filter(|_| !address.is_loopback() && !address.is_unspecified());
@@ -242,7 +297,9 @@ impl<'a> HostDirectory<'a> {
             [] => None,
             [first, ..] if lists_word(NO_PEERS, first) || !is_store && has_word(first, TELEMETRY_WORDS) => None,
             [only] if only.contains(':') => outside(false),
-            [only] => only.starts_with(|c: char| c.is_ascii_alphabetic()).then_some(DeadEnd::NoService),
+            [only] => only
+                .starts_with(|c: char| c.is_ascii_alphabetic())
+                .then_some(DeadEnd::NoService),
             [.., last] if *last == self.objects.namespace => Some(DeadEnd::NoService),
             _ if labels.len() < mention.host.split('.').count() => Some(DeadEnd::OtherNamespace),
             [.., last] if lists_word(PRIVATE_ENDINGS, last) => outside(true),

@@ -20,7 +20,10 @@ impl CallEvidence {
     }
 
     pub(super) fn in_object(kind: &'static str, name: &str, field: String) -> Self {
-        Self { object: Some((kind, name.to_owned())), field }
+        Self {
+            object: Some((kind, name.to_owned())),
+            field,
+        }
     }
 
     pub(super) fn describe(&self) -> String {
@@ -72,7 +75,10 @@ impl FoundCalls {
     }
 
     pub(super) fn merge(&mut self, other: &Self) {
-        other.callees.iter().for_each(|(callee, evidence)| self.add_callee(*callee, evidence));
+        other
+            .callees
+            .iter()
+            .for_each(|(callee, evidence)| self.add_callee(*callee, evidence));
         self.called_as_store.extend(&other.called_as_store);
         add_missing(&mut self.unread, &other.unread);
         add_missing(&mut self.remote, &other.remote);

@@ -56,7 +56,10 @@ impl PlacedWord<'_> {
     fn port_after(self, separator: char) -> Option<u16> {
         let rest = self.after.strip_prefix(separator)?;
         let digits = leading_word(rest);
-        digits.parse().ok().filter(|port| *port >= LOWEST_PORT && !rest[digits.len()..].starts_with('@'))
+        digits
+            .parse()
+            .ok()
+            .filter(|port| *port >= LOWEST_PORT && !rest[digits.len()..].starts_with('@'))
     }
 
     fn is_key(self) -> bool {
@@ -86,7 +89,10 @@ fn credentials_length(rest: &str) -> usize {
     let is_cut = authority
         .rsplit_once(':')
         .is_some_and(|(_, port)| leading_word(port).parse::<u16>().is_err() && !port.starts_with('$'));
-    authority.rfind('@').or_else(|| url.rfind('@').filter(|_| is_cut)).map_or(0, |at| at + 1)
+    authority
+        .rfind('@')
+        .or_else(|| url.rfind('@').filter(|_| is_cut))
+        .map_or(0, |at| at + 1)
 }
 
 /// The host of an SRV name, `_PORT._tcp.HOST`.
@@ -99,16 +105,19 @@ fn lines_without_comments(text: &str) -> impl Iterator<Item = &str> {
     let mut closer = None;
     text.lines().filter_map(move |line| {
         let mut line = line.trim();
-        let block = [("/*", "*/"), ("<!--", "-->")]
-            .into_iter()
-            .find(|(opener, _)| line.strip_prefix(opener).is_some_and(|rest| !rest.starts_with([')', ':', '.', '/'])));
+        let block = [("/*", "*/"), ("<!--", "-->")].into_iter().find(|(opener, _)| {
+            line.strip_prefix(opener)
+                .is_some_and(|rest| !rest.starts_with([')', ':', '.', '/']))
+        });
         closer = closer.or(block.map(|(_, closer)| closer));
         if let Some(end) = closer {
             line = line.split_once(end)?.1;
             closer = None;
         }
         let starts = [" # ", " // "].into_iter().filter_map(|marker| line.find(marker));
-        let end = starts.filter(|at| line[..*at].matches(QUOTES).count().is_multiple_of(2)).min();
+        let end = starts
+            .filter(|at| line[..*at].matches(QUOTES).count().is_multiple_of(2))
+            .min();
         let is_comment = line.starts_with(['#', ';']) || line.starts_with("//");
         (!is_comment).then(|| &line[..end.unwrap_or(line.len())])
     })
@@ -135,7 +144,11 @@ impl<'a> HostScanner<'a> {
 
     fn scan_line(&mut self, line: &'a str) {
         let instances = connection_names(line).map(str::to_owned);
-        self.found.extend(instances.map(|host| HostMention { host, is_certain: true, is_store: true }));
+        self.found.extend(instances.map(|host| HostMention {
+            host,
+            is_certain: true,
+            is_store: true,
+        }));
         let mut at = 0;
         let mut scheme = None;
         let mut previous = "";
@@ -151,7 +164,11 @@ impl<'a> HostScanner<'a> {
             let start = at + length + usize::from(gap.ends_with(':') && line[at + length..].starts_with('-'));
             let text = leading_word(&line[start..]);
             at = start + text.len();
-            let word = PlacedWord { before: &line[..start], text, after: &line[at..] };
+            let word = PlacedWord {
+                before: &line[..start],
+                text,
+                after: &line[at..],
+            };
             scheme = scheme.filter(|_| gap.is_empty() || gap == "," || gap == ":" && text.parse::<u16>().is_ok());
             let takes_many = self.key.ends_with(['s', 'S']) || self.meaning == KeyMeaning::Client;
             let is_next_item = gap.contains([',', ':']) || previous == "-" || previous.is_empty();
@@ -171,8 +188,15 @@ impl<'a> HostScanner<'a> {
     fn scan_word(&mut self, word: PlacedWord<'a>, scheme: Option<&str>) {
         if word.is_variable() {
             // Kubernetes sets such a variable for every Service.
-            let service = word.text.strip_suffix("_SERVICE_HOST").map(|it| it.to_ascii_lowercase().replace('_', "-"));
-            self.found.extend(service.map(|host| HostMention { host, is_certain: false, is_store: false }));
+            let service = word
+                .text
+                .strip_suffix("_SERVICE_HOST")
+                .map(|it| it.to_ascii_lowercase().replace('_', "-"));
+            self.found.extend(service.map(|host| HostMention {
+                host,
+                is_certain: false,
+                is_store: false,
+            }));
         }
         if scheme.is_none() && word.is_key() {
             let is_default = word.is_variable() && self.meaning.is_address();
@@ -188,7 +212,11 @@ impl<'a> HostScanner<'a> {
         let is_free = self.meaning == KeyMeaning::Unknown || word.text.contains('_') || word.before.ends_with('<');
         let is_plain = scheme.is_none() && !word.is_variable() && !word.before.ends_with("</");
         let may_name = is_free && is_plain && word.after.starts_with([' ', '\t', '>', '"', '\'']);
-        let meaning = if may_name { KeyMeaning::from_name(word.text) } else { KeyMeaning::Unknown };
+        let meaning = if may_name {
+            KeyMeaning::from_name(word.text)
+        } else {
+            KeyMeaning::Unknown
+        };
         if meaning.is_address() || meaning != KeyMeaning::Unknown && matches!(word.before, "" | "<") {
             self.set_key(word.text);
             // Prose has such words too, so the next one is no certain host.
@@ -245,20 +273,30 @@ impl<'a> HostScanner<'a> {
 
 /// The JSON of a client's options in `ioredis://BASE64`.
 fn decode_options(text: &str) -> Option<String> {
-    let encoded = text.trim().strip_prefix("ioredis://")?.trim_end_matches('=').replace('-', "+").replace('_', "/");
+    let encoded = text
+        .trim()
+        .strip_prefix("ioredis://")?
+        .trim_end_matches('=')
+        .replace('-', "+")
+        .replace('_', "/");
     String::from_utf8(data_encoding::BASE64_NOPAD.decode(encoded.as_bytes()).ok()?).ok()
 }
 
 /// The possible hosts in the value of a variable, a file or a command line. A command line has no name.
 pub(super) fn find_hosts(name: &str, text: &str) -> BTreeSet<HostMention> {
     if let Some(options) = decode_options(text) {
-        return find_hosts("", &options).into_iter().map(|it| HostMention { is_store: true, ..it }).collect();
+        return find_hosts("", &options)
+            .into_iter()
+            .map(|it| HostMention { is_store: true, ..it })
+            .collect();
     }
     let mut scanner = HostScanner {
         key: name,
         meaning: KeyMeaning::from_name(name),
         has_value: false,
-        is_code: name.rsplit_once('.').is_some_and(|(_, ending)| lists_word(CODE_ENDINGS, ending)),
+        is_code: name
+            .rsplit_once('.')
+            .is_some_and(|(_, ending)| lists_word(CODE_ENDINGS, ending)),
         lines_since_store: usize::MAX,
         aliases: BTreeSet::new(),
         found: BTreeSet::new(),
@@ -273,11 +311,17 @@ pub(super) fn find_hosts(name: &str, text: &str) -> BTreeSet<HostMention> {
             scanner.set_key("");
         }
         let starts_section = has_sections && mentions_store(line);
-        scanner.lines_since_store = if starts_section { 0 } else { scanner.lines_since_store.saturating_add(1) };
+        scanner.lines_since_store = if starts_section {
+            0
+        } else {
+            scanner.lines_since_store.saturating_add(1)
+        };
         scanner.scan_line(line);
     }
     let HostScanner { aliases, found, .. } = scanner;
-    let doubt =
-        |it: HostMention| HostMention { is_certain: it.is_certain && !aliases.contains(it.host.as_str()), ..it };
+    let doubt = |it: HostMention| HostMention {
+        is_certain: it.is_certain && !aliases.contains(it.host.as_str()),
+        ..it
+    };
     found.into_iter().map(doubt).collect()
 }

@@ -32,8 +32,12 @@ use settings::SettingsReader;
 const MAX_UNREAD: usize = 10;
 
 fn references_of<'a>(party: &Party<'a>) -> Vec<SettingsReference<'a>> {
-    let Some(workload) = party.workload else { return Vec::new() };
-    all_containers(&workload.pod).flat_map(|container| list_references(&workload.pod, container)).collect()
+    let Some(workload) = party.workload else {
+        return Vec::new();
+    };
+    all_containers(&workload.pod)
+        .flat_map(|container| list_references(&workload.pod, container))
+        .collect()
 }
 
 /// The calls of each party.
@@ -42,12 +46,22 @@ fn find_calls<'a>(directory: &'a HostDirectory<'a>, cluster: &'a [HostDirectory<
     let secrets = StoreSecrets::new(parties);
     let mut hints = Vec::new();
     let mut of_clients = BTreeSet::new();
-    for (id, party) in parties.all.iter().enumerate().filter(|(_, party)| party.store.is_none()) {
+    for (id, party) in parties
+        .all
+        .iter()
+        .enumerate()
+        .filter(|(_, party)| party.store.is_none())
+    {
         for reference in references_of(party) {
             of_clients.extend((!party.is_job()).then_some(reference.object));
             if reference.object.is_secret {
                 let evidence = CallEvidence::in_workload(format!("reference to Secret {}", reference.object.name));
-                hints.extend(secrets.find_stores(&reference).into_iter().map(|store| (id, store, evidence.clone())));
+                hints.extend(
+                    secrets
+                        .find_stores(&reference)
+                        .into_iter()
+                        .map(|store| (id, store, evidence.clone())),
+                );
             }
         }
     }
@@ -62,9 +76,16 @@ fn find_calls<'a>(directory: &'a HostDirectory<'a>, cluster: &'a [HostDirectory<
                 .unwrap_or_default(),
         );
     }
-    for (caller, callee, evidence) in hints.into_iter().filter(|(caller, ..)| parties.all[*caller].store.is_none()) {
+    for (caller, callee, evidence) in hints
+        .into_iter()
+        .filter(|(caller, ..)| parties.all[*caller].store.is_none())
+    {
         // An address tells more exactly which member of a store is called.
-        if !all[caller].callees.keys().any(|known| parties.all[*known].shares_store(&parties.all[callee])) {
+        if !all[caller]
+            .callees
+            .keys()
+            .any(|known| parties.all[*known].shares_store(&parties.all[callee]))
+        {
             all[caller].add_callee(callee, &evidence);
         }
     }
@@ -78,15 +99,23 @@ fn is_dependency(parties: &Parties<'_>, calls: &[FoundCalls], from: PartyId, to:
     let is_own_replica = callee.shares_store(caller) && callee.is_replica();
     let is_client = caller.store.is_some()
         && callee.store.is_none()
-        && calls[to].callees.keys().any(|called| parties.all[*called].shares_store(caller));
+        && calls[to]
+            .callees
+            .keys()
+            .any(|called| parties.all[*called].shares_store(caller));
     from != to && !is_own_replica && !is_client
 }
 
 fn list_unread(found: &FoundCalls) -> Vec<String> {
     let texts: BTreeSet<&String> = found.unread.values().collect();
     let more = texts.len().saturating_sub(MAX_UNREAD);
-    let named = texts.into_iter().take(MAX_UNREAD).map(|text| text.replace(char::is_control, " "));
-    named.chain((more > 0).then(|| format!("hagen could not follow {more} more of its references"))).collect()
+    let named = texts
+        .into_iter()
+        .take(MAX_UNREAD)
+        .map(|text| text.replace(char::is_control, " "));
+    named
+        .chain((more > 0).then(|| format!("hagen could not follow {more} more of its references")))
+        .collect()
 }
 
 /// The dependencies of one workload, by their key under `needs`, and what else its settings show.
@@ -98,17 +127,28 @@ fn settle_unseen(directory: &HostDirectory<'_>, party: &Party<'_>, found: &mut F
     // The members of a store name each other, often before they exist.
     let engine = party.store.and_then(|store| store.spec.engine.as_deref());
     let is_peer = |host: &str| engine.is_some_and(|engine| host.contains(engine) || host.starts_with(party.name));
-    found.unseen.retain(|host, _| found.unread.contains_key(host) && !is_peer(host));
+    found
+        .unseen
+        .retain(|host, _| found.unread.contains_key(host) && !is_peer(host));
     let pod = workload.pod_in(directory.objects);
     if party.store.is_some() || party.is_job() || pod.lasting_volumes().count() > 0 {
         found.embedded = None;
         return;
     }
-    let calls_store =
-        !found.unseen.is_empty() || found.callees.keys().any(|id| directory.parties.all[*id].store.is_some());
+    let calls_store = !found.unseen.is_empty()
+        || found
+            .callees
+            .keys()
+            .any(|id| directory.parties.all[*id].store.is_some());
     if !calls_store && ServerPod::delegates_data(pod, &directory.objects.finder(), &workload.pod["containers"][0]) {
         let evidence = CallEvidence::in_workload("the storage in its configuration".to_owned());
-        found.unseen.insert(format!("{}-storage", party.name), UnseenCall { evidence, is_secret: false });
+        found.unseen.insert(
+            format!("{}-storage", party.name),
+            UnseenCall {
+                evidence,
+                is_secret: false,
+            },
+        );
     }
 }
 
@@ -135,7 +175,10 @@ fn find_needs<'a>(directory: &'a HostDirectory<'a>, cluster: &'a [HostDirectory<
     let mut calls = find_calls(directory, cluster);
     let mut all = Vec::new();
     for (caller, found) in calls.iter().enumerate() {
-        let callees = found.callees.iter().filter(|(callee, _)| is_dependency(parties, &calls, caller, **callee));
+        let callees = found
+            .callees
+            .iter()
+            .filter(|(callee, _)| is_dependency(parties, &calls, caller, **callee));
         let needs = callees.map(|(callee, evidence)| (parties.all[*callee].reference(), evidence.clone()));
         all.push(Vec::from_iter(needs.chain(found.remote.clone())));
     }
@@ -160,7 +203,10 @@ fn write_needs(
     found.unseen.retain(|_, _| !stores.answered.contains(service));
     for (host, call) in std::mem::take(&mut found.unseen) {
         found.unread.remove(&host);
-        let label = host.split('.').next().filter(|label| !call.is_secret && label.starts_with(char::is_alphabetic));
+        let label = host
+            .split('.')
+            .next()
+            .filter(|label| !call.is_secret && label.starts_with(char::is_alphabetic));
         let wanted = label.map_or_else(|| format!("{service}-store"), str::to_owned);
         let address = match host.split_once(".svc") {
             Some((qualified, _)) => qualified.to_owned(),
@@ -171,11 +217,18 @@ fn write_needs(
         let name = stores.add_called(draft, address, &wanted, origin);
         needs.push((ItemRef::Store(&name).to_string(), call.evidence));
     }
-    let Some(workload) = draft.services.get_mut(service) else { return };
+    let Some(workload) = draft.services.get_mut(service) else {
+        return;
+    };
     let mut written = JsonFields::new();
     for (reference, evidence) in needs {
-        workload.notes.push(format!("It needs {reference} (evidence: {}).", evidence.describe()));
-        draft.origins.add(path!["services", service, "needs", reference], evidence.into_origin(workload));
+        workload
+            .notes
+            .push(format!("It needs {reference} (evidence: {}).", evidence.describe()));
+        draft.origins.add(
+            path!["services", service, "needs", reference],
+            evidence.into_origin(workload),
+        );
         written.insert(reference, json!({}));
     }
     insert_nonempty(&mut workload.fields, "needs", written);
@@ -185,8 +238,12 @@ fn write_needs(
 /// Writes `needs` and `adopted.unread` of every workload, and adds the stores that only its settings show.
 pub(super) fn infer_needs(namespaces: &[NamespaceObjects<'_>], drafts: &mut [Draft<'_>], mut stores: UnseenStores<'_>) {
     let parties = Vec::from_iter(drafts.iter().map(Parties::new));
-    let cluster =
-        Vec::from_iter(namespaces.iter().zip(&parties).map(|(objects, parties)| HostDirectory::new(objects, parties)));
+    let cluster = Vec::from_iter(
+        namespaces
+            .iter()
+            .zip(&parties)
+            .map(|(objects, parties)| HostDirectory::new(objects, parties)),
+    );
     let found = Vec::from_iter(cluster.iter().map(|directory| find_needs(directory, &cluster)));
     for ((objects, draft), found) in namespaces.iter().zip(drafts).zip(found) {
         // The parties begin with the workloads, in this order.

@@ -35,7 +35,9 @@ pub(super) struct SettingsReference<'a> {
 }
 
 pub(super) fn all_containers(pod: &Value) -> impl Iterator<Item = &Value> {
-    array_or_empty(&pod["containers"]).iter().chain(array_or_empty(&pod["initContainers"]))
+    array_or_empty(&pod["containers"])
+        .iter()
+        .chain(array_or_empty(&pod["initContainers"]))
 }
 
 /// `suffix` completes the fields `configMap` and `secret` of `holder`.
@@ -43,12 +45,22 @@ fn read_references<'a>(holder: &'a Value, suffix: &str, delivery: SettingsDelive
     let mut all = Vec::new();
     for (field, is_secret) in [("configMap", false), ("secret", true)] {
         let source = &holder[format!("{field}{suffix}")];
-        let Some(name) = source["name"].as_str().or(source["secretName"].as_str()) else { continue };
+        let Some(name) = source["name"].as_str().or(source["secretName"].as_str()) else {
+            continue;
+        };
         let object = SettingsObject { is_secret, name };
         let is_optional = source["optional"] == true;
         let items = array_or_empty(&source["items"]);
-        let keys = items.iter().chain(items.is_empty().then_some(source)).map(|item| item["key"].as_str());
-        all.extend(keys.map(|key| SettingsReference { object, key, delivery, is_optional }));
+        let keys = items
+            .iter()
+            .chain(items.is_empty().then_some(source))
+            .map(|item| item["key"].as_str());
+        all.extend(keys.map(|key| SettingsReference {
+            object,
+            key,
+            delivery,
+            is_optional,
+        }));
     }
     all
 }
@@ -59,7 +71,9 @@ pub(super) fn list_references<'a>(pod: &'a Value, container: &'a Value) -> Vec<S
         all.extend(read_references(
             from,
             "Ref",
-            SettingsDelivery::Environment { prefix: str_or_empty(&from["prefix"]) },
+            SettingsDelivery::Environment {
+                prefix: str_or_empty(&from["prefix"]),
+            },
         ));
     }
     for variable in array_or_empty(&container["env"]) {
@@ -67,14 +81,22 @@ pub(super) fn list_references<'a>(pod: &'a Value, container: &'a Value) -> Vec<S
         all.extend(read_references(&variable["valueFrom"], "KeyRef", delivery));
     }
     for mount in array_or_empty(&container["volumeMounts"]) {
-        let Some(volume) = array_or_empty(&pod["volumes"]).iter().find(|it| it["name"] == mount["name"]) else {
+        let Some(volume) = array_or_empty(&pod["volumes"])
+            .iter()
+            .find(|it| it["name"] == mount["name"])
+        else {
             continue;
         };
-        let delivery = SettingsDelivery::Mount { path: str_or_empty(&mount["mountPath"]) };
+        let delivery = SettingsDelivery::Mount {
+            path: str_or_empty(&mount["mountPath"]),
+        };
         let file = mount["subPath"].as_str().filter(|file| !file.is_empty());
         let sources = array_or_empty(&volume["projected"]["sources"]).iter().chain([volume]);
         let whole = sources.flat_map(|source| read_references(source, "", delivery));
-        all.extend(whole.map(|reference| SettingsReference { key: reference.key.or(file), ..reference }));
+        all.extend(whole.map(|reference| SettingsReference {
+            key: reference.key.or(file),
+            ..reference
+        }));
     }
     all
 }

@@ -26,7 +26,10 @@ impl<'a> StoreSecrets<'a> {
         for (id, party) in parties.all.iter().enumerate().filter(|(_, party)| !party.is_replica()) {
             let Some(store) = party.store else { continue };
             let Some(workload) = party.workload else {
-                store.secrets.iter().for_each(|name| own.owners.entry(name).or_default().extend([id]));
+                store
+                    .secrets
+                    .iter()
+                    .for_each(|name| own.owners.entry(name).or_default().extend([id]));
                 continue;
             };
             let references = all_containers(&workload.pod).flat_map(|it| list_references(&workload.pod, it));
@@ -54,7 +57,13 @@ impl<'a> StoreSecrets<'a> {
             (None, Some(own)) => mentions_store(own) || mentions_store(name),
             (_, None) => true,
         };
-        self.readers.get(name).into_iter().flatten().filter(|(_, key)| overlaps(*key)).map(|(id, _)| *id).collect()
+        self.readers
+            .get(name)
+            .into_iter()
+            .flatten()
+            .filter(|(_, key)| overlaps(*key))
+            .map(|(id, _)| *id)
+            .collect()
     }
 
     pub(super) fn has_owner(&self, name: &str) -> bool {
@@ -79,7 +88,10 @@ pub(super) fn may_hold_address(reference: &SettingsReference<'_>, paths: &[(&str
         SettingsDelivery::Mount { .. } if is_certificate(reference) => return false,
         SettingsDelivery::Mount { path } if names.is_empty() => {
             // A variable such as `DB_PASSWORD_FILE` tells what a mounted Secret is for.
-            let inside = paths.iter().filter(|(_, value)| value.starts_with(path)).map(|(name, _)| *name);
+            let inside = paths
+                .iter()
+                .filter(|(_, value)| value.starts_with(path))
+                .map(|(name, _)| *name);
             let mut inside = inside.peekable();
             return inside.peek().is_none() || !inside.all(mentions_credential);
         }

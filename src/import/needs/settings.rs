@@ -46,10 +46,15 @@ struct ContainerVariables<'a> {
 
 impl ContainerVariables<'_> {
     fn value(&self, name: &str) -> Option<(&str, bool)> {
-        self.own.get(name).map(|(text, is_secret)| (text.as_str(), *is_secret)).or_else(|| {
-            let mut all = self.imported.iter().rev();
-            all.find_map(|(prefix, is_secret, it)| Some((&**it.values.get(name.strip_prefix(prefix)?)?, *is_secret)))
-        })
+        self.own
+            .get(name)
+            .map(|(text, is_secret)| (text.as_str(), *is_secret))
+            .or_else(|| {
+                let mut all = self.imported.iter().rev();
+                all.find_map(|(prefix, is_secret, it)| {
+                    Some((&**it.values.get(name.strip_prefix(prefix)?)?, *is_secret))
+                })
+            })
     }
 
     /// Substitutes Kubernetes' `$(NAME)`, and a shell's `${NAME}` and `$NAME`.
@@ -60,9 +65,12 @@ impl ContainerVariables<'_> {
         for part in parts {
             let reference = match part.strip_prefix(['(', '{']) {
                 Some(inner) => inner.split_once([')', '}']),
-                None => {
-                    Some(part.split_at(part.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(part.len())))
-                }
+                None => Some(
+                    part.split_at(
+                        part.find(|c: char| !c.is_alphanumeric() && c != '_')
+                            .unwrap_or(part.len()),
+                    ),
+                ),
             };
             // A password adds no host, and its punctuation could break the URL around it.
             let reference = reference.filter(|(name, _)| !mentions_credential(name));
@@ -78,7 +86,10 @@ impl ContainerVariables<'_> {
     }
 
     fn paths(&self) -> Vec<(&str, &str)> {
-        let names = self.own.keys().chain(self.imported.iter().flat_map(|(.., it)| &it.paths));
+        let names = self
+            .own
+            .keys()
+            .chain(self.imported.iter().flat_map(|(.., it)| &it.paths));
         names.filter_map(|name| Some((*name, self.value(name)?.0))).collect()
     }
 }
@@ -99,15 +110,25 @@ impl<'a> SettingsReader<'a> {
         cluster: &'a [HostDirectory<'a>],
         secrets: &'a StoreSecrets<'a>,
     ) -> Self {
-        Self { objects, directory, cluster, secrets, scanned: BTreeMap::new() }
+        Self {
+            objects,
+            directory,
+            cluster,
+            secrets,
+            scanned: BTreeMap::new(),
+        }
     }
 
     fn scan_text(&self, name: &str, (text, is_secret): (&str, bool), evidence: &CallEvidence) -> FoundCalls {
-        let mut found =
-            FoundCalls { embedded: selects_sqlite(name, text).then(|| evidence.clone()), ..FoundCalls::default() };
+        let mut found = FoundCalls {
+            embedded: selects_sqlite(name, text).then(|| evidence.clone()),
+            ..FoundCalls::default()
+        };
         for mention in find_hosts(name, text) {
             if let Some(callees) = self.directory.find_remote(self.cluster, &mention.host) {
-                found.remote.extend(callees.into_iter().map(|callee| (callee, evidence.clone())));
+                found
+                    .remote
+                    .extend(callees.into_iter().map(|callee| (callee, evidence.clone())));
                 continue;
             }
             match self.directory.resolve(&mention) {
@@ -118,10 +139,20 @@ impl<'a> SettingsReader<'a> {
                     }
                 }
                 Err(end) => {
-                    let host = if is_secret { String::new() } else { format!("{}, ", mention.host) };
+                    let host = if is_secret {
+                        String::new()
+                    } else {
+                        format!("{}, ", mention.host)
+                    };
                     let text = format!("{} names {host}{}", evidence.describe(), end.describe());
                     if self.directory.leads_to_store(&mention, end) {
-                        found.unseen.insert(mention.host.clone(), UnseenCall { evidence: evidence.clone(), is_secret });
+                        found.unseen.insert(
+                            mention.host.clone(),
+                            UnseenCall {
+                                evidence: evidence.clone(),
+                                is_secret,
+                            },
+                        );
                     }
                     found.unread.entry(mention.host).or_insert(text);
                 }
@@ -136,12 +167,18 @@ impl<'a> SettingsReader<'a> {
         }
         let object = self.objects.find(source.kind(), source.name);
         let is_complete = !object.is_null() && object["sops"].is_null();
-        let mut own = ScannedSettings { is_complete, ..ScannedSettings::default() };
+        let mut own = ScannedSettings {
+            is_complete,
+            ..ScannedSettings::default()
+        };
         for (part, is_encoded) in [("data", source.is_secret), ("binaryData", true), ("stringData", false)] {
             for (key, text) in string_entries(&object[part]).filter(|_| is_complete) {
                 let text = match is_encoded.then(|| data_encoding::BASE64_MIME.decode(text.as_bytes())) {
                     None => Some(Cow::Borrowed(text)),
-                    Some(bytes) => bytes.ok().and_then(|bytes| String::from_utf8(bytes).ok()).map(Cow::Owned),
+                    Some(bytes) => bytes
+                        .ok()
+                        .and_then(|bytes| String::from_utf8(bytes).ok())
+                        .map(Cow::Owned),
                 };
                 let Some(text) = text else {
                     own.is_complete &= !source.is_secret;
@@ -170,11 +207,16 @@ impl<'a> SettingsReader<'a> {
         for container in all_containers(&workload.pod) {
             let mut references = list_references(&workload.pod, container);
             let variables = self.read_variables(container, &references, &mut found);
-            let words = array_or_empty(&container["command"]).iter().chain(array_or_empty(&container["args"]));
+            let words = array_or_empty(&container["command"])
+                .iter()
+                .chain(array_or_empty(&container["args"]));
             let mut commands = vec![("command", Vec::from_iter(words.map(str_or_empty)))];
             let named = self.named_config_maps(&commands[0].1, &variables);
             for object in named.into_iter().filter(|it| !is_database || !of_clients.contains(it)) {
-                self.scan_object(object).calls.values().for_each(|calls| found.merge(calls));
+                self.scan_object(object)
+                    .calls
+                    .values()
+                    .for_each(|calls| found.merge(calls));
             }
             for probe in ["startupProbe", "readinessProbe", "livenessProbe"] {
                 let words = array_or_empty(&container[probe]["exec"]["command"]);
@@ -187,7 +229,11 @@ impl<'a> SettingsReader<'a> {
             }
             // If a database shares a whole object with its clients, the addresses in it are meant for them.
             references.retain(|it| !is_database || it.key.is_some() || !of_clients.contains(&it.object));
-            unread.extend(references.into_iter().filter(|it| !self.follow_reference(it, &variables, &mut found)));
+            unread.extend(
+                references
+                    .into_iter()
+                    .filter(|it| !self.follow_reference(it, &variables, &mut found)),
+            );
             containers.push(variables);
         }
         let paths = LazyCell::new(|| Vec::from_iter(containers.iter().flat_map(ContainerVariables::paths)));
@@ -199,10 +245,16 @@ impl<'a> SettingsReader<'a> {
             let text = format!("{part}{label} was not read, and may hold an address");
             found.unread.entry(label).or_insert(text);
         }
-        let aliases = array_or_empty(&workload.pod["hostAliases"]).iter().filter(|alias| alias["ip"] == "127.0.0.1");
-        let own_names: BTreeSet<_> =
-            aliases.flat_map(|it| array_or_empty(&it["hostnames"])).map(str_or_empty).collect();
-        found.unread.retain(|host, _| !own_names.contains(host.as_str()) && *host != workload.name);
+        let aliases = array_or_empty(&workload.pod["hostAliases"])
+            .iter()
+            .filter(|alias| alias["ip"] == "127.0.0.1");
+        let own_names: BTreeSet<_> = aliases
+            .flat_map(|it| array_or_empty(&it["hostnames"]))
+            .map(str_or_empty)
+            .collect();
+        found
+            .unread
+            .retain(|host, _| !own_names.contains(host.as_str()) && *host != workload.name);
         for volume in array_or_empty(&workload.pod["volumes"]) {
             if let Some(class) = volume["csi"]["volumeAttributes"]["secretProviderClass"].as_str() {
                 let text = format!("SecretProviderClass {class} supplies files that may hold an address");
@@ -216,15 +268,28 @@ impl<'a> SettingsReader<'a> {
     /// The flag or variable must say so, because charts give one name to objects of many kinds.
     fn named_config_maps(&self, command: &[&str], variables: &ContainerVariables<'_>) -> BTreeSet<SettingsObject<'a>> {
         let says_config = |key: &str| key.to_ascii_lowercase().contains("config");
-        let words = command.iter().flat_map(|it| it.split([' ', '\t', '\n', '=', ';', '"', '\'', '\\']));
+        let words = command
+            .iter()
+            .flat_map(|it| it.split([' ', '\t', '\n', '=', ';', '"', '\'', '\\']));
         let words = Vec::from_iter(words.filter(|word| !word.is_empty()));
-        let flags = words.windows(2).filter(|pair| pair[0].starts_with('-') && says_config(pair[0]));
-        let own = variables.own.iter().filter(|(name, _)| says_config(name)).map(|(_, value)| value.clone());
-        let found = flags.map(|pair| variables.expand(pair[1])).chain(own).filter_map(|(value, _)| {
-            let (namespace, name) = value.split_once('/').unwrap_or((self.objects.namespace, value.as_str()));
-            let name = self.objects.find("ConfigMap", name)["metadata"]["name"].as_str()?;
-            (namespace == self.objects.namespace).then_some(SettingsObject { is_secret: false, name })
-        });
+        let flags = words
+            .windows(2)
+            .filter(|pair| pair[0].starts_with('-') && says_config(pair[0]));
+        let own = variables
+            .own
+            .iter()
+            .filter(|(name, _)| says_config(name))
+            .map(|(_, value)| value.clone());
+        let found = flags
+            .map(|pair| variables.expand(pair[1]))
+            .chain(own)
+            .filter_map(|(value, _)| {
+                let (namespace, name) = value
+                    .split_once('/')
+                    .unwrap_or((self.objects.namespace, value.as_str()));
+                let name = self.objects.find("ConfigMap", name)["metadata"]["name"].as_str()?;
+                (namespace == self.objects.namespace).then_some(SettingsObject { is_secret: false, name })
+            });
         found.collect()
     }
 
@@ -242,7 +307,9 @@ impl<'a> SettingsReader<'a> {
                 SettingsDelivery::Environment { prefix } => variables.imported.push((prefix, is_secret, content)),
                 SettingsDelivery::Variable(name) => {
                     let value = reference.key.and_then(|key| content.values.get(key));
-                    variables.own.extend(value.map(|value| (name, (value.to_string(), is_secret))));
+                    variables
+                        .own
+                        .extend(value.map(|value| (name, (value.to_string(), is_secret))));
                 }
                 SettingsDelivery::Mount { .. } => {}
             }
@@ -276,7 +343,11 @@ impl<'a> SettingsReader<'a> {
             (SettingsDelivery::Variable(_), _) => {}
             (SettingsDelivery::Environment { prefix }, _) => {
                 let is_used = |key: &str| !variables.own.contains_key(format!("{prefix}{key}").as_str());
-                content.calls.iter().filter(|(key, _)| is_used(key)).for_each(|(_, calls)| found.merge(calls));
+                content
+                    .calls
+                    .iter()
+                    .filter(|(key, _)| is_used(key))
+                    .for_each(|(_, calls)| found.merge(calls));
             }
             (SettingsDelivery::Mount { .. }, Some(key)) => {
                 content.calls.get(key).into_iter().for_each(|it| found.merge(it))

@@ -21,8 +21,9 @@ fn volume_place(objects: &NamespaceObjects<'_>, volume: &Value) -> Option<(Volum
     let zones: Vec<String> = volume_zones(volume).into_iter().map(str::to_owned).collect();
     // The drivers of local disks name the node under a key of their own.
     let is_node = |names: &Vec<&str>| names.iter().all(|name| objects.find("Node", name).is_object());
-    let hosts =
-        selection.listed_values(NodeLabel::Host).or_else(|| selection.listed_values(NodeLabel::Other).filter(is_node));
+    let hosts = selection
+        .listed_values(NodeLabel::Host)
+        .or_else(|| selection.listed_values(NodeLabel::Other).filter(is_node));
     let scope = match (hosts.as_deref(), zones.len()) {
         (Some([host]), _) => return Some((VolumeScope::Node, node_zone(objects, host).map_or(zones, |it| vec![it]))),
         (_, 0) if spec["hostPath"].is_object() || spec["local"].is_object() => VolumeScope::Node,
@@ -37,10 +38,16 @@ fn volume_place(objects: &NamespaceObjects<'_>, volume: &Value) -> Option<(Volum
 fn class_name<'a>(objects: &NamespaceObjects<'a>, claim: &'a Value) -> &'a str {
     let is_default =
         |class: &Value| class["metadata"]["annotations"]["storageclass.kubernetes.io/is-default-class"] == "true";
-    let default = || objects.of_kind("StorageClass").find(|(_, class)| is_default(class)).map(|(name, _)| name);
+    let default = || {
+        objects
+            .of_kind("StorageClass")
+            .find(|(_, class)| is_default(class))
+            .map(|(name, _)| name)
+    };
     let annotations = &claim["metadata"]["annotations"];
-    let written =
-        claim["spec"]["storageClassName"].as_str().or(annotations["volume.beta.kubernetes.io/storage-class"].as_str());
+    let written = claim["spec"]["storageClassName"]
+        .as_str()
+        .or(annotations["volume.beta.kubernetes.io/storage-class"].as_str());
     written.or_else(default).unwrap_or_default()
 }
 
@@ -61,14 +68,18 @@ fn likely_scope(objects: &NamespaceObjects<'_>, claim: &Value, volume: &Value) -
     let words = parameters.into_iter().chain(drivers).map(str_or_empty);
     let mut words = class.is_null().then_some(name).into_iter().chain(words).chain([name]);
     let is_disk = volume.is_null() && VolumeAccess::from_claim_spec(spec) != Some(VolumeAccess::Shared);
-    words.find_map(VolumeScope::storage_hint).unwrap_or(is_disk.then_some(VolumeScope::Zone))
+    words
+        .find_map(VolumeScope::storage_hint)
+        .unwrap_or(is_disk.then_some(VolumeScope::Zone))
 }
 
 /// An entry of `claims` for a claim or a claim template.
 pub(in crate::import) fn describe_claim(objects: &NamespaceObjects<'_>, claim: &Value) -> VolumeClaim {
     let volume = objects.find("PersistentVolume", str_or_empty(&claim["spec"]["volumeName"]));
-    let mut entry =
-        VolumeClaim { access_mode: VolumeAccess::from_claim_spec(&claim["spec"]), ..VolumeClaim::default() };
+    let mut entry = VolumeClaim {
+        access_mode: VolumeAccess::from_claim_spec(&claim["spec"]),
+        ..VolumeClaim::default()
+    };
     match volume_place(objects, volume) {
         Some((VolumeScope::Region, zones)) => {
             entry.scope = Some(VolumeScope::Region);
@@ -102,14 +113,22 @@ pub(super) fn describe_ordinals(objects: &NamespaceObjects<'_>, set: &Value, tem
         let claim = objects.find(CLAIM, &format!("{volume}-{owner}-{}", first.saturating_add(offset)));
         describe_claim(objects, if claim.is_null() { template } else { claim })
     };
-    (0..set["spec"]["replicas"].as_u64().unwrap_or(1).clamp(1, 10_000)).map(describe).collect()
+    (0..set["spec"]["replicas"].as_u64().unwrap_or(1).clamp(1, 10_000))
+        .map(describe)
+        .collect()
 }
 
 /// One entry for all ordinals, with the narrowest scope among them.
 pub(super) fn merge_ordinals(ordinals: &[VolumeClaim]) -> VolumeClaim {
-    let narrowest = ordinals.iter().min_by_key(|it| (it.narrowest_scope(), it.scope.is_none()));
+    let narrowest = ordinals
+        .iter()
+        .min_by_key(|it| (it.narrowest_scope(), it.scope.is_none()));
     let is_located = ordinals.iter().all(|it| it.zone.is_some() || !it.zones.is_empty());
     let zones: BTreeSet<&String> = ordinals.iter().flat_map(|it| it.zone.iter().chain(&it.zones)).collect();
     let zones = zones.into_iter().filter(|_| is_located).cloned().collect();
-    VolumeClaim { zone: None, zones, ..narrowest.cloned().unwrap_or_default() }
+    VolumeClaim {
+        zone: None,
+        zones,
+        ..narrowest.cloned().unwrap_or_default()
+    }
 }

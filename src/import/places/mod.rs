@@ -44,17 +44,22 @@ pub(super) fn import_places(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_
     let mut templates = ClaimsByName::new();
     for (&service, workload) in &mut draft.services {
         let object = objects.find(&workload.kind, &workload.name);
-        let wanted = object["status"]["desiredNumberScheduled"].as_u64().filter(|_| reported_ready(object).is_some());
+        let wanted = object["status"]["desiredNumberScheduled"]
+            .as_u64()
+            .filter(|_| reported_ready(object).is_some());
         let is_idle = wanted.or(object["spec"]["replicas"].as_u64()) == Some(0);
         if is_idle {
             let kind = &workload.kind;
             let name = &workload.name;
-            draft.unread.insert(format!("{kind} {name} is scaled to 0: its figures apply only once it runs"));
+            draft.unread.insert(format!(
+                "{kind} {name} is scaled to 0: its figures apply only once it runs"
+            ));
         }
         let places = if is_idle || workload.fields.contains_key("job") {
             None
         } else {
-            pods.ready_places(objects, object).or_else(|| places_without_pods(objects, object))
+            pods.ready_places(objects, object)
+                .or_else(|| places_without_pods(objects, object))
         };
         let first_zone = places.iter().flatten().find_map(|place| place.zone.as_ref());
         add_mounted_claims(objects, workload, first_zone, &mut claims, &mut draft.origins);
@@ -68,8 +73,15 @@ pub(super) fn import_places(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_
     }
     draft.claim_templates = templates.keys().cloned().collect();
     claims.extend(templates);
-    for name in draft.stores.iter().flat_map(|it| it.spec.backups.values()).filter_map(|it| it.claim.as_ref()) {
-        claims.entry(name.to_string()).or_insert_with_key(|name| describe_claim(objects, objects.find(CLAIM, name)));
+    for name in draft
+        .stores
+        .iter()
+        .flat_map(|it| it.spec.backups.values())
+        .filter_map(|it| it.claim.as_ref())
+    {
+        claims
+            .entry(name.to_string())
+            .or_insert_with_key(|name| describe_claim(objects, objects.find(CLAIM, name)));
     }
     for (name, found) in std::mem::take(&mut draft.claim_protection) {
         claims.entry(name).and_modify(|claim| {
@@ -83,7 +95,9 @@ pub(super) fn import_places(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_
 impl ClusterPlaces {
     pub(super) fn new(objects: &NamespaceObjects<'_>, drafts: &[Draft<'_>]) -> Self {
         let workloads = drafts.iter().flat_map(|draft| draft.services.values());
-        let used: BTreeSet<&str> = workloads.flat_map(|workload| nodes::used_labels(&workload.pod)).collect();
+        let used: BTreeSet<&str> = workloads
+            .flat_map(|workload| nodes::used_labels(&workload.pod))
+            .collect();
         Self {
             nodes: nodes::ready_nodes(objects, &used),
             control_plane: nodes::control_plane(objects),
@@ -98,18 +112,28 @@ impl ClusterPlaces {
         let nodes = &self.nodes;
         if let Some(node) = nodes.first() {
             let advice = "run two nodes that fit its pod in each of several zones";
-            origins.add(path!["cluster", "nodes"], Origin::new("Node", &node.name, "").advice(advice));
+            origins.add(
+                path!["cluster", "nodes"],
+                Origin::new("Node", &node.name, "").advice(advice),
+            );
         }
         for (at, node) in nodes.iter().enumerate() {
             let origin = Origin::new("Node", &node.name, "status.allocatable.pods");
             let advice = "add nodes, or raise their pod limit (the kubelet's `maxPods`)";
-            origins.add(path!["cluster", "nodes"].index(at).key("free").key("pods"), origin.advice(advice));
+            origins.add(
+                path!["cluster", "nodes"].index(at).key("free").key("pods"),
+                origin.advice(advice),
+            );
         }
     }
 
     /// The sections `claims` and `cluster`.
     pub(super) fn render(self, objects: &NamespaceObjects<'_>, draft: &mut Draft<'_>) -> String {
-        let Self { mut nodes, control_plane, has_pods } = self;
+        let Self {
+            mut nodes,
+            control_plane,
+            has_pods,
+        } = self;
         nodes.retain(|_| has_pods);
         // Every cluster runs pods in `kube-system`, so sources without them leave some pods out.
         let is_system_pod = |pod: &Value| pod["metadata"]["namespace"] == "kube-system";
@@ -122,7 +146,12 @@ impl ClusterPlaces {
                 0,
                 "This section and `adopted.places` are a snapshot. Import again when pods or nodes change.",
             );
-            let cluster = ObservedCluster { zones_assumed: assumes_zones(objects), room_assumed, nodes, control_plane };
+            let cluster = ObservedCluster {
+                zones_assumed: assumes_zones(objects),
+                room_assumed,
+                nodes,
+                control_plane,
+            };
             out.push_entry(0, "cluster", &json!(cluster));
         }
         out.into_text()
@@ -135,15 +164,26 @@ fn places_without_pods(objects: &NamespaceObjects<'_>, workload: &Value) -> Opti
     if let Some(ready) = reported_ready(workload).filter(|ready| *ready < wanted) {
         return Some(vec![PodPlace::default(); ready as usize]);
     }
-    array_or_empty(&workload["spec"]["volumeClaimTemplates"]).iter().find_map(|template| {
-        let ordinals = describe_ordinals(objects, workload, template).into_iter();
-        ordinals.map(|claim| Some(PodPlace { zone: Some(claim.zone?), node: None })).collect()
-    })
+    array_or_empty(&workload["spec"]["volumeClaimTemplates"])
+        .iter()
+        .find_map(|template| {
+            let ordinals = describe_ordinals(objects, workload, template).into_iter();
+            ordinals
+                .map(|claim| {
+                    Some(PodPlace {
+                        zone: Some(claim.zone?),
+                        node: None,
+                    })
+                })
+                .collect()
+        })
 }
 
 /// Counts the nodes that take a workload's new pods, unless every zone has several and all of them do.
 fn count_eligible_nodes(objects: &NamespaceObjects<'_>, nodes: &[ObservedNode], workload: &mut ImportedWorkload) {
-    let Some(selection) = workload.pod.as_object().map(NodeSelection::from_pod) else { return };
+    let Some(selection) = workload.pod.as_object().map(NodeSelection::from_pod) else {
+        return;
+    };
     let picks = selection.conditions().any(|condition| condition.picks_nodes());
     let is_eligible =
         |it: &&ObservedNode| it.is_selected(&selection) && it.repelling_taint(&workload.pod["tolerations"]).is_none();
@@ -177,7 +217,10 @@ fn add_claim_origins(origins: &mut Origins, claim: &str, (kind, name): (&str, &s
     let advice = "back it up, as with a Velero Schedule. If it may start empty, write `scratch: true` in an overlay";
     origins.add_default(path!["claims", claim, "backup"], origin("").advice(advice));
     origins.add(path!["claims", claim, "scope"], origin("spec.storageClassName"));
-    origins.add(path!["claims", claim, "accessMode"], origin("spec.accessModes").advice("use a ReadWriteMany volume"));
+    origins.add(
+        path!["claims", claim, "accessMode"],
+        origin("spec.accessModes").advice("use a ReadWriteMany volume"),
+    );
 }
 
 fn add_mounted_claims(
@@ -190,7 +233,9 @@ fn add_mounted_claims(
     let pod = workload.pod_in(objects);
     let volumes = pod.lasting_volumes().map(|name| pod.volume(name));
     for name in volumes.filter_map(|volume| volume["persistentVolumeClaim"]["claimName"].as_str()) {
-        let claim = claims.entry(name.to_owned()).or_insert_with(|| describe_claim(objects, objects.find(CLAIM, name)));
+        let claim = claims
+            .entry(name.to_owned())
+            .or_insert_with(|| describe_claim(objects, objects.find(CLAIM, name)));
         if claim.zone.is_none() && claim.is_zonal() && claim.access_mode != Some(VolumeAccess::Shared) {
             claim.zone = pod_zone.cloned();
         }

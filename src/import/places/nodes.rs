@@ -22,17 +22,29 @@ const CORDON: &str = "node.kubernetes.io/unschedulable:NoSchedule";
 /// The labels of nodes that a pod's `spec` refers to.
 pub(super) fn used_labels(pod: &Value) -> Vec<&str> {
     let lists = ["podAffinity", "podAntiAffinity"].map(|kind| &pod["affinity"][kind][REQUIRED]);
-    let terms = lists.into_iter().chain([&pod["topologySpreadConstraints"]]).flat_map(array_or_empty);
+    let terms = lists
+        .into_iter()
+        .chain([&pod["topologySpreadConstraints"]])
+        .flat_map(array_or_empty);
     let selection = pod.as_object().map(NodeSelection::from_pod);
-    let selected = selection.iter().flat_map(NodeSelection::conditions).map(|condition| condition.key);
-    terms.filter_map(|term| term["topologyKey"].as_str()).chain(selected).collect()
+    let selected = selection
+        .iter()
+        .flat_map(NodeSelection::conditions)
+        .map(|condition| condition.key);
+    terms
+        .filter_map(|term| term["topologyKey"].as_str())
+        .chain(selected)
+        .collect()
 }
 
 fn requests_by_node<'a>(pods: impl Iterator<Item = &'a Value>) -> BTreeMap<&'a str, NodeRoom> {
     let mut all: BTreeMap<&str, NodeRoom> = BTreeMap::new();
     for pod in pods.filter(|pod| !matches!(str_or_empty(&pod["status"]["phase"]), "Succeeded" | "Failed")) {
         let sum = all.entry(str_or_empty(&pod["spec"]["nodeName"])).or_default();
-        *sum = sum.combine(NodeRoom::from_quantities(|key| pod_amount(&pod["spec"], key)), u32::saturating_add);
+        *sum = sum.combine(
+            NodeRoom::from_quantities(|key| pod_amount(&pod["spec"], key)),
+            u32::saturating_add,
+        );
     }
     all
 }
@@ -50,7 +62,10 @@ fn node_taints(spec: &Value) -> Vec<String> {
 
 /// The ready nodes, with those of their labels that are `used`.
 pub(super) fn ready_nodes(objects: &NamespaceObjects<'_>, used: &BTreeSet<&str>) -> Vec<ObservedNode> {
-    let foreign = objects.cluster.of_kind("Pod").filter(|pod| objects.cluster.scope.position(pod).is_none());
+    let foreign = objects
+        .cluster
+        .of_kind("Pod")
+        .filter(|pod| objects.cluster.scope.position(pod).is_none());
     let taken = requests_by_node(objects.cluster.of_kind("Pod"));
     let movable = requests_by_node(foreign.filter(|it| it["metadata"]["ownerReferences"][0]["kind"] == "ReplicaSet"));
     let describe = |(name, node): (&str, &Value)| {
@@ -60,7 +75,10 @@ pub(super) fn ready_nodes(objects: &NamespaceObjects<'_>, used: &BTreeSet<&str>)
         });
         let free = node["status"].get("allocatable").map(|allocatable| {
             let all = NodeRoom::from_quantities(|key| quantity(&allocatable[key]).unwrap_or(0));
-            let all = NodeRoom { pods: allocatable.get("pods").map_or(MAX_PODS, |_| all.pods), ..all };
+            let all = NodeRoom {
+                pods: allocatable.get("pods").map_or(MAX_PODS, |_| all.pods),
+                ..all
+            };
             all.combine(taken.get(name).copied().unwrap_or_default(), u32::saturating_sub)
         });
         ObservedNode {
@@ -72,7 +90,9 @@ pub(super) fn ready_nodes(objects: &NamespaceObjects<'_>, used: &BTreeSet<&str>)
             others: movable.get(name).copied(),
         }
     };
-    let ready = objects.of_kind("Node").filter(|(name, it)| is_place_name(name) && ready_condition(it) != Some(false));
+    let ready = objects
+        .of_kind("Node")
+        .filter(|(name, it)| is_place_name(name) && ready_condition(it) != Some(false));
     ready.map(describe).collect()
 }
 
@@ -84,10 +104,16 @@ pub(in crate::import) fn implied_node(objects: &[SourceObject]) -> Option<Source
         metadata["namespace"] == "kube-system" && metadata["ownerReferences"][0]["kind"] == "DaemonSet"
     })?;
     let name = daemon.value["spec"]["nodeName"].as_str()?;
-    let is_alone = pods.filter_map(|pod| pod.value["spec"]["nodeName"].as_str()).all(|node| node == name);
+    let is_alone = pods
+        .filter_map(|pod| pod.value["spec"]["nodeName"].as_str())
+        .all(|node| node == name);
     let value = serde_json::json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}});
     let has_nodes = objects.iter().any(|object| object.value["kind"] == "Node");
-    (is_alone && !has_nodes).then_some(SourceObject { value, span: daemon.span, tree: None })
+    (is_alone && !has_nodes).then_some(SourceObject {
+        value,
+        span: daemon.span,
+        tree: None,
+    })
 }
 
 /// The nodes that run the API server. A managed cluster shows none.
@@ -101,11 +127,23 @@ pub(super) fn control_plane(objects: &NamespaceObjects<'_>) -> Vec<PodPlace> {
         .of_kind("Node")
         .filter(|(_, node)| ROLES.iter().any(|role| node["metadata"]["labels"][role].is_string()));
     let mut names = BTreeSet::from_iter(labelled.map(|(name, _)| name));
-    for pod in objects.cluster.of_kind("Pod").filter(|pod| pod["metadata"]["namespace"] == "kube-system") {
+    for pod in objects
+        .cluster
+        .of_kind("Pod")
+        .filter(|pod| pod["metadata"]["namespace"] == "kube-system")
+    {
         names.extend(
-            pod["spec"]["nodeName"].as_str().filter(|_| pod["metadata"]["labels"]["component"] == "kube-apiserver"),
+            pod["spec"]["nodeName"]
+                .as_str()
+                .filter(|_| pod["metadata"]["labels"]["component"] == "kube-apiserver"),
         );
     }
     names.retain(|name| is_place_name(name) && ready_condition(objects.find("Node", name)) != Some(false));
-    names.into_iter().map(|name| PodPlace { zone: node_zone(objects, name), node: Some(name.to_owned()) }).collect()
+    names
+        .into_iter()
+        .map(|name| PodPlace {
+            zone: node_zone(objects, name),
+            node: Some(name.to_owned()),
+        })
+        .collect()
 }

@@ -11,7 +11,9 @@ use crate::kubernetes::selector::selects_labels;
 
 /// The condition `Ready` of a pod or a node, if it has one.
 pub(super) fn ready_condition(object: &Value) -> Option<bool> {
-    let found = array_or_empty(&object["status"]["conditions"]).iter().find(|it| it["type"] == "Ready")?;
+    let found = array_or_empty(&object["status"]["conditions"])
+        .iter()
+        .find(|it| it["type"] == "Ready")?;
     Some(found["status"] == "True")
 }
 
@@ -20,22 +22,30 @@ pub(in crate::import) fn is_ready(pod: &Value) -> bool {
     let status = &pod["status"];
     pod["metadata"]["deletionTimestamp"].is_null()
         && status["phase"].as_str().is_none_or(|phase| phase == "Running")
-        && array_or_empty(&status["containerStatuses"]).iter().all(|container| container["ready"] != false)
+        && array_or_empty(&status["containerStatuses"])
+            .iter()
+            .all(|container| container["ready"] != false)
         && ready_condition(pod).unwrap_or(status["phase"] == "Running")
 }
 
 /// The place of a pod, unless it has no node or that node is down.
 pub(in crate::import) fn pod_place(objects: &NamespaceObjects<'_>, pod: &Value) -> Option<PodPlace> {
     let node = pod["spec"]["nodeName"].as_str().filter(|name| is_place_name(name))?;
-    (ready_condition(objects.find("Node", node)) != Some(false))
-        .then(|| PodPlace { zone: node_zone(objects, node), node: Some(node.to_owned()) })
+    (ready_condition(objects.find("Node", node)) != Some(false)).then(|| PodPlace {
+        zone: node_zone(objects, node),
+        node: Some(node.to_owned()),
+    })
 }
 
 /// The pods that a cluster reported, by each of their labels.
 pub(in crate::import) struct PodsByLabel<'a>(BTreeMap<(&'a str, &'a str), Vec<&'a Value>>);
 
 fn labels_of(labels: &Value) -> impl Iterator<Item = (&str, &str)> {
-    labels.as_object().into_iter().flatten().map(|(key, value)| (key.as_str(), str_or_empty(value)))
+    labels
+        .as_object()
+        .into_iter()
+        .flatten()
+        .map(|(key, value)| (key.as_str(), str_or_empty(value)))
 }
 
 /// The selectors of two workloads may overlap, so an owner decides.
@@ -47,7 +57,9 @@ fn may_own(objects: &NamespaceObjects<'_>, workload: &Value, pod: &Value) -> boo
     let name = str_or_empty(&owner["name"]);
     let is_revision = kind == "ReplicaSet"
         && !matches!(str_or_empty(&workload["kind"]), "StatefulSet" | "DaemonSet")
-        && name.rsplit_once('-').is_some_and(|(stem, _)| workload["metadata"]["name"] == stem);
+        && name
+            .rsplit_once('-')
+            .is_some_and(|(stem, _)| workload["metadata"]["name"] == stem);
     owner.is_null()
         || is_workload(owner)
         || is_revision
@@ -84,7 +96,10 @@ impl<'a> PodsByLabel<'a> {
         workload: &'a Value,
     ) -> Option<Vec<PodPlace>> {
         let pods = self.owned_by(objects, workload);
-        let ready = pods.iter().filter(|pod| is_ready(pod)).filter_map(|pod| pod_place(objects, pod));
+        let ready = pods
+            .iter()
+            .filter(|pod| is_ready(pod))
+            .filter_map(|pod| pod_place(objects, pod));
         (!pods.is_empty()).then(|| ready.collect())
     }
 }
@@ -93,5 +108,10 @@ impl<'a> PodsByLabel<'a> {
 pub(super) fn reported_ready(workload: &Value) -> Option<u64> {
     let status = &workload["status"];
     status.get("observedGeneration")?;
-    Some(status["readyReplicas"].as_u64().or(status["numberReady"].as_u64()).unwrap_or(0))
+    Some(
+        status["readyReplicas"]
+            .as_u64()
+            .or(status["numberReady"].as_u64())
+            .unwrap_or(0),
+    )
 }

@@ -25,32 +25,52 @@ pub(in crate::import) fn is_place_name(name: &str) -> bool {
 /// The standard zone label, or else a legacy one or that of a CSI driver.
 fn zone_label(object: &Value) -> Option<&str> {
     let labels = object["metadata"]["labels"].as_object()?;
-    let others = labels.iter().filter(|(key, _)| NodeLabel::from_key(key) == NodeLabel::Zone).map(|(_, zone)| zone);
-    labels.get(names::ZONE).into_iter().chain(others).filter_map(Value::as_str).find(|zone| is_place_name(zone))
+    let others = labels
+        .iter()
+        .filter(|(key, _)| NodeLabel::from_key(key) == NodeLabel::Zone)
+        .map(|(_, zone)| zone);
+    labels
+        .get(names::ZONE)
+        .into_iter()
+        .chain(others)
+        .filter_map(Value::as_str)
+        .find(|zone| is_place_name(zone))
 }
 
 /// The zones of a PersistentVolume. The legacy label of a regional disk joins them with `__`.
 pub(super) fn volume_zones(volume: &Value) -> Vec<&str> {
     let listed = NodeSelection::from_terms(&volume["spec"]["nodeAffinity"]["required"]).listed_values(NodeLabel::Zone);
     let zones = listed.unwrap_or_else(|| Vec::from_iter(zone_label(volume)));
-    zones.into_iter().flat_map(|zone| zone.split("__")).filter(|zone| is_place_name(zone)).collect()
+    zones
+        .into_iter()
+        .flat_map(|zone| zone.split("__"))
+        .filter(|zone| is_place_name(zone))
+        .collect()
 }
 
 fn node_zones<'o>(objects: &'o NamespaceObjects<'_>) -> &'o BTreeMap<String, String> {
     objects.cluster.node_zones.get_or_init(|| {
-        let endpoints = objects.cluster.of_kind("EndpointSlice").flat_map(|slice| array_or_empty(&slice["endpoints"]));
-        let of_endpoints = endpoints.filter_map(|it| it["nodeName"].as_str().zip(it["zone"].as_str()));
-        let of_pods = objects
+        let endpoints = objects
             .cluster
-            .of_kind("Pod")
-            .filter_map(|pod| pod["spec"]["nodeName"].as_str().zip(pod["metadata"]["labels"][names::ZONE].as_str()));
-        let of_nodes = objects.of_kind("Node").filter_map(|(name, node)| Some((name, zone_label(node)?)));
+            .of_kind("EndpointSlice")
+            .flat_map(|slice| array_or_empty(&slice["endpoints"]));
+        let of_endpoints = endpoints.filter_map(|it| it["nodeName"].as_str().zip(it["zone"].as_str()));
+        let of_pods = objects.cluster.of_kind("Pod").filter_map(|pod| {
+            pod["spec"]["nodeName"]
+                .as_str()
+                .zip(pod["metadata"]["labels"][names::ZONE].as_str())
+        });
+        let of_nodes = objects
+            .of_kind("Node")
+            .filter_map(|(name, node)| Some((name, zone_label(node)?)));
         let mut all: BTreeMap<&str, &str> = of_pods.chain(of_endpoints).chain(of_nodes).collect();
         all.retain(|_, zone| is_place_name(zone));
         if all.is_empty() {
             all.extend(objects.of_kind("Node").map(|(name, _)| (name, ONLY_ZONE)));
         }
-        all.into_iter().map(|(node, zone)| (node.to_owned(), zone.to_owned())).collect()
+        all.into_iter()
+            .map(|(node, zone)| (node.to_owned(), zone.to_owned()))
+            .collect()
     })
 }
 
@@ -62,11 +82,25 @@ pub(super) fn node_zone(objects: &NamespaceObjects<'_>, node: &str) -> Option<St
 fn seen_zones(objects: &NamespaceObjects<'_>) -> BTreeSet<String> {
     let mut zones: BTreeSet<&str> = node_zones(objects).values().map(String::as_str).collect();
     if objects.of_kind("Node").next().is_none() {
-        zones.extend(objects.of_kind("PersistentVolume").flat_map(|(_, volume)| volume_zones(volume)));
-        let pods = objects.cluster.judged().filter_map(|object| object["spec"]["template"]["spec"].as_object());
-        zones.extend(pods.filter_map(|pod| NodeSelection::from_pod(pod).listed_values(NodeLabel::Zone)).flatten());
+        zones.extend(
+            objects
+                .of_kind("PersistentVolume")
+                .flat_map(|(_, volume)| volume_zones(volume)),
+        );
+        let pods = objects
+            .cluster
+            .judged()
+            .filter_map(|object| object["spec"]["template"]["spec"].as_object());
+        zones.extend(
+            pods.filter_map(|pod| NodeSelection::from_pod(pod).listed_values(NodeLabel::Zone))
+                .flatten(),
+        );
     }
-    zones.into_iter().filter(|zone| is_place_name(zone)).map(str::to_owned).collect()
+    zones
+        .into_iter()
+        .filter(|zone| is_place_name(zone))
+        .map(str::to_owned)
+        .collect()
 }
 
 /// The zones that were seen, those of the providers' stores, and the assumed ones.
@@ -77,7 +111,9 @@ pub(in crate::import) fn cluster_zones(objects: &NamespaceObjects<'_>, mut seen:
         1 if objects.of_kind("Node").next().is_none() && !seen.contains(OTHER_ZONE) => &[OTHER_ZONE],
         _ => &[],
     };
-    seen.into_iter().chain(more.iter().map(|&zone| zone.to_owned())).collect()
+    seen.into_iter()
+        .chain(more.iter().map(|&zone| zone.to_owned()))
+        .collect()
 }
 
 /// A store's selector names a zone, but does not make the assumed cluster smaller.
@@ -97,7 +133,15 @@ pub(in crate::import) fn assumes_zones(objects: &NamespaceObjects<'_>) -> bool {
 }
 
 pub(in crate::import) fn cluster_region<'a>(objects: &NamespaceObjects<'a>) -> Option<&'a str> {
-    const KEYS: [&str; 2] = ["topology.kubernetes.io/region", "failure-domain.beta.kubernetes.io/region"];
-    let labels = objects.of_kind("Node").chain(objects.of_kind("Pod")).map(|(_, it)| &it["metadata"]["labels"]);
-    labels.filter_map(|labels| KEYS.iter().find_map(|key| labels[*key].as_str())).find(|name| is_name(name))
+    const KEYS: [&str; 2] = [
+        "topology.kubernetes.io/region",
+        "failure-domain.beta.kubernetes.io/region",
+    ];
+    let labels = objects
+        .of_kind("Node")
+        .chain(objects.of_kind("Pod"))
+        .map(|(_, it)| &it["metadata"]["labels"]);
+    labels
+        .filter_map(|labels| KEYS.iter().find_map(|key| labels[*key].as_str()))
+        .find(|name| is_name(name))
 }

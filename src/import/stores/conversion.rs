@@ -39,7 +39,11 @@ impl<'a> StoreConversion<'a> {
             spread: StoreSpread { nodes, zones },
             ..DeclaredStore::default()
         };
-        let mut own = Self { store, spec, origins: Vec::new() };
+        let mut own = Self {
+            store,
+            spec,
+            origins: Vec::new(),
+        };
         for (path, field, advice) in vendor_fields(store) {
             own.advise(path, field, advice);
         }
@@ -65,7 +69,11 @@ impl<'a> StoreConversion<'a> {
     pub(super) fn origin(&self, field: &str) -> Origin {
         match self.store.resource {
             Some(resource) => resource_origin(resource, field),
-            None => Origin::new(self.store.object.map_or("", |object| object.kind()), self.store.name, field),
+            None => Origin::new(
+                self.store.object.map_or("", |object| object.kind()),
+                self.store.name,
+                field,
+            ),
         }
     }
 
@@ -89,12 +97,27 @@ impl<'a> StoreConversion<'a> {
     }
 
     fn convert_replication(&mut self) {
-        let Some(replication) = self.store.replication else { return };
+        let Some(replication) = self.store.replication else {
+            return;
+        };
         self.spec.replication = Some(ReplicationMode::Async);
-        let StoreReplication::Synchronous { standbys: standbys @ 1.., strict } = replication.value else { return };
+        let StoreReplication::Synchronous {
+            standbys: standbys @ 1..,
+            strict,
+        } = replication.value
+        else {
+            return;
+        };
         let is_local = |word: &str| ["off", "local", "false", "no", "0"].contains(&&*word.to_ascii_lowercase());
-        if let Some(commit) = self.store.parameter("synchronous_commit").filter(|it| is_local(it.value)) {
-            self.origins.push(("lag".into(), self.origin(commit.field).at(commit.span).advice("set it to on")));
+        if let Some(commit) = self
+            .store
+            .parameter("synchronous_commit")
+            .filter(|it| is_local(it.value))
+        {
+            self.origins.push((
+                "lag".into(),
+                self.origin(commit.field).at(commit.span).advice("set it to on"),
+            ));
             return;
         }
         self.spec.replication = Some(ReplicationMode::Sync);
@@ -109,7 +132,11 @@ impl<'a> StoreConversion<'a> {
             self.stop(self.origin(at.field).at(at.span).advice("raise it above 0"));
         }
         if let Some(at) = store.switch(StoreDuty::Serving) {
-            self.stop(self.origin(at.field).at(at.span).advice("remove this setting to start the store"));
+            self.stop(
+                self.origin(at.field)
+                    .at(at.span)
+                    .advice("remove this setting to start the store"),
+            );
         }
         if let Some(at) = store.switch(StoreDuty::Failover) {
             self.stop_failover(self.origin(at.field).at(at.span).advice("turn on automatic failover"));
@@ -119,7 +146,9 @@ impl<'a> StoreConversion<'a> {
             self.advise("failover.delay", delay.field, "lower it");
         }
         if let Some(at) = store.switch(StoreDuty::Reconciliation) {
-            self.spec.unread.push(format!("{} keeps its operator from replacing lost members", at.field));
+            self.spec
+                .unread
+                .push(format!("{} keeps its operator from replacing lost members", at.field));
         }
     }
 
@@ -145,14 +174,25 @@ impl<'a> StoreConversion<'a> {
         let name = draft.store_name(&entry.name);
         draft.origins.add(path!["stores", name], self.origin(""));
         for (field, origin) in self.origins {
-            draft.origins.add(field.split('.').fold(path!["stores", name], |path, key| path.key(key)), origin);
+            draft.origins.add(
+                field.split('.').fold(path!["stores", name], |path, key| path.key(key)),
+                origin,
+            );
         }
-        draft.stores.push(ImportedStore { name, spec: self.spec, ..entry });
+        draft.stores.push(ImportedStore {
+            name,
+            spec: self.spec,
+            ..entry
+        });
     }
 }
 
 pub(super) fn resource_origin(resource: &ShownResource, field: &str) -> Origin {
-    let span = resource.attributes.iter().find(|own| own.path == field).map_or(resource.span, |own| own.key_span);
+    let span = resource
+        .attributes
+        .iter()
+        .find(|own| own.path == field)
+        .map_or(resource.span, |own| own.key_span);
     Origin::new("Terraform resource", &resource.address, field).at(span)
 }
 
@@ -184,9 +224,11 @@ fn run_by(store: &DataStore<'_>) -> Option<RunBy> {
         StoreRunner::Zalando => RunBy::Zalando,
         StoreRunner::Crunchy => RunBy::Crunchy,
         StoreRunner::OtContainerKit if store.shards.is_some() => RunBy::RedisCluster,
-        StoreRunner::Spotahome | StoreRunner::OtContainerKit => {
-            store.pods.iter().any(|pods| pods.part == StorePodRole::Sentinels).then_some(RunBy::Sentinel)?
-        }
+        StoreRunner::Spotahome | StoreRunner::OtContainerKit => store
+            .pods
+            .iter()
+            .any(|pods| pods.part == StorePodRole::Sentinels)
+            .then_some(RunBy::Sentinel)?,
         StoreRunner::Provider(ManagedService::Rds) => RunBy::Rds,
         StoreRunner::Provider(ManagedService::Aurora) => RunBy::Aurora,
         StoreRunner::Provider(ManagedService::ElastiCache) => RunBy::Elasticache,

@@ -27,10 +27,18 @@ pub(super) fn lasting_volumes<'a>(
         if let Some(template) = pod.claim_template(name) {
             let first = objects.find(CLAIM, &format!("{name}-{}-0", workload.name));
             let claim = if first.is_null() { template } else { first };
-            return LastingVolume { name, key: Some(own_claim_name(name, service)), claim };
+            return LastingVolume {
+                name,
+                key: Some(own_claim_name(name, service)),
+                claim,
+            };
         }
         let key = pod.volume(name)["persistentVolumeClaim"]["claimName"].as_str();
-        LastingVolume { name, key: key.map(str::to_owned), claim: objects.find(CLAIM, key.unwrap_or_default()) }
+        LastingVolume {
+            name,
+            key: key.map(str::to_owned),
+            claim: objects.find(CLAIM, key.unwrap_or_default()),
+        }
     };
     pod.lasting_volumes().map(describe).collect()
 }

@@ -23,7 +23,11 @@ pub(super) fn import_listed(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_
     });
     for listed in read_listed_stores(objects.files) {
         let store = &listed.store;
-        let labels = listed.row.labels.iter().map(|(key, value)| (key.clone(), value.replace("{name}", store.name)));
+        let labels = listed
+            .row
+            .labels
+            .iter()
+            .map(|(key, value)| (key.clone(), value.replace("{name}", store.name)));
         let pod_labels = BTreeMap::from_iter(labels);
         let members = pods.with_labels(&pod_labels);
         let mut conversion = StoreConversion::new(store);
@@ -52,7 +56,9 @@ pub(super) fn import_listed(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_
 
 fn advise_at<T>(conversion: &mut StoreConversion<'_>, path: &str, at: Option<Stated<T>>, advice: &str) {
     if let Some(at) = at {
-        conversion.origins.push((path.to_owned(), conversion.origin(at.field).at(at.span).advice(advice)));
+        conversion
+            .origins
+            .push((path.to_owned(), conversion.origin(at.field).at(at.span).advice(advice)));
     }
 }
 
@@ -60,7 +66,10 @@ fn add_advice(conversion: &mut StoreConversion<'_>, listed: &ListedStore<'_>) {
     const CLAIM: &str = "keep the data on a claim whose volume is known to outlive a node";
     let store = &listed.store;
     let apart = match store.over_zones.map(|spread| spread.value) {
-        _ if store.over_nodes.is_some_and(|spread| spread.value == MemberSpread::Together) => {
+        _ if store
+            .over_nodes
+            .is_some_and(|spread| spread.value == MemberSpread::Together) =>
+        {
             "let it run on several nodes"
         }
         Some(MemberSpread::Preferred | MemberSpread::Required) => "run 3 or 5 members, spread evenly over 3 zones",
@@ -70,14 +79,25 @@ fn add_advice(conversion: &mut StoreConversion<'_>, listed: &ListedStore<'_>) {
     };
     let replicate = "run 3 members that replicate, in different zones";
     advise_at(conversion, "members", store.members, replicate);
-    let unreplicated = store.members.filter(|_| listed.traits.replication == Some(RowReplication::None));
+    let unreplicated = store
+        .members
+        .filter(|_| listed.traits.replication == Some(RowReplication::None));
     advise_at(conversion, "replication", unreplicated, replicate);
     advise_at(conversion, "spread", store.over_zones, apart);
     advise_at(conversion, "spread.zones", store.over_zones, apart);
     advise_at(conversion, "spread.nodes", store.over_nodes, apart);
     advise_at(conversion, "volume", store.volume, CLAIM);
-    advise_at(conversion, "members", store.volume.filter(|volume| volume.value == StoreVolume::Ephemeral), CLAIM);
-    conversion.advise("backups", "", "schedule backups, or list those that another tool makes in an overlay");
+    advise_at(
+        conversion,
+        "members",
+        store.volume.filter(|volume| volume.value == StoreVolume::Ephemeral),
+        CLAIM,
+    );
+    conversion.advise(
+        "backups",
+        "",
+        "schedule backups, or list those that another tool makes in an overlay",
+    );
 }
 
 fn apply_traits(conversion: &mut StoreConversion<'_>, listed: &ListedStore<'_>) {
@@ -94,7 +114,9 @@ fn apply_traits(conversion: &mut StoreConversion<'_>, listed: &ListedStore<'_>) 
     if let Some((topic, topics)) = listed.single_copy.zip(listed.row.topics.as_ref()) {
         spec.replication = Some(ReplicationMode::None);
         let origin = Origin::new(topic.kind(), topic.name(), topics.single.name());
-        conversion.origins.push(("replication".to_owned(), origin.advice("give it 3 replicas")));
+        conversion
+            .origins
+            .push(("replication".to_owned(), origin.advice("give it 3 replicas")));
     }
 }
 
@@ -115,19 +137,41 @@ fn count_members(
     let Some(ready) = ready else { return };
     count_ready(conversion, ready.min(MAX_COUNT));
     if Some(ready) < wanted && (conversion.spec.needs_majority() || !conversion.spec.replicates()) {
-        conversion.spec.unread.push("the members that are not ready may hold votes or data".to_owned());
+        conversion
+            .spec
+            .unread
+            .push("the members that are not ready may hold votes or data".to_owned());
     }
 }
 
 fn add_proxy(conversion: &mut StoreConversion<'_>) {
-    let Some(proxy) = conversion.store.pods.iter().find(|pods| pods.part == StorePodRole::Pooler) else { return };
+    let Some(proxy) = conversion
+        .store
+        .pods
+        .iter()
+        .find(|pods| pods.part == StorePodRole::Pooler)
+    else {
+        return;
+    };
     if let Some(count) = proxy.count.filter(|count| count.value == 0) {
         return conversion.stop(conversion.origin(count.field).advice("raise it above 0"));
     }
-    let [nodes, zones] = proxy.spread.map(|rules| rules.map(spread_rule).map(Some)).unwrap_or_default();
+    let [nodes, zones] = proxy
+        .spread
+        .map(|rules| rules.map(spread_rule).map(Some))
+        .unwrap_or_default();
     let members = proxy.count.map(|count| count.value.min(MAX_COUNT));
-    let helper =
-        StoreHelper { role: HelperRole::Proxy, members, places: Vec::new(), spread: StoreSpread { nodes, zones } };
+    let helper = StoreHelper {
+        role: HelperRole::Proxy,
+        members,
+        places: Vec::new(),
+        spread: StoreSpread { nodes, zones },
+    };
     conversion.spec.helpers.insert(Name::new("proxy"), helper);
-    advise_at(conversion, "helpers.proxy", proxy.count, "run 2 or more proxies, in different zones");
+    advise_at(
+        conversion,
+        "helpers.proxy",
+        proxy.count,
+        "run 2 or more proxies, in different zones",
+    );
 }

@@ -40,17 +40,24 @@ pub(super) fn import_managed<'a>(objects: &NamespaceObjects<'a>, all: &'a [DataS
             None => primaries.push((store, resource)),
         }
     }
-    let of_replicas = replicas.values().flatten().flat_map(|(_, replica)| index.hosts(replica));
+    let of_replicas = replicas
+        .values()
+        .flatten()
+        .flat_map(|(_, replica)| index.hosts(replica));
     let called = find_mentioned(objects, draft, &of_replicas.collect());
     for (store, resource) in primaries {
         let mut own = convert_store(&index, (store, resource));
         add_backups(&mut own, &index, resource);
         if store.is_standby {
-            own.spec.unread.push("it is a replica of a store that the sources do not have".to_owned());
+            own.spec
+                .unread
+                .push("it is a replica of a store that the sources do not have".to_owned());
         }
         let followers = replicas.remove(&resource.span).unwrap_or_default();
         let mut entry = new_entry(&index, resource);
-        followers.iter().for_each(|(_, replica)| add_replica(&mut own, &index, replica));
+        followers
+            .iter()
+            .for_each(|(_, replica)| add_replica(&mut own, &index, replica));
         for pair @ (_, replica) in followers {
             let hosts = &index.hosts(replica) - &index.hosts(resource);
             if hosts.is_disjoint(&called) {
@@ -61,33 +68,62 @@ pub(super) fn import_managed<'a>(objects: &NamespaceObjects<'a>, all: &'a [DataS
             let mut reader = convert_store(&index, pair);
             reader.spec.backups = own.spec.backups.clone();
             reader.spec.standbys = own.spec.standbys.clone();
-            reader.spec.standbys.retain(|region, _| Some(region) != reader.spec.region.as_ref());
-            reader.origins.extend(own.origins.iter().filter(|(path, _)| path.starts_with("backups")).cloned());
+            reader
+                .spec
+                .standbys
+                .retain(|region, _| Some(region) != reader.spec.region.as_ref());
+            reader.origins.extend(
+                own.origins
+                    .iter()
+                    .filter(|(path, _)| path.starts_with("backups"))
+                    .cloned(),
+            );
             reader.finish(draft, new_entry(&index, replica));
         }
         own.finish(draft, entry);
     }
     let read: BTreeSet<Span> = all.iter().map(|store| store.span).collect();
-    import_others(&index, resources.iter().filter(|resource| !read.contains(&resource.span)), draft);
+    import_others(
+        &index,
+        resources.iter().filter(|resource| !read.contains(&resource.span)),
+        draft,
+    );
 }
 
 fn region_of(resource: &ShownResource) -> Option<String> {
-    resource_region(resource).filter(|region| is_name(region)).map(str::to_owned)
+    resource_region(resource)
+        .filter(|region| is_name(region))
+        .map(str::to_owned)
 }
 
 fn new_entry<'a>(index: &HostingIndex<'a>, resource: &'a ShownResource) -> ImportedStore {
     let hosts = index.hosts(resource).into_iter().map(str::to_owned).collect();
-    ImportedStore { name: provider_name(resource).to_owned(), hosts, ..ImportedStore::default() }
+    ImportedStore {
+        name: provider_name(resource).to_owned(),
+        hosts,
+        ..ImportedStore::default()
+    }
 }
 
 fn zone_places<'a>(index: &HostingIndex<'a>, resource: &'a ShownResource) -> Vec<PodPlace> {
-    let zones = index.member_zones(resource).into_iter().take_while(|zone| is_name(zone));
-    zones.map(|zone| PodPlace { zone: Some(zone.to_owned()), node: None }).collect()
+    let zones = index
+        .member_zones(resource)
+        .into_iter()
+        .take_while(|zone| is_name(zone));
+    zones
+        .map(|zone| PodPlace {
+            zone: Some(zone.to_owned()),
+            node: None,
+        })
+        .collect()
 }
 
 /// The program in `aurora-mysql`, `sqlserver-ee` or `VALKEY_8_0`.
 fn engine_word(resource: &ShownResource) -> Option<String> {
-    let written = resource.texts("engine database_version engine_version").next()?.to_ascii_lowercase();
+    let written = resource
+        .texts("engine database_version engine_version")
+        .next()?
+        .to_ascii_lowercase();
     let word = written.trim_start_matches("aurora-").split(['-', '_']).next()?;
     is_name(word).then(|| word.replace("postgresql", "postgres"))
 }
@@ -108,11 +144,21 @@ fn convert_store<'a>(index: &HostingIndex<'a>, (store, resource): ManagedPair<'a
     if let Some(members) = spec.members
         && spec.shards.is_none()
     {
-        spec.places = zone_places(index, resource).into_iter().take(members as usize).collect();
+        spec.places = zone_places(index, resource)
+            .into_iter()
+            .take(members as usize)
+            .collect();
     }
-    let hidden = resource.attributes.iter().filter(|it| it.value == ShownValue::Unknown && is_decisive(it.path));
+    let hidden = resource
+        .attributes
+        .iter()
+        .filter(|it| it.value == ShownValue::Unknown && is_decisive(it.path));
     let hidden: BTreeSet<&str> = hidden.map(|attribute| attribute.path).collect();
-    spec.unread.extend(hidden.into_iter().map(|path| format!("{path} is sensitive, or unknown until the apply")));
+    spec.unread.extend(
+        hidden
+            .into_iter()
+            .map(|path| format!("{path} is sensitive, or unknown until the apply")),
+    );
     for (field, value) in [("status", "stopped"), ("settings.activation_policy", "NEVER")] {
         if resource.text(field) == Some(value) {
             own.stop(own.origin(field).advice("start the instance"));
@@ -125,7 +171,8 @@ fn convert_store<'a>(index: &HostingIndex<'a>, (store, resource): ManagedPair<'a
 fn add_replica<'a>(own: &mut StoreConversion<'a>, index: &HostingIndex<'a>, replica: &'a ShownResource) {
     let spec = &mut own.spec;
     if let Some(region) = region_of(replica).filter(|region| spec.region.as_ref().is_some_and(|own| own != region)) {
-        own.origins.push((format!("standbys.{region}"), resource_origin(replica, "")));
+        own.origins
+            .push((format!("standbys.{region}"), resource_origin(replica, "")));
         spec.standbys.insert(region, StoreStandby::default());
     } else if spec.volume == Some(MemberVolume::Zone) && own.store.members.is_some_and(|members| members.value == 1) {
         if !spec.places.is_empty() {
@@ -144,19 +191,37 @@ pub(super) fn unread_backups() -> BTreeMap<Name, DeclaredBackup> {
 }
 
 fn days_at(resource: &ShownResource, path: &'static str) -> Option<Duration> {
-    resource.text(path)?.parse().ok().filter(|days| *days > 0).map(whole_days)
+    resource
+        .text(path)?
+        .parse()
+        .ok()
+        .filter(|days| *days > 0)
+        .map(whole_days)
 }
 
 /// The provider's own backup, if the resource tells whether it is taken.
 fn automated_backup(store: &DataStore<'_>, resource: &ShownResource) -> Option<DeclaredBackup> {
     if let Some(at) = store.switch(StoreDuty::Backups) {
-        return Some(DeclaredBackup { unusable: Some(format!("{} switches it off", at.field)), ..Default::default() });
+        return Some(DeclaredBackup {
+            unusable: Some(format!("{} switches it off", at.field)),
+            ..Default::default()
+        });
     }
-    let daily = store.backups.first().filter(|_| !resource.is_unknown("settings.backup_configuration.enabled"));
-    let retention = match daily.and_then(|backup| backup.location.as_ref()?.retention).map(|at| at.value) {
+    let daily = store
+        .backups
+        .first()
+        .filter(|_| !resource.is_unknown("settings.backup_configuration.enabled"));
+    let retention = match daily
+        .and_then(|backup| backup.location.as_ref()?.retention)
+        .map(|at| at.value)
+    {
         Some(BackupRetention::Days(days)) => whole_days(days),
         Some(BackupRetention::Forever | BackupRetention::Count(_)) | None => {
-            let seconds: u32 = resource.text("automated_backup_config.retention")?.strip_suffix('s')?.parse().ok()?;
+            let seconds: u32 = resource
+                .text("automated_backup_config.retention")?
+                .strip_suffix('s')?
+                .parse()
+                .ok()?;
             Duration::from_secs(seconds.into())
         }
     };
@@ -190,22 +255,36 @@ fn add_backups<'a>(own: &mut StoreConversion<'a>, index: &HostingIndex<'a>, reso
     }
     for copy in index.backup_copies(resource) {
         let Some(region) = region_of(copy) else { continue };
-        own.origins.push((format!("backups.{region}"), resource_origin(copy, "")));
+        own.origins
+            .push((format!("backups.{region}"), resource_origin(copy, "")));
         let name = Name::new(&region);
         let retention = days_at(copy, "retention_period");
-        own.spec.backups.insert(name, DeclaredBackup { retention, region: Some(region), ..backup.clone() });
+        own.spec.backups.insert(
+            name,
+            DeclaredBackup {
+                retention,
+                region: Some(region),
+                ..backup.clone()
+            },
+        );
     }
     if own.store.runner == StoreRunner::Provider(ManagedService::CloudSql) && backup.unusable.is_none() {
         // The log stays in the instance's region. Daily backups go to a multi-region by default (F-MS-210).
         if backup.point_in_time {
             let retention = days_at(resource, "settings.backup_configuration.transaction_log_retention_days");
-            let log = DeclaredBackup { retention: retention.or(backup.retention), ..backup.clone() };
+            let log = DeclaredBackup {
+                retention: retention.or(backup.retention),
+                ..backup.clone()
+            };
             own.spec.backups.insert(Name::new("log"), log);
             own.origins.push(("backups.log".to_owned(), own.origin(field)));
         } else {
             own.advise("backups.automated.maxAge", field, "enable point-in-time recovery");
         }
-        let region = resource.text(LOCATION).filter(|location| location.contains('-')).unwrap_or("global");
+        let region = resource
+            .text(LOCATION)
+            .filter(|location| location.contains('-'))
+            .unwrap_or("global");
         backup.region = (is_name(region) && !resource.is_unknown(LOCATION)).then(|| region.to_owned());
         backup.max_age = Some(whole_days(1));
         backup.point_in_time = false;
@@ -234,17 +313,23 @@ fn import_others<'a>(
                 backups: unread_backups(),
                 ..DeclaredStore::default()
             };
-            draft
-                .unread
-                .insert(format!("{name} ({engine}): hagen does not read the replication and backups of {kind}"));
+            draft.unread.insert(format!(
+                "{name} ({engine}): hagen does not read the replication and backups of {kind}"
+            ));
             draft.stores.push(ImportedStore { name, spec, ..entry });
         } else if kind.ends_with("_bucket") || bears_on_recovery(kind) && hosting_attributes(kind).is_none() {
             unread.entry(kind).or_default().push(&resource.address);
         }
     }
     for addresses in unread.into_values() {
-        let more =
-            if addresses.len() > 1 { format!(" and {} more of its type", addresses.len() - 1) } else { "".into() };
-        draft.unread.insert(format!("Terraform resource {}{more}", addresses[0].replace(char::is_control, " ")));
+        let more = if addresses.len() > 1 {
+            format!(" and {} more of its type", addresses.len() - 1)
+        } else {
+            "".into()
+        };
+        draft.unread.insert(format!(
+            "Terraform resource {}{more}",
+            addresses[0].replace(char::is_control, " ")
+        ));
     }
 }

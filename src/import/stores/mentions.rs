@@ -20,7 +20,9 @@ pub(super) fn find_mentioned<'h>(
         return found;
     }
     let mut search = |text: &str| {
-        for word in text.split(|c: char| !c.is_ascii_alphanumeric() && !"-.".contains(c)).chain(connection_names(text))
+        for word in text
+            .split(|c: char| !c.is_ascii_alphanumeric() && !"-.".contains(c))
+            .chain(connection_names(text))
         {
             found.extend(hosts.get(word).or_else(|| hosts.get(word.split_once('.')?.0)).copied());
         }
@@ -32,12 +34,25 @@ pub(super) fn find_mentioned<'h>(
             !owners.any(|owner| KINDS.iter().any(|(_, kind)| owner["kind"] == *kind))
         })
     };
-    for (_, value) in written("Secret").filter_map(|secret| secret["data"].as_object()).flatten() {
-        let bytes = data_encoding::BASE64_MIME.decode(str_or_empty(value).as_bytes()).unwrap_or_default();
+    for (_, value) in written("Secret")
+        .filter_map(|secret| secret["data"].as_object())
+        .flatten()
+    {
+        let bytes = data_encoding::BASE64_MIME
+            .decode(str_or_empty(value).as_bytes())
+            .unwrap_or_default();
         search(&String::from_utf8_lossy(&bytes));
     }
-    let mut open: Vec<&Value> = draft.services.values().map(|workload| &workload.pod["containers"]).collect();
-    open.extend(written("ConfigMap").map(|it| &it["data"]).chain(written("Secret").map(|it| &it["stringData"])));
+    let mut open: Vec<&Value> = draft
+        .services
+        .values()
+        .map(|workload| &workload.pod["containers"])
+        .collect();
+    open.extend(
+        written("ConfigMap")
+            .map(|it| &it["data"])
+            .chain(written("Secret").map(|it| &it["stringData"])),
+    );
     open.extend(written("Service").map(|service| &service["spec"]["externalName"]));
     while let Some(value) = open.pop() {
         search(str_or_empty(value));

@@ -39,12 +39,17 @@ pub(super) fn locate_endpoint(
 
 /// The claim behind a Service that leads to one pod with one volume.
 fn only_claim(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, service: &str) -> Option<String> {
-    let (name, workload) = draft.services.iter().find(|(_, it)| it.addresses.iter().any(|own| own == service))?;
+    let (name, workload) = draft
+        .services
+        .iter()
+        .find(|(_, it)| it.addresses.iter().any(|own| own == service))?;
     let spec = &objects.find(&workload.kind, &workload.name)["spec"];
     let shared = array_or_empty(&workload.pod["volumes"]).iter();
     let shared = shared.filter_map(|volume| Some(volume["persistentVolumeClaim"]["claimName"].as_str()?.to_owned()));
     let templates = array_or_empty(&spec["volumeClaimTemplates"]).iter();
     let mut claims =
         shared.chain(templates.filter_map(|it| Some(own_claim_name(it["metadata"]["name"].as_str()?, name))));
-    claims.next().filter(|_| claims.next().is_none() && spec["replicas"].as_u64().unwrap_or(1) == 1)
+    claims
+        .next()
+        .filter(|_| claims.next().is_none() && spec["replicas"].as_u64().unwrap_or(1) == 1)
 }

@@ -25,7 +25,9 @@ pub(super) fn import_operated(objects: &NamespaceObjects<'_>, all: &[DataStore<'
     let by_name = all.iter().filter_map(|store| {
         let object = store.object?;
         let namespace = text_at(object.node, &["metadata", "namespace"]).unwrap_or_default();
-        [objects.namespace, ""].contains(&namespace).then_some(((store.name, object.kind()), store))
+        [objects.namespace, ""]
+            .contains(&namespace)
+            .then_some(((store.name, object.kind()), store))
     });
     let by_name: BTreeMap<_, _> = by_name.collect();
     if by_name.is_empty() {
@@ -52,7 +54,9 @@ pub(super) fn import_operated(objects: &NamespaceObjects<'_>, all: &[DataStore<'
         helpers.add_helpers(&mut own);
         add_backups(&mut own, objects, draft, backed_up.contains(name));
         if store.is_standby {
-            own.spec.unread.push("it replicates from another store, whose loss is not judged here".to_owned());
+            own.spec
+                .unread
+                .push("it replicates from another store, whose loss is not judged here".to_owned());
         }
         let labels = groups().take(1).flat_map(|group| &group.labels);
         let entry = ImportedStore {
@@ -60,7 +64,9 @@ pub(super) fn import_operated(objects: &NamespaceObjects<'_>, all: &[DataStore<'
             object: Some(name.to_owned()),
             hosts: store.services.iter().map(|service| service.name.clone()).collect(),
             secrets: store.secrets.clone(),
-            pod_labels: labels.filter_map(|(key, value)| Some(((*key).to_owned(), value.clone()?))).collect(),
+            pod_labels: labels
+                .filter_map(|(key, value)| Some(((*key).to_owned(), value.clone()?)))
+                .collect(),
             ..ImportedStore::default()
         };
         own.finish(draft, entry);
@@ -70,28 +76,47 @@ pub(super) fn import_operated(objects: &NamespaceObjects<'_>, all: &[DataStore<'
 /// Zalando's operator sets no owner on its StatefulSet and its CronJob.
 fn remove_own_workloads(stores: &[&DataStore<'_>], draft: &mut Draft<'_>) {
     let workloads = LabelledItems::new(draft.services.iter().map(|(name, workload)| (&workload.labels, *name)));
-    let groups = stores.iter().flat_map(|store| store.pods.iter().map(|group| (store.runner, group)));
-    let own: BTreeSet<&str> = groups.flat_map(|(runner, group)| workloads.of_group(runner, group)).collect();
-    let clusters = BTreeSet::from_iter(stores.iter().filter(|it| it.runner == StoreRunner::Zalando).map(|it| it.name));
+    let groups = stores
+        .iter()
+        .flat_map(|store| store.pods.iter().map(|group| (store.runner, group)));
+    let own: BTreeSet<&str> = groups
+        .flat_map(|(runner, group)| workloads.of_group(runner, group))
+        .collect();
+    let clusters = BTreeSet::from_iter(
+        stores
+            .iter()
+            .filter(|it| it.runner == StoreRunner::Zalando)
+            .map(|it| it.name),
+    );
     let is_dump = |labels: &Value| {
         labels["application"] == "spilo-logical-backup" && clusters.contains(str_or_empty(&labels["cluster-name"]))
     };
-    draft.services.retain(|name, workload| !own.contains(name) && !is_dump(&workload.labels));
+    draft
+        .services
+        .retain(|name, workload| !own.contains(name) && !is_dump(&workload.labels));
 }
 
 fn count_without_pods(own: &mut StoreConversion<'_>, objects: &NamespaceObjects<'_>, object: &Value) {
     let status = &object["status"];
-    let of_sets = array_or_empty(&status["instances"]).iter().map(|set| set["readyReplicas"].as_u64().unwrap_or(0));
+    let of_sets = array_or_empty(&status["instances"])
+        .iter()
+        .map(|set| set["readyReplicas"].as_u64().unwrap_or(0));
     // The operators leave out a count of zero.
-    let ready = (status["readyInstances"].as_u64().or_else(|| status["instances"].is_u64().then_some(0)))
-        .or_else(|| status["postgres"]["ready"].as_u64())
-        .or_else(|| of_sets.reduce(u64::saturating_add));
+    let ready = (status["readyInstances"]
+        .as_u64()
+        .or_else(|| status["instances"].is_u64().then_some(0)))
+    .or_else(|| status["postgres"]["ready"].as_u64())
+    .or_else(|| of_sets.reduce(u64::saturating_add));
     if let Some(ready) = ready {
         count_ready(own, ready.min(own.spec.members.unwrap_or(1).into()) as u32);
     } else if object["metadata"]["uid"].is_string() && !own.spec.stopped && objects.of_kind("Pod").next().is_some() {
-        own.spec.unread.push("the sources have pods, but none that belongs to this store".to_owned());
+        own.spec
+            .unread
+            .push("the sources have pods, but none that belongs to this store".to_owned());
     } else if let Some(fenced) = own.store.switch(StoreDuty::SomeMembers) {
-        own.spec.unread.push(format!("{} stops some of its members", fenced.field));
+        own.spec
+            .unread
+            .push(format!("{} stops some of its members", fenced.field));
     }
 }
 
@@ -103,14 +128,21 @@ pub(super) fn count_ready(own: &mut StoreConversion<'_>, ready: u32) {
     }
     if ready < wanted {
         own.assume(&format!("only its ready members are counted ({ready} of {wanted})"));
-        own.advise("members", "status", &format!("repair the members that are not ready (ready: {ready} of {wanted})"));
+        own.advise(
+            "members",
+            "status",
+            &format!("repair the members that are not ready (ready: {ready} of {wanted})"),
+        );
     }
     own.spec.members = Some(ready);
 }
 
 fn place_members(own: &mut StoreConversion<'_>, objects: &NamespaceObjects<'_>, object: &Value, pods: &[&Value]) {
-    let mut ready: Vec<&Value> =
-        pods.iter().copied().filter(|pod| is_ready(pod) && pod_place(objects, pod).is_some()).collect();
+    let mut ready: Vec<&Value> = pods
+        .iter()
+        .copied()
+        .filter(|pod| is_ready(pod) && pod_place(objects, pod).is_some())
+        .collect();
     let leads = |pod: &Value| match object["status"]["currentPrimary"].as_str() {
         Some(primary) => pod["metadata"]["name"] == primary,
         None => is_primary(&pod["metadata"]["labels"]),
@@ -119,13 +151,17 @@ fn place_members(own: &mut StoreConversion<'_>, objects: &NamespaceObjects<'_>, 
     let count = ready.len() as u32;
     if let Some(shards) = own.spec.shards.filter(|_| count > 0) {
         if own.spec.members.map(|members| members * shards) != Some(count) {
-            own.spec.unread.push(format!("it is unknown how its {count} ready pods divide into {shards} shards"));
+            own.spec.unread.push(format!(
+                "it is unknown how its {count} ready pods divide into {shards} shards"
+            ));
             return;
         }
     } else {
         count_ready(own, count);
         if pods.len() > 1 && ready.first().is_some_and(|pod| !leads(pod)) {
-            own.spec.unread.push("none of its ready pods is marked as the primary".to_owned());
+            own.spec
+                .unread
+                .push("none of its ready pods is marked as the primary".to_owned());
         }
     }
     own.spec.places = ready.iter().filter_map(|pod| pod_place(objects, pod)).collect();
@@ -134,7 +170,14 @@ fn place_members(own: &mut StoreConversion<'_>, objects: &NamespaceObjects<'_>, 
 /// A selector tells the zone of members whose pods or nodes were not read.
 pub(super) fn place_in_pinned_zone(own: &mut StoreConversion<'_>) {
     let is_pinned = own.spec.spread.zones == Some(SpreadRule::Together);
-    let Some(zone) = own.store.pinned_zone.as_ref().filter(|zone| is_pinned && is_place_name(zone)) else { return };
+    let Some(zone) = own
+        .store
+        .pinned_zone
+        .as_ref()
+        .filter(|zone| is_pinned && is_place_name(zone))
+    else {
+        return;
+    };
     let count = own.spec.members.unwrap_or_default() as usize * own.spec.shard_count();
     if own.spec.places.is_empty() && count <= MAX_COUNT as usize {
         own.spec.places = vec![PodPlace::default(); count];
@@ -147,7 +190,9 @@ pub(super) fn place_in_pinned_zone(own: &mut StoreConversion<'_>) {
 fn storage_class<'a>(store: &DataStore<'_>, object: &'a Value) -> Option<&'a str> {
     let field = vendor_field(store, "volume").map_or("", |(_, field, _)| field);
     let class = object.pointer(&format!("/{}", field.replace(['.', '['], "/").replace(']', "")));
-    class.or_else(|| object.pointer("/spec/storage/pvcTemplate/storageClassName"))?.as_str()
+    class
+        .or_else(|| object.pointer("/spec/storage/pvcTemplate/storageClassName"))?
+        .as_str()
 }
 
 /// The narrowest scope of the members' claims, or else that of the storage class.
@@ -157,17 +202,26 @@ pub(super) fn set_volume(
     classes: &[Option<&str>],
     pods: &[&Value],
 ) {
-    if own.store.volume.is_some_and(|volume| volume.value == StoreVolume::Ephemeral) {
+    if own
+        .store
+        .volume
+        .is_some_and(|volume| volume.value == StoreVolume::Ephemeral)
+    {
         own.spec.volume = Some(MemberVolume::Pod);
         return;
     }
     let volumes = pods.iter().flat_map(|pod| array_or_empty(&pod["spec"]["volumes"]));
     let names = volumes.filter_map(|volume| volume["persistentVolumeClaim"]["claimName"].as_str());
-    let found = names.map(|name| objects.find("PersistentVolumeClaim", name)).filter(|claim| claim.is_object());
+    let found = names
+        .map(|name| objects.find("PersistentVolumeClaim", name))
+        .filter(|claim| claim.is_object());
     let mut claims = Vec::from_iter(found.map(|claim| describe_claim(objects, claim)));
     if claims.is_empty() {
-        claims
-            .extend(classes.iter().map(|class| describe_claim(objects, &json!({"spec": {"storageClassName": class}}))));
+        claims.extend(
+            classes
+                .iter()
+                .map(|class| describe_claim(objects, &json!({"spec": {"storageClassName": class}}))),
+        );
     }
     let scopes = claims.iter().map(|claim| {
         Some(match claim.narrowest_scope()? {
@@ -177,24 +231,43 @@ pub(super) fn set_volume(
         })
     });
     own.spec.volume = scopes.min().flatten();
-    if let Some(scope) = own.spec.volume.filter(|_| claims.iter().any(|claim| claim.scope.is_none())) {
+    if let Some(scope) = own
+        .spec
+        .volume
+        .filter(|_| claims.iter().any(|claim| claim.scope.is_none()))
+    {
         own.assume(&format!("each volume is bound to one {}", str_or_empty(&json!(scope))));
     }
 }
 
 fn set_failover(own: &mut StoreConversion<'_>) {
     let store = own.store;
-    let failsafe = store.configs_of(Kind::Patroni).find_map(|it| text_at(it, &["bootstrap", "dcs", "failsafe_mode"]));
+    let failsafe = store
+        .configs_of(Kind::Patroni)
+        .find_map(|it| text_at(it, &["bootstrap", "dcs", "failsafe_mode"]));
     own.spec.failover.failsafe = failsafe.map(|word| ["true", "on"].contains(&word));
     let retry = store.sentinel_option("failover-timeout").filter(|at| at.value > 0);
     own.spec.failover.retry = retry.map(|at| Duration::from_millis(at.value.into()));
-    let ttl = store.configs_of(Kind::Patroni).filter_map(|tree| node_at(tree, &["bootstrap", "dcs", "ttl"]));
-    let timeout = store.configs_of(Kind::Redis).filter_map(|tree| store.shards.and(tree.get("cluster-node-timeout")));
-    let written = (ttl.map(|node| ("ttl", node, 1000)).chain(timeout.map(|node| ("cluster-node-timeout", node, 1))))
-        .find_map(|(field, node, unit)| Some((field, node.span, node.scalar()?.text.parse::<u32>().ok()?, unit)))
-        .or_else(|| store.sentinel_option("down-after-milliseconds").map(|at| (at.field, at.span, at.value, 1)));
+    let ttl = store
+        .configs_of(Kind::Patroni)
+        .filter_map(|tree| node_at(tree, &["bootstrap", "dcs", "ttl"]));
+    let timeout = store
+        .configs_of(Kind::Redis)
+        .filter_map(|tree| store.shards.and(tree.get("cluster-node-timeout")));
+    let written = (ttl
+        .map(|node| ("ttl", node, 1000))
+        .chain(timeout.map(|node| ("cluster-node-timeout", node, 1))))
+    .find_map(|(field, node, unit)| Some((field, node.span, node.scalar()?.text.parse::<u32>().ok()?, unit)))
+    .or_else(|| {
+        store
+            .sentinel_option("down-after-milliseconds")
+            .map(|at| (at.field, at.span, at.value, 1))
+    });
     if let Some((field, span, count @ 1.., unit)) = written {
         own.spec.failover.detection = Some(Duration::from_millis(u64::from(count) * unit));
-        own.origins.push(("failover.detection".to_owned(), own.origin(field).at(span).advice("lower it")));
+        own.origins.push((
+            "failover.detection".to_owned(),
+            own.origin(field).at(span).advice("lower it"),
+        ));
     }
 }

@@ -29,11 +29,25 @@ type BackupFault = (String, Origin);
 /// The Clusters of CloudNativePG of which the sources show a completed backup.
 pub(super) fn find_backed_up<'a>(objects: &NamespaceObjects<'a>) -> BTreeSet<&'a str> {
     let has_point = |status: &Value| status["firstRecoverabilityPoint"].is_string();
-    let backups = objects.of_kind("Backup").filter(|(_, backup)| backup["status"]["phase"] == "completed");
-    let windows = objects.of_kind("ObjectStore").filter_map(|(_, it)| it["status"]["serverRecoveryWindow"].as_object());
+    let backups = objects
+        .of_kind("Backup")
+        .filter(|(_, backup)| backup["status"]["phase"] == "completed");
+    let windows = objects
+        .of_kind("ObjectStore")
+        .filter_map(|(_, it)| it["status"]["serverRecoveryWindow"].as_object());
     (backups.filter_map(|(_, backup)| backup["spec"]["cluster"]["name"].as_str()))
-        .chain(windows.flatten().filter(|(_, window)| has_point(window)).map(|(server, _)| server.as_str()))
-        .chain(objects.of_kind("Cluster").filter(|(_, cluster)| has_point(&cluster["status"])).map(|(name, _)| name))
+        .chain(
+            windows
+                .flatten()
+                .filter(|(_, window)| has_point(window))
+                .map(|(server, _)| server.as_str()),
+        )
+        .chain(
+            objects
+                .of_kind("Cluster")
+                .filter(|(_, cluster)| has_point(&cluster["status"]))
+                .map(|(name, _)| name),
+        )
         .collect()
 }
 
@@ -64,24 +78,40 @@ pub(super) fn add_backups(
         let has_first = store.runner == StoreRunner::Crunchy && at == 0 && !is_false(status, "PGBackRestReplicaCreate");
         let mut fault = base_fault(own, site, status);
         if let Some((why, _)) = fault.take_if(|_| has_completed || has_first) {
-            own.assume(&format!("a restore can replay the whole log since an old base backup, because {why}"));
+            own.assume(&format!(
+                "a restore can replay the whole log since an old base backup, because {why}"
+            ));
         }
         let fault = archiving_fault(own, site, status).or(fault);
         let mut origin = site_origin(own, site, site.repository.unwrap_or("")).at(site.span);
         origin.last_success = last_base_backup(objects, store.name, status).map(|at| objects.cluster.time_since(at));
         let is_local = backup.in_cluster || backup.claim.is_some();
         let path = insert_backup(own, site.repository.unwrap_or("archive"), backup, origin.clone(), fault);
-        own.advise(&format!("{path}.maxAge"), timeout_field(store), "set a shorter time, such as `60s`");
-        for field in ["claim", "inCluster", "region", "isolated"].into_iter().filter(|_| is_local) {
-            own.origins.push((format!("{path}.{field}"), origin.clone().advice("use a bucket outside the cluster")));
+        own.advise(
+            &format!("{path}.maxAge"),
+            timeout_field(store),
+            "set a shorter time, such as `60s`",
+        );
+        for field in ["claim", "inCluster", "region", "isolated"]
+            .into_iter()
+            .filter(|_| is_local)
+        {
+            own.origins.push((
+                format!("{path}.{field}"),
+                origin.clone().advice("use a bucket outside the cluster"),
+            ));
         }
         if let Some(at) = site.retention {
-            let origin = site_origin(own, site, at.field).at(at.span).advice("keep the backups longer");
+            let origin = site_origin(own, site, at.field)
+                .at(at.span)
+                .advice("keep the backups longer");
             own.origins.push((format!("{path}.retention"), origin));
         }
     }
     if store.may_hide_archive {
-        let origin = own.origin("").advice("add its StatefulSet to the sources: it shows whether there is an archive");
+        let origin = own
+            .origin("")
+            .advice("add its StatefulSet to the sources: it shows whether there is an archive");
         let path = insert_backup(own, "unread", DeclaredBackup::default(), origin.clone(), None);
         own.origins.push((format!("{path}.maxAge"), origin));
     }
@@ -92,20 +122,32 @@ pub(super) fn add_backups(
             BackupForm::Base if store.archives.is_empty() => "base",
             BackupForm::Base | BackupForm::Incremental => continue,
         };
-        let backup = DeclaredBackup { max_age: interval(store, scheduled), ..DeclaredBackup::default() };
+        let backup = DeclaredBackup {
+            max_age: interval(store, scheduled),
+            ..DeclaredBackup::default()
+        };
         let origin = schedule_origin(own, scheduled, scheduled.schedule.map_or("", |at| at.field));
         let fault = schedule_fault(own, scheduled, status);
         let path = insert_backup(own, name, backup, origin.clone(), fault);
-        own.origins.push((format!("{path}.maxAge"), origin.advice("run it more often, or archive the log")));
+        own.origins.push((
+            format!("{path}.maxAge"),
+            origin.advice("run it more often, or archive the log"),
+        ));
     }
 }
 
 /// The end of the newest base backup that CloudNativePG or Crunchy's operator reports.
 fn last_base_backup(objects: &NamespaceObjects<'_>, name: &str, status: &Value) -> Option<u64> {
-    let windows = objects.of_kind("ObjectStore").map(|(_, store)| &store["status"]["serverRecoveryWindow"][name]);
-    let jobs = array_or_empty(&status["pgbackrest"]["scheduledBackups"]).iter().map(|job| &job["completionTime"]);
-    let times =
-        windows.map(|window| &window["lastSuccessfulBackupTime"]).chain(jobs).chain([&status["lastSuccessfulBackup"]]);
+    let windows = objects
+        .of_kind("ObjectStore")
+        .map(|(_, store)| &store["status"]["serverRecoveryWindow"][name]);
+    let jobs = array_or_empty(&status["pgbackrest"]["scheduledBackups"])
+        .iter()
+        .map(|job| &job["completionTime"]);
+    let times = windows
+        .map(|window| &window["lastSuccessfulBackupTime"])
+        .chain(jobs)
+        .chain([&status["lastSuccessfulBackup"]]);
     times.filter_map(Value::as_str).filter_map(timestamp_seconds).max()
 }
 
@@ -129,26 +171,38 @@ fn insert_backup(
 }
 
 fn site_origin(own: &StoreConversion<'_>, site: &BackupSite<'_>, field: &str) -> Origin {
-    site.object_store.map_or_else(|| own.origin(field), |name| Origin::new("ObjectStore", name, field))
+    site.object_store
+        .map_or_else(|| own.origin(field), |name| Origin::new("ObjectStore", name, field))
 }
 
 fn schedule_origin(own: &StoreConversion<'_>, backup: &StoreBackup<'_>, field: &str) -> Origin {
-    backup.object.map_or_else(|| own.origin(field).at(backup.span), |it| Origin::new(it.kind(), it.name(), field))
+    backup.object.map_or_else(
+        || own.origin(field).at(backup.span),
+        |it| Origin::new(it.kind(), it.name(), field),
+    )
 }
 
 fn is_false(status: &Value, condition: &str) -> bool {
-    array_or_empty(&status["conditions"]).iter().any(|it| it["type"] == condition && it["status"] == "False")
+    array_or_empty(&status["conditions"])
+        .iter()
+        .any(|it| it["type"] == condition && it["status"] == "False")
 }
 
 fn archiving_fault(own: &StoreConversion<'_>, site: &BackupSite<'_>, status: &Value) -> Option<BackupFault> {
-    if let Some(at) = own.store.switch(StoreDuty::Archiving).or_else(|| own.store.switch(StoreDuty::Backups)) {
+    if let Some(at) = own
+        .store
+        .switch(StoreDuty::Archiving)
+        .or_else(|| own.store.switch(StoreDuty::Backups))
+    {
         let origin = own.origin(at.field).at(at.span).advice("remove this setting");
         return Some(("archiving is switched off".to_owned(), origin));
     }
     let mut repositories = array_or_empty(&status["pgbackrest"]["repos"]).iter();
     let lacks_stanza = repositories.any(|it| it["name"].as_str() == site.repository && it["stanzaCreated"] == false);
     (lacks_stanza || is_false(status, "ContinuousArchiving")).then(|| {
-        let origin = own.origin("status.conditions").advice("repair the archiving; the primary's log has the cause");
+        let origin = own
+            .origin("status.conditions")
+            .advice("repair the archiving; the primary's log has the cause");
         ("its status shows that archiving fails".to_owned(), origin)
     })
 }
@@ -160,11 +214,17 @@ fn schedule_fault(own: &StoreConversion<'_>, backup: &StoreBackup<'_>, status: &
     if let Some(at) = backup.suspended {
         fault("its schedule is suspended", at.field, "set it to false")
     } else if let Some(at) = backup.lacks {
-        fault(&format!("its method needs {} in the Cluster", at.value), at.field, "name a method that the Cluster has")
+        fault(
+            &format!("its method needs {} in the Cluster", at.value),
+            at.field,
+            "name a method that the Cluster has",
+        )
     } else if let Some(at) = backup.schedule.filter(|at| schedule_gap(at.value) == Ok(None)) {
         fault("its schedule never fires", at.field, "schedule it for every day")
     } else if is_false(status, "LastBackupSucceeded") && !is_backing_up(status) {
-        let origin = own.origin("status.conditions").advice("repair the backup; the last Backup has the cause");
+        let origin = own
+            .origin("status.conditions")
+            .advice("repair the backup; the last Backup has the cause");
         Some(("its status shows that the last backup failed".to_owned(), origin))
     } else {
         None
@@ -173,19 +233,32 @@ fn schedule_fault(own: &StoreConversion<'_>, backup: &StoreBackup<'_>, status: &
 
 /// CloudNativePG's condition is also false while a backup runs.
 fn is_backing_up(status: &Value) -> bool {
-    array_or_empty(&status["conditions"]).iter().any(|condition| condition["reason"] == "BackupStarted")
+    array_or_empty(&status["conditions"])
+        .iter()
+        .any(|condition| condition["reason"] == "BackupStarted")
 }
 
 /// The backups on which the log in a site can be replayed.
 fn base_backups<'s>(store: &'s DataStore<'s>, site: &BackupSite<'_>) -> Vec<&'s StoreBackup<'s>> {
     let is_there = |backup: &&StoreBackup<'_>| backup.location.as_ref().is_none_or(|own| own.span == site.span);
-    store.backups.iter().filter(|backup| backup.method != BackupForm::Dump).filter(is_there).collect()
+    store
+        .backups
+        .iter()
+        .filter(|backup| backup.method != BackupForm::Dump)
+        .filter(is_there)
+        .collect()
 }
 
 fn base_fault(own: &StoreConversion<'_>, site: &BackupSite<'_>, status: &Value) -> Option<BackupFault> {
-    let faults = base_backups(own.store, site).into_iter().map(|backup| schedule_fault(own, backup, status));
+    let faults = base_backups(own.store, site)
+        .into_iter()
+        .map(|backup| schedule_fault(own, backup, status));
     faults.collect::<Option<Vec<_>>>()?.into_iter().next().or_else(|| {
-        let advice = if site.repository.is_some() { "add schedules.full" } else { "add a ScheduledBackup" };
+        let advice = if site.repository.is_some() {
+            "add schedules.full"
+        } else {
+            "add a ScheduledBackup"
+        };
         let origin = own.origin(site.repository.unwrap_or("")).advice(advice);
         Some(("no schedule of base backups was found".to_owned(), origin))
     })
@@ -209,7 +282,9 @@ fn archive_delay(store: &DataStore<'_>) -> Option<Duration> {
             return None;
         }
     };
-    let written = store.parameter("archive_timeout").map_or(default, |timeout| timeout.value);
+    let written = store
+        .parameter("archive_timeout")
+        .map_or(default, |timeout| timeout.value);
     postgres_time(written, 1000)?.ok().filter(|time| time.millis() > 0)
 }
 
@@ -227,7 +302,9 @@ fn kept_time(store: &DataStore<'_>, site: &BackupSite<'_>) -> Option<Duration> {
         BackupRetention::Forever => whole_days(UNLIMITED_DAYS),
         BackupRetention::Days(days) => whole_days(days),
         BackupRetention::Count(count) => {
-            let full = base_backups(store, site).into_iter().filter(|backup| backup.method == BackupForm::Base);
+            let full = base_backups(store, site)
+                .into_iter()
+                .filter(|backup| backup.method == BackupForm::Base);
             let gap = full.filter_map(|backup| interval(store, backup)).min()?;
             Duration::from_millis(gap.millis().saturating_mul(count.saturating_sub(1).into()))
         }

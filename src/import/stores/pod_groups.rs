@@ -9,8 +9,14 @@ use crate::scan::stores::model::{StorePodRole, StorePods, StoreRunner};
 
 const CRUNCHY_CLUSTER: &str = "postgres-operator.crunchydata.com/cluster";
 const CRUNCHY_ROLE: &str = "postgres-operator.crunchydata.com/role";
-const ROLE_LABELS: [&str; 6] =
-    ["cnpg.io/instanceRole", "spilo-role", CRUNCHY_ROLE, "redisfailovers-role", "redis-role", "role"];
+const ROLE_LABELS: [&str; 6] = [
+    "cnpg.io/instanceRole",
+    "spilo-role",
+    CRUNCHY_ROLE,
+    "redisfailovers-role",
+    "redis-role",
+    "role",
+];
 
 /// The label that names the owner of a group, and one that tells the group from the owner's other pods. Other labels
 /// differ between the versions of an operator.
@@ -29,7 +35,9 @@ const fn identifying_labels(runner: StoreRunner, part: StorePodRole) -> Option<[
 }
 
 fn has_role(labels: &Value, roles: &[&str]) -> bool {
-    ROLE_LABELS.iter().any(|key| roles.contains(&str_or_empty(&labels[*key])))
+    ROLE_LABELS
+        .iter()
+        .any(|key| roles.contains(&str_or_empty(&labels[*key])))
 }
 
 pub(super) fn is_primary(labels: &Value) -> bool {
@@ -44,7 +52,10 @@ impl<'a, T: Copy> LabelledItems<'a, T> {
         let mut index: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (labels, item) in items {
             for (key, value) in labels.as_object().into_iter().flatten() {
-                index.entry((key.as_str(), str_or_empty(value))).or_default().push((labels, item));
+                index
+                    .entry((key.as_str(), str_or_empty(value)))
+                    .or_default()
+                    .push((labels, item));
             }
         }
         Self(index)
@@ -52,7 +63,9 @@ impl<'a, T: Copy> LabelledItems<'a, T> {
 
     /// The items that have all of these labels. No labels select nothing.
     pub(super) fn with_labels(&self, wanted: &BTreeMap<String, String>) -> Vec<T> {
-        let lists = wanted.iter().filter_map(|(key, value)| self.0.get(&(key.as_str(), value.as_str())));
+        let lists = wanted
+            .iter()
+            .filter_map(|(key, value)| self.0.get(&(key.as_str(), value.as_str())));
         let rarest = lists.min_by_key(|list| list.len()).into_iter().flatten();
         rarest
             .filter(|(labels, _)| wanted.iter().all(|(key, value)| labels[key] == *value))
@@ -61,13 +74,28 @@ impl<'a, T: Copy> LabelledItems<'a, T> {
     }
 
     pub(super) fn of_group(&self, runner: StoreRunner, group: &StorePods<'_>) -> Vec<T> {
-        let Some([owner, part]) = identifying_labels(runner, group.part) else { return Vec::new() };
-        let value = |key: &str| group.labels.iter().find(|(own, _)| *own == key).and_then(|(_, it)| it.as_deref());
+        let Some([owner, part]) = identifying_labels(runner, group.part) else {
+            return Vec::new();
+        };
+        let value = |key: &str| {
+            group
+                .labels
+                .iter()
+                .find(|(own, _)| *own == key)
+                .and_then(|(_, it)| it.as_deref())
+        };
         let belongs = |labels: &Value| match labels[part].as_str() {
             Some(own) => value(part).is_none_or(|wanted| wanted == own),
             None => group.part == StorePodRole::Members && (is_primary(labels) || has_role(labels, &["replica"])),
         };
-        let owned = self.0.get(&(owner, value(owner).unwrap_or_default())).into_iter().flatten();
-        owned.filter(|(labels, _)| belongs(labels)).map(|(_, item)| *item).collect()
+        let owned = self
+            .0
+            .get(&(owner, value(owner).unwrap_or_default()))
+            .into_iter()
+            .flatten();
+        owned
+            .filter(|(labels, _)| belongs(labels))
+            .map(|(_, item)| *item)
+            .collect()
     }
 }

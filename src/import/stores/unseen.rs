@@ -22,11 +22,18 @@ const ADD_SOURCE: &str = "add the manifests or the Terraform state that define i
 /// Adds a store of which no field is known. `remedy` would let hagen read it.
 fn add_unknown(draft: &mut Draft<'_>, entry: ImportedStore, origin: Origin, remedy: &str) {
     let at = path!["stores", entry.name];
-    let advised = origin.clone().advice(format!("{remedy}, or describe it under `stores` in an overlay"));
+    let advised = origin
+        .clone()
+        .advice(format!("{remedy}, or describe it under `stores` in an overlay"));
     draft.origins.add(at.key("members"), advised.clone());
-    draft.origins.add(at.key("backups").key("unread").key("maxAge"), advised);
+    draft
+        .origins
+        .add(at.key("backups").key("unread").key("maxAge"), advised);
     draft.origins.add(at, origin);
-    let spec = DeclaredStore { backups: unread_backups(), ..DeclaredStore::default() };
+    let spec = DeclaredStore {
+        backups: unread_backups(),
+        ..DeclaredStore::default()
+    };
     draft.stores.push(ImportedStore { spec, ..entry });
 }
 
@@ -41,14 +48,24 @@ pub(in crate::import) fn import_unknown_kinds(
     controllers: &PodControllers<'_>,
     draft: &mut Draft<'_>,
 ) {
-    let owners = controllers.all.iter().flat_map(|workload| workload.object.at("metadata.ownerReferences").items());
+    let owners = controllers
+        .all
+        .iter()
+        .flat_map(|workload| workload.object.at("metadata.ownerReferences").items());
     // The workloads of these are assessed in their place.
     let mut covered = BTreeSet::from_iter(owners.map(|owner| (owner.text("kind"), owner.text("name"))));
     let mut found = Vec::new();
     for object in objects.unknown.iter().filter(|object| is_unknown_store(object)) {
         // One that names an existing claim works on the data of something else.
-        if possible_subjects(object).iter().all(|name| objects.find("PersistentVolumeClaim", name).is_null()) {
-            found.push((object.text("kind"), object.text("metadata.name"), "add a row for its kind with `--catalog`"));
+        if possible_subjects(object)
+            .iter()
+            .all(|name| objects.find("PersistentVolumeClaim", name).is_null())
+        {
+            found.push((
+                object.text("kind"),
+                object.text("metadata.name"),
+                "add a row for its kind with `--catalog`",
+            ));
         }
     }
     for orphan in &controllers.orphans {
@@ -59,7 +76,10 @@ pub(in crate::import) fn import_unknown_kinds(
             );
         }
     }
-    for (kind, name, remedy) in found.into_iter().filter(|(kind, name, _)| covered.insert((*kind, *name))) {
+    for (kind, name, remedy) in found
+        .into_iter()
+        .filter(|(kind, name, _)| covered.insert((*kind, *name)))
+    {
         let entry = ImportedStore {
             name: draft.store_name(name),
             host_stem: Some(name.to_owned()),
@@ -81,7 +101,11 @@ pub(in crate::import) struct UnseenStores<'a> {
 
 impl<'a> UnseenStores<'a> {
     pub(in crate::import) const fn new(taken: BTreeSet<String>, answered: &'a BTreeSet<String>) -> Self {
-        Self { taken, names: BTreeMap::new(), answered }
+        Self {
+            taken,
+            names: BTreeMap::new(),
+            answered,
+        }
     }
 
     fn take_name(&mut self, wanted: &str) -> String {
@@ -103,7 +127,16 @@ impl<'a> UnseenStores<'a> {
         }
         let name = self.take_name(wanted);
         let notes = vec!["A workload calls it, but the sources do not define it. Write its fields.".to_owned()];
-        add_unknown(draft, ImportedStore { name: name.clone(), notes, ..ImportedStore::default() }, origin, ADD_SOURCE);
+        add_unknown(
+            draft,
+            ImportedStore {
+                name: name.clone(),
+                notes,
+                ..ImportedStore::default()
+            },
+            origin,
+            ADD_SOURCE,
+        );
         self.names.insert(host, name.clone());
         name
     }
@@ -129,6 +162,10 @@ impl<'a> UnseenStores<'a> {
             backups: if is_streamed { unread_backups() } else { BTreeMap::new() },
             ..DeclaredStore::default()
         };
-        draft.stores.push(ImportedStore { name, spec, ..ImportedStore::default() });
+        draft.stores.push(ImportedStore {
+            name,
+            spec,
+            ..ImportedStore::default()
+        });
     }
 }

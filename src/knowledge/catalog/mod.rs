@@ -14,7 +14,11 @@ use paths::GroupKind;
 use rows::{BackupRow, DriverRow, OperatorRow};
 
 #[derive(Default, Deserialize)]
-#[serde(default, deny_unknown_fields, expecting = "a map with `operators`, `backups`, `drivers` or `engines`")]
+#[serde(
+    default,
+    deny_unknown_fields,
+    expecting = "a map with `operators`, `backups`, `drivers` or `engines`"
+)]
 pub(crate) struct Catalog {
     pub operators: BTreeMap<GroupKind, OperatorRow>,
     pub backups: BTreeMap<GroupKind, BackupRow>,
@@ -33,7 +37,10 @@ static EXTENDED: RwLock<Option<&'static Catalog>> = RwLock::new(None);
 
 /// The catalog of this run.
 pub(crate) fn catalog() -> &'static Catalog {
-    EXTENDED.read().unwrap_or_else(PoisonError::into_inner).unwrap_or_else(|| &BUILT_IN)
+    EXTENDED
+        .read()
+        .unwrap_or_else(PoisonError::into_inner)
+        .unwrap_or_else(|| &BUILT_IN)
 }
 
 /// Lays the user's catalogs over the built-in one, until the next call. A later row wins.
@@ -55,29 +62,49 @@ impl Catalog {
     }
 
     fn with_rows(mut self, more: Self) -> Self {
-        self.added.extend(more.operators.keys().chain(more.backups.keys()).map(ToString::to_string));
-        self.added.extend(more.drivers.keys().chain(more.engines.iter().map(|engine| &engine.name)).cloned());
+        self.added.extend(
+            more.operators
+                .keys()
+                .chain(more.backups.keys())
+                .map(ToString::to_string),
+        );
+        self.added.extend(
+            more.drivers
+                .keys()
+                .chain(more.engines.iter().map(|engine| &engine.name))
+                .cloned(),
+        );
         self.operators.extend(more.operators);
         self.backups.extend(more.backups);
         self.drivers.extend(more.drivers);
-        self.engines.retain(|known| more.engines.iter().all(|engine| engine.name != known.name));
+        self.engines
+            .retain(|known| more.engines.iter().all(|engine| engine.name != known.name));
         self.engines.splice(0..0, more.engines);
         self
     }
 
     pub(crate) fn driver(&self, name: &str) -> Option<&DriverRow> {
-        self.drivers.get(name).or_else(|| self.drivers.get(name.split_once('.')?.1))
+        self.drivers
+            .get(name)
+            .or_else(|| self.drivers.get(name.split_once('.')?.1))
     }
 
     /// The kinds that describe the members of a store.
     pub(crate) fn store_kinds(&self) -> impl Iterator<Item = (&str, &str)> {
-        let pools = self.operators.values().filter_map(|row| Some(&row.pools.as_ref()?.kind));
+        let pools = self
+            .operators
+            .values()
+            .filter_map(|row| Some(&row.pools.as_ref()?.kind));
         self.operators.keys().chain(pools).map(GroupKind::parts)
     }
 
     pub(crate) fn backup_kinds(&self) -> impl Iterator<Item = (&str, &str)> {
         let runs = self.backups.values().filter_map(|row| Some(&row.runs.as_ref()?.kind));
-        self.backups.keys().filter(|kind| !self.operators.contains_key(kind)).chain(runs).map(GroupKind::parts)
+        self.backups
+            .keys()
+            .filter(|kind| !self.operators.contains_key(kind))
+            .chain(runs)
+            .map(GroupKind::parts)
     }
 
     /// The kinds that lie in the namespace of a driver.
@@ -86,7 +113,13 @@ impl Catalog {
     }
 
     pub(crate) fn kinds(&self) -> impl Iterator<Item = (&str, &str)> {
-        let topics = self.operators.values().filter_map(|row| Some(row.topics.as_ref()?.kind.parts()));
-        self.store_kinds().chain(topics).chain(self.backup_kinds()).chain(self.driver_kinds())
+        let topics = self
+            .operators
+            .values()
+            .filter_map(|row| Some(row.topics.as_ref()?.kind.parts()));
+        self.store_kinds()
+            .chain(topics)
+            .chain(self.backup_kinds())
+            .chain(self.driver_kinds())
     }
 }

@@ -25,7 +25,10 @@ impl fmt::Display for GroupKind {
 }
 
 fn is_key(text: &str) -> bool {
-    !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'))
+    !text.is_empty()
+        && text
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'))
 }
 
 struct GroupKindVisitor;
@@ -45,7 +48,10 @@ impl Visitor<'_> for GroupKindVisitor {
                     && is_key(kind)
                     && kind.starts_with(char::is_alphabetic) =>
             {
-                Ok(GroupKind { group: group.to_owned(), kind: kind.to_owned() })
+                Ok(GroupKind {
+                    group: group.to_owned(),
+                    kind: kind.to_owned(),
+                })
             }
             _ => Err(E::invalid_value(serde::de::Unexpected::Str(text), &self)),
         }
@@ -85,11 +91,16 @@ impl<'de> Visitor<'de> for FieldPathsVisitor {
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<FieldPaths, E> {
-        let (keys, value) = text.split_once('=').map_or((text, None), |(keys, value)| (keys, Some(value.to_owned())));
+        let (keys, value) = text
+            .split_once('=')
+            .map_or((text, None), |(keys, value)| (keys, Some(value.to_owned())));
         if !keys.split('.').all(|key| key == "*" || is_key(key)) {
             return Err(E::invalid_value(serde::de::Unexpected::Str(text), &self));
         }
-        Ok(FieldPaths(vec![FieldPath { keys: keys.to_owned(), value }]))
+        Ok(FieldPaths(vec![FieldPath {
+            keys: keys.to_owned(),
+            value,
+        }]))
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<FieldPaths, A::Error> {

@@ -230,6 +230,7 @@ impl DriverRow {
     pub(super) fn kinds(&self) -> impl Iterator<Item = &GroupKind> {
         let pool = self.pool.iter().map(|pool| &pool.kind);
         let observed = self.observed.iter().map(|volume| &volume.kind);
-        pool.chain(observed).chain(self.replicas.iter().map(|replicas| &replicas.kind))
+        pool.chain(observed)
+            .chain(self.replicas.iter().map(|replicas| &replicas.kind))
     }
 }

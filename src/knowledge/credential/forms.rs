@@ -31,11 +31,13 @@ pub(crate) fn find_tokens(text: &str) -> Vec<Range<usize>> {
 /// The runs of such bytes that are long enough for a token. `belongs` must accept only ASCII.
 fn long_words(text: &str, belongs: fn(u8) -> bool) -> impl Iterator<Item = Range<usize>> {
     let mut next = 0;
-    text.as_bytes().split(move |byte| !belongs(*byte)).filter_map(move |word| {
-        let start = next;
-        next += word.len() + 1;
-        (word.len() >= 13).then_some(start..start + word.len())
-    })
+    text.as_bytes()
+        .split(move |byte| !belongs(*byte))
+        .filter_map(move |word| {
+            let start = next;
+            next += word.len() + 1;
+            (word.len() >= 13).then_some(start..start + word.len())
+        })
 }
 
 fn is_token(word: &str) -> bool {
@@ -90,12 +92,18 @@ const MARKERS: [&str; 23] = [
 ];
 
 /// One pass over a text for all marks, instead of one for each. Leftmost matching lets the search use SIMD.
-static MARKER_SEARCH: LazyLock<Option<AhoCorasick>> =
-    LazyLock::new(|| AhoCorasick::builder().match_kind(MatchKind::LeftmostFirst).build(MARKERS).ok());
+static MARKER_SEARCH: LazyLock<Option<AhoCorasick>> = LazyLock::new(|| {
+    AhoCorasick::builder()
+        .match_kind(MatchKind::LeftmostFirst)
+        .build(MARKERS)
+        .ok()
+});
 
 /// The lines of a text that hold key material: their number, from 1, and what it is.
 pub fn lines_with_key_material(text: &str) -> Vec<(u32, &'static str)> {
-    let Some(marked) = MARKER_SEARCH.as_ref() else { return Vec::new() };
+    let Some(marked) = MARKER_SEARCH.as_ref() else {
+        return Vec::new();
+    };
     let mut found = Vec::new();
     let mut seen = 0;
     let mut counted = 0;
@@ -105,7 +113,9 @@ pub fn lines_with_key_material(text: &str) -> Vec<(u32, &'static str)> {
             continue;
         }
         let start = text[..mark.start()].rfind('\n').map_or(0, |at| at + 1);
-        let end = text[mark.start()..].find('\n').map_or(text.len(), |at| mark.start() + at);
+        let end = text[mark.start()..]
+            .find('\n')
+            .map_or(text.len(), |at| mark.start() + at);
         number += text[counted..start].matches('\n').count() as u32;
         seen = end;
         counted = start;
@@ -121,7 +131,10 @@ pub fn key_material(line: &str) -> Option<&'static str> {
     }
     let run = |prefix: &str, least: usize, dashes: bool| {
         line.match_indices(prefix).any(|(at, _)| {
-            let before = line[..at].chars().next_back().is_none_or(|c| !c.is_ascii_alphanumeric());
+            let before = line[..at]
+                .chars()
+                .next_back()
+                .is_none_or(|c| !c.is_ascii_alphanumeric());
             let rest = line[at + prefix.len()..].bytes();
             let fits = |b: &u8| b.is_ascii_alphanumeric() || *b == b'_' || (dashes && *b == b'-');
             before && rest.take_while(fits).count() >= least
@@ -131,11 +144,20 @@ pub fn key_material(line: &str) -> Option<&'static str> {
         Some("a private key")
     } else if run("AKIA", 16, false) || run("ASIA", 16, false) {
         Some("an AWS access key")
-    } else if ["ghp_", "gho_", "ghu_", "ghs_", "ghr_", "github_pat_"].iter().any(|prefix| run(prefix, 22, false)) {
+    } else if ["ghp_", "gho_", "ghu_", "ghs_", "ghr_", "github_pat_"]
+        .iter()
+        .any(|prefix| run(prefix, 22, false))
+    {
         Some("a GitHub token")
-    } else if ["sk_live_", "sk_test_", "rk_live_", "whsec_"].iter().any(|prefix| run(prefix, 16, false))
-        || ["sk-ant-", "sk-proj-", "sk-svcacct-", "glpat-"].iter().any(|prefix| run(prefix, 16, true))
-        || ["xoxb-", "xoxp-", "xoxa-", "xapp-"].iter().any(|prefix| run(prefix, 8, true))
+    } else if ["sk_live_", "sk_test_", "rk_live_", "whsec_"]
+        .iter()
+        .any(|prefix| run(prefix, 16, false))
+        || ["sk-ant-", "sk-proj-", "sk-svcacct-", "glpat-"]
+            .iter()
+            .any(|prefix| run(prefix, 16, true))
+        || ["xoxb-", "xoxp-", "xoxa-", "xapp-"]
+            .iter()
+            .any(|prefix| run(prefix, 8, true))
         || run("sk-", 32, false)
         || run("AIza", 35, true)
         || line.contains("hooks.slack.com/services/T")
@@ -161,16 +183,20 @@ pub fn in_text(text: &str) -> Option<&'static str> {
                 && !code::is_reference(text, start)
         })
     };
-    key_material(text)
-        .or_else(|| text.split([' ', ';', '\n', '\t']).any(connection).then_some("a password in a connection string"))
+    key_material(text).or_else(|| {
+        text.split([' ', ';', '\n', '\t'])
+            .any(connection)
+            .then_some("a password in a connection string")
+    })
 }
 
 /// Whether an address on a line has a user with a literal password.
 fn password_in_url(line: &str) -> bool {
     line.match_indices("://").any(|(at, _)| {
         let rest = &line[at + 3..];
-        let end =
-            rest.find(|c: char| c.is_whitespace() || matches!(c, '/' | '"' | '\'' | '?' | ',')).unwrap_or(rest.len());
+        let end = rest
+            .find(|c: char| c.is_whitespace() || matches!(c, '/' | '"' | '\'' | '?' | ','))
+            .unwrap_or(rest.len());
         rest[..end]
             .rsplit_once('@')
             .and_then(|(user, _)| user.split_once(':'))

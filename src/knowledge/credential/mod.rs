@@ -29,7 +29,11 @@ pub(crate) fn may_hold_credential(name: &str, value: &str) -> bool {
     if !has_credential_stem(name) {
         return false;
     }
-    let evidence = if is_secret_name_field(name) { NameEvidence::Faint } else { weigh_name(name) };
+    let evidence = if is_secret_name_field(name) {
+        NameEvidence::Faint
+    } else {
+        weigh_name(name)
+    };
     let is_call = value.contains(['(', '[']) && !has_random_run(value) && !is_credential_name(name);
     !is_call && fits_evidence(evidence, value)
 }
@@ -37,7 +41,11 @@ pub(crate) fn may_hold_credential(name: &str, value: &str) -> bool {
 /// Whether an environment variable is probably a credential. Its name is free, so the value alone may decide.
 pub(crate) fn may_hold_credential_variable(name: &str, value: &str) -> bool {
     let evidence = weigh_name(name);
-    let is_opaque = || value.chars().all(|c| c.is_ascii_alphanumeric() || "+/=_-.:~".contains(c));
+    let is_opaque = || {
+        value
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || "+/=_-.:~".contains(c))
+    };
     let is_generated = evidence != NameEvidence::Harmless && is_opaque() && has_random_run(value);
     fits_evidence(evidence, value)
         || (is_generated || !find_tokens(value).is_empty()) && !value.contains("$(") && !is_reference(value)
@@ -83,9 +91,15 @@ mod tests {
 
     #[test]
     fn names_are_judged_by_whole_words_at_their_end() {
-        for name in
-            ["PGPASSWORD", "DB_PASSWORD", "dbPassword", "API_KEY", "SMTP_PASS", "SESSION_TOKEN", "CLIENT_SECRET"]
-        {
+        for name in [
+            "PGPASSWORD",
+            "DB_PASSWORD",
+            "dbPassword",
+            "API_KEY",
+            "SMTP_PASS",
+            "SESSION_TOKEN",
+            "CLIENT_SECRET",
+        ] {
             assert!(is_credential_name(name), "{name}");
         }
         for name in [
@@ -118,8 +132,12 @@ mod tests {
         ] {
             assert!(in_text(text).is_some(), "{text}");
         }
-        for text in ["postgres://app:$(PASSWORD)@db/app", "disk-usage", "password=$PASSWORD", "https://a.example/b:c@d"]
-        {
+        for text in [
+            "postgres://app:$(PASSWORD)@db/app",
+            "disk-usage",
+            "password=$PASSWORD",
+            "https://a.example/b:c@d",
+        ] {
             assert!(in_text(text).is_none(), "{text}");
         }
     }
@@ -146,12 +164,23 @@ mod tests {
             "1",
             "same-origin",
         ] {
-            assert!(!is_literal(value) && !may_hold_credential_variable("DB_PASSWORD", value), "{value}");
+            assert!(
+                !is_literal(value) && !may_hold_credential_variable("DB_PASSWORD", value),
+                "{value}"
+            );
         }
         for value in ["@MySecretPass@", "[SuperSecret]", "__TopSecret__", "{secret123}"] {
             assert!(is_literal(value), "{value}");
         }
-        for value in ["admin/hunter", "{Tr0ub4dor}", "{horse}", "[hunter2]", "12", "red/horse/lamp", "env:hunter2"] {
+        for value in [
+            "admin/hunter",
+            "{Tr0ub4dor}",
+            "{horse}",
+            "[hunter2]",
+            "12",
+            "red/horse/lamp",
+            "env:hunter2",
+        ] {
             assert!(is_literal(value), "{value}");
         }
     }
@@ -160,13 +189,31 @@ mod tests {
     fn a_connection_text_with_a_slot_has_no_password() {
         let is_found =
             |text: &str| in_text(text).is_some() || !crate::knowledge::secrets::find_in_text(text).is_empty();
-        for form in ["host=db password=# user=a", "pwd='#';uid=a", "password=#,ssl=true", "postgres://a:#@db/shop"] {
-            for slot in ["{password}", "{0}", "${X}", "$(X)", "%s", "%(pw)s", "<password>", "[YOUR-PASSWORD]"] {
+        for form in [
+            "host=db password=# user=a",
+            "pwd='#';uid=a",
+            "password=#,ssl=true",
+            "postgres://a:#@db/shop",
+        ] {
+            for slot in [
+                "{password}",
+                "{0}",
+                "${X}",
+                "$(X)",
+                "%s",
+                "%(pw)s",
+                "<password>",
+                "[YOUR-PASSWORD]",
+            ] {
                 assert!(!is_found(&form.replace('#', slot)), "{form} with {slot}");
             }
             assert!(in_text(&form.replace('#', "hunter2")).is_some(), "{form}");
         }
-        for text in ["postgres://a:%23horse@db/shop", "Uid=a;Pwd={Xk9;mQ2vLp};", "Uid=a;Password=%Xk9mQ2vLp;"] {
+        for text in [
+            "postgres://a:%23horse@db/shop",
+            "Uid=a;Pwd={Xk9;mQ2vLp};",
+            "Uid=a;Password=%Xk9mQ2vLp;",
+        ] {
             let found = crate::knowledge::secrets::find_in_text(text);
             let rest = found.last().map(|range| &text[range.end..]);
             assert!(matches!(rest, Some("@db/shop" | ";")), "{text}: {found:?}");

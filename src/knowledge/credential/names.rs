@@ -62,8 +62,14 @@ fn split_words(name: &str) -> Vec<String> {
 /// Whether a name denotes a credential. Only its last words count: `TOKEN_URL`, `PASSWORD_MIN` and `MAX_TOKENS` do not.
 pub fn is_credential_name(name: &str) -> bool {
     // Fast path: most names need no splitting.
-    let end = name.trim_end_matches(|c: char| !c.is_ascii_alphanumeric()).to_ascii_lowercase();
-    if !CREDENTIAL_SUFFIXES.iter().chain(&["key", "pass", "pwd"]).any(|word| end.ends_with(word)) {
+    let end = name
+        .trim_end_matches(|c: char| !c.is_ascii_alphanumeric())
+        .to_ascii_lowercase();
+    if !CREDENTIAL_SUFFIXES
+        .iter()
+        .chain(&["key", "pass", "pwd"])
+        .any(|word| end.ends_with(word))
+    {
         return false;
     }
     let words = split_words(name);
@@ -80,8 +86,12 @@ pub fn is_credential_name(name: &str) -> bool {
 /// A word of a name counts only if it contains one of these.
 const STEMS: &str = "auth bearer cookie cred dsn hmac hook jwt key licen netrc pass pat pepper pin psk pw salt secret \
     seed sig token userlist";
-static STEM_SEARCH: LazyLock<Option<AhoCorasick>> =
-    LazyLock::new(|| AhoCorasick::builder().ascii_case_insensitive(true).build(STEMS.split(' ')).ok());
+static STEM_SEARCH: LazyLock<Option<AhoCorasick>> = LazyLock::new(|| {
+    AhoCorasick::builder()
+        .ascii_case_insensitive(true)
+        .build(STEMS.split(' '))
+        .ok()
+});
 
 /// Words that say which credential it is, or how it is stored: `API_TOKEN_PROD`, `password.txt`.
 const QUALIFIERS: &str = "b base current dev hex json live new next old plain previous primary prod production raw ro \
@@ -131,8 +141,14 @@ pub(super) fn weigh_name(name: &str) -> NameEvidence {
         return NameEvidence::Strong;
     }
     let words = split_words(name);
-    let mut words: Vec<&str> = words.iter().map(|word| word.trim_end_matches(char::is_numeric)).collect();
-    while words.pop_if(|word| word.is_empty() || is_listed(QUALIFIERS, word)).is_some() {}
+    let mut words: Vec<&str> = words
+        .iter()
+        .map(|word| word.trim_end_matches(char::is_numeric))
+        .collect();
+    while words
+        .pop_if(|word| word.is_empty() || is_listed(QUALIFIERS, word))
+        .is_some()
+    {}
     let has = |matches: fn(&str) -> bool| words.iter().any(|word| matches(word));
     match words[..] {
         ["max" | "min", ..] => NameEvidence::Harmless,
@@ -158,14 +174,19 @@ pub(super) fn weigh_name(name: &str) -> NameEvidence {
 }
 
 fn is_password_word(word: &str) -> bool {
-    ["pass", "passcode", "passwd", "password", "psk", "pw", "pwd"].iter().any(|end| word.ends_with(end))
+    ["pass", "passcode", "passwd", "password", "psk", "pw", "pwd"]
+        .iter()
+        .any(|end| word.ends_with(end))
         && !is_listed("bypass compass multipass overpass", word)
 }
 
 fn is_credential_word(word: &str) -> bool {
     is_password_word(word)
         || is_listed(WEAK_WORDS, word)
-        || CREDENTIAL_SUFFIXES.iter().chain(&["auth", "key"]).any(|end| word.ends_with(end))
+        || CREDENTIAL_SUFFIXES
+            .iter()
+            .chain(&["auth", "key"])
+            .any(|end| word.ends_with(end))
 }
 
 /// A quick test that every text with the name of a credential passes.
@@ -175,14 +196,19 @@ pub(crate) fn has_credential_stem(text: &str) -> bool {
 
 /// Whether any word of a text speaks of a credential or a webhook.
 fn mentions_credential(text: &str) -> bool {
-    split_words(text).iter().any(|word| is_credential_word(word) || word.contains("hook"))
+    split_words(text)
+        .iter()
+        .any(|word| is_credential_word(word) || word.contains("hook"))
 }
 
 /// Whether a value is the name of the variable that should replace it. Other words in capitals may be a passphrase.
 pub(crate) fn is_stand_in_name(text: &str) -> bool {
     text.contains('_')
         && text.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'_')
-        && (mentions_credential(text) || ["URL", "LOGIN", "SMTP_", "_CODE"].iter().any(|part| text.contains(part)))
+        && (mentions_credential(text)
+            || ["URL", "LOGIN", "SMTP_", "_CODE"]
+                .iter()
+                .any(|part| text.contains(part)))
 }
 
 /// Whether a field of a blueprint or a manifest takes the name of a Secret.
@@ -203,7 +229,9 @@ impl SettingOwner {
     pub(crate) fn is_secret_setting(self, name: &str) -> bool {
         let is_special = match self {
             Self::Alertmanager => matches!(name, "routing_key" | "slack_api_url" | "user_key" | "webhook_url"),
-            Self::Pgbackrest => ["-azure-key", "-s3-key", "-storage-key"].iter().any(|end| name.ends_with(end)),
+            Self::Pgbackrest => ["-azure-key", "-s3-key", "-storage-key"]
+                .iter()
+                .any(|end| name.ends_with(end)),
             Self::Redis => matches!(name, "masterauth" | "primaryauth" | "requirepass"),
             Self::Terraform => name.strip_suffix("_wo").is_some_and(is_credential_name),
         };

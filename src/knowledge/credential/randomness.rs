@@ -22,7 +22,11 @@ pub(super) fn has_random_run(text: &str) -> bool {
     let class = |byte: u8| (byte.is_ascii_digit(), byte.is_ascii_uppercase());
     alphanumeric_runs(text).filter(|run| run.len() >= 16).any(|run| {
         // Random text changes its class at about 60% of its characters, and camel case twice a word.
-        let changes = run.as_bytes().windows(2).filter(|pair| class(pair[0]) != class(pair[1])).count();
+        let changes = run
+            .as_bytes()
+            .windows(2)
+            .filter(|pair| class(pair[0]) != class(pair[1]))
+            .count();
         changes * 2 >= run.len() && run.contains(char::is_uppercase) && run.contains(char::is_lowercase)
     })
 }

@@ -9,7 +9,9 @@ const STORE_PREFIXES: &str = "ENC[ ENC( {cipher} arn: aws:secretsmanager: awskms
     sm:// ssm: vault:";
 const FILE_EXTENSIONS: [&str; 10] = ["conf", "crt", "env", "jks", "json", "p12", "pem", "txt", "yaml", "yml"];
 /// Directories and mounts of Vault with which a relative path to a secret begins.
-const SECRET_DIRECTORIES: [&str; 9] = [".secrets", "certs", "config", "keys", "kv", "secret", "secrets", "ssl", "tls"];
+const SECRET_DIRECTORIES: [&str; 9] = [
+    ".secrets", "certs", "config", "keys", "kv", "secret", "secrets", "ssl", "tls",
+];
 
 /// Whether a whole value only says where a secret is, or where it goes: in a variable, a secret store or a file.
 pub(crate) fn is_reference(text: &str) -> bool {
@@ -58,7 +60,11 @@ fn strip_slot(text: &str) -> Option<&str> {
         let is_position = *open == "{" && name.len() <= 2 && name.bytes().all(|b| b.is_ascii_alphanumeric());
         (is_position || is_name(name)).then_some(rest)
     });
-    named.or_else(|| ["%s", "%v", "?", ":password"].iter().find_map(|slot| text.strip_prefix(slot)))
+    named.or_else(|| {
+        ["%s", "%v", "?", ":password"]
+            .iter()
+            .find_map(|slot| text.strip_prefix(slot))
+    })
 }
 
 /// `${NAME:-default}` is none, because the default may be the password.
@@ -68,13 +74,17 @@ fn is_expansion(text: &str) -> bool {
     let is_capitals = |name: &str| is_name(name) && !name.contains(char::is_lowercase) && !has_mixed_run(name, 8);
     inside("$(", ")").or_else(|| inside("${", "}")).is_some_and(is_name)
         || inside("$", "").or_else(|| inside("env:", "")).is_some_and(is_capitals)
-        || inside("{{", "}}").or_else(|| inside("${{", "}}")).is_some_and(|inner| !inner.contains("}}"))
+        || inside("{{", "}}")
+            .or_else(|| inside("${{", "}}"))
+            .is_some_and(|inner| !inner.contains("}}"))
 }
 
 fn is_store_address(text: &str) -> bool {
     let is_google = text.starts_with("projects/") && (text.contains("/secrets/") || text.contains("/cryptoKeys/"));
     let is_azure = text.starts_with("https://")
-        && [".vault.azure.net/", ".vault.azure.cn/", ".vault.usgovcloudapi.net/"].iter().any(|it| text.contains(it));
+        && [".vault.azure.net/", ".vault.azure.cn/", ".vault.usgovcloudapi.net/"]
+            .iter()
+            .any(|it| text.contains(it));
     let is_app_setting = text.starts_with("@Microsoft.KeyVault(") && text.ends_with(')');
     // `vault:password@host` is a login, and a query may carry a token.
     (is_google || is_azure || STORE_PREFIXES.split(' ').any(|prefix| text.starts_with(prefix)))
@@ -89,13 +99,17 @@ fn is_file_path(text: &str) -> bool {
     {
         return is_file_path(&text[2..].replace('\\', "/").replacen('/', "./", 1));
     }
-    let path = text.strip_prefix("file:").map_or(text, |path| path.strip_prefix("//").unwrap_or(path));
+    let path = text
+        .strip_prefix("file:")
+        .map_or(text, |path| path.strip_prefix("//").unwrap_or(path));
     let top = path.strip_prefix('/').and_then(|rest| rest.split_once('/'));
     // The paths of AWS's Parameter Store often have capitals: `/Prod/Shop/password`.
     let is_parameter = path.rsplit('/').next().is_some_and(has_credential_stem) && !has_mixed_run(path, 6);
     let is_path = top.is_some_and(|(top, _)| !top.is_empty() && (!top.contains(char::is_uppercase) || is_parameter))
         || ["./", "../", "~/"].iter().any(|start| path.starts_with(start))
-        || path.rsplit_once('.').is_some_and(|(_, extension)| FILE_EXTENSIONS.contains(&extension));
+        || path
+            .rsplit_once('.')
+            .is_some_and(|(_, extension)| FILE_EXTENSIONS.contains(&extension));
     is_path
         && path.chars().all(|c| c.is_ascii_alphanumeric() || "/._-~".contains(c))
         && !has_mixed_run(path, 20)
@@ -105,10 +119,14 @@ fn is_file_path(text: &str) -> bool {
 
 /// `secrets/db.key`, `prod/shop/db` or `secret/data/db#password`. With one slash, `admin/hunter` is a login.
 fn is_relative_path(text: &str) -> bool {
-    let Some((top, rest)) = text.split_once('/') else { return false };
+    let Some((top, rest)) = text.split_once('/') else {
+        return false;
+    };
     let is_word = |part: &str| {
         !part.is_empty()
-            && part.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || "._-".contains(c))
+            && part
+                .chars()
+                .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || "._-".contains(c))
             && !has_mixed_run(part, 6)
     };
     // A passphrase may have slashes between its words.
@@ -134,12 +152,25 @@ pub fn is_literal(text: &str) -> bool {
 
 /// Whether a whole value is an unfilled placeholder. Lower-case `todo`, and `<name>` inside a sentence, are not.
 pub fn is_placeholder(text: &str) -> bool {
-    const WORDS: [&str; 8] =
-        ["CHANGE_ME", "CHANGEME", "CHANGE-ME", "REPLACE_ME", "REPLACEME", "REPLACE-ME", "FIXME", "TBD"];
-    let angle = text.strip_prefix('<').and_then(|rest| rest.strip_suffix('>')).is_some_and(|inner| {
-        inner.starts_with(|c: char| c.is_ascii_alphabetic())
-            && inner.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | ' '))
-    });
+    const WORDS: [&str; 8] = [
+        "CHANGE_ME",
+        "CHANGEME",
+        "CHANGE-ME",
+        "REPLACE_ME",
+        "REPLACEME",
+        "REPLACE-ME",
+        "FIXME",
+        "TBD",
+    ];
+    let angle = text
+        .strip_prefix('<')
+        .and_then(|rest| rest.strip_suffix('>'))
+        .is_some_and(|inner| {
+            inner.starts_with(|c: char| c.is_ascii_alphabetic())
+                && inner
+                    .chars()
+                    .all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | ' '))
+        });
     angle
         || (text.len() >= 3 && text.bytes().all(|b| b.eq_ignore_ascii_case(&b'X')))
         || WORDS.iter().any(|word| text.eq_ignore_ascii_case(word))
@@ -149,5 +180,7 @@ pub fn is_placeholder(text: &str) -> bool {
 
 /// Whether a placeholder is also a word that programs take as an argument: `grep TODO`.
 pub(crate) fn is_plain_word(text: &str) -> bool {
-    ["TODO", "FIXME", "TBD", "XXX"].iter().any(|word| text.eq_ignore_ascii_case(word))
+    ["TODO", "FIXME", "TBD", "XXX"]
+        .iter()
+        .any(|word| text.eq_ignore_ascii_case(word))
 }

@@ -19,13 +19,24 @@ const UNIT_NAMES: [(&str, u64); 6] = [
 fn unit_millis(unit: &str) -> Option<u64> {
     let unit = if unit == "m" { "min" } else { unit };
     let is_named = |names: &str| names.split(' ').any(|name| name.eq_ignore_ascii_case(unit));
-    UNIT_NAMES.iter().find(|(names, _)| is_named(names)).map(|(_, millis)| *millis)
+    UNIT_NAMES
+        .iter()
+        .find(|(names, _)| is_named(names))
+        .map(|(_, millis)| *millis)
 }
 
 /// The pattern for editors. JSON Schema has no flag that ignores case.
 pub(crate) fn duration_pattern() -> String {
-    let any_case = |name: &str| name.chars().map(|c| format!("[{}{c}]", c.to_ascii_uppercase())).collect::<String>();
-    let names: Vec<String> = UNIT_NAMES.iter().flat_map(|(names, _)| names.split(' ')).map(any_case).collect();
+    let any_case = |name: &str| {
+        name.chars()
+            .map(|c| format!("[{}{c}]", c.to_ascii_uppercase()))
+            .collect::<String>()
+    };
+    let names: Vec<String> = UNIT_NAMES
+        .iter()
+        .flat_map(|(names, _)| names.split(' '))
+        .map(any_case)
+        .collect();
     format!(r"^\s*([0-9]+(\.[0-9]+)?\s*(m|{})\s*)+$", names.join("|"))
 }
 
@@ -50,7 +61,9 @@ impl std::str::FromStr for Duration {
             };
         }
         reject_comma::<Self>(text)?;
-        sum_parts(text).map(Self).or_else(|problem| unit_error(format!("`{text}` {problem}"), FIX))
+        sum_parts(text)
+            .map(Self)
+            .or_else(|problem| unit_error(format!("`{text}` {problem}"), FIX))
     }
 }
 
@@ -78,7 +91,10 @@ fn sum_parts(text: &str) -> Result<u64, &'static str> {
     if !total.is_multiple_of(1000) {
         return Err("is not a whole number of milliseconds");
     }
-    u64::try_from(total / 1000).ok().filter(|total| *total <= CENTURY).ok_or("is longer than a century")
+    u64::try_from(total / 1000)
+        .ok()
+        .filter(|total| *total <= CENTURY)
+        .ok_or("is longer than a century")
 }
 
 pub(super) const fn days_of_months(months: u64) -> u64 {
@@ -94,7 +110,12 @@ pub(crate) fn calendar_days(text: &str) -> Option<u64> {
         "y" | "yr" | "yrs" | "year" | "years" => 12,
         _ => return None,
     };
-    digits.parse::<u64>().ok()?.checked_mul(months).filter(|months| *months <= 1200).map(days_of_months)
+    digits
+        .parse::<u64>()
+        .ok()?
+        .checked_mul(months)
+        .filter(|months| *months <= 1200)
+        .map(days_of_months)
 }
 
 #[cfg(test)]

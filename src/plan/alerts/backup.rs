@@ -18,7 +18,12 @@ use crate::path;
 pub(crate) fn backup_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<String>) {
     let mut alerts = Vec::new();
     let mut remarks = Vec::new();
-    for cluster in context.blueprint.postgres.iter().filter_map(|spec| MonitoredPatroni::new(context, spec)) {
+    for cluster in context
+        .blueprint
+        .postgres
+        .iter()
+        .filter_map(|spec| MonitoredPatroni::new(context, spec))
+    {
         let Some(backup) = &cluster.spec.spec.backup else {
             continue;
         };
@@ -26,7 +31,11 @@ pub(crate) fn backup_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<
         own.extend(backup_age_alerts(&cluster, backup));
         own.push(repository_health_alert(&cluster, backup));
         if has_pushgateway(context) {
-            own.push(repository_stale_alert(&cluster, backup, &pushgateway_scope(context, &cluster.spec.name)));
+            own.push(repository_stale_alert(
+                &cluster,
+                backup,
+                &pushgateway_scope(context, &cluster.spec.name),
+            ));
         }
         // The region that writes archives and backs up; one that stands by only reads.
         alerts.extend(own.into_iter().map(|alert| cluster.in_writer_region(alert)));
@@ -38,10 +47,20 @@ pub(crate) fn backup_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<
             ));
         }
     }
-    for redis in context.blueprint.redis.iter().filter(|r| r.is_self_hosted() && r.in_region(context.region)) {
+    for redis in context
+        .blueprint
+        .redis
+        .iter()
+        .filter(|r| r.is_self_hosted() && r.in_region(context.region))
+    {
         if let Some(backup) = &redis.spec.backup {
             if has_pushgateway(context) {
-                alerts.push(redis_snapshot_alert(context, &redis.name, redis.spec.shards(), &backup.snapshot));
+                alerts.push(redis_snapshot_alert(
+                    context,
+                    &redis.name,
+                    redis.spec.shards(),
+                    &backup.snapshot,
+                ));
             } else {
                 remarks.push(format!(
                     "redis.{}: monitoring.exporters.pushgateway is not set, so the age of snapshots is not monitored",
@@ -75,10 +94,20 @@ fn timestamp_series(name: String, seconds: i128) -> TestSeries {
 /// loss where no other region has a copy.
 fn archive_rpo(cluster: &MonitoredPatroni<'_>) -> Option<Duration> {
     let spec = &cluster.spec.spec;
-    let build = |scenario| cluster.context.blueprint.targets(&spec.objectives, spec.tier.as_ref(), Some(scenario)).rpo;
+    let build = |scenario| {
+        cluster
+            .context
+            .blueprint
+            .targets(&spec.objectives, spec.tier.as_ref(), Some(scenario))
+            .rpo
+    };
     let region = spec.cross_region.is_none().then_some(Scenario::RegionLoss);
     let all = [Some(Scenario::DataCorruption), region];
-    all.into_iter().flatten().filter_map(build).filter(|rpo| rpo.millis() > 0).min()
+    all.into_iter()
+        .flatten()
+        .filter_map(build)
+        .filter(|rpo| rpo.millis() > 0)
+        .min()
 }
 
 /// The archive delay that still allows a page within the RPO.
@@ -95,7 +124,10 @@ impl ArchiveBudget {
         let rpo = archive_rpo(cluster);
         let latency = cluster.context.page_latency(hold).millis();
         let left = rpo.map(|rpo| rpo.millis().saturating_sub(latency + 1000) / 1000);
-        Self { rpo, max_stall: left.filter(|seconds| *seconds > 0).map(Duration::from_secs) }
+        Self {
+            rpo,
+            max_stall: left.filter(|seconds| *seconds > 0).map(Duration::from_secs),
+        }
     }
 }
 
@@ -107,7 +139,9 @@ fn archive_failing(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
     // A segment is at most archiveTimeout old when its first attempt fails; the longest hold that keeps the sum below
     // the RPO.
     let fits = |hold: &Duration| {
-        ArchiveBudget::new(cluster, *hold).max_stall.is_some_and(|max_stall| max_stall.millis() >= timeout.millis())
+        ArchiveBudget::new(cluster, *hold)
+            .max_stall
+            .is_some_and(|max_stall| max_stall.millis() >= timeout.millis())
     };
     let hold = [120, 90, 60, 30, 0].map(Duration::from_secs).into_iter().find(fits);
     let ArchiveBudget { rpo, .. } = ArchiveBudget::new(cluster, Duration::from_secs(0));
@@ -138,7 +172,11 @@ fn archive_failing(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
         (0..cluster.members).map(series).collect::<Vec<_>>()
     };
     cluster
-        .alert("PostgresArchiveFailing", Severity::Critical, format!("max(increase({failed}[{window}])) > 0"))
+        .alert(
+            "PostgresArchiveFailing",
+            Severity::Critical,
+            format!("max(increase({failed}[{window}])) > 0"),
+        )
         .hold(held)
         .annotations(
             format!("PostgreSQL {name} cannot archive its WAL"),
@@ -179,9 +217,17 @@ fn archive_stopped(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
         max_stall.millis() > backup.archive_timeout.millis() && max_stall.millis() < limit.millis()
     });
     let age = format!("max({last} and on (instance) {replica} == 0)");
-    let mut expr = format!("{age} > {}\nunless on ()\n{}", format_seconds(limit), nothing_to_archive(cluster, &age));
+    let mut expr = format!(
+        "{age} > {}\nunless on ()\n{}",
+        format_seconds(limit),
+        nothing_to_archive(cluster, &age)
+    );
     if let Some(max_stall) = busy {
-        let location = format!("(max({}) > 0)[{}:]", cluster.patroni.metric("patroni_xlog_location"), max_stall.go());
+        let location = format!(
+            "(max({}) > 0)[{}:]",
+            cluster.patroni.metric("patroni_xlog_location"),
+            max_stall.go()
+        );
         expr.push_str(&format!(
             "\nor\n(\n  {age} > {}\n  and on ()\n  \
              max_over_time({location}) - min_over_time({location}) > {TWO_SEGMENTS}\n)",
@@ -211,7 +257,10 @@ fn archive_stopped(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
     let aged = |seconds: &str| {
         concat_series(
             primary(),
-            vec![constant_series(cluster.exporter.series("pg_stat_archiver_last_archive_age", 0, &[]), seconds)],
+            vec![constant_series(
+                cluster.exporter.series("pg_stat_archiver_last_archive_age", 0, &[]),
+                seconds,
+            )],
         )
     };
     let location = |by: u64| TestSeries {
@@ -238,15 +287,25 @@ fn archive_stopped(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
             "it archived just now",
             concat_series(aged(&limit.secs().min(15).to_string()), vec![location(TWO_SEGMENTS)]),
         )
-        .test_silent("the primary is idle", after_a_day(Values::Constant(TWO_SEGMENTS.to_string())))
-        .test_fires("it hangs, and one segment waits", after_a_day(one_more_segment), MetricLabels::new())
+        .test_silent(
+            "the primary is idle",
+            after_a_day(Values::Constant(TWO_SEGMENTS.to_string())),
+        )
+        .test_fires(
+            "it hangs, and one segment waits",
+            after_a_day(one_more_segment),
+            MetricLabels::new(),
+        )
         .test_fires("it has never archived", aged("NaN"), MetricLabels::new())
         .test_fires("it has no series", primary(), MetricLabels::new())
         .fires_without_series(cluster.exporter.equality_labels());
     if cluster.members > 1 {
         let row = constant_series(cluster.exporter.series("pg_stat_archiver_last_archive_age", 1, &[]), 5);
-        alert =
-            alert.test_fires("another member has a series", concat_series(primary(), vec![row]), MetricLabels::new());
+        alert = alert.test_fires(
+            "another member has a series",
+            concat_series(primary(), vec![row]),
+            MetricLabels::new(),
+        );
     }
     if let Some(max_stall) = busy {
         let age = (max_stall.secs() + 30).to_string();
@@ -278,7 +337,10 @@ pub(crate) fn age_limit(
         BackupType::Differential => "PostgresDifferentialBackupOverdue",
         BackupType::Incremental => "PostgresIncrementalBackupOverdue",
     };
-    (name, context.time_threshold(name, with_overdue_margin(gap_without(cron, &own.larger(backup)))))
+    (
+        name,
+        context.time_threshold(name, with_overdue_margin(gap_without(cron, &own.larger(backup)))),
+    )
 }
 
 fn backup_age_alerts(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> Vec<AlertRule> {
@@ -288,8 +350,10 @@ fn backup_age_alerts(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) ->
         let larger = own.larger(backup);
         let gap = gap_without(cron, &larger);
         let (name, limit) = age_limit(&cluster.context, backup, own, cron);
-        let metric =
-            scope.select("pgbackrest_backup_since_last_completion_seconds", &[&format!("backup_type=\"{kind}\"")]);
+        let metric = scope.select(
+            "pgbackrest_backup_since_last_completion_seconds",
+            &[&format!("backup_type=\"{kind}\"")],
+        );
         let series = |seconds: u64| {
             vec![constant_series(
                 scope.series(
@@ -303,7 +367,11 @@ fn backup_age_alerts(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) ->
         let mut gone = scope.equality_labels();
         gone.insert("backup_type".to_owned(), kind.to_owned());
         cluster
-            .alert(name, Severity::Critical, format!("min({metric}) > {}\nor\nabsent({metric})", format_seconds(limit)))
+            .alert(
+                name,
+                Severity::Critical,
+                format!("min({metric}) > {}\nor\nabsent({metric})", format_seconds(limit)),
+            )
             // The exporter polls pgBackRest every ten minutes.
             .for_minutes(15)
             .time_based()
@@ -312,7 +380,11 @@ fn backup_age_alerts(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) ->
                 "The last backup is too old or missing, the repository cannot be read, or pgbackrest_exporter is \
                  down. A restore takes longer and recovers older data than promised.",
             )
-            .threshold_reason(cluster.context.threshold_reason(name, explain_overdue(cron, &larger, gap)))
+            .threshold_reason(
+                cluster
+                    .context
+                    .threshold_reason(name, explain_overdue(cron, &larger, gap)),
+            )
             .test_fires("the last one is old", series(limit.secs() + 60), MetricLabels::new())
             .test_silent("one was made", series(limit.secs() / 3))
             .fires_without_series(gone)
@@ -346,7 +418,11 @@ fn repository_health_alert(cluster: &MonitoredPatroni<'_>, backup: &PostgresBack
         (1..=count)
             .map(|key| {
                 constant_series(
-                    scope.series("pgbackrest_repo_status", 0, &[("repo_key", &key.to_string()), ("cipher", "none")]),
+                    scope.series(
+                        "pgbackrest_repo_status",
+                        0,
+                        &[("repo_key", &key.to_string()), ("cipher", "none")],
+                    ),
                     status(key),
                 )
             })
@@ -364,7 +440,10 @@ fn repository_health_alert(cluster: &MonitoredPatroni<'_>, backup: &PostgresBack
             "Fewer repositories than declared hold a usable backup. One is unreadable or empty, or the exporter is \
              down. You may need that copy if a region or account is lost (R-BK-04).",
         )
-        .threshold_reason(format!("{count} destinations in postgres.{}.backup.to", cluster.spec.name))
+        .threshold_reason(format!(
+            "{count} destinations in postgres.{}.backup.to",
+            cluster.spec.name
+        ))
         .test_fires("one has no backup", with(2), MetricLabels::new())
         .test_silent("all are healthy", with(0))
         .fires_without_series(MetricLabels::new())
@@ -393,7 +472,10 @@ fn repository_stale_alert(cluster: &MonitoredPatroni<'_>, backup: &PostgresBacku
         .alert(
             "BackupRepositoryStale",
             Severity::Critical,
-            format!("(count(time() - max by (repo) ({metric}) <= {}) or vector(0)) < {count}", format_seconds(limit)),
+            format!(
+                "(count(time() - max by (repo) ({metric}) <= {}) or vector(0)) < {count}",
+                format_seconds(limit)
+            ),
         )
         .for_minutes(15)
         .time_based()
@@ -438,11 +520,17 @@ fn redis_snapshot_alert(context: &AlertContext<'_>, name: &str, shards: u32, cro
     AlertRule::new(
         "RedisSnapshotOverdue",
         Severity::Critical,
-        format!("(count(time() - max by (shard) ({metric}) <= {}) or vector(0)) < {shards}", format_seconds(limit)),
+        format!(
+            "(count(time() - max by (shard) ({metric}) <= {}) or vector(0)) < {shards}",
+            format_seconds(limit)
+        ),
     )
     .for_minutes(15)
     .time_based()
-    .about(labels(&[("component", "redis"), ("cluster", name)]), &path!["redis", name, "backup"])
+    .about(
+        labels(&[("component", "redis"), ("cluster", name)]),
+        &path!["redis", name, "backup"],
+    )
     .annotations(
         format!("A shard of Redis {name} has no fresh snapshot"),
         "The job failed, did not run, or could not push its result. A backup of the cluster needs a snapshot of every \
@@ -455,7 +543,11 @@ fn redis_snapshot_alert(context: &AlertContext<'_>, name: &str, shards: u32, cro
             longest_gap(cron)
         ),
     ))
-    .test_fires("one shard is old", with(i128::from(limit.secs()) + 3600), MetricLabels::new())
+    .test_fires(
+        "one shard is old",
+        with(i128::from(limit.secs()) + 3600),
+        MetricLabels::new(),
+    )
     .test_silent("all are fresh", with(0))
     .fires_without_series(MetricLabels::new())
 }

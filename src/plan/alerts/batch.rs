@@ -35,11 +35,21 @@ impl ServiceBatch {
         let mut open = vec![(String::new(), services)];
         while let Some((bits, services)) = open.pop() {
             if services.len() > MAX_SERVICES && bits.len() < u32::BITS as usize {
-                let (ones, zeros) = services.into_iter().partition(|name| (stable_hash(name) >> bits.len()) & 1 == 1);
+                let (ones, zeros) = services
+                    .into_iter()
+                    .partition(|name| (stable_hash(name) >> bits.len()) & 1 == 1);
                 open.extend([(format!("{bits}1"), ones), (format!("{bits}0"), zeros)]);
             } else if !services.is_empty() {
-                let group = if bits.is_empty() { group.to_owned() } else { format!("{group}-{bits}") };
-                batches.push(Self { group, services: services.into_iter().map(str::to_owned).collect(), field });
+                let group = if bits.is_empty() {
+                    group.to_owned()
+                } else {
+                    format!("{group}-{bits}")
+                };
+                batches.push(Self {
+                    group,
+                    services: services.into_iter().map(str::to_owned).collect(),
+                    field,
+                });
             }
         }
         batches
@@ -52,7 +62,11 @@ impl ServiceBatch {
 
     /// A regular expression that matches exactly the names of the services.
     pub(crate) fn pattern(&self) -> String {
-        self.services.iter().map(|name| escape_regex(name)).collect::<Vec<_>>().join("|")
+        self.services
+            .iter()
+            .map(|name| escape_regex(name))
+            .collect::<Vec<_>>()
+            .join("|")
     }
 
     /// The parts of the blueprint that its rules come from.
@@ -88,8 +102,16 @@ mod tests {
         for count in 0..names.len() {
             let mut given: Vec<&str> = names[..count].iter().map(String::as_str).collect();
             let after = ServiceBatch::split("slo", given.clone(), None);
-            assert!(before.iter().filter(|batch| !after.contains(batch)).count() <= 1, "{count}");
-            assert!(after.iter().all(|batch| (1..=MAX_SERVICES).contains(&batch.services.len())), "{count}");
+            assert!(
+                before.iter().filter(|batch| !after.contains(batch)).count() <= 1,
+                "{count}"
+            );
+            assert!(
+                after
+                    .iter()
+                    .all(|batch| (1..=MAX_SERVICES).contains(&batch.services.len())),
+                "{count}"
+            );
             let mut covered: Vec<&String> = after.iter().flat_map(|batch| &batch.services).collect();
             covered.sort();
             given.sort_unstable();

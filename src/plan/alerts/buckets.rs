@@ -42,7 +42,9 @@ impl S3Metric {
             };
             bucket.replicator == Replicator::S3 && region.is_some_and(|name| context.region.is_called(name))
         };
-        replicated_buckets(&context.blueprint.spec).filter(is_published).collect()
+        replicated_buckets(&context.blueprint.spec)
+            .filter(is_published)
+            .collect()
     }
 }
 
@@ -51,7 +53,9 @@ pub(super) fn bucket_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
     let mut alerts = Vec::new();
     for metric in S3Metric::ALL {
         for bucket in metric.monitored_buckets(context) {
-            let scope = MetricScope::default().label_eq("source_bucket", bucket.name).instance(&[]);
+            let scope = MetricScope::default()
+                .label_eq("source_bucket", bucket.name)
+                .instance(&[]);
             let item = bucket.origin.to_string();
             let alert = match metric {
                 S3Metric::Latency => lag_alert(context, &scope, &item),
@@ -87,13 +91,21 @@ fn lag_alert(context: &AlertContext<'_>, scope: &MetricScope, item: &str) -> Ale
 fn failure_alert(scope: &MetricScope, item: &str) -> AlertRule {
     const METRIC: &str = "aws_s3_operations_failed_replication_sum";
     let name = scope.series(METRIC, 0, &[]);
-    AlertRule::new(FAILED, Severity::Critical, format!("max(max_over_time({}[1h])) > 0", scope.metric(METRIC)))
-        .for_minutes(1)
-        .annotations(
-            format!("S3 failed to replicate objects of {item}"),
-            "S3 does not try them again, so the replica still lacks them after this alert has resolved.",
-        )
-        .threshold_reason("any failure within an hour (F-MS-173)")
-        .test_fires("objects fail", vec![constant_series(name.clone(), 1)], MetricLabels::new())
-        .test_silent("none fails", vec![constant_series(name, 0)])
+    AlertRule::new(
+        FAILED,
+        Severity::Critical,
+        format!("max(max_over_time({}[1h])) > 0", scope.metric(METRIC)),
+    )
+    .for_minutes(1)
+    .annotations(
+        format!("S3 failed to replicate objects of {item}"),
+        "S3 does not try them again, so the replica still lacks them after this alert has resolved.",
+    )
+    .threshold_reason("any failure within an hour (F-MS-173)")
+    .test_fires(
+        "objects fail",
+        vec![constant_series(name.clone(), 1)],
+        MetricLabels::new(),
+    )
+    .test_silent("none fails", vec![constant_series(name, 0)])
 }

@@ -23,11 +23,17 @@ pub(crate) fn certificate_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>,
     let mut alerts: Vec<AlertRule> = Vec::new();
     let mut remarks: Vec<String> = Vec::new();
     alerts.extend(
-        blackbox_probes(context).iter().filter(|probe| probe.encrypted).map(|probe| expiry_alert(context, probe)),
+        blackbox_probes(context)
+            .iter()
+            .filter(|probe| probe.encrypted)
+            .map(|probe| expiry_alert(context, probe)),
     );
     let mut stores: BTreeMap<(&'static str, String), Vec<TlsProbeTarget>> = BTreeMap::new();
     for store in tls_targets(context) {
-        stores.entry((store.component, store.cluster.clone())).or_default().push(store);
+        stores
+            .entry((store.component, store.cluster.clone()))
+            .or_default()
+            .push(store);
     }
     for ((component, cluster), members) in &stores {
         if context.monitoring.exporters.blackbox.is_some() {
@@ -39,7 +45,11 @@ pub(crate) fn certificate_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>,
             ));
         }
     }
-    let pools = context.blueprint.postgres.iter().filter(|p| p.uses_patroni() && p.role(context.region).is_some());
+    let pools = context
+        .blueprint
+        .postgres
+        .iter()
+        .filter(|p| p.uses_patroni() && p.role(context.region).is_some());
     for store in pools.filter(|p| p.has_pool() && p.spec.tls.is_some()) {
         remarks.push(format!(
             "postgres {}: PgBouncer's certificate is not probed, because that requires the PostgreSQL protocol; renew \
@@ -71,7 +81,9 @@ fn store_alerts(
         .label_eq(names::REGION_LABEL, &context.region.name)
         .label_eq(names::CLUSTER_LABEL, cluster)
         .label_eq("probe", component);
-    let scope = members.iter().fold(scope, |scope, m| scope.instance(&[("host", &m.host), ("instance", &m.address)]));
+    let scope = members.iter().fold(scope, |scope, m| {
+        scope.instance(&[("host", &m.host), ("instance", &m.address)])
+    });
     let least = context.time_threshold("StoreCertificateExpiresSoon", DAYS_21);
     let metric = scope.metric("probe_ssl_earliest_cert_expiry");
     let count = members.len();
@@ -103,10 +115,15 @@ fn store_alerts(
         "{{ $labels.host }} serves a certificate that expires soon. It was not renewed, or the new one was not \
          loaded. After it expires, members, clients and backups cannot connect, and a failover does not help.",
     )
-    .threshold_reason(
-        context.threshold_reason("StoreCertificateExpiresSoon", "21 days, as for the public hosts (R-AL-11)"),
+    .threshold_reason(context.threshold_reason(
+        "StoreCertificateExpiresSoon",
+        "21 days, as for the public hosts (R-AL-11)",
+    ))
+    .test_fires(
+        "it expires soon",
+        with(least.secs() / 4, count),
+        labels(&[("host", first)]),
     )
-    .test_fires("it expires soon", with(least.secs() / 4, count), labels(&[("host", first)]))
     .test_silent("all last", with(10 * least.secs(), count));
     let unknown = AlertRule::new(
         "StoreCertificateUnknown",
@@ -120,7 +137,11 @@ fn store_alerts(
          expiry date of the certificate is unknown (R-AL-21).",
     )
     .threshold_reason(format!("{count} members are declared"))
-    .test_fires("one serves no certificate", with(10 * least.secs(), count - 1), labels(&[]))
+    .test_fires(
+        "one serves no certificate",
+        with(10 * least.secs(), count - 1),
+        labels(&[]),
+    )
     .test_silent("all serve a certificate", with(10 * least.secs(), count))
     .fires_without_series(labels(&[]));
     [about(ends), about(unknown)]
@@ -133,10 +154,17 @@ fn cert_manager_alerts(context: &AlertContext<'_>) -> [AlertRule; 2] {
     let metric = scope.metric("certmanager_certificate_expiration_timestamp_seconds");
     let with = |ends: u64| {
         let name = "certmanager_certificate_expiration_timestamp_seconds";
-        vec![constant_series(scope.series(name, 0, &[("name", "postgres-main-tls")]), ends)]
+        vec![constant_series(
+            scope.series(name, 0, &[("name", "postgres-main-tls")]),
+            ends,
+        )]
     };
-    let about =
-        |alert: AlertRule| alert.about(labels(&[("component", "certificates")]), &path!["edge", "tls", "issuer"]);
+    let about = |alert: AlertRule| {
+        alert.about(
+            labels(&[("component", "certificates")]),
+            &path!["edge", "tls", "issuer"],
+        )
+    };
     let ends = AlertRule::new(
         "KeptCertificateExpiresSoon",
         Severity::Warning,
@@ -153,18 +181,26 @@ fn cert_manager_alerts(context: &AlertContext<'_>) -> [AlertRule; 2] {
         "KeptCertificateExpiresSoon",
         "21 days: hagen's Certificates are renewed 30 days before they expire (R-AL-11)",
     ))
-    .test_fires("it expires soon", with(least.secs() / 4), labels(&[("name", "postgres-main-tls")]))
+    .test_fires(
+        "it expires soon",
+        with(least.secs() / 4),
+        labels(&[("name", "postgres-main-tls")]),
+    )
     .test_silent("it lasts", with(least.secs() * 3 + 3600));
-    let unknown = AlertRule::new("KeptCertificatesUnknown", Severity::Warning, format!("absent({metric})"))
-        .for_minutes(30)
-        .annotations(
-            "cert-manager reports no certificates",
-            "cert-manager is down, is not scraped, or is scraped without honorLabels (the label is then \
+    let unknown = AlertRule::new(
+        "KeptCertificatesUnknown",
+        Severity::Warning,
+        format!("absent({metric})"),
+    )
+    .for_minutes(30)
+    .annotations(
+        "cert-manager reports no certificates",
+        "cert-manager is down, is not scraped, or is scraped without honorLabels (the label is then \
              exported_namespace). The expiry dates of the certificates are unknown.",
-        )
-        .threshold_reason("the metric is absent (R-AL-21)")
-        .fires_without_series(scope.equality_labels())
-        .test_silent("it tells", with(least.secs() * 3 + 3600));
+    )
+    .threshold_reason("the metric is absent (R-AL-21)")
+    .fires_without_series(scope.equality_labels())
+    .test_silent("it tells", with(least.secs() * 3 + 3600));
     [about(ends), about(unknown)]
 }
 
@@ -172,7 +208,12 @@ fn expiry_alert(context: &AlertContext<'_>, probe: &BlackboxProbe) -> AlertRule 
     let scope = probe_scope(context, probe);
     let least = context.time_threshold("CertificateExpiresSoon", DAYS_21);
     let metric = scope.metric("probe_ssl_earliest_cert_expiry");
-    let with = |seconds: u64| vec![constant_series(scope.series("probe_ssl_earliest_cert_expiry", 0, &[]), seconds)];
+    let with = |seconds: u64| {
+        vec![constant_series(
+            scope.series("probe_ssl_earliest_cert_expiry", 0, &[]),
+            seconds,
+        )]
+    };
     let mut alert = AlertRule::new(
         "CertificateExpiresSoon",
         Severity::Warning,
@@ -190,7 +231,11 @@ fn expiry_alert(context: &AlertContext<'_>, probe: &BlackboxProbe) -> AlertRule 
         "CertificateExpiresSoon",
         "21 days: an ACME certificate is renewed 30 days before it expires (R-AL-11)",
     ))
-    .test_fires("it expires soon", with(least.secs() / 4), labels(&[("host", &probe.host)]))
+    .test_fires(
+        "it expires soon",
+        with(least.secs() / 4),
+        labels(&[("host", &probe.host)]),
+    )
     .test_silent("it lasts", with(least.secs() * 3 + 3600));
     alert.labels.insert("probe".to_owned(), probe.kind.to_owned());
     alert

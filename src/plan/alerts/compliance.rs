@@ -56,12 +56,22 @@ impl RpoObjective {
         let to = to.map(str::to_owned);
         let mut own = labels(&[("system", system), ("cluster", &cluster.name), ("scenario", scenario)]);
         own.extend(to.clone().map(|region| ("standby_region".to_owned(), region)));
-        Self { scenario, to, rpo, labels: own, measure }
+        Self {
+            scenario,
+            to,
+            rpo,
+            labels: own,
+            measure,
+        }
     }
 
     /// Selects the recorded series of this objective.
     pub(crate) fn scope(&self) -> MetricScope {
-        self.labels.iter().fold(MetricScope::default(), |scope, (label, value)| scope.label_eq(label, value))
+        self.labels
+            .iter()
+            .fold(MetricScope::default(), |scope, (label, value)| {
+                scope.label_eq(label, value)
+            })
     }
 }
 
@@ -75,27 +85,52 @@ pub(crate) fn patroni_objectives(cluster: &MonitoredPatroni<'_>) -> Vec<RpoObjec
     }
     let with_backup = cluster.spec.spec.backup.is_some();
     if let Some(rpo) = scenario_rpo(cluster, Scenario::DataCorruption).filter(|_| with_backup) {
-        all.push(RpoObjective::new(site, "data-corruption", None, rpo, archive_loss_query(cluster, rpo)));
+        all.push(RpoObjective::new(
+            site,
+            "data-corruption",
+            None,
+            rpo,
+            archive_loss_query(cluster, rpo),
+        ));
     }
     if let Some(rpo) = scenario_rpo(cluster, Scenario::RegionLoss) {
         if cluster.spec.spec.cross_region.is_none() && with_backup {
-            all.push(RpoObjective::new(site, "region-loss", None, rpo, archive_loss_query(cluster, rpo)));
+            all.push(RpoObjective::new(
+                site,
+                "region-loss",
+                None,
+                rpo,
+                archive_loss_query(cluster, rpo),
+            ));
         }
-        let others = if cluster.role == PostgresRole::Primary { region_slots(cluster) } else { Vec::new() };
+        let others = if cluster.role == PostgresRole::Primary {
+            region_slots(cluster)
+        } else {
+            Vec::new()
+        };
         for reader in others {
             // With few writes, less than a segment does not convert to time. Clamp the rate to one segment per allowed
             // interval.
             let allowed = rpo.secs().max(60);
             let slowest = (SEGMENT / allowed).max(1);
-            let achieved =
-                format!("max({}) / clamp_min({}, {slowest})", reader.lag_query(cluster), write_rate(cluster));
+            let achieved = format!(
+                "max({}) / clamp_min({}, {slowest})",
+                reader.lag_query(cluster),
+                write_rate(cluster)
+            );
             let busy = 4 * SEGMENT * 60 / allowed;
             let measure = LossQuery {
                 achieved,
                 met: reader.lag_series(cluster, 0, busy),
                 missed: reader.lag_series(cluster, 8 * SEGMENT * rpo.secs().max(1) / allowed, busy),
             };
-            all.push(RpoObjective::new(site, "region-loss", Some(reader.region), rpo, measure));
+            all.push(RpoObjective::new(
+                site,
+                "region-loss",
+                Some(reader.region),
+                rpo,
+                measure,
+            ));
         }
     }
     all
@@ -107,15 +142,39 @@ pub(super) fn cnpg_objectives(cluster: &cloudnative::MonitoredCnpg<'_>) -> Vec<R
     let context = &cluster.context;
     let spec = &cluster.spec.spec;
     let scope = &cluster.scope;
-    let target = |scenario| context.blueprint.targets(&spec.objectives, spec.tier.as_ref(), Some(scenario)).rpo;
+    let target = |scenario| {
+        context
+            .blueprint
+            .targets(&spec.objectives, spec.tier.as_ref(), Some(scenario))
+            .rpo
+    };
     let objective = |scenario, to, rpo: Duration, achieved, with: &dyn Fn(u64) -> Vec<TestSeries>| {
-        let measure = LossQuery { achieved, met: with(0), missed: with(rpo.secs() * 2 + 60) };
+        let measure = LossQuery {
+            achieved,
+            met: with(0),
+            missed: with(rpo.secs() * 2 + 60),
+        };
         RpoObjective::new((context, cluster.spec), scenario, to, rpo, measure)
     };
     let of_archive = |scenario, rpo: Option<Duration>| {
-        let achieved = format!("max({} and on (pod) {} == 0) >= 0", scope.metric(AGE), scope.metric(IN_RECOVERY));
-        let aged = |age| concat_series(cluster.member_series(IN_RECOVERY, &[0, 1]), cluster.member_series(AGE, &[age]));
-        Some(objective(scenario, None, rpo.filter(|_| spec.backup.is_some())?, achieved, &aged))
+        let achieved = format!(
+            "max({} and on (pod) {} == 0) >= 0",
+            scope.metric(AGE),
+            scope.metric(IN_RECOVERY)
+        );
+        let aged = |age| {
+            concat_series(
+                cluster.member_series(IN_RECOVERY, &[0, 1]),
+                cluster.member_series(AGE, &[age]),
+            )
+        };
+        Some(objective(
+            scenario,
+            None,
+            rpo.filter(|_| spec.backup.is_some())?,
+            achieved,
+            &aged,
+        ))
     };
     let mut all = Vec::from_iter(of_archive("data-corruption", target(Scenario::DataCorruption)));
     match (&spec.cross_region, target(Scenario::RegionLoss)) {
@@ -128,7 +187,13 @@ pub(super) fn cnpg_objectives(cluster: &cloudnative::MonitoredCnpg<'_>) -> Vec<R
             let row = |at: usize| scope.series(FLUSH, 0, &[("usename", REPLICATION), ("client_port", &at.to_string())]);
             let late = |lag: u64| (0..count).map(|at| constant_series(row(at), lag)).collect();
             for to in &cross.to {
-                all.push(objective("region-loss", Some(to.as_str()), rpo, achieved.clone(), &late));
+                all.push(objective(
+                    "region-loss",
+                    Some(to.as_str()),
+                    rpo,
+                    achieved.clone(),
+                    &late,
+                ));
             }
         }
         _ => {}
@@ -140,15 +205,23 @@ pub(super) fn cnpg_objectives(cluster: &cloudnative::MonitoredCnpg<'_>) -> Vec<R
 pub(crate) fn compliance_records(context: &AlertContext<'_>) -> (Vec<RecordingRule>, Vec<String>) {
     let mut records = Vec::new();
     let mut remarks = Vec::new();
-    for cluster in context.blueprint.postgres.iter().filter_map(|spec| MonitoredPatroni::new(context, spec)) {
+    for cluster in context
+        .blueprint
+        .postgres
+        .iter()
+        .filter_map(|spec| MonitoredPatroni::new(context, spec))
+    {
         for mut objective in patroni_objectives(&cluster) {
             objective.measure.achieved = cluster.filter_writer_region(&objective.measure.achieved);
             records.extend(objective_records(context, &objective, &cluster.writer_series()));
         }
     }
     for cluster in cloudnative::cnpg_clusters(context) {
-        records
-            .extend(cnpg_objectives(&cluster).iter().flat_map(|objective| objective_records(context, objective, &[])));
+        records.extend(
+            cnpg_objectives(&cluster)
+                .iter()
+                .flat_map(|objective| objective_records(context, objective, &[])),
+        );
     }
     if !records.is_empty() {
         let rto = "RTO: no metric shows how long a recovery would take; the record of a drill has the measured time";
@@ -170,9 +243,16 @@ fn archive_loss_query(cluster: &MonitoredPatroni<'_>, rpo: Duration) -> LossQuer
     );
     let aged = |age: u64| {
         let roles = cluster.exporter_series("pg_replication_is_replica", &[0, 1]);
-        concat_series(roles, vec![constant_series(cluster.exporter.series(metric, 0, &[]), age)])
+        concat_series(
+            roles,
+            vec![constant_series(cluster.exporter.series(metric, 0, &[]), age)],
+        )
     };
-    LossQuery { achieved, met: aged(0), missed: aged(rpo.secs() * 2 + 60) }
+    LossQuery {
+        achieved,
+        met: aged(0),
+        missed: aged(rpo.secs() * 2 + 60),
+    }
 }
 
 /// `writes` holds the series that make the region the writer in the tests.
@@ -181,7 +261,12 @@ fn objective_records(
     objective: &RpoObjective,
     writes: &[TestSeries],
 ) -> Vec<RecordingRule> {
-    let RpoObjective { labels: own, rpo, measure, .. } = objective;
+    let RpoObjective {
+        labels: own,
+        rpo,
+        measure,
+        ..
+    } = objective;
     let selector = |name: &str| format!("{name}{{{}}}", format_matchers(own));
     let window = context.monitoring.slo.window.go();
     let rule = |name: &str, expr: String| RecordingRule {
@@ -211,5 +296,8 @@ fn objective_records(
 }
 
 fn format_matchers(own: &MetricLabels) -> String {
-    own.iter().map(|(label, value)| format!("{label}={}", quote_string(value))).collect::<Vec<_>>().join(",")
+    own.iter()
+        .map(|(label, value)| format!("{label}={}", quote_string(value)))
+        .collect::<Vec<_>>()
+        .join(",")
 }

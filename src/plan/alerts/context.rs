@@ -18,17 +18,29 @@ pub(crate) struct AlertContext<'a> {
 impl AlertContext<'_> {
     /// The time threshold of an alert: that of its override, or what was derived.
     pub(crate) fn time_threshold(&self, alert: &str, derived: Duration) -> Duration {
-        self.monitoring.alerts.get(alert).and_then(|o| o.above).unwrap_or(derived)
+        self.monitoring
+            .alerts
+            .get(alert)
+            .and_then(|o| o.above)
+            .unwrap_or(derived)
     }
 
     /// The alert's `for` duration: its override, or `derived`.
     pub(crate) fn hold_time(&self, alert: &str, derived: Duration) -> Duration {
-        self.monitoring.alerts.get(alert).and_then(|o| o.hold).unwrap_or(derived)
+        self.monitoring
+            .alerts
+            .get(alert)
+            .and_then(|o| o.hold)
+            .unwrap_or(derived)
     }
 
     /// The alert's severity: its override, or `derived`.
     pub(crate) fn severity(&self, alert: &str, derived: Severity) -> Severity {
-        self.monitoring.alerts.get(alert).and_then(|o| o.severity).unwrap_or(derived)
+        self.monitoring
+            .alerts
+            .get(alert)
+            .and_then(|o| o.severity)
+            .unwrap_or(derived)
     }
 
     /// Explains a threshold: the path of its override, or `derived`.
@@ -61,7 +73,9 @@ impl AlertContext<'_> {
 
     /// Selects the series of the blueprint's namespace.
     pub(crate) fn namespace_scope(&self) -> MetricScope {
-        MetricScope::default().label_eq("namespace", &self.blueprint.namespace).instance(&[])
+        MetricScope::default()
+            .label_eq("namespace", &self.blueprint.namespace)
+            .instance(&[])
     }
 
     /// Labels of alerts about a data store.
@@ -82,7 +96,9 @@ impl AlertContext<'_> {
         pods: impl Iterator<Item = String>,
         port: u16,
     ) -> MetricScope {
-        let scope = base.label_eq("namespace", &self.blueprint.namespace).label_matches("pod", pattern);
+        let scope = base
+            .label_eq("namespace", &self.blueprint.namespace)
+            .label_matches("pod", pattern);
         pods.enumerate().fold(scope, |scope, (at, pod)| {
             let instance = format!("10.0.{}.{}:{port}", at / 250, at % 250 + 1);
             scope.instance(&[("pod", &pod), ("instance", &instance)])
@@ -104,12 +120,22 @@ impl AlertContext<'_> {
             base.instance(&[("name", name), ("instance", &format!("10.1.0.{}:8008", at + 1))])
         };
         if cluster.on_kubernetes() {
-            let base =
-                MetricScope::default().label_eq("namespace", &self.blueprint.namespace).label_eq("scope", &scope);
-            return cluster.pods(self.region).enumerate().fold(base, |base, (at, name)| with_name(base, at, &name));
+            let base = MetricScope::default()
+                .label_eq("namespace", &self.blueprint.namespace)
+                .label_eq("scope", &scope);
+            return cluster
+                .pods(self.region)
+                .enumerate()
+                .fold(base, |base, (at, name)| with_name(base, at, &name));
         }
-        let base = MetricScope::default().label_eq(names::REGION_LABEL, &self.region.name).label_eq("scope", &scope);
-        cluster.members(self.region).iter().enumerate().fold(base, |base, (at, m)| with_name(base, at, &m.name))
+        let base = MetricScope::default()
+            .label_eq(names::REGION_LABEL, &self.region.name)
+            .label_eq("scope", &scope);
+        cluster
+            .members(self.region)
+            .iter()
+            .enumerate()
+            .fold(base, |base, (at, m)| with_name(base, at, &m.name))
     }
 
     /// postgres_exporter of a cluster, one instance for each member.
@@ -117,13 +143,16 @@ impl AlertContext<'_> {
         let object = cluster.object();
         if cluster.on_kubernetes() {
             let pods = cluster.pods(self.region);
-            return self.pod_scope(format!("{}-[0-9]+", escape_regex(&object)), pods, cluster.spec.ports.exporter);
+            return self.pod_scope(
+                format!("{}-[0-9]+", escape_regex(&object)),
+                pods,
+                cluster.spec.ports.exporter,
+            );
         }
         let base = self.host_scope(JOB_POSTGRES, &cluster.name);
-        cluster
-            .members(self.region)
-            .iter()
-            .fold(base, |base, m| base.instance(&[("instance", &m.name), (names::ZONE_LABEL, &m.zone)]))
+        cluster.members(self.region).iter().fold(base, |base, m| {
+            base.instance(&[("instance", &m.name), (names::ZONE_LABEL, &m.zone)])
+        })
     }
 
     /// pgbackrest_exporter of a cluster. Every member reports the same values.
@@ -137,7 +166,9 @@ impl AlertContext<'_> {
                 .label_eq("stanza", &stanza)
                 .instance(&[("pod", &names::pod(&object, 0)), ("instance", "10.0.0.1:9854")]);
         }
-        self.host_scope(JOB_PGBACKREST, &cluster.name).label_eq("stanza", &stanza).instance(&[("instance", "pg-1")])
+        self.host_scope(JOB_PGBACKREST, &cluster.name)
+            .label_eq("stanza", &stanza)
+            .instance(&[("instance", "pg-1")])
     }
 
     /// pgbouncer_exporter of a cluster, one instance for each pool.
@@ -152,7 +183,10 @@ impl AlertContext<'_> {
             );
         }
         let base = self.host_scope(JOB_PGBOUNCER, &cluster.name);
-        cluster.routers(self.region).iter().fold(base, |base, r| base.instance(&[("instance", &r.name)]))
+        cluster
+            .routers(self.region)
+            .iter()
+            .fold(base, |base, r| base.instance(&[("instance", &r.name)]))
     }
 
     /// HAProxy in front of a cluster; on Kubernetes with an instance for each of the two that there are at least.
@@ -164,7 +198,10 @@ impl AlertContext<'_> {
             return self.pod_scope(pattern, pods, cluster.spec.router.metrics_port);
         }
         let base = self.host_scope(JOB_HAPROXY, &cluster.name);
-        cluster.routers(self.region).iter().fold(base, |base, r| base.instance(&[("instance", &r.name)]))
+        cluster
+            .routers(self.region)
+            .iter()
+            .fold(base, |base, r| base.instance(&[("instance", &r.name)]))
     }
 
     /// The etcd members of a cluster.
@@ -175,7 +212,10 @@ impl AlertContext<'_> {
             return self.pod_scope(format!("{}-[0-9]+", escape_regex(&object)), pods, ETCD_METRICS);
         }
         let base = self.host_scope(JOB_ETCD, &cluster.name);
-        cluster.etcd(self.region).iter().fold(base, |base, m| base.instance(&[("instance", &m.name)]))
+        cluster
+            .etcd(self.region)
+            .iter()
+            .fold(base, |base, m| base.instance(&[("instance", &m.name)]))
     }
 
     /// redis_exporter of a cluster, one instance for each node in the order of placement.
@@ -185,7 +225,9 @@ impl AlertContext<'_> {
             return self.redis_pods(cluster, cluster.spec.is_sentinel().then_some(JOB_REDIS));
         }
         let base = self.host_scope(JOB_REDIS, &cluster.name);
-        nodes.iter().fold(base, |base, n| base.instance(&[("instance", &n.name), (names::ZONE_LABEL, &n.zone)]))
+        nodes.iter().fold(base, |base, n| {
+            base.instance(&[("instance", &n.name), (names::ZONE_LABEL, &n.zone)])
+        })
     }
 
     /// The pods of a store. Under Sentinel each exporter is scraped twice, and only `job` distinguishes the series.
@@ -208,7 +250,9 @@ impl AlertContext<'_> {
         }
         let base = self.host_scope(JOB_SENTINEL, &store.name);
         let each = store.sentinels(self.region);
-        each.iter().fold(base, |base, s| base.instance(&[("instance", &s.name), (names::ZONE_LABEL, &s.zone)]))
+        each.iter().fold(base, |base, s| {
+            base.instance(&[("instance", &s.name), (names::ZONE_LABEL, &s.zone)])
+        })
     }
 }
 

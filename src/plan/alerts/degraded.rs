@@ -19,7 +19,9 @@ pub(crate) fn degraded_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Ve
     for (name, switch) in &blueprint.spec.switches {
         match &switch.metric {
             Some(metric) => alerts.push(switch_is_on(context, name.as_str(), metric)),
-            None => remarks.push(format!("switches.{name}.metric is not set, so no alert says when that switch is on")),
+            None => remarks.push(format!(
+                "switches.{name}.metric is not set, so no alert says when that switch is on"
+            )),
         }
     }
     if !alerts.is_empty() && calls::kubernetes_services(blueprint).next().is_none() {
@@ -50,16 +52,23 @@ pub(crate) fn degraded_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Ve
 fn switch_is_on(context: &AlertContext<'_>, name: &str, metric: &str) -> AlertRule {
     let scope = context.namespace_scope();
     let series = |value: u8| vec![constant_series(scope.series(metric, 0, &[]), value)];
-    AlertRule::new("DegradedModeOn", Severity::Warning, format!("max({}) > 0", scope.metric(metric)))
-        .for_minutes(5)
-        .about(labels(&[("component", "switch"), ("switch", name)]), &path!["switches", name])
-        .annotations(
-            format!("The switch {name} is on"),
-            "Users get less than the full service until somebody turns the switch off.",
-        )
-        .threshold_reason(format!("{metric} is above 0"))
-        .test_fires("it is on", series(1), labels(&[]))
-        .test_silent("it is off", series(0))
+    AlertRule::new(
+        "DegradedModeOn",
+        Severity::Warning,
+        format!("max({}) > 0", scope.metric(metric)),
+    )
+    .for_minutes(5)
+    .about(
+        labels(&[("component", "switch"), ("switch", name)]),
+        &path!["switches", name],
+    )
+    .annotations(
+        format!("The switch {name} is on"),
+        "Users get less than the full service until somebody turns the switch off.",
+    )
+    .threshold_reason(format!("{metric} is above 0"))
+    .test_fires("it is on", series(1), labels(&[]))
+    .test_silent("it is off", series(0))
 }
 
 /// One rule covers all services that have this counter.
@@ -67,7 +76,11 @@ fn fallback_in_use(context: &AlertContext<'_>, counter: &str, first: &str) -> Al
     let scope = context.namespace_scope();
     let pod = format!("{first}-5d4f8c7b9d-abcde");
     let series = |calls: u8| vec![counter_series(scope.series(counter, 0, &[("pod", &pod)]), calls)];
-    let calls = format!("sum by (pod) (rate({}[{}]))", scope.metric(counter), context.rate_window());
+    let calls = format!(
+        "sum by (pod) (rate({}[{}]))",
+        scope.metric(counter),
+        context.rate_window()
+    );
     let expr = format!(
         "sum by (service) (label_replace(\n  {calls},\n  \"service\", \"$1\", \"pod\", \"(.+){POD_SUFFIX}\"\n)) > 0"
     );

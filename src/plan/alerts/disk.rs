@@ -77,7 +77,11 @@ pub(crate) fn disk_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<St
              nor scrapes"
         )
     };
-    for store in b.postgres.iter().filter(|p| p.uses_patroni() && p.role(region).is_some()) {
+    for store in b
+        .postgres
+        .iter()
+        .filter(|p| p.uses_patroni() && p.role(region).is_some())
+    {
         if !store.on_kubernetes() {
             remarks.push(unseen(ItemRef::Postgres(&store.name).to_string()));
             continue;
@@ -96,7 +100,12 @@ pub(crate) fn disk_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<St
             stops: "An etcd member that cannot write drops out. If the majority drops out, Patroni loses its leader \
                     key.",
             origin: path!["postgres", &store.name, "consensus"],
-            scope: claim_scope(context, &names::postgres_etcd(&store.name), "", store.etcd_count(region)),
+            scope: claim_scope(
+                context,
+                &names::postgres_etcd(&store.name),
+                "",
+                store.etcd_count(region),
+            ),
         });
     }
     for store in b.cnpg_clusters_in(region) {
@@ -111,7 +120,9 @@ pub(crate) fn disk_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<St
             name: &store.name,
             stops: "PostgreSQL stops when it cannot write its WAL, and the operator does not fail over for that.",
             origin: path!["postgres", &store.name, "storage"],
-            scope: claims.fold(scope, |scope, claim| scope.instance(&[("persistentvolumeclaim", &claim)])),
+            scope: claims.fold(scope, |scope, claim| {
+                scope.instance(&[("persistentvolumeclaim", &claim)])
+            }),
         });
     }
     for store in b.redis.iter().filter(|r| r.is_self_hosted() && r.in_region(region)) {
@@ -129,23 +140,32 @@ pub(crate) fn disk_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<St
         });
     }
     let all = all.iter().filter(|volumes| volumes.scope.instance_count() > 0);
-    (all.flat_map(|volumes| store_alerts(context, volumes)).collect(), remarks)
+    (
+        all.flat_map(|volumes| store_alerts(context, volumes)).collect(),
+        remarks,
+    )
 }
 
 /// The claims of StatefulSets: `data-POD`.
 fn claim_scope(context: &AlertContext<'_>, object: &str, suffix: &str, count: usize) -> MetricScope {
     let scope = MetricScope::default()
         .label_eq("namespace", &context.blueprint.namespace)
-        .label_matches("persistentvolumeclaim", format!("data-{}-[0-9]+{suffix}", escape_regex(object)));
-    (0..count)
-        .fold(scope, |scope, at| scope.instance(&[("persistentvolumeclaim", &format!("data-{object}-{at}{suffix}"))]))
+        .label_matches(
+            "persistentvolumeclaim",
+            format!("data-{}-[0-9]+{suffix}", escape_regex(object)),
+        );
+    (0..count).fold(scope, |scope, at| {
+        scope.instance(&[("persistentvolumeclaim", &format!("data-{object}-{at}{suffix}"))])
+    })
 }
 
 fn store_alerts(context: &AlertContext<'_>, volumes: &Volumes<'_>) -> Vec<AlertRule> {
     let about = context.store_labels(volumes.component, volumes.name);
     let mut own: Vec<AlertRule> = LIMITS.iter().map(|limit| low_space_alert(volumes, limit)).collect();
     own.push(missing_metrics_alert(volumes));
-    own.into_iter().map(|alert| alert.about(about.clone(), &volumes.origin)).collect()
+    own.into_iter()
+        .map(|alert| alert.about(about.clone(), &volumes.origin))
+        .collect()
 }
 
 fn low_space_alert(volumes: &Volumes<'_>, limit: &DiskLimit) -> AlertRule {
@@ -155,8 +175,11 @@ fn low_space_alert(volumes: &Volumes<'_>, limit: &DiskLimit) -> AlertRule {
     let capacity = scope.metric(CAPACITY);
     let by = "by (persistentvolumeclaim)";
     let free = format!("min {by} ({available})\n/ on (persistentvolumeclaim)\nmax {by} ({capacity})");
-    let trend =
-        format!("min {by} (predict_linear({available}[{}h], {})) < 0", limit.trend_hours, limit.forecast_hours * 3600);
+    let trend = format!(
+        "min {by} (predict_linear({available}[{}h], {})) < 0",
+        limit.trend_hours,
+        limit.forecast_hours * 3600
+    );
     let expr = format!(
         "{free}\n< 0.{}\nor\n(\n  {trend}\n  and on (persistentvolumeclaim)\n  {}\n  < 0.{}\n)",
         limit.free_percent / 10,
@@ -166,31 +189,54 @@ fn low_space_alert(volumes: &Volumes<'_>, limit: &DiskLimit) -> AlertRule {
     // The first volume gets these values; the others are 60 % free.
     let with = |first: Values| -> Vec<TestSeries> {
         let volume_series = |at| {
-            let values = if at == 0 { first.clone() } else { Values::Constant((SIZE * 6 / 10).to_string()) };
-            TestSeries { name: scope.series(AVAILABLE, at, &[]), values }
+            let values = if at == 0 {
+                first.clone()
+            } else {
+                Values::Constant((SIZE * 6 / 10).to_string())
+            };
+            TestSeries {
+                name: scope.series(AVAILABLE, at, &[]),
+                values,
+            }
         };
-        let sizes = (0..count).map(|at| constant_series(scope.series(CAPACITY, at, &[]), SIZE)).collect();
+        let sizes = (0..count)
+            .map(|at| constant_series(scope.series(CAPACITY, at, &[]), SIZE))
+            .collect();
         concat_series((0..count).map(volume_series).collect(), sizes)
     };
     let still = |percent: u64| Values::Constant((percent * SIZE / 100).to_string());
     // Loses 3 % in twenty minutes, so the volume fills within hours.
     let falls = |percent: u64| Values::Falls((percent * SIZE / 100).to_string(), "1.5".to_owned());
     let first = || {
-        labels(&[("persistentvolumeclaim", &scope.labels_of(0).remove("persistentvolumeclaim").unwrap_or_default())])
+        labels(&[(
+            "persistentvolumeclaim",
+            &scope.labels_of(0).remove("persistentvolumeclaim").unwrap_or_default(),
+        )])
     };
-    let short = if limit.severity == Severity::Critical { "is nearly full" } else { "is filling up" };
+    let short = if limit.severity == Severity::Critical {
+        "is nearly full"
+    } else {
+        "is filling up"
+    };
     AlertRule::new(limit.name, limit.severity, expr)
         .for_minutes(limit.minutes)
         .annotations(
             format!("A volume of {} {} {short}", volumes.component, volumes.name),
-            format!("{{{{ $labels.persistentvolumeclaim }}}} is low on space or will be full soon. {}", volumes.stops),
+            format!(
+                "{{{{ $labels.persistentvolumeclaim }}}} is low on space or will be full soon. {}",
+                volumes.stops
+            ),
         )
         .threshold_reason(format!(
             "less than {} % free, or less than {} % free and full within {} h by the trend of the last {} h: {}",
             limit.free_percent, limit.forecast_below_percent, limit.forecast_hours, limit.trend_hours, limit.why
         ))
         .test_fires("little is free", with(still(limit.free_percent - 5)), first())
-        .test_fires("nothing will be free", with(falls(limit.forecast_below_percent - 1)), first())
+        .test_fires(
+            "nothing will be free",
+            with(falls(limit.forecast_below_percent - 1)),
+            first(),
+        )
         .test_silent("much is free", with(still(60)))
         .test_silent("a volume with enough space is filling", with(falls(90)))
 }
@@ -200,7 +246,9 @@ fn missing_metrics_alert(volumes: &Volumes<'_>) -> AlertRule {
     let count = volumes.scope.instance_count();
     let metric = scope.metric(AVAILABLE);
     let reporting = |shown: usize| -> Vec<TestSeries> {
-        (0..shown).map(|at| constant_series(scope.series(AVAILABLE, at, &[]), SIZE)).collect()
+        (0..shown)
+            .map(|at| constant_series(scope.series(AVAILABLE, at, &[]), SIZE))
+            .collect()
     };
     AlertRule::new(
         "StoreDiskUnknown",

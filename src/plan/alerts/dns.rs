@@ -18,7 +18,10 @@ pub(crate) fn dns_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<Str
     if probes.is_empty() && context.blueprint.spec.route53().is_some() {
         remarks.push("monitoring.exporters.blackbox is not set, so the public hosts are not probed".to_owned());
     }
-    (probes.iter().map(|probe| endpoint_down_alert(context, probe)).collect(), remarks)
+    (
+        probes.iter().map(|probe| endpoint_down_alert(context, probe)).collect(),
+        remarks,
+    )
 }
 
 /// The series of one probe.
@@ -60,12 +63,16 @@ fn endpoint_down_alert(context: &AlertContext<'_>, probe: &BlackboxProbe) -> Ale
     let mut gone = scope.equality_labels();
     // The rule sets `region` itself.
     gone.remove(names::REGION_LABEL);
-    AlertRule::new(timing.name, Severity::Critical, format!("max by (host) ({metric}) == 0\nor\nabsent({metric})"))
-        .hold(timing.hold)
-        .about(labels(&[("component", component)]), &path!["dns", "records"])
-        .annotations(summary, description)
-        .threshold_reason("every probe failed for a minute")
-        .test_fires("no answer", with(0), fires)
-        .test_silent("it answers", with(1))
-        .fires_without_series(gone)
+    AlertRule::new(
+        timing.name,
+        Severity::Critical,
+        format!("max by (host) ({metric}) == 0\nor\nabsent({metric})"),
+    )
+    .hold(timing.hold)
+    .about(labels(&[("component", component)]), &path!["dns", "records"])
+    .annotations(summary, description)
+    .threshold_reason("every probe failed for a minute")
+    .test_fires("no answer", with(0), fires)
+    .test_silent("it answers", with(1))
+    .fires_without_series(gone)
 }

@@ -22,7 +22,9 @@ pub(crate) fn drill_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<S
 
 /// A template that ends an alert's summary and is empty outside of drills. A label would change the alert's identity.
 pub(crate) fn summary_suffix(namespace: &str) -> String {
-    let until = MetricScope::default().label_eq("namespace", namespace).metric(names::METRIC_DRILL_UNTIL);
+    let until = MetricScope::default()
+        .label_eq("namespace", namespace)
+        .metric(names::METRIC_DRILL_UNTIL);
     format!("{{{{ if query `{until} > time()` }}}} (a drill is running){{{{ end }}}}")
 }
 
@@ -30,10 +32,18 @@ pub(crate) fn summary_suffix(namespace: &str) -> String {
 fn in_progress(context: &AlertContext<'_>) -> AlertRule {
     let scope = context.namespace_scope();
     let drill = [("drill", "region-failover")];
-    let until = |time: u32| vec![constant_series(scope.series(names::METRIC_DRILL_UNTIL, 0, &drill), time)];
+    let until = |time: u32| {
+        vec![constant_series(
+            scope.series(names::METRIC_DRILL_UNTIL, 0, &drill),
+            time,
+        )]
+    };
     let expr = format!("max by (drill) ({}) > time()", scope.metric(names::METRIC_DRILL_UNTIL));
     AlertRule::new(IN_PROGRESS, Severity::Info, expr)
-        .about(labels(&[("component", "drill")]), &path!["monitoring", "exporters", "pushgateway"])
+        .about(
+            labels(&[("component", "drill")]),
+            &path!["monitoring", "exporters", "pushgateway"],
+        )
         .annotations(
             "The drill {{ $labels.drill }} is running",
             "Somebody is causing a failure on purpose. Other alerts still page, because a real failure can happen \
@@ -63,27 +73,40 @@ fn overdue_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<String>) {
     let overdue = |(name, interval): (&crate::blueprint::raw::Name, &DrillInterval)| {
         let limit = overdue_after(context, interval);
         let namespace = &context.blueprint.namespace;
-        let scope =
-            MetricScope::default().label_eq("namespace", namespace).label_eq("drill", name.as_str()).instance(&[]);
+        let scope = MetricScope::default()
+            .label_eq("namespace", namespace)
+            .label_eq("drill", name.as_str())
+            .instance(&[]);
         let metric = scope.metric(names::METRIC_DRILL);
         let series = |seconds: i128| vec![constant_series(scope.series(names::METRIC_DRILL, 0, &[]), -seconds)];
         AlertRule::new(
             "DrillOverdue",
             Severity::Warning,
-            format!("time() - max({metric}) > {}\nor\nabsent({metric})", format_seconds(limit)),
+            format!(
+                "time() - max({metric}) > {}\nor\nabsent({metric})",
+                format_seconds(limit)
+            ),
         )
         .for_minutes(60)
         .time_based()
-        .about(labels(&[("component", "drill"), ("drill", name.as_str())]), &path!["operations", "drills", name])
+        .about(
+            labels(&[("component", "drill"), ("drill", name.as_str())]),
+            &path!["operations", "drills", name],
+        )
         .annotations(
             format!("The drill {name} is overdue"),
             "The drill has not succeeded within its interval, or has never run. The recovery that it tests is \
              unproven (R-BK-14).",
         )
-        .threshold_reason(
-            context.threshold_reason("DrillOverdue", format!("operations.drills.{name}: {} days", interval.days())),
+        .threshold_reason(context.threshold_reason(
+            "DrillOverdue",
+            format!("operations.drills.{name}: {} days", interval.days()),
+        ))
+        .test_fires(
+            "the last one is old",
+            series(i128::from(limit.secs()) + 86_400),
+            labels(&[]),
         )
-        .test_fires("the last one is old", series(i128::from(limit.secs()) + 86_400), labels(&[]))
         .test_silent("it was done", series(0))
         .fires_without_series(labels(&[("namespace", namespace)]))
     };

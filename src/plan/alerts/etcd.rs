@@ -13,7 +13,12 @@ use crate::plan::alert_timing;
 /// The alerts about the etcd clusters of a region.
 pub(crate) fn etcd_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
     let mut alerts = Vec::new();
-    for cluster in context.blueprint.postgres.iter().filter(|p| p.uses_patroni() && p.role(context.region).is_some()) {
+    for cluster in context
+        .blueprint
+        .postgres
+        .iter()
+        .filter(|p| p.uses_patroni() && p.role(context.region).is_some())
+    {
         if cluster.etcd_count(context.region) == 0 {
             continue;
         }
@@ -35,7 +40,9 @@ pub(crate) fn etcd_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
 
 fn member_series(scope: &MetricScope, metric: &str, values: &[u64]) -> Vec<TestSeries> {
     let value = |at: usize| values.get(at).or(values.last()).copied().unwrap_or(0);
-    (0..scope.instance_count()).map(|at| constant_series(scope.series(metric, at, &[]), value(at))).collect()
+    (0..scope.instance_count())
+        .map(|at| constant_series(scope.series(metric, at, &[]), value(at)))
+        .collect()
 }
 
 fn instance_label(scope: &MetricScope, at: usize) -> MetricLabels {
@@ -68,7 +75,11 @@ fn quorum_alert(name: &str, scope: &MetricScope) -> AlertRule {
         vec![constant_series(scope.series("etcd_server_has_leader", 0, &[]), 0)],
         MetricLabels::new(),
     )
-    .test_fires("one less than a majority has a leader", with_leader(majority - 1), MetricLabels::new())
+    .test_fires(
+        "one less than a majority has a leader",
+        with_leader(majority - 1),
+        MetricLabels::new(),
+    )
     .test_silent("all have a leader", with_leader(count))
     .fires_without_series(MetricLabels::new());
     if count > majority {
@@ -81,16 +92,27 @@ fn quorum_alert(name: &str, scope: &MetricScope) -> AlertRule {
 fn leaderless_alert(name: &str, scope: &MetricScope) -> AlertRule {
     let leader = scope.metric("etcd_server_has_leader");
     let own = instance_label(scope, 0);
-    AlertRule::new("EtcdMemberWithoutLeader", Severity::Warning, format!("min by (instance) ({leader}) == 0"))
-        .for_minutes(2)
-        .annotations(
-            format!("An etcd member of PostgreSQL {name} has no leader"),
-            "{{ $labels.instance }} is cut off from the other members, or has just started and not joined. It does \
+    AlertRule::new(
+        "EtcdMemberWithoutLeader",
+        Severity::Warning,
+        format!("min by (instance) ({leader}) == 0"),
+    )
+    .for_minutes(2)
+    .annotations(
+        format!("An etcd member of PostgreSQL {name} has no leader"),
+        "{{ $labels.instance }} is cut off from the other members, or has just started and not joined. It does \
              not count towards the majority. Patroni uses another member.",
-        )
-        .threshold_reason("every member has a leader")
-        .test_fires("one has no leader", member_series(scope, "etcd_server_has_leader", &[0, 1]), own)
-        .test_silent("all have a leader", member_series(scope, "etcd_server_has_leader", &[1]))
+    )
+    .threshold_reason("every member has a leader")
+    .test_fires(
+        "one has no leader",
+        member_series(scope, "etcd_server_has_leader", &[0, 1]),
+        own,
+    )
+    .test_silent(
+        "all have a leader",
+        member_series(scope, "etcd_server_has_leader", &[1]),
+    )
 }
 
 fn member_missing_alert(name: &str, scope: &MetricScope) -> AlertRule {
@@ -98,16 +120,23 @@ fn member_missing_alert(name: &str, scope: &MetricScope) -> AlertRule {
     let count = scope.instance_count();
     let mut one_less = member_series(scope, "etcd_server_has_leader", &[1]);
     one_less.pop();
-    AlertRule::new("EtcdMemberMissing", Severity::Warning, format!("(count({leader}) or vector(0)) < {count}"))
-        .for_minutes(3)
-        .annotations(
-            format!("Fewer etcd members of PostgreSQL {name} answer than declared"),
-            format!("{count} members tolerate the loss of {}. One is already down or is not scraped.", (count - 1) / 2),
-        )
-        .threshold_reason(format!("{count} members are declared"))
-        .test_fires("one is gone", one_less, MetricLabels::new())
-        .test_silent("all answer", member_series(scope, "etcd_server_has_leader", &[1]))
-        .fires_without_series(MetricLabels::new())
+    AlertRule::new(
+        "EtcdMemberMissing",
+        Severity::Warning,
+        format!("(count({leader}) or vector(0)) < {count}"),
+    )
+    .for_minutes(3)
+    .annotations(
+        format!("Fewer etcd members of PostgreSQL {name} answer than declared"),
+        format!(
+            "{count} members tolerate the loss of {}. One is already down or is not scraped.",
+            (count - 1) / 2
+        ),
+    )
+    .threshold_reason(format!("{count} members are declared"))
+    .test_fires("one is gone", one_less, MetricLabels::new())
+    .test_silent("all answer", member_series(scope, "etcd_server_has_leader", &[1]))
+    .fires_without_series(MetricLabels::new())
 }
 
 fn leader_changes_alert(name: &str, scope: &MetricScope) -> AlertRule {
@@ -119,16 +148,24 @@ fn leader_changes_alert(name: &str, scope: &MetricScope) -> AlertRule {
         };
         (0..scope.instance_count()).map(for_member).collect()
     };
-    AlertRule::new("EtcdLeaderChanges", Severity::Warning, format!("max(increase({seen}[15m])) > 3"))
-        .for_minutes(5)
-        .annotations(
-            format!("The etcd of PostgreSQL {name} changes its leader too often"),
-            "The leader changed more than three times in 15 min, because of a slow disk or a bad network. Patroni \
+    AlertRule::new(
+        "EtcdLeaderChanges",
+        Severity::Warning,
+        format!("max(increase({seen}[15m])) > 3"),
+    )
+    .for_minutes(5)
+    .annotations(
+        format!("The etcd of PostgreSQL {name} changes its leader too often"),
+        "The leader changed more than three times in 15 min, because of a slow disk or a bad network. Patroni \
              can lose its leader key at each change.",
-        )
-        .threshold_reason("3 in 15 min")
-        .test_fires("a change every other minute", series(Values::Grows("0.5".to_owned())), MetricLabels::new())
-        .test_silent("none", series(Values::Constant("1".to_owned())))
+    )
+    .threshold_reason("3 in 15 min")
+    .test_fires(
+        "a change every other minute",
+        series(Values::Grows("0.5".to_owned())),
+        MetricLabels::new(),
+    )
+    .test_silent("none", series(Values::Constant("1".to_owned())))
 }
 
 fn space_alert(name: &str, scope: &MetricScope) -> AlertRule {
@@ -136,8 +173,14 @@ fn space_alert(name: &str, scope: &MetricScope) -> AlertRule {
     let most = scope.metric("etcd_server_quota_backend_bytes");
     let with = |bytes: u64| {
         concat_series(
-            vec![constant_series(scope.series("etcd_mvcc_db_total_size_in_bytes", 0, &[]), bytes)],
-            vec![constant_series(scope.series("etcd_server_quota_backend_bytes", 0, &[]), 1000)],
+            vec![constant_series(
+                scope.series("etcd_mvcc_db_total_size_in_bytes", 0, &[]),
+                bytes,
+            )],
+            vec![constant_series(
+                scope.series("etcd_server_quota_backend_bytes", 0, &[]),
+                1000,
+            )],
         )
     };
     AlertRule::new(
@@ -166,13 +209,23 @@ fn slow_disk_alert(context: &AlertContext<'_>, name: &str, scope: &MetricScope) 
     );
     // Everything falls into the bucket that ends at twice the limit, or into one far below it.
     let into = |upper: u64| -> Vec<TestSeries> {
-        let edges = [limit.millis() / 100, limit.millis() / 10, limit.millis(), limit.millis() * 2];
+        let edges = [
+            limit.millis() / 100,
+            limit.millis() / 10,
+            limit.millis(),
+            limit.millis() * 2,
+        ];
         let le = |millis: u64| super::time::format_seconds(Duration::from_millis(millis.max(1)));
         let series = |le: &str, by: u64| {
-            counter_series(scope.series("etcd_disk_wal_fsync_duration_seconds_bucket", 0, &[("le", le)]), by)
+            counter_series(
+                scope.series("etcd_disk_wal_fsync_duration_seconds_bucket", 0, &[("le", le)]),
+                by,
+            )
         };
-        let mut all: Vec<TestSeries> =
-            edges.iter().map(|edge| series(&le(*edge), if *edge >= upper { 600 } else { 0 })).collect();
+        let mut all: Vec<TestSeries> = edges
+            .iter()
+            .map(|edge| series(&le(*edge), if *edge >= upper { 600 } else { 0 }))
+            .collect();
         all.push(series("+Inf", 600));
         all
     };

@@ -11,7 +11,11 @@ use crate::plan::exports::{self, ExportSubject, ScheduledExport};
 
 /// The alerts, and remarks on what is left out.
 pub(crate) fn export_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<String>) {
-    let all = if context.region.is_primary() { exports::all_exports(context.blueprint) } else { Vec::new() };
+    let all = if context.region.is_primary() {
+        exports::all_exports(context.blueprint)
+    } else {
+        Vec::new()
+    };
     if !all.is_empty() && !has_pushgateway(context) {
         let remark =
             "monitoring.exporters.pushgateway is not set, so the age of your own dumps and copies is not monitored";
@@ -20,9 +24,22 @@ pub(crate) fn export_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<
     let mut alerts = Vec::new();
     for export in &all {
         for (index, to) in export.to.iter().enumerate() {
-            let scope = export_scope(context, export, &[("type", export.kind()), ("repo", &(index + 1).to_string())]);
-            let alert = overdue_alert(context, "OwnBackupStale", (&scope, names::METRIC_BACKUP), export.schedule);
-            let about = labels(&[("component", "backup"), ("copy", &export.name()), ("destination", to.parts().1)]);
+            let scope = export_scope(
+                context,
+                export,
+                &[("type", export.kind()), ("repo", &(index + 1).to_string())],
+            );
+            let alert = overdue_alert(
+                context,
+                "OwnBackupStale",
+                (&scope, names::METRIC_BACKUP),
+                export.schedule,
+            );
+            let about = labels(&[
+                ("component", "backup"),
+                ("copy", &export.name()),
+                ("destination", to.parts().1),
+            ]);
             alerts.push(alert.about(about, &export.origin).annotations(
                 format!("The newest copy of {} in {to} is too old", export.title()),
                 "The job failed, did not run, or could not push its result. If the provider loses the data now, you \
@@ -32,13 +49,21 @@ pub(crate) fn export_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<
         if let ExportSubject::Database(_, backup) = export.subject {
             let scope = pushgateway_scope(context, export.item);
             alerts.extend(backup.verify.iter().map(|cron| {
-                overdue_alert(context, "RestoreVerificationOverdue", (&scope, names::METRIC_RESTORE), cron)
-                    .about(labels(&[("component", "backup"), ("copy", &export.name())]), &export.origin)
-                    .annotations(
-                        format!("The restore test of {} is overdue", export.title()),
-                        "The job failed, did not run, or could not push its result. Only a restore shows that a \
+                overdue_alert(
+                    context,
+                    "RestoreVerificationOverdue",
+                    (&scope, names::METRIC_RESTORE),
+                    cron,
+                )
+                .about(
+                    labels(&[("component", "backup"), ("copy", &export.name())]),
+                    &export.origin,
+                )
+                .annotations(
+                    format!("The restore test of {} is overdue", export.title()),
+                    "The job failed, did not run, or could not push its result. Only a restore shows that a \
                          backup works (R-BK-13).",
-                    )
+                )
             }));
         }
     }
@@ -46,9 +71,12 @@ pub(crate) fn export_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<
 }
 
 fn export_scope(context: &AlertContext<'_>, export: &ScheduledExport<'_>, more: &[(&str, &str)]) -> MetricScope {
-    let scope =
-        MetricScope::default().label_eq("namespace", &context.blueprint.namespace).label_eq("cluster", export.item);
-    more.iter().fold(scope, |scope, (label, value)| scope.label_eq(label, value)).instance(&[])
+    let scope = MetricScope::default()
+        .label_eq("namespace", &context.blueprint.namespace)
+        .label_eq("cluster", export.item);
+    more.iter()
+        .fold(scope, |scope, (label, value)| scope.label_eq(label, value))
+        .instance(&[])
 }
 
 /// The time that a job pushes is too long ago, or missing.
@@ -65,15 +93,25 @@ fn overdue_alert(
     AlertRule::new(
         name,
         Severity::Warning,
-        format!("time() - max({pushed}) > {}\nor\nabsent({pushed})", format_seconds(limit)),
+        format!(
+            "time() - max({pushed}) > {}\nor\nabsent({pushed})",
+            format_seconds(limit)
+        ),
     )
     .for_minutes(15)
     .time_based()
     .threshold_reason(context.threshold_reason(
         name,
-        format!("1.5 x {:#}, the longest time between two runs of `{cron}`", longest_gap(cron)),
+        format!(
+            "1.5 x {:#}, the longest time between two runs of `{cron}`",
+            longest_gap(cron)
+        ),
     ))
-    .test_fires("the last one is old", aged(i128::from(limit.secs()) + 3600), MetricLabels::new())
+    .test_fires(
+        "the last one is old",
+        aged(i128::from(limit.secs()) + 3600),
+        MetricLabels::new(),
+    )
     .test_silent("one was just made", aged(-86_400))
     .fires_without_series(scope.equality_labels())
 }

@@ -23,14 +23,26 @@ pub(crate) const FEDERATED_ALERTS: [&str; 4] = [WATCHDOG, DELIVERY_ALERTS[0], DE
 
 /// The regions whose Prometheus can be read, in their order.
 pub(crate) fn federated_regions<'a>(blueprint: &'a Blueprint, monitoring: &Monitoring) -> Vec<(&'a Region, String)> {
-    let address = |region: &'a Region| monitoring.prometheus.endpoints.get(&region.name).map(|a| (region, a.clone()));
+    let address = |region: &'a Region| {
+        monitoring
+            .prometheus
+            .endpoints
+            .get(&region.name)
+            .map(|a| (region, a.clone()))
+    };
     blueprint.regions.iter().filter_map(address).collect()
 }
 
 /// The given-up regions whose Prometheus could be read, each with its address. An old primary may start there again.
 pub(crate) fn watched_stopped_regions(blueprint: &Blueprint) -> impl Iterator<Item = (&str, &str)> {
     blueprint.stopped.iter().filter_map(|region| {
-        let address = region.former.spec.prometheus()?.prometheus.endpoints.get(&region.name)?;
+        let address = region
+            .former
+            .spec
+            .prometheus()?
+            .prometheus
+            .endpoints
+            .get(&region.name)?;
         Some((region.name.as_str(), address.as_str()))
     })
 }
@@ -42,7 +54,9 @@ pub(super) fn writer_regions<'a>(
     cluster: &Postgres,
 ) -> Option<Vec<&'a str>> {
     let living = blueprint.regions.iter().map(|region| region.name.as_str());
-    let all: Vec<&str> = living.chain(watched_stopped_regions(blueprint).map(|(name, _)| name)).collect();
+    let all: Vec<&str> = living
+        .chain(watched_stopped_regions(blueprint).map(|(name, _)| name))
+        .collect();
     let may_have_two = match &cluster.spec.cross_region {
         Some(cross) => cross.mode == CrossRegionMode::StreamingStandby && all.len() > 1,
         // One that was restored from backups has left its old primary behind.
@@ -97,7 +111,12 @@ pub(crate) fn global_alerts(blueprint: &Blueprint, monitoring: &Monitoring) -> (
         ]
     };
     let mut alerts: Vec<AlertRule> = regions.iter().flat_map(own).collect();
-    alerts.extend(blueprint.postgres.iter().filter_map(|cluster| writer_count_alert(blueprint, monitoring, cluster)));
+    alerts.extend(
+        blueprint
+            .postgres
+            .iter()
+            .filter_map(|cluster| writer_count_alert(blueprint, monitoring, cluster)),
+    );
     if regions.len() == blueprint.regions.len() && regions.len() > 1 {
         alerts.extend(all_regions_down_alerts(blueprint, monitoring));
     }
@@ -141,7 +160,9 @@ fn monitoring_down_alert(blueprint: &Blueprint, region: &Region) -> AlertRule {
 
 /// The firing alerts of a region, as they are read from its Prometheus.
 fn firing_scope(blueprint: &Blueprint, region: &Region) -> MetricScope {
-    let scope = MetricScope::default().label_eq("alertstate", "firing").label_eq("system", &blueprint.name);
+    let scope = MetricScope::default()
+        .label_eq("alertstate", "firing")
+        .label_eq("system", &blueprint.name);
     scope.label_eq(names::REGION_LABEL, &region.name)
 }
 
@@ -179,25 +200,32 @@ fn undelivered_alert(region: &Region, scope: &MetricScope) -> AlertRule {
         .label_matches("alertname", DELIVERY_ALERTS.join("|"))
         .instance(&[("alertname", DELIVERY_ALERTS[1])]);
     let with = |state: &str| vec![constant_series(scope.series("ALERTS", 0, &[("alertstate", state)]), 1)];
-    let alert =
-        AlertRule::new("RegionAlertsUntold", Severity::Critical, format!("count({}) > 0", scope.metric("ALERTS")))
-            .for_minutes(1)
-            .annotations(
-                format!("The alerts of {} are not delivered", region.name),
-                "The region's Prometheus has no Alertmanager or cannot send to it, or the Alertmanager cannot reach a \
+    let alert = AlertRule::new(
+        "RegionAlertsUntold",
+        Severity::Critical,
+        format!("count({}) > 0", scope.metric("ALERTS")),
+    )
+    .for_minutes(1)
+    .annotations(
+        format!("The alerts of {} are not delivered", region.name),
+        "The region's Prometheus has no Alertmanager or cannot send to it, or the Alertmanager cannot reach a \
                  receiver. The region cannot report this itself. Check which alerts are firing there.",
-            )
-            .threshold_reason("no such alert fires in the region")
-            .federated()
-            .test_fires("one fires", with("firing"), MetricLabels::new())
-            .test_silent("one is pending", with("pending"));
+    )
+    .threshold_reason("no such alert fires in the region")
+    .federated()
+    .test_fires("one fires", with("firing"), MetricLabels::new())
+    .test_silent("one is pending", with("pending"));
     with_region(alert, region)
 }
 
 fn writer_count_alert(blueprint: &Blueprint, monitoring: &Monitoring, cluster: &Postgres) -> Option<AlertRule> {
     let regions = writer_regions(blueprint, monitoring, cluster).filter(|_| cluster.uses_patroni())?;
     let scope = MetricScope::default().label_eq("scope", &cluster.scope());
-    let scope = if cluster.on_kubernetes() { scope.label_eq("namespace", &blueprint.namespace) } else { scope };
+    let scope = if cluster.on_kubernetes() {
+        scope.label_eq("namespace", &blueprint.namespace)
+    } else {
+        scope
+    };
     let metric = scope.metric("patroni_primary");
     let with = |values: &[u64]| -> Vec<TestSeries> {
         let region = |at: usize| regions.get(at).copied().unwrap_or_default();
@@ -213,10 +241,16 @@ fn writer_count_alert(blueprint: &Blueprint, monitoring: &Monitoring, cluster: &
         let mut all = scope.equality_labels();
         let mut member = |name: &str, values| {
             all.extend(labels(&[
-                (names::REGION_LABEL, blueprint.regions.first().map_or("", |r| r.name.as_str())),
+                (
+                    names::REGION_LABEL,
+                    blueprint.regions.first().map_or("", |r| r.name.as_str()),
+                ),
                 ("name", name),
             ]));
-            TestSeries { name: super::promql::format_series("patroni_primary", &all), values }
+            TestSeries {
+                name: super::promql::format_series("patroni_primary", &all),
+                values,
+            }
         };
         // Within the five-minute lookback, in which a series without a stale marker would still count.
         let before = LEAD.minutes() - 2;
@@ -239,7 +273,10 @@ fn writer_count_alert(blueprint: &Blueprint, monitoring: &Monitoring, cluster: &
             &path!["postgres", &cluster.name, "crossRegion"],
         )
         .annotations(
-            format!("PostgreSQL {} does not have exactly one writer across all regions", cluster.name),
+            format!(
+                "PostgreSQL {} does not have exactly one writer across all regions",
+                cluster.name
+            ),
             writer_count_advice(blueprint),
         )
         .threshold_reason(format!(
@@ -247,7 +284,11 @@ fn writer_count_alert(blueprint: &Blueprint, monitoring: &Monitoring, cluster: &
              scrape by the regional Prometheus and one by the global Prometheus"
         ))
         .federated()
-        .test_fires("both regions write", with(&[1, 1]), labels(&[("scope", &cluster.scope())]))
+        .test_fires(
+            "both regions write",
+            with(&[1, 1]),
+            labels(&[("scope", &cluster.scope())]),
+        )
         .test_silent("one region writes", with(&[1, 0]))
         .test_silent("a failover within a region", failed_over())
         .fires_without_series(scope.equality_labels()),
@@ -255,7 +296,13 @@ fn writer_count_alert(blueprint: &Blueprint, monitoring: &Monitoring, cluster: &
 }
 
 fn all_regions_down_alerts(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<AlertRule> {
-    let of_region = |region| blackbox_probes(&AlertContext { blueprint, monitoring, region });
+    let of_region = |region| {
+        blackbox_probes(&AlertContext {
+            blueprint,
+            monitoring,
+            region,
+        })
+    };
     let mut probed: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for region in &blueprint.regions {
         for probe in of_region(region).into_iter().filter(|probe| probe.kind == "region") {
@@ -263,13 +310,18 @@ fn all_regions_down_alerts(blueprint: &Blueprint, monitoring: &Monitoring) -> Ve
         }
     }
     let host_alert = |(host, regions): (&String, &Vec<String>)| {
-        let scope = MetricScope::default().label_eq("host", host).label_eq("probe", "region");
+        let scope = MetricScope::default()
+            .label_eq("host", host)
+            .label_eq("probe", "region");
         let metric = scope.metric("probe_success");
         let with = |up: u64| -> Vec<TestSeries> {
             let series = |(at, region): (usize, &String)| {
                 let mut all = scope.equality_labels();
                 all.extend(labels(&[(names::REGION_LABEL, region)]));
-                constant_series(super::promql::format_series("probe_success", &all), if at == 0 { up } else { 0 })
+                constant_series(
+                    super::promql::format_series("probe_success", &all),
+                    if at == 0 { up } else { 0 },
+                )
             };
             regions.iter().enumerate().map(series).collect()
         };

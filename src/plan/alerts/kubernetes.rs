@@ -29,7 +29,15 @@ pub(crate) fn kubernetes_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
     let mut all = vec![exporter_absent_alert()];
     all.extend(has_zones.then(zone_labels));
     all.push(node_not_ready());
-    all.extend(context.region.spec.zones.iter().filter(|_| has_zones).map(|zone| zone_lost(zone)));
+    all.extend(
+        context
+            .region
+            .spec
+            .zones
+            .iter()
+            .filter(|_| has_zones)
+            .map(|zone| zone_lost(zone)),
+    );
     all.extend([
         unschedulable_alert(&scope),
         pod_not_ready(&scope),
@@ -37,23 +45,40 @@ pub(crate) fn kubernetes_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
         statefulset_alert(&scope),
         disruption_budget_alert(&scope),
     ]);
-    if context.blueprint.services.iter().any(|s| s.on_kubernetes() && s.autoscaled(context.region)) {
+    if context
+        .blueprint
+        .services
+        .iter()
+        .any(|s| s.on_kubernetes() && s.autoscaled(context.region))
+    {
         all.extend([autoscaler_maximum_alert(&scope), autoscaler_metrics_alert(&scope)]);
     }
-    let mut all: Vec<AlertRule> = all.into_iter().map(|alert| alert.about(about.clone(), &origin)).collect();
+    let mut all: Vec<AlertRule> = all
+        .into_iter()
+        .map(|alert| alert.about(about.clone(), &origin))
+        .collect();
     let mut by_replicas: BTreeMap<u32, Vec<&str>> = BTreeMap::new();
     for service in context.blueprint.services.iter().filter(|s| s.is_deployment()) {
-        by_replicas.entry(service.replicas(context.region).0).or_default().push(&service.name);
+        by_replicas
+            .entry(service.replicas(context.region).0)
+            .or_default()
+            .push(&service.name);
     }
     // A service that is kept at zero has no pod to miss.
     by_replicas.remove(&0);
     let running = by_replicas.values().flatten().copied().collect();
     all.extend(
-        ServiceBatch::split("kubernetes-services", running, None).iter().map(|batch| service_down_alert(&scope, batch)),
+        ServiceBatch::split("kubernetes-services", running, None)
+            .iter()
+            .map(|batch| service_down_alert(&scope, batch)),
     );
     for (declared, services) in by_replicas.into_iter().filter(|(declared, _)| *declared > 1) {
         let batches = ServiceBatch::split(&format!("kubernetes-{declared}-replicas"), services, Some("replicas"));
-        all.extend(batches.iter().map(|batch| replicas_missing_alert(&scope, batch, declared)));
+        all.extend(
+            batches
+                .iter()
+                .map(|batch| replicas_missing_alert(&scope, batch, declared)),
+        );
     }
     all.extend(super::jobs::job_alerts(context));
     all
@@ -62,8 +87,14 @@ pub(crate) fn kubernetes_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
 fn node_series(node: &str, zone: &str, ready: u64) -> Vec<TestSeries> {
     let condition = labels(&[("node", node), ("condition", "Ready"), ("status", "true")]);
     vec![
-        constant_series(super::promql::format_series("kube_node_status_condition", &condition), ready),
-        constant_series(super::promql::format_series("kube_node_labels", &labels(&[("node", node), (ZONE, zone)])), 1),
+        constant_series(
+            super::promql::format_series("kube_node_status_condition", &condition),
+            ready,
+        ),
+        constant_series(
+            super::promql::format_series("kube_node_labels", &labels(&[("node", node), (ZONE, zone)])),
+            1,
+        ),
     ]
 }
 
@@ -98,16 +129,24 @@ fn zone_labels() -> AlertRule {
 }
 
 fn node_not_ready() -> AlertRule {
-    AlertRule::new("NodeNotReady", Severity::Warning, format!("max by (node) ({READY}) == 0"))
-        .for_minutes(5)
-        .annotations(
-            "A node is not ready",
-            "{{ $labels.node }} is not ready or is unreachable. Its pods move when their toleration expires. A lost \
+    AlertRule::new(
+        "NodeNotReady",
+        Severity::Warning,
+        format!("max by (node) ({READY}) == 0"),
+    )
+    .for_minutes(5)
+    .annotations(
+        "A node is not ready",
+        "{{ $labels.node }} is not ready or is unreachable. Its pods move when their toleration expires. A lost \
              node has the status `unknown`, not `false` (R-AL-22).",
-        )
-        .threshold_reason("a node that restarts is back within 5 min")
-        .test_fires("it is lost", node_series("node-1", "zone-a", 0), labels(&[("node", "node-1")]))
-        .test_silent("it is ready", node_series("node-1", "zone-a", 1))
+    )
+    .threshold_reason("a node that restarts is back within 5 min")
+    .test_fires(
+        "it is lost",
+        node_series("node-1", "zone-a", 0),
+        labels(&[("node", "node-1")]),
+    )
+    .test_silent("it is ready", node_series("node-1", "zone-a", 1))
 }
 
 fn zone_lost(zone: &str) -> AlertRule {
@@ -136,24 +175,31 @@ fn zone_lost(zone: &str) -> AlertRule {
 fn unschedulable_alert(scope: &MetricScope) -> AlertRule {
     let metric = scope.metric("kube_pod_status_unschedulable");
     let pod = |value: u64| {
-        vec![constant_series(scope.series("kube_pod_status_unschedulable", 0, &[("pod", "a-1"), ("uid", "1")]), value)]
+        vec![constant_series(
+            scope.series("kube_pod_status_unschedulable", 0, &[("pod", "a-1"), ("uid", "1")]),
+            value,
+        )]
     };
-    AlertRule::new("PodsUnschedulable", Severity::Warning, format!("sum(max by (pod) ({metric})) > 0"))
-        .for_minutes(5)
-        .annotations(
-            "Pods cannot be scheduled",
-            "No node has enough capacity or satisfies the spread constraints and volumes of the pods. After the loss \
+    AlertRule::new(
+        "PodsUnschedulable",
+        Severity::Warning,
+        format!("sum(max by (pod) ({metric})) > 0"),
+    )
+    .for_minutes(5)
+    .annotations(
+        "Pods cannot be scheduled",
+        "No node has enough capacity or satisfies the spread constraints and volumes of the pods. After the loss \
              of a zone, these pods are the missing capacity.",
-        )
-        .threshold_reason("none")
-        .test_fires("one waits", pod(1), MetricLabels::new())
-        .test_silent(
-            "none waits: then there is no series",
-            vec![constant_series(
-                scope.series("kube_pod_status_ready", 0, &[("pod", "a-1"), ("condition", "true")]),
-                1,
-            )],
-        )
+    )
+    .threshold_reason("none")
+    .test_fires("one waits", pod(1), MetricLabels::new())
+    .test_silent(
+        "none waits: then there is no series",
+        vec![constant_series(
+            scope.series("kube_pod_status_ready", 0, &[("pod", "a-1"), ("condition", "true")]),
+            1,
+        )],
+    )
 }
 
 fn pod_not_ready(scope: &MetricScope) -> AlertRule {
@@ -193,7 +239,10 @@ fn restart_loop_alert(scope: &MetricScope) -> AlertRule {
     let mut fires = scope.equality_labels();
     fires.extend(labels(&own));
     // The kubelet waits up to 5 minutes between two starts, so a loop has at least five restarts in this window.
-    let expr = format!("max by (namespace, pod, container) (increase({}[30m])) > 3", scope.metric(METRIC));
+    let expr = format!(
+        "max by (namespace, pod, container) (increase({}[30m])) > 3",
+        scope.metric(METRIC)
+    );
     AlertRule::new("ContainerRestartLoop", Severity::Warning, expr)
         .for_minutes(5)
         .annotations(
@@ -202,8 +251,15 @@ fn restart_loop_alert(scope: &MetricScope) -> AlertRule {
              Read its last log with kubectl logs --previous.",
         )
         .threshold_reason("more than 3 restarts in 30 min")
-        .test_fires("it restarts every minute", vec![counter_series(scope.series(METRIC, 0, &own), 1)], fires)
-        .test_silent("it restarted long ago", vec![constant_series(scope.series(METRIC, 0, &own), 9)])
+        .test_fires(
+            "it restarts every minute",
+            vec![counter_series(scope.series(METRIC, 0, &own), 1)],
+            fires,
+        )
+        .test_silent(
+            "it restarted long ago",
+            vec![constant_series(scope.series(METRIC, 0, &own), 9)],
+        )
 }
 
 fn statefulset_alert(scope: &MetricScope) -> AlertRule {
@@ -212,7 +268,10 @@ fn statefulset_alert(scope: &MetricScope) -> AlertRule {
     let by = "max by (namespace, statefulset)";
     let with = |ready: u64| {
         concat_series(
-            vec![constant_series(scope.series("kube_statefulset_replicas", 0, &[("statefulset", "a")]), 3)],
+            vec![constant_series(
+                scope.series("kube_statefulset_replicas", 0, &[("statefulset", "a")]),
+                3,
+            )],
             vec![constant_series(
                 scope.series("kube_statefulset_status_replicas_ready", 0, &[("statefulset", "a")]),
                 ready,
@@ -221,16 +280,20 @@ fn statefulset_alert(scope: &MetricScope) -> AlertRule {
     };
     let mut fires = scope.equality_labels();
     fires.insert("statefulset".to_owned(), "a".to_owned());
-    AlertRule::new("StatefulSetReplicasMissing", Severity::Warning, format!("{by} ({wanted})\n-\n{by} ({ready})\n> 0"))
-        .for_minutes(10)
-        .annotations(
-            "A StatefulSet has too few ready pods",
-            "{{ $labels.statefulset }} is missing a pod. The pod is a member or node of a data store, and is bound to \
+    AlertRule::new(
+        "StatefulSetReplicasMissing",
+        Severity::Warning,
+        format!("{by} ({wanted})\n-\n{by} ({ready})\n> 0"),
+    )
+    .for_minutes(10)
+    .annotations(
+        "A StatefulSet has too few ready pods",
+        "{{ $labels.statefulset }} is missing a pod. The pod is a member or node of a data store, and is bound to \
              its volume and zone.",
-        )
-        .threshold_reason("a start takes less than 10 min")
-        .test_fires("one of three is missing", with(2), fires)
-        .test_silent("all are ready", with(3))
+    )
+    .threshold_reason("a start takes less than 10 min")
+    .test_fires("one of three is missing", with(2), fires)
+    .test_silent("all are ready", with(3))
 }
 
 /// Some budgets allow no eviction by design. CloudNativePG keeps one for its primary, and switches over for a drain. So
@@ -278,7 +341,11 @@ fn autoscaler_maximum_alert(scope: &MetricScope) -> AlertRule {
                 desired,
             )],
             vec![constant_series(
-                scope.series("kube_horizontalpodautoscaler_spec_max_replicas", 0, &[("horizontalpodautoscaler", "a")]),
+                scope.series(
+                    "kube_horizontalpodautoscaler_spec_max_replicas",
+                    0,
+                    &[("horizontalpodautoscaler", "a")],
+                ),
                 10,
             )],
         )
@@ -288,7 +355,10 @@ fn autoscaler_maximum_alert(scope: &MetricScope) -> AlertRule {
     // An autoscaler with a fixed size is always at its maximum.
     let minimum = "kube_horizontalpodautoscaler_spec_min_replicas";
     let least = scope.metric(minimum);
-    let fixed_size = vec![constant_series(scope.series(minimum, 0, &[("horizontalpodautoscaler", "a")]), 10)];
+    let fixed_size = vec![constant_series(
+        scope.series(minimum, 0, &[("horizontalpodautoscaler", "a")]),
+        10,
+    )];
     let expr = format!("{by} ({desired})\n>=\n{by} ({most})\nunless\n{by} ({least})\n==\n{by} ({most})");
     AlertRule::new("AutoscalerAtMaximum", Severity::Warning, expr)
         .for_minutes(15)
@@ -303,11 +373,20 @@ fn autoscaler_maximum_alert(scope: &MetricScope) -> AlertRule {
 }
 
 fn autoscaler_metrics_alert(scope: &MetricScope) -> AlertRule {
-    let condition = scope
-        .select("kube_horizontalpodautoscaler_status_condition", &["condition=\"ScalingActive\"", "status=\"false\""]);
+    let condition = scope.select(
+        "kube_horizontalpodautoscaler_status_condition",
+        &["condition=\"ScalingActive\"", "status=\"false\""],
+    );
     let with = |value: u64| {
-        let more = [("horizontalpodautoscaler", "a"), ("condition", "ScalingActive"), ("status", "false")];
-        vec![constant_series(scope.series("kube_horizontalpodautoscaler_status_condition", 0, &more), value)]
+        let more = [
+            ("horizontalpodautoscaler", "a"),
+            ("condition", "ScalingActive"),
+            ("status", "false"),
+        ];
+        vec![constant_series(
+            scope.series("kube_horizontalpodautoscaler_status_condition", 0, &more),
+            value,
+        )]
     };
     let mut fires = scope.equality_labels();
     fires.insert("horizontalpodautoscaler".to_owned(), "a".to_owned());
@@ -343,18 +422,34 @@ fn available_series(scope: &MetricScope, service: &str, pods: u32) -> TestSeries
 
 /// The Deployments of a batch that have fewer available pods than this.
 fn fewer_than(scope: &MetricScope, batch: &ServiceBatch, pods: u32) -> String {
-    let metric = scope.clone().label_matches("deployment", batch.pattern()).metric(AVAILABLE);
+    let metric = scope
+        .clone()
+        .label_matches("deployment", batch.pattern())
+        .metric(AVAILABLE);
     format!("max by (namespace, deployment) ({metric}) < {pods}")
 }
 
 fn service_down_alert(scope: &MetricScope, batch: &ServiceBatch) -> AlertRule {
     // One `absent` over all services would stay silent as long as any of them exists.
-    let absent = |name: &String| format!("absent({})", scope.clone().label_eq("deployment", name).metric(AVAILABLE));
-    let terms: Vec<String> =
-        std::iter::once(fewer_than(scope, batch, 1)).chain(batch.services.iter().map(absent)).collect();
+    let absent = |name: &String| {
+        format!(
+            "absent({})",
+            scope.clone().label_eq("deployment", name).metric(AVAILABLE)
+        )
+    };
+    let terms: Vec<String> = std::iter::once(fewer_than(scope, batch, 1))
+        .chain(batch.services.iter().map(absent))
+        .collect();
     let with = |pods: Option<u32>| {
-        let others = batch.services.iter().skip(1).map(|name| available_series(scope, name, 2));
-        pods.map(|pods| available_series(scope, batch.first(), pods)).into_iter().chain(others).collect()
+        let others = batch
+            .services
+            .iter()
+            .skip(1)
+            .map(|name| available_series(scope, name, 2));
+        pods.map(|pods| available_series(scope, batch.first(), pods))
+            .into_iter()
+            .chain(others)
+            .collect()
     };
     AlertRule::new(
         alert_timing::SERVICE_DOWN.name,
@@ -371,7 +466,11 @@ fn service_down_alert(scope: &MetricScope, batch: &ServiceBatch) -> AlertRule {
     .threshold_reason("at least one pod is available")
     .test_fires("none is available", with(Some(0)), service_labels(scope, batch.first()))
     .test_silent("some are", with(Some(2)))
-    .test_fires("the Deployment is gone", with(None), service_labels(scope, batch.first()))
+    .test_fires(
+        "the Deployment is gone",
+        with(None),
+        service_labels(scope, batch.first()),
+    )
 }
 
 fn replicas_missing_alert(scope: &MetricScope, batch: &ServiceBatch, declared: u32) -> AlertRule {

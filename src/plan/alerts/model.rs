@@ -69,12 +69,18 @@ pub(crate) enum Values {
 
 /// A series that keeps its value.
 pub(crate) fn constant_series(name: String, value: impl ToString) -> TestSeries {
-    TestSeries { name, values: Values::Constant(value.to_string()) }
+    TestSeries {
+        name,
+        values: Values::Constant(value.to_string()),
+    }
 }
 
 /// A counter that grows by so much a minute.
 pub(crate) fn counter_series(name: String, by: impl ToString) -> TestSeries {
-    TestSeries { name, values: Values::Grows(by.to_string()) }
+    TestSeries {
+        name,
+        values: Values::Grows(by.to_string()),
+    }
 }
 
 /// The warm-up of every test before the hold time begins. Longer than every window.
@@ -131,7 +137,9 @@ impl AlertRule {
 
     /// All parts of the blueprint that it comes from.
     pub(crate) fn origins(&self) -> Vec<Path> {
-        self.batch.as_ref().map_or_else(|| vec![self.origin.clone()], |batch| batch.origins().collect())
+        self.batch
+            .as_ref()
+            .map_or_else(|| vec![self.origin.clone()], |batch| batch.origins().collect())
     }
 
     #[must_use]

@@ -26,7 +26,11 @@ pub(crate) fn monitoring_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
     let hosts = MetricScope::default()
         .label_eq(names::REGION_LABEL, &context.region.name)
         .instance(&[("job", "postgres"), ("instance", "a")]);
-    let on_hosts = context.blueprint.postgres.iter().any(|p| !p.on_kubernetes() && p.member_count(context.region) > 0)
+    let on_hosts = context
+        .blueprint
+        .postgres
+        .iter()
+        .any(|p| !p.on_kubernetes() && p.member_count(context.region) > 0)
         || context
             .blueprint
             .redis
@@ -39,7 +43,10 @@ pub(crate) fn monitoring_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
         alerts.push(pushgateway_alert());
     }
     let about = labels(&[("component", "monitoring")]);
-    alerts.into_iter().map(|alert| alert.about(about.clone(), &path!["monitoring"])).collect()
+    alerts
+        .into_iter()
+        .map(|alert| alert.about(about.clone(), &path!["monitoring"]))
+        .collect()
 }
 
 fn single_series(name: &str, labels: &MetricLabels, value: u64) -> Vec<TestSeries> {
@@ -49,7 +56,10 @@ fn single_series(name: &str, labels: &MetricLabels, value: u64) -> Vec<TestSerie
 fn rule_failure_alert(window: &str) -> AlertRule {
     let of_group = labels(&[("rule_group", "a;b")]);
     let series = |by: u64| {
-        vec![counter_series(super::promql::format_series("prometheus_rule_evaluation_failures_total", &of_group), by)]
+        vec![counter_series(
+            super::promql::format_series("prometheus_rule_evaluation_failures_total", &of_group),
+            by,
+        )]
     };
     AlertRule::new(
         "RuleEvaluationFailing",
@@ -69,16 +79,24 @@ fn rule_failure_alert(window: &str) -> AlertRule {
 
 fn alertmanager_missing_alert() -> AlertRule {
     let metric = "prometheus_notifications_alertmanagers_discovered";
-    AlertRule::new("AlertmanagerMissing", Severity::Critical, format!("max({metric}) < 1\nor\nabsent({metric})"))
-        .for_minutes(2)
-        .annotations(
-            "Prometheus has no Alertmanager, or is not scraped itself",
-            "The alerts of this region are not delivered. Only the dead-man's switch reports this externally.",
-        )
-        .threshold_reason("at least one")
-        .test_fires("none is known", single_series(metric, &MetricLabels::new(), 0), MetricLabels::new())
-        .test_silent("one is known", single_series(metric, &MetricLabels::new(), 1))
-        .fires_without_series(MetricLabels::new())
+    AlertRule::new(
+        "AlertmanagerMissing",
+        Severity::Critical,
+        format!("max({metric}) < 1\nor\nabsent({metric})"),
+    )
+    .for_minutes(2)
+    .annotations(
+        "Prometheus has no Alertmanager, or is not scraped itself",
+        "The alerts of this region are not delivered. Only the dead-man's switch reports this externally.",
+    )
+    .threshold_reason("at least one")
+    .test_fires(
+        "none is known",
+        single_series(metric, &MetricLabels::new(), 0),
+        MetricLabels::new(),
+    )
+    .test_silent("one is known", single_series(metric, &MetricLabels::new(), 1))
+    .fires_without_series(MetricLabels::new())
 }
 
 fn notification_alert(window: &str) -> AlertRule {
@@ -87,19 +105,26 @@ fn notification_alert(window: &str) -> AlertRule {
     let series = |by: u64| {
         let series_labels = labels(&[("alertmanager", "http://a:9093/api/v2/alerts")]);
         vec![
-            counter_series(super::promql::format_series("prometheus_notifications_errors_total", &series_labels), by),
+            counter_series(
+                super::promql::format_series("prometheus_notifications_errors_total", &series_labels),
+                by,
+            ),
             counter_series("prometheus_notifications_dropped_total{}".to_owned(), by),
         ]
     };
-    AlertRule::new("NotificationsFailing", Severity::Critical, format!("{errors}\nor\n{dropped}"))
-        .for_minutes(5)
-        .annotations(
-            "Alerts do not reach an Alertmanager",
-            "Prometheus cannot deliver to at least one of its Alertmanagers, or drops alerts.",
-        )
-        .threshold_reason("no error for five minutes")
-        .test_fires("each send fails", series(1), MetricLabels::new())
-        .test_silent("all arrive", series(0))
+    AlertRule::new(
+        "NotificationsFailing",
+        Severity::Critical,
+        format!("{errors}\nor\n{dropped}"),
+    )
+    .for_minutes(5)
+    .annotations(
+        "Alerts do not reach an Alertmanager",
+        "Prometheus cannot deliver to at least one of its Alertmanagers, or drops alerts.",
+    )
+    .threshold_reason("no error for five minutes")
+    .test_fires("each send fails", series(1), MetricLabels::new())
+    .test_silent("all arrive", series(0))
 }
 
 fn receiver_alert(window: &str) -> AlertRule {
@@ -128,15 +153,19 @@ fn receiver_alert(window: &str) -> AlertRule {
 fn alertmanager_metrics_alert() -> AlertRule {
     let metric = "alertmanager_notification_requests_total";
     let series_labels = labels(&[("integration", "pagerduty")]);
-    AlertRule::new("AlertmanagerMetricsAbsent", Severity::Warning, format!("absent({metric})"))
-        .for_minutes(10)
-        .annotations(
-            "Alertmanager is not scraped",
-            "ReceiverFailing cannot fire, so failed notifications go unnoticed.",
-        )
-        .threshold_reason("the metric is absent (R-AL-21)")
-        .fires_without_series(MetricLabels::new())
-        .test_silent("it is scraped", single_series(metric, &series_labels, 1))
+    AlertRule::new(
+        "AlertmanagerMetricsAbsent",
+        Severity::Warning,
+        format!("absent({metric})"),
+    )
+    .for_minutes(10)
+    .annotations(
+        "Alertmanager is not scraped",
+        "ReceiverFailing cannot fire, so failed notifications go unnoticed.",
+    )
+    .threshold_reason("the metric is absent (R-AL-21)")
+    .fires_without_series(MetricLabels::new())
+    .test_silent("it is scraped", single_series(metric, &series_labels, 1))
 }
 
 fn reload_alert() -> AlertRule {
@@ -154,7 +183,11 @@ fn reload_alert() -> AlertRule {
         "{{ $labels.instance }} still uses its last valid configuration. New rules and receivers are not active.",
     )
     .threshold_reason("the last reload succeeded")
-    .test_fires("refused", single_series(prometheus, &series_labels, 0), series_labels.clone())
+    .test_fires(
+        "refused",
+        single_series(prometheus, &series_labels, 0),
+        series_labels.clone(),
+    )
     .test_silent("accepted", single_series(prometheus, &series_labels, 1))
 }
 
@@ -163,32 +196,51 @@ fn has_scraped_pods(context: &AlertContext<'_>) -> bool {
     let AlertContext { blueprint, region, .. } = *context;
     kubernetes_services(blueprint).any(|service| service.replicas(region).0 > 0 && service.scraped_port().is_some())
         || blueprint.postgres_on_kubernetes_in(region).next().is_some()
-        || blueprint.redis.iter().any(|store| store.on_kubernetes() && store.in_region(region))
+        || blueprint
+            .redis
+            .iter()
+            .any(|store| store.on_kubernetes() && store.in_region(region))
 }
 
 fn target_down_alert(scope: &MetricScope, expects_targets: bool) -> AlertRule {
     let up = scope.metric("up");
-    let series = |value: u64| vec![constant_series(scope.series("up", 0, &[("job", "a"), ("instance", "a")]), value)];
+    let series = |value: u64| {
+        vec![constant_series(
+            scope.series("up", 0, &[("job", "a"), ("instance", "a")]),
+            value,
+        )]
+    };
     let mut fires = scope.labels_of(0);
     fires.extend(labels(&[("job", "a"), ("instance", "a")]));
     fires.retain(|label, _| label == "job" || label == "instance");
-    let or_absent = if expects_targets { format!("\nor\nabsent({up})") } else { String::new() };
-    let alert =
-        AlertRule::new("TargetDown", Severity::Warning, format!("max by (job, instance) ({up}) == 0{or_absent}"))
-            .for_minutes(5)
-            .annotations(
-                "A target cannot be scraped",
-                "{{ $labels.job }} {{ $labels.instance }} does not answer, or no target of this system is scraped. Its \
+    let or_absent = if expects_targets {
+        format!("\nor\nabsent({up})")
+    } else {
+        String::new()
+    };
+    let alert = AlertRule::new(
+        "TargetDown",
+        Severity::Warning,
+        format!("max by (job, instance) ({up}) == 0{or_absent}"),
+    )
+    .for_minutes(5)
+    .annotations(
+        "A target cannot be scraped",
+        "{{ $labels.job }} {{ $labels.instance }} does not answer, or no target of this system is scraped. Its \
              metrics are missing (R-AL-01, R-AL-02).",
-            )
-            .threshold_reason("a restart takes less than five minutes")
-            .test_fires("it does not answer", series(0), fires)
-            .test_silent("it answers", series(1));
+    )
+    .threshold_reason("a restart takes less than five minutes")
+    .test_fires("it does not answer", series(0), fires)
+    .test_silent("it answers", series(1));
     if !expects_targets {
         return alert;
     }
     alert.fires_without_series(
-        scope.equality_labels().into_iter().filter(|(label, _)| label != names::REGION_LABEL).collect(),
+        scope
+            .equality_labels()
+            .into_iter()
+            .filter(|(label, _)| label != names::REGION_LABEL)
+            .collect(),
     )
 }
 
@@ -202,5 +254,8 @@ fn pushgateway_alert() -> AlertRule {
         )
         .threshold_reason("the metric is absent (R-AL-21)")
         .fires_without_series(MetricLabels::new())
-        .test_silent("it is scraped", single_series(metric, &labels(&[("version", "1.5.1")]), 1))
+        .test_silent(
+            "it is scraped",
+            single_series(metric, &labels(&[("version", "1.5.1")]), 1),
+        )
 }

@@ -60,13 +60,17 @@ impl<'a> MonitoredPatroni<'a> {
     /// A series of Patroni for each member, with these values in turn; the last one for all further members.
     pub(crate) fn patroni_series(&self, metric: &str, values: &[u64]) -> Vec<TestSeries> {
         let value = |at: usize| values.get(at).or(values.last()).copied().unwrap_or(0);
-        (0..self.members).map(|at| constant_series(self.patroni.series(metric, at, &[]), value(at))).collect()
+        (0..self.members)
+            .map(|at| constant_series(self.patroni.series(metric, at, &[]), value(at)))
+            .collect()
     }
 
     /// The same of postgres_exporter.
     pub(crate) fn exporter_series(&self, metric: &str, values: &[u64]) -> Vec<TestSeries> {
         let value = |at: usize| values.get(at).or(values.last()).copied().unwrap_or(0);
-        (0..self.members).map(|at| constant_series(self.exporter.series(metric, at, &[]), value(at))).collect()
+        (0..self.members)
+            .map(|at| constant_series(self.exporter.series(metric, at, &[]), value(at)))
+            .collect()
     }
 
     /// An alert about this cluster.
@@ -81,8 +85,11 @@ impl<'a> MonitoredPatroni<'a> {
         if !spec.replication.is_synchronous() || self.members < 2 {
             return None;
         }
-        let metric =
-            if spec.replication == Replication::Quorum { "patroni_quorum_standby" } else { "patroni_sync_standby" };
+        let metric = if spec.replication == Replication::Quorum {
+            "patroni_quorum_standby"
+        } else {
+            "patroni_sync_standby"
+        };
         let wanted = u64::from(spec.synchronous_nodes).min(self.members as u64 - 1);
         Some((metric, wanted))
     }
@@ -113,13 +120,20 @@ impl<'a> MonitoredPatroni<'a> {
             return expr.to_owned();
         }
         let (operator, metric) = self.writer_filter();
-        format!("(\n{expr}\n)\n{operator} on ()\nmax({}) == 1", self.patroni.metric(metric))
+        format!(
+            "(\n{expr}\n)\n{operator} on ()\nmax({}) == 1",
+            self.patroni.metric(metric)
+        )
     }
 
     /// Test series that make a standby region the writer.
     pub(crate) fn writer_series(&self) -> Vec<TestSeries> {
         let other = self.can_change_role() && self.role == PostgresRole::Standby;
-        if other { self.patroni_series("patroni_primary", &[1, 0]) } else { Vec::new() }
+        if other {
+            self.patroni_series("patroni_primary", &[1, 0])
+        } else {
+            Vec::new()
+        }
     }
 
     /// Limits an alert to the region that currently writes, so that it follows a promotion without a new render.
@@ -131,16 +145,21 @@ impl<'a> MonitoredPatroni<'a> {
         let metric = self.writer_filter().1;
         alert.expr = self.filter_writer_region(&alert.expr);
         let of_role = |value: u64| self.patroni_series(metric, &[value, 0]);
-        let fired = alert.tests.iter().find(|case| !case.fires.is_empty() && !case.series.is_empty()).cloned();
+        let fired = alert
+            .tests
+            .iter()
+            .find(|case| !case.fires.is_empty() && !case.series.is_empty())
+            .cloned();
         if standby {
             for case in &mut alert.tests {
                 case.series.extend(of_role(1));
             }
         }
         match fired {
-            Some(case) => {
-                alert.test_silent("this region is a standby", concat_series(case.series, of_role(u64::from(!standby))))
-            }
+            Some(case) => alert.test_silent(
+                "this region is a standby",
+                concat_series(case.series, of_role(u64::from(!standby))),
+            ),
             None => alert,
         }
     }
@@ -149,7 +168,12 @@ impl<'a> MonitoredPatroni<'a> {
 /// All alerts about the clusters of a region, without lag and backups.
 pub(crate) fn postgres_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
     let mut alerts = Vec::new();
-    for cluster in context.blueprint.postgres.iter().filter_map(|spec| MonitoredPatroni::new(context, spec)) {
+    for cluster in context
+        .blueprint
+        .postgres
+        .iter()
+        .filter_map(|spec| MonitoredPatroni::new(context, spec))
+    {
         alerts.push(leader_alert(&cluster));
         alerts.extend(sync_standby_alert(&cluster));
         alerts.extend(member_alerts(&cluster));
@@ -163,7 +187,11 @@ pub(crate) fn postgres_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
             let router = router_alert(&cluster);
             // The declared primary region's router checks for a primary, and has none after another region takes over.
             let standby = cluster.role == PostgresRole::Standby;
-            alerts.push(if standby { router } else { cluster.in_writer_region(router) });
+            alerts.push(if standby {
+                router
+            } else {
+                cluster.in_writer_region(router)
+            });
         }
     }
     alerts
@@ -181,15 +209,21 @@ fn leader_alert(cluster: &MonitoredPatroni<'_>) -> AlertRule {
     // After a failover between regions the same member is leader in the other role: both count.
     let leader = cluster.sum_by_scope("patroni_primary");
     let standby = cluster.sum_by_scope("patroni_standby_leader");
-    let expr = format!("{leader} + {standby} != 1\nor\nabsent({})", cluster.patroni.metric("patroni_primary"));
+    let expr = format!(
+        "{leader} + {standby} != 1\nor\nabsent({})",
+        cluster.patroni.metric("patroni_primary")
+    );
     let as_declared = |primary: &[u64], standby: &[u64]| {
         concat_series(
             cluster.patroni_series("patroni_primary", primary),
             cluster.patroni_series("patroni_standby_leader", standby),
         )
     };
-    let healthy =
-        if cluster.role == PostgresRole::Standby { as_declared(&[0], &[1, 0]) } else { as_declared(&[1, 0], &[0]) };
+    let healthy = if cluster.role == PostgresRole::Standby {
+        as_declared(&[0], &[1, 0])
+    } else {
+        as_declared(&[1, 0], &[0])
+    };
     cluster
         .alert(timing.name, Severity::Critical, expr)
         .hold(timing.hold)
@@ -202,7 +236,11 @@ fn leader_alert(cluster: &MonitoredPatroni<'_>) -> AlertRule {
             "a failover takes at most ttl {:#} + loopWait {:#} + 2 s = {failover} s (X-PT-1)",
             f.ttl, f.loop_wait
         ))
-        .test_fires("no member holds the key", as_declared(&[0], &[0]), cluster.scope_label())
+        .test_fires(
+            "no member holds the key",
+            as_declared(&[0], &[0]),
+            cluster.scope_label(),
+        )
         .test_silent("one leader", healthy)
         .fires_without_series(cluster.patroni.equality_labels())
 }
@@ -210,7 +248,11 @@ fn leader_alert(cluster: &MonitoredPatroni<'_>) -> AlertRule {
 fn sync_standby_alert(cluster: &MonitoredPatroni<'_>) -> Option<AlertRule> {
     let spec = &cluster.spec.spec;
     let (metric, wanted) = cluster.sync_standbys()?;
-    let expr = format!("{} < {wanted}\nor\nabsent({})", cluster.sum_by_scope(metric), cluster.patroni.metric(metric));
+    let expr = format!(
+        "{} < {wanted}\nor\nabsent({})",
+        cluster.sum_by_scope(metric),
+        cluster.patroni.metric(metric)
+    );
     let consequence = match spec.replication {
         Replication::SynchronousStrict => "Writes are blocked: every commit waits until a standby is back (X-PT-12).",
         Replication::Quorum => {
@@ -228,12 +270,19 @@ fn sync_standby_alert(cluster: &MonitoredPatroni<'_>) -> Option<AlertRule> {
     let alert = cluster
         .alert("PostgresSynchronousStandbyMissing", Severity::Critical, expr)
         .for_minutes(1)
-        .annotations(format!("PostgreSQL {} has too few synchronous standbys", cluster.name()), consequence)
+        .annotations(
+            format!("PostgreSQL {} has too few synchronous standbys", cluster.name()),
+            consequence,
+        )
         .threshold_reason(format!(
             "postgres.{}.synchronousNodes = {wanted}; a new one is chosen within loopWait",
             cluster.name()
         ))
-        .test_fires("none is synchronous", cluster.patroni_series(metric, &[0]), cluster.scope_label())
+        .test_fires(
+            "none is synchronous",
+            cluster.patroni_series(metric, &[0]),
+            cluster.scope_label(),
+        )
         .test_silent("as many as declared", cluster.patroni_series(metric, &healthy))
         .fires_without_series(cluster.patroni.equality_labels());
     Some(cluster.in_writer_region(alert))
@@ -241,7 +290,10 @@ fn sync_standby_alert(cluster: &MonitoredPatroni<'_>) -> Option<AlertRule> {
 
 fn member_alerts(cluster: &MonitoredPatroni<'_>) -> Vec<AlertRule> {
     let n = cluster.members as u64;
-    let patroni = format!("(count({}) or vector(0)) < {n}", cluster.patroni.metric("patroni_postgres_running"));
+    let patroni = format!(
+        "(count({}) or vector(0)) < {n}",
+        cluster.patroni.metric("patroni_postgres_running")
+    );
     let servers = format!("(sum({}) or vector(0)) < {n}", cluster.exporter.metric("pg_up"));
     let mut one_less = cluster.patroni_series("patroni_postgres_running", &[1]);
     one_less.pop();
@@ -268,7 +320,11 @@ fn member_alerts(cluster: &MonitoredPatroni<'_>) -> Vec<AlertRule> {
                  Patroni replaces a failed primary, but cannot promote a standby that stays down.",
             )
             .threshold_reason(format!("{n} members are declared"))
-            .test_fires("one server is down", cluster.exporter_series("pg_up", &[0, 1]), MetricLabels::new())
+            .test_fires(
+                "one server is down",
+                cluster.exporter_series("pg_up", &[0, 1]),
+                MetricLabels::new(),
+            )
             .test_silent("all are up", cluster.exporter_series("pg_up", &[1]))
             .fires_without_series(MetricLabels::new()),
     ]
@@ -286,13 +342,21 @@ fn state_alerts(cluster: &MonitoredPatroni<'_>) -> Vec<AlertRule> {
                 "Patroni is paused. If the primary fails, no standby takes over until you run patronictl resume.",
             )
             .threshold_reason("maintenance of up to 15 min needs no alert")
-            .test_fires("paused", cluster.patroni_series("patroni_is_paused", &[1]), cluster.scope_label())
+            .test_fires(
+                "paused",
+                cluster.patroni_series("patroni_is_paused", &[1]),
+                cluster.scope_label(),
+            )
             .test_silent("not paused", cluster.patroni_series("patroni_is_paused", &[0])),
     ];
     if cluster.spec.spec.failover.failsafe {
         alerts.push(
             cluster
-                .alert("PatroniFailsafeActive", Severity::Critical, worst("patroni_failsafe_mode_is_active"))
+                .alert(
+                    "PatroniFailsafeActive",
+                    Severity::Critical,
+                    worst("patroni_failsafe_mode_is_active"),
+                )
                 .for_minutes(1)
                 .annotations(
                     format!("PostgreSQL {name} runs without its consensus store"),
@@ -305,7 +369,10 @@ fn state_alerts(cluster: &MonitoredPatroni<'_>) -> Vec<AlertRule> {
                     cluster.patroni_series("patroni_failsafe_mode_is_active", &[1, 0]),
                     cluster.scope_label(),
                 )
-                .test_silent("the store is there", cluster.patroni_series("patroni_failsafe_mode_is_active", &[0])),
+                .test_silent(
+                    "the store is there",
+                    cluster.patroni_series("patroni_failsafe_mode_is_active", &[0]),
+                ),
         );
     }
     if cluster.members > 1 {
@@ -341,7 +408,10 @@ fn timeline_alerts(cluster: &MonitoredPatroni<'_>) -> [AlertRule; 2] {
                 cluster.patroni_series("patroni_postgres_timeline", &[2, 1, 2]),
                 cluster.scope_label(),
             )
-            .test_silent("one timeline", cluster.patroni_series("patroni_postgres_timeline", &[2])),
+            .test_silent(
+                "one timeline",
+                cluster.patroni_series("patroni_postgres_timeline", &[2]),
+            ),
         cluster
             .alert("PostgresFailoverHappened", Severity::Info, over)
             .annotations(
@@ -350,7 +420,10 @@ fn timeline_alerts(cluster: &MonitoredPatroni<'_>) -> [AlertRule; 2] {
             )
             .threshold_reason("the timeline rose")
             .test_fires("the timeline rises", failover, cluster.scope_label())
-            .test_silent("the timeline stays", cluster.patroni_series("patroni_postgres_timeline", &[2])),
+            .test_silent(
+                "the timeline stays",
+                cluster.patroni_series("patroni_postgres_timeline", &[2]),
+            ),
     ]
 }
 
@@ -360,12 +433,17 @@ fn connections_alert(cluster: &MonitoredPatroni<'_>) -> AlertRule {
     let expr = format!("sum by (instance) ({used})\n/ on (instance)\nmax by (instance) ({most})\n> 0.8");
     let with = |count: u64| {
         let busy = constant_series(
-            cluster.exporter.series("pg_stat_activity_count", 0, &[("datname", "app"), ("state", "active")]),
+            cluster
+                .exporter
+                .series("pg_stat_activity_count", 0, &[("datname", "app"), ("state", "active")]),
             count,
         );
         concat_series(
             vec![busy],
-            vec![constant_series(cluster.exporter.series("pg_settings_max_connections", 0, &[]), 100)],
+            vec![constant_series(
+                cluster.exporter.series("pg_settings_max_connections", 0, &[]),
+                100,
+            )],
         )
     };
     let instance = cluster.exporter.labels_of(0).remove("instance").unwrap_or_default();
@@ -388,28 +466,45 @@ fn pool_alerts(cluster: &MonitoredPatroni<'_>) -> Vec<AlertRule> {
     let database = &cluster.spec.database;
     let up = |values: &[u64]| -> Vec<TestSeries> {
         let value = |at: usize| values.get(at).or(values.last()).copied().unwrap_or(0);
-        (0..count).map(|at| constant_series(pool.series("pgbouncer_up", at, &[]), value(at))).collect()
+        (0..count)
+            .map(|at| constant_series(pool.series("pgbouncer_up", at, &[]), value(at)))
+            .collect()
     };
     let clients = |metric: &str, value: u64| {
-        vec![constant_series(pool.series(metric, 0, &[("database", database), ("user", "app")]), value)]
+        vec![constant_series(
+            pool.series(metric, 0, &[("database", database), ("user", "app")]),
+            value,
+        )]
     };
     // Only the first pool is busy.
     let saturation = |active: u64| -> Vec<TestSeries> {
         let pool_series = |at: usize| {
-            let size = pool.series("pgbouncer_databases_pool_size", at, &[("database", database), ("name", database)]);
+            let size = pool.series(
+                "pgbouncer_databases_pool_size",
+                at,
+                &[("database", database), ("name", database)],
+            );
             let busy = pool.series(
                 "pgbouncer_pools_server_active_connections",
                 at,
                 &[("database", database), ("user", "app")],
             );
-            [constant_series(size, 25), constant_series(busy, if at == 0 { active } else { 0 })]
+            [
+                constant_series(size, 25),
+                constant_series(busy, if at == 0 { active } else { 0 }),
+            ]
         };
         (0..count).flat_map(pool_series).collect()
     };
     let answering = pool.metric("pgbouncer_up");
-    let wait = cluster.context.time_threshold("PgbouncerClientsWait", Duration::from_secs(5));
-    let waiting =
-        format!("max by (database) ({}) > {}", pool.metric("pgbouncer_pools_client_maxwait_seconds"), wait.secs());
+    let wait = cluster
+        .context
+        .time_threshold("PgbouncerClientsWait", Duration::from_secs(5));
+    let waiting = format!(
+        "max by (database) ({}) > {}",
+        pool.metric("pgbouncer_pools_client_maxwait_seconds"),
+        wait.secs()
+    );
     // Each PgBouncer by itself: its clients wait, however idle the others are.
     let full = format!(
         "sum by (instance, database) ({})\n/ on (instance, database)\n\
@@ -419,10 +514,18 @@ fn pool_alerts(cluster: &MonitoredPatroni<'_>) -> Vec<AlertRule> {
     );
     let of_database = labels(&[("database", database)]);
     let mut of_pool = of_database.clone();
-    of_pool.extend(pool.labels_of(0).remove("instance").map(|instance| ("instance".to_owned(), instance)));
+    of_pool.extend(
+        pool.labels_of(0)
+            .remove("instance")
+            .map(|instance| ("instance".to_owned(), instance)),
+    );
     vec![
         cluster
-            .alert("PgbouncerDown", Severity::Critical, format!("(sum({answering}) or vector(0)) < 1"))
+            .alert(
+                "PgbouncerDown",
+                Severity::Critical,
+                format!("(sum({answering}) or vector(0)) < 1"),
+            )
             .for_minutes(1)
             .annotations(
                 format!("No pool of PostgreSQL {name} answers"),
@@ -434,7 +537,11 @@ fn pool_alerts(cluster: &MonitoredPatroni<'_>) -> Vec<AlertRule> {
             .test_silent("all are up", up(&[1]))
             .fires_without_series(MetricLabels::new()),
         cluster
-            .alert("PgbouncerMissing", Severity::Warning, format!("(sum({answering}) or vector(0)) < {count}"))
+            .alert(
+                "PgbouncerMissing",
+                Severity::Warning,
+                format!("(sum({answering}) or vector(0)) < {count}"),
+            )
             .for_minutes(5)
             .annotations(
                 format!("Fewer pools of PostgreSQL {name} answer than declared"),
@@ -483,8 +590,12 @@ fn router_alert(cluster: &MonitoredPatroni<'_>) -> AlertRule {
     let active = scope.select("haproxy_backend_active_servers", &["proxy=\"primary\""]);
     let expr = format!("min by (instance) ({active}) < 1\nor\nabsent({active})");
     let with = |servers: u64| -> Vec<TestSeries> {
-        let series =
-            |at| constant_series(scope.series("haproxy_backend_active_servers", at, &[("proxy", "primary")]), servers);
+        let series = |at| {
+            constant_series(
+                scope.series("haproxy_backend_active_servers", at, &[("proxy", "primary")]),
+                servers,
+            )
+        };
         (0..scope.instance_count()).map(series).collect()
     };
     let failover = cluster.spec.patroni_failover_bound().secs() + 3 * cluster.spec.spec.router.interval.secs();
@@ -493,7 +604,10 @@ fn router_alert(cluster: &MonitoredPatroni<'_>) -> AlertRule {
     // A standby region's router checks for the leader in either role, so it is up before and after a promotion.
     let (summary, description) = if cluster.role == PostgresRole::Standby {
         (
-            format!("The router of PostgreSQL {} finds no leader in this standby region", cluster.name()),
+            format!(
+                "The router of PostgreSQL {} finds no leader in this standby region",
+                cluster.name()
+            ),
             "HAProxy has found no standby leader and no promoted primary for longer than a failover and its health \
              checks take. Reads through the router fail now. Writes would fail after a promotion.",
         )
@@ -508,11 +622,17 @@ fn router_alert(cluster: &MonitoredPatroni<'_>) -> AlertRule {
         .alert("HaproxyPrimaryMissing", Severity::Critical, expr)
         .hold(Duration::from_secs(failover.div_ceil(60) * 60))
         .annotations(summary, description)
-        .threshold_reason(format!("a failover and three checks take at most {failover} s (X-PT-1, X-PT-7)"))
+        .threshold_reason(format!(
+            "a failover and three checks take at most {failover} s (X-PT-1, X-PT-7)"
+        ))
         .test_silent("one server is active", with(1))
         .fires_without_series(gone);
     let fires = (0..scope.instance_count())
         .map(|at| labels(&[("instance", &scope.labels_of(at).remove("instance").unwrap_or_default())]));
-    alert.tests.push(super::model::AlertCase { name: "no server is active", series: with(0), fires: fires.collect() });
+    alert.tests.push(super::model::AlertCase {
+        name: "no server is active",
+        series: with(0),
+        fires: fires.collect(),
+    });
     alert
 }

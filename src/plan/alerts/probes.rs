@@ -32,7 +32,11 @@ pub(crate) fn blackbox_probes(context: &AlertContext<'_>) -> Vec<BlackboxProbe> 
         return Vec::new();
     }
     let mut probes = Vec::new();
-    let serves = context.blueprint.services.iter().any(|s| s.is_public() && s.replicas(context.region).0 > 0);
+    let serves = context
+        .blueprint
+        .services
+        .iter()
+        .any(|s| s.is_public() && s.replicas(context.region).0 > 0);
     for (host, endpoint) in public_hosts(context) {
         let url = |host: &str| {
             let scheme = if endpoint.encrypted { "https" } else { "http" };
@@ -46,9 +50,20 @@ pub(crate) fn blackbox_probes(context: &AlertContext<'_>) -> Vec<BlackboxProbe> 
             encrypted: endpoint.encrypted,
         });
         // A region whose services are kept at zero has nothing behind its balancer.
-        if let Some(balancer) = context.region.spec.load_balancer.as_ref().filter(|it| serves && !it.is_placeholder()) {
+        if let Some(balancer) = context
+            .region
+            .spec
+            .load_balancer
+            .as_ref()
+            .filter(|it| serves && !it.is_placeholder())
+        {
             let url = url(balancer.dns_name.as_str());
-            probes.push(BlackboxProbe { kind: "region", host: host.clone(), url, encrypted: endpoint.encrypted });
+            probes.push(BlackboxProbe {
+                kind: "region",
+                host: host.clone(),
+                url,
+                encrypted: endpoint.encrypted,
+            });
         }
     }
     probes
@@ -60,10 +75,21 @@ fn public_hosts(context: &AlertContext<'_>) -> BTreeMap<String, ProbeEndpoint> {
     if let Some(dns) = context.blueprint.spec.route53() {
         for (label, record) in &dns.records {
             let zone = dns.zone.as_str();
-            let host = if label == "@" { zone.to_owned() } else { format!("{label}.{zone}") };
+            let host = if label == "@" {
+                zone.to_owned()
+            } else {
+                format!("{label}.{zone}")
+            };
             let health = &record.health;
             let encrypted = health.protocol == HealthProtocol::Https;
-            hosts.insert(host, ProbeEndpoint { path: health.path.to_string(), encrypted, port: health.port });
+            hosts.insert(
+                host,
+                ProbeEndpoint {
+                    path: health.path.to_string(),
+                    encrypted,
+                    port: health.port,
+                },
+            );
         }
     }
     for service in context.blueprint.services.iter().filter(|s| s.is_public()) {
@@ -73,9 +99,18 @@ fn public_hosts(context: &AlertContext<'_>) -> BTreeMap<String, ProbeEndpoint> {
         let Some(route) = &service.spec.route else {
             continue;
         };
-        let ready = service.spec.probes.readiness.as_ref().and_then(|probe| probe.http.as_ref());
+        let ready = service
+            .spec
+            .probes
+            .readiness
+            .as_ref()
+            .and_then(|probe| probe.http.as_ref());
         let path = ready.unwrap_or(&route.path).to_string();
-        hosts.entry(host.clone()).or_insert(ProbeEndpoint { path, encrypted: true, port: None });
+        hosts.entry(host.clone()).or_insert(ProbeEndpoint {
+            path,
+            encrypted: true,
+            port: None,
+        });
     }
     hosts
 }
@@ -100,9 +135,18 @@ pub(crate) fn tls_targets(context: &AlertContext<'_>) -> Vec<TlsProbeTarget> {
     let b = context.blueprint;
     let region = context.region;
     let mut all = Vec::new();
-    for store in b.postgres.iter().filter(|p| p.uses_patroni() && p.role(region).is_some()) {
+    for store in b
+        .postgres
+        .iter()
+        .filter(|p| p.uses_patroni() && p.role(region).is_some())
+    {
         let mut add = |component, host: String, address| {
-            all.push(TlsProbeTarget { component, cluster: store.name.clone(), host, address });
+            all.push(TlsProbeTarget {
+                component,
+                cluster: store.name.clone(),
+                host,
+                address,
+            });
         };
         let tls = store.spec.tls.is_some();
         if store.on_kubernetes() {
@@ -129,24 +173,59 @@ pub(crate) fn tls_targets(context: &AlertContext<'_>) -> Vec<TlsProbeTarget> {
             continue;
         }
         for member in store.members(region).iter().filter(|_| tls) {
-            add("postgres", member.name.clone(), host_port(&member.address, member.ports.rest));
+            add(
+                "postgres",
+                member.name.clone(),
+                host_port(&member.address, member.ports.rest),
+            );
             // pgBackRest reads a new certificate only on reload, and only a backup would notice a stale one.
             if store.backs_up_from_standby(region) {
-                add("pgbackrest", member.name.clone(), host_port(&member.address, member.ports.backup));
+                add(
+                    "pgbackrest",
+                    member.name.clone(),
+                    host_port(&member.address, member.ports.backup),
+                );
             }
         }
         for member in store.etcd(region).iter().filter(|_| tls) {
-            add("etcd", member.name.clone(), host_port(&member.address, member.ports.client));
+            add(
+                "etcd",
+                member.name.clone(),
+                host_port(&member.address, member.ports.client),
+            );
         }
     }
-    for store in b.redis.iter().filter(|r| r.is_self_hosted() && r.in_region(region) && r.spec.tls.is_some()) {
+    for store in b
+        .redis
+        .iter()
+        .filter(|r| r.is_self_hosted() && r.in_region(region) && r.spec.tls.is_some())
+    {
         let target = |name: String, address: Option<String>, port| {
             let address = host_port(&address.unwrap_or_else(|| store.pod_host(b, &name)), port);
-            let host = if store.on_kubernetes() { names::pod(&name, 0) } else { name };
-            TlsProbeTarget { component: "redis", cluster: store.name.clone(), host, address }
+            let host = if store.on_kubernetes() {
+                names::pod(&name, 0)
+            } else {
+                name
+            };
+            TlsProbeTarget {
+                component: "redis",
+                cluster: store.name.clone(),
+                host,
+                address,
+            }
         };
-        all.extend(store.nodes(region).into_iter().map(|node| target(node.name, node.address, node.ports.redis)));
-        all.extend(store.sentinels(region).into_iter().map(|s| target(s.name, s.address, s.port)));
+        all.extend(
+            store
+                .nodes(region)
+                .into_iter()
+                .map(|node| target(node.name, node.address, node.ports.redis)),
+        );
+        all.extend(
+            store
+                .sentinels(region)
+                .into_iter()
+                .map(|s| target(s.name, s.address, s.port)),
+        );
     }
     all
 }

@@ -11,14 +11,21 @@ pub(crate) type MetricLabels = BTreeMap<String, String>;
 
 /// Labels from pairs.
 pub(crate) fn labels(pairs: &[(&str, &str)]) -> MetricLabels {
-    pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect()
+    pairs
+        .iter()
+        .map(|(key, value)| ((*key).to_owned(), (*value).to_owned()))
+        .collect()
 }
 
 /// A string literal of PromQL, in double quotes; no value can leave it.
 pub(crate) fn quote_string(text: &str) -> String {
     let mut quoted = String::with_capacity(text.len() + 2);
     quoted.push('"');
-    if text.as_bytes().iter().all(|byte| matches!(byte, b' '..=b'~') && !matches!(byte, b'"' | b'\\')) {
+    if text
+        .as_bytes()
+        .iter()
+        .all(|byte| matches!(byte, b' '..=b'~') && !matches!(byte, b'"' | b'\\'))
+    {
         return quoted + text + "\"";
     }
     for c in text.chars() {
@@ -50,7 +57,10 @@ pub(crate) fn escape_regex(text: &str) -> String {
 
 /// An expression whose results carry the label `from` under the name `to` as well.
 pub(crate) fn copy_label(expr: &str, from: &str, to: &str) -> String {
-    format!("label_replace(\n  {},\n  \"{to}\", \"$1\", \"{from}\", \"(.+)\"\n)", expr.replace('\n', "\n  "))
+    format!(
+        "label_replace(\n  {},\n  \"{to}\", \"$1\", \"{from}\", \"(.+)\"\n)",
+        expr.replace('\n', "\n  ")
+    )
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -72,7 +82,8 @@ impl MetricScope {
     /// Series with this label.
     #[must_use]
     pub(crate) fn label_eq(mut self, label: &str, value: &str) -> Self {
-        self.matchers.push((label.to_owned(), MatchOperator::Equal, value.to_owned()));
+        self.matchers
+            .push((label.to_owned(), MatchOperator::Equal, value.to_owned()));
         self
     }
 
@@ -98,7 +109,10 @@ impl MetricScope {
 
     /// The labels that are compared with `=`: what `absent()` of it carries.
     pub(crate) fn equality_labels(&self) -> MetricLabels {
-        let equal = self.matchers.iter().filter(|(_, operator, _)| *operator == MatchOperator::Equal);
+        let equal = self
+            .matchers
+            .iter()
+            .filter(|(_, operator, _)| *operator == MatchOperator::Equal);
         equal.map(|(label, _, value)| (label.clone(), value.clone())).collect()
     }
 
@@ -119,7 +133,11 @@ impl MetricScope {
             format!("{label}{symbol}{}", quote_string(value))
         });
         let all: Vec<String> = own.chain(more.iter().map(|m| (*m).to_owned())).collect();
-        if all.is_empty() { name.to_owned() } else { format!("{name}{{{}}}", all.join(",")) }
+        if all.is_empty() {
+            name.to_owned()
+        } else {
+            format!("{name}{{{}}}", all.join(","))
+        }
     }
 
     /// The series that a declared instance has of a metric, for a test.

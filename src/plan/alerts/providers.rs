@@ -36,15 +36,17 @@ pub(crate) fn monitored_stores<'a>(context: &AlertContext<'a>) -> impl Iterator<
 fn scrape_obstacle(context: &AlertContext<'_>, source: MetricSource) -> Option<&'static str> {
     let exporters = &context.monitoring.exporters;
     match source {
-        MetricSource::Stackdriver { .. } => {
-            exporters.stackdriver.is_none().then_some("monitoring.exporters.stackdriver is not set")
-        }
+        MetricSource::Stackdriver { .. } => exporters
+            .stackdriver
+            .is_none()
+            .then_some("monitoring.exporters.stackdriver is not set"),
         MetricSource::CloudWatch { .. } if !context.region.has_aws_name() => {
             Some("neither the region nor its zones have their names at AWS")
         }
-        MetricSource::CloudWatch { .. } => {
-            exporters.cloudwatch.is_none().then_some("monitoring.exporters.cloudwatch is not set")
-        }
+        MetricSource::CloudWatch { .. } => exporters
+            .cloudwatch
+            .is_none()
+            .then_some("monitoring.exporters.cloudwatch is not set"),
     }
 }
 
@@ -58,9 +60,9 @@ pub(crate) fn provider_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Ve
     {
         let item = store.item_ref();
         let source = store.vendor.offer().metric_source;
-        if let Some(why) =
-            source.map_or(Some("hagen knows none of its metrics"), |candidate| scrape_obstacle(context, candidate))
-        {
+        if let Some(why) = source.map_or(Some("hagen knows none of its metrics"), |candidate| {
+            scrape_obstacle(context, candidate)
+        }) {
             remarks.push(format!("{item}: no alerts, because {why}"));
             continue;
         }
@@ -70,8 +72,16 @@ pub(crate) fn provider_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Ve
             ));
         }
         for metric in provider_metrics::store_metrics(&store, region) {
-            let Some((name, scope)) = provider_metrics::prometheus_selector(&store, region, &metric) else { continue };
-            let watch = MonitoredMetric { context, store: &store, metric, name, scope };
+            let Some((name, scope)) = provider_metrics::prometheus_selector(&store, region, &metric) else {
+                continue;
+            };
+            let watch = MonitoredMetric {
+                context,
+                store: &store,
+                metric,
+                name,
+                scope,
+            };
             match metric.gauge {
                 Gauge::Cpu => alerts.extend([watch.missing_metrics_alert(), watch.cpu_alert()]),
                 Gauge::Disk => alerts.push(watch.disk_alert()),
@@ -106,10 +116,14 @@ impl MonitoredMetric<'_> {
     /// An alert on a share above so many percent.
     fn usage_alert(&self, name: &'static str, percent: u64) -> AlertRule {
         let value = |percent: u64| (percent * self.metric.unit) as f64 / 100.0;
-        self.alert(name, Severity::Warning, format!("{} > {}", self.latest_query("max"), value(percent)))
-            .threshold_reason(format!("{} is above {percent}%", self.metric.name))
-            .test_fires("it is above", self.test_series(value(percent + 5)), labels(&[]))
-            .test_silent("it is below", self.test_series(value(percent - 5)))
+        self.alert(
+            name,
+            Severity::Warning,
+            format!("{} > {}", self.latest_query("max"), value(percent)),
+        )
+        .threshold_reason(format!("{} is above {percent}%", self.metric.name))
+        .test_fires("it is above", self.test_series(value(percent + 5)), labels(&[]))
+        .test_silent("it is below", self.test_series(value(percent - 5)))
     }
 
     fn missing_metrics_alert(&self) -> AlertRule {
@@ -136,15 +150,19 @@ impl MonitoredMetric<'_> {
     }
 
     fn down_alert(&self) -> AlertRule {
-        self.alert("ProviderStoreDown", Severity::Critical, format!("{} == 0", self.latest_query("max")))
-            .for_minutes(3)
-            .annotations(
-                format!("{} is down", self.store.item_ref()),
-                "The provider's failover should have ended by now.",
-            )
-            .threshold_reason("the provider reports the server as down for longer than a failover takes (F-MS-143)")
-            .test_fires("it is down", self.test_series(0), labels(&[]))
-            .test_silent("it is up", self.test_series(1))
+        self.alert(
+            "ProviderStoreDown",
+            Severity::Critical,
+            format!("{} == 0", self.latest_query("max")),
+        )
+        .for_minutes(3)
+        .annotations(
+            format!("{} is down", self.store.item_ref()),
+            "The provider's failover should have ended by now.",
+        )
+        .threshold_reason("the provider reports the server as down for longer than a failover takes (F-MS-143)")
+        .test_fires("it is down", self.test_series(0), labels(&[]))
+        .test_silent("it is up", self.test_series(1))
     }
 
     fn cpu_alert(&self) -> AlertRule {
@@ -156,7 +174,10 @@ impl MonitoredMetric<'_> {
 
     /// A cache that evicts is meant to be full.
     fn memory_alert(&self) -> Option<AlertRule> {
-        self.context.blueprint.redis(self.store.name).filter(|redis| redis.eviction == Eviction::Noeviction)?;
+        self.context
+            .blueprint
+            .redis(self.store.name)
+            .filter(|redis| redis.eviction == Eviction::Noeviction)?;
         let summary = format!("{} is nearly full", self.store.item_ref());
         Some(
             self.usage_alert("ProviderMemoryHigh", 85)
@@ -169,9 +190,15 @@ impl MonitoredMetric<'_> {
         let alert = match self.store.engine {
             StoreSpec::Postgres(own) if self.store.vendor.offer().has_sized_volume => {
                 // RDS grows a volume at 10%, if it may. Half of that shows that it did not.
-                let least =
-                    own.storage.as_ref().map_or(Bytes::new(2 << 30), |storage| Bytes::new(storage.size.get() / 20));
-                let why = if own.storage.is_some() { "5% of storage.size" } else { "2 GiB" };
+                let least = own
+                    .storage
+                    .as_ref()
+                    .map_or(Bytes::new(2 << 30), |storage| Bytes::new(storage.size.get() / 20));
+                let why = if own.storage.is_some() {
+                    "5% of storage.size"
+                } else {
+                    "2 GiB"
+                };
                 self.alert(
                     "ProviderDiskFilling",
                     Severity::Critical,
@@ -203,12 +230,19 @@ impl MonitoredMetric<'_> {
         let above = self.context.time_threshold(LAG, derived);
         let limit = above.millis() * self.metric.unit / 1000;
         // RDS reports -1 while a replica does not replicate.
-        let expr = format!("{0} > {limit}\nor {0} < 0\nor {1}", self.latest_query("max"), self.absent_query());
+        let expr = format!(
+            "{0} > {limit}\nor {0} < 0\nor {1}",
+            self.latest_query("max"),
+            self.absent_query()
+        );
         self.alert(LAG, Severity::Critical, expr)
             .for_minutes(5)
             .time_based()
             .annotations(
-                format!("The copy of {item} in {} is behind, or reports no lag", self.context.region.name),
+                format!(
+                    "The copy of {item} in {} is behind, or reports no lag",
+                    self.context.region.name
+                ),
                 "If the primary region is lost now, the writes that this copy lacks are lost with it.",
             )
             .threshold_reason(format!("{above:#}: {}", self.context.threshold_reason(LAG, why)))

@@ -105,7 +105,11 @@ fn node_down_alert(cluster: &MonitoredRedis<'_>) -> AlertRule {
     let up = cluster.scope.metric("redis_up");
     let count = cluster.nodes.len();
     cluster
-        .alert("RedisNodeDown", Severity::Warning, format!("(sum({up}) or vector(0)) < {count}"))
+        .alert(
+            "RedisNodeDown",
+            Severity::Warning,
+            format!("(sum({up}) or vector(0)) < {count}"),
+        )
         .for_minutes(2)
         .annotations(
             format!("Fewer nodes of Redis {} answer than declared", cluster.name()),
@@ -113,7 +117,11 @@ fn node_down_alert(cluster: &MonitoredRedis<'_>) -> AlertRule {
              down). The shard has fewer copies than declared, or none.",
         )
         .threshold_reason(format!("{count} nodes are declared"))
-        .test_fires("one is down", cluster.node_series("redis_up", &[0, 1]), MetricLabels::new())
+        .test_fires(
+            "one is down",
+            cluster.node_series("redis_up", &[0, 1]),
+            MetricLabels::new(),
+        )
         .test_silent("all answer", cluster.node_series("redis_up", &[1]))
         .fires_without_series(MetricLabels::new())
 }
@@ -125,8 +133,16 @@ fn primary_count_alert(cluster: &MonitoredRedis<'_>) -> AlertRule {
     gone.insert("role".to_owned(), "master".to_owned());
     let is_primary = |node: &Node| node.index < shards;
     let one_less = cluster.role_series(|node| is_primary(node) && node.index > 0);
-    let one_less = if shards == 1 { cluster.role_series(|_| true) } else { one_less };
-    let fires = if shards == 1 && cluster.nodes.len() == 1 { None } else { Some(one_less) };
+    let one_less = if shards == 1 {
+        cluster.role_series(|_| true)
+    } else {
+        one_less
+    };
+    let fires = if shards == 1 && cluster.nodes.len() == 1 {
+        None
+    } else {
+        Some(one_less)
+    };
     let alert = cluster
         .alert(
             alert_timing::redis_primary_count(cluster.spec).name,
@@ -138,7 +154,11 @@ fn primary_count_alert(cluster: &MonitoredRedis<'_>) -> AlertRule {
             format!(
                 "Redis {} does not have {}",
                 cluster.name(),
-                if cluster.spec.spec.is_sentinel() { "exactly one primary" } else { "as many primaries as shards" }
+                if cluster.spec.spec.is_sentinel() {
+                    "exactly one primary"
+                } else {
+                    "as many primaries as shards"
+                }
             ),
             if cluster.spec.spec.is_sentinel() {
                 "If there is none, the primary is down and no replica was promoted. If there are more, a node that \
@@ -176,14 +196,21 @@ fn slot_alerts(cluster: &MonitoredRedis<'_>) -> Vec<AlertRule> {
     let hold = failover_hold(cluster);
     vec![
         cluster
-            .alert("RedisSlotsNotServed", Severity::Critical, format!("min({ok}) < {all}\nor\nabsent({ok})"))
+            .alert(
+                "RedisSlotsNotServed",
+                Severity::Critical,
+                format!("min({ok}) < {all}\nor\nabsent({ok})"),
+            )
             .hold(hold)
             .annotations(
                 format!("Redis {name} does not serve all slots"),
                 "A whole shard has been down for longer than a failover takes. Its keys cannot be read or written, \
                  although the cluster state may still be ok (R-AL-23).",
             )
-            .threshold_reason(format!("{all} slots; a failover takes at most {}", cluster.spec.failover_why()))
+            .threshold_reason(format!(
+                "{all} slots; a failover takes at most {}",
+                cluster.spec.failover_why()
+            ))
             .test_fires(
                 "a shard is lost",
                 cluster.node_series("redis_cluster_slots_ok", &[all - lost]),
@@ -215,7 +242,11 @@ fn slot_alerts(cluster: &MonitoredRedis<'_>) -> Vec<AlertRule> {
                  required. Its clients get CLUSTERDOWN (F-RD-11).",
             )
             .threshold_reason("cluster_state is ok on every node")
-            .test_fires("no majority", cluster.node_series("redis_cluster_state", &[0, 1]), MetricLabels::new())
+            .test_fires(
+                "no majority",
+                cluster.node_series("redis_cluster_state", &[0, 1]),
+                MetricLabels::new(),
+            )
             .test_silent("ok everywhere", cluster.node_series("redis_cluster_state", &[1])),
     ]
 }
@@ -250,22 +281,34 @@ fn zone_alert(cluster: &MonitoredRedis<'_>, zone: &str, here: &[&Node], half: us
     // On Kubernetes a node's zone follows from its name: each is bound to one. On hosts the scrape configuration says
     // it.
     let selector = if cluster.spec.on_kubernetes() {
-        let pods: Vec<String> =
-            here.iter().map(|node| format!("{}-0", super::promql::escape_regex(&node.name))).collect();
+        let pods: Vec<String> = here
+            .iter()
+            .map(|node| format!("{}-0", super::promql::escape_regex(&node.name)))
+            .collect();
         format!("pod=~{}", quote_string(&pods.join("|")))
     } else {
         format!("{}={}", names::ZONE_LABEL, quote_string(zone))
     };
-    let info = cluster.scope.select("redis_instance_info", &["role=\"master\"", &selector]);
+    let info = cluster
+        .scope
+        .select("redis_instance_info", &["role=\"master\"", &selector]);
     let back = if cluster.spec.on_kubernetes() {
         let job = names::redis_failback(cluster.name());
         let inside = namespaced_kubectl(cluster.context.blueprint, cluster.context.region);
         format!("`{inside} create job --from=cronjob/{job} {job}-$(date +%s)`")
     } else {
-        format!("`sh failback.sh` in {}/redis/{}", cluster.context.region.name, cluster.name())
+        format!(
+            "`sh failback.sh` in {}/redis/{}",
+            cluster.context.region.name,
+            cluster.name()
+        )
     };
     let mut alert = cluster
-        .alert("RedisPrimariesInOneZone", Severity::Warning, format!("count({info}) >= {half}"))
+        .alert(
+            "RedisPrimariesInOneZone",
+            Severity::Warning,
+            format!("count({info}) >= {half}"),
+        )
         .for_minutes(10)
         .annotations(
             format!("Zone {zone} holds half of the primaries of Redis {}", cluster.name()),
@@ -278,7 +321,11 @@ fn zone_alert(cluster: &MonitoredRedis<'_>, zone: &str, here: &[&Node], half: us
             "{half} of {} primaries in one zone leave no majority (R-RD-06, X-RD-6)",
             cluster.spec.spec.shards()
         ))
-        .test_fires("they gathered here", cluster.role_series(|node| node.zone == zone), MetricLabels::new())
+        .test_fires(
+            "they gathered here",
+            cluster.role_series(|node| node.zone == zone),
+            MetricLabels::new(),
+        )
         .test_silent("as declared", cluster.role_series(Node::is_primary));
     alert.labels.insert("zone".to_owned(), zone.to_owned());
     alert
@@ -300,17 +347,32 @@ fn replica_alerts(cluster: &MonitoredRedis<'_>) -> Vec<AlertRule> {
     let with = |replicas: u64| {
         concat_series(
             cluster.role_series(|node| node.index == 0),
-            vec![constant_series(cluster.scope.series("redis_connected_slaves", 0, &[]), replicas)],
+            vec![constant_series(
+                cluster.scope.series("redis_connected_slaves", 0, &[]),
+                replicas,
+            )],
         )
     };
     let replica = cluster.nodes.len() - 1;
     let master = [("master_host", "10.0.0.1"), ("master_port", "6379")];
-    let linked = |up: u64| vec![constant_series(cluster.scope.series("redis_master_link_up", replica, &master), up)];
+    let linked = |up: u64| {
+        vec![constant_series(
+            cluster.scope.series("redis_master_link_up", replica, &master),
+            up,
+        )]
+    };
     let mut of_link = cluster.instance_labels(replica);
     of_link.extend(labels(&master));
-    let slave = [("slave_ip", "10.0.0.9"), ("slave_port", "6379"), ("slave_state", "online")];
+    let slave = [
+        ("slave_ip", "10.0.0.9"),
+        ("slave_port", "6379"),
+        ("slave_state", "online"),
+    ];
     let lagging = |seconds: u64| {
-        vec![constant_series(cluster.scope.series("redis_connected_slave_lag_seconds", 0, &slave), seconds)]
+        vec![constant_series(
+            cluster.scope.series("redis_connected_slave_lag_seconds", 0, &slave),
+            seconds,
+        )]
     };
     vec![
         cluster
@@ -339,7 +401,11 @@ fn replica_alerts(cluster: &MonitoredRedis<'_>) -> Vec<AlertRule> {
             .test_fires("the link is down", linked(0), of_link)
             .test_silent("it is up", linked(1)),
         cluster
-            .alert("RedisReplicaLag", Severity::Warning, format!("max({lag}) > {}", super::time::format_seconds(most)))
+            .alert(
+                "RedisReplicaLag",
+                Severity::Warning,
+                format!("max({lag}) > {}", super::time::format_seconds(most)),
+            )
             .for_minutes(2)
             .time_based()
             .annotations(
@@ -363,15 +429,25 @@ fn memory_alert(cluster: &MonitoredRedis<'_>) -> AlertRule {
     let bytes = cluster.spec.spec.memory.get();
     let with = |used: u64| {
         concat_series(
-            vec![constant_series(cluster.scope.series("redis_memory_used_bytes", 0, &[]), used)],
-            vec![constant_series(cluster.scope.series("redis_memory_max_bytes", 0, &[]), bytes)],
+            vec![constant_series(
+                cluster.scope.series("redis_memory_used_bytes", 0, &[]),
+                used,
+            )],
+            vec![constant_series(
+                cluster.scope.series("redis_memory_max_bytes", 0, &[]),
+                bytes,
+            )],
         )
     };
     // A cache that may evict any key is meant to be full. Only the buffers that eviction ignores take it further.
     let evicts_any_key = matches!(cluster.spec.eviction, Eviction::AllkeysLru | Eviction::AllkeysLfu);
     let stays_full = evicts_any_key && cluster.spec.spec.usage == Usage::Cache;
     let percent: u32 = if stays_full { 120 } else { 90 };
-    let state = if stays_full { "exceeds its memory" } else { "is nearly full" };
+    let state = if stays_full {
+        "exceeds its memory"
+    } else {
+        "is nearly full"
+    };
     let consequence = match cluster.spec.eviction {
         Eviction::Noeviction => "At the limit every write fails (noeviction).",
         _ if stays_full => "Eviction does not keep up, or the buffers for replicas and the disk have grown.",
@@ -386,7 +462,11 @@ fn memory_alert(cluster: &MonitoredRedis<'_>) -> AlertRule {
             format!("{{{{ $labels.instance }}}} has used {percent} % of maxmemory. {consequence}"),
         )
         .threshold_reason(format!("{percent} % of redis.{}.memory", cluster.name()))
-        .test_fires("above the threshold", with(bytes / 100 * u64::from(percent + 5)), cluster.instance_labels(0))
+        .test_fires(
+            "above the threshold",
+            with(bytes / 100 * u64::from(percent + 5)),
+            cluster.instance_labels(0),
+        )
         .test_silent("normal use", with(if stays_full { bytes } else { bytes / 100 }))
 }
 
@@ -402,12 +482,26 @@ fn persistence_alerts(cluster: &MonitoredRedis<'_>) -> Vec<AlertRule> {
     let Some(first) = failing.first() else {
         return Vec::new();
     };
-    let each: Vec<String> = failing.iter().map(|metric| format!("{} == 0", cluster.scope.metric(metric))).collect();
-    let severity = if spec.usage == Usage::Cache { Severity::Warning } else { Severity::Critical };
-    let ok: Vec<TestSeries> = failing.iter().flat_map(|metric| cluster.node_series(metric, &[1])).collect();
+    let each: Vec<String> = failing
+        .iter()
+        .map(|metric| format!("{} == 0", cluster.scope.metric(metric)))
+        .collect();
+    let severity = if spec.usage == Usage::Cache {
+        Severity::Warning
+    } else {
+        Severity::Critical
+    };
+    let ok: Vec<TestSeries> = failing
+        .iter()
+        .flat_map(|metric| cluster.node_series(metric, &[1]))
+        .collect();
     vec![
         cluster
-            .alert(alert_timing::REDIS_PERSISTENCE_FAILING.name, severity, each.join("\nor\n"))
+            .alert(
+                alert_timing::REDIS_PERSISTENCE_FAILING.name,
+                severity,
+                each.join("\nor\n"),
+            )
             .hold(alert_timing::REDIS_PERSISTENCE_FAILING.hold)
             .annotations(
                 format!("A node of Redis {} cannot write to its disk", cluster.name()),
@@ -415,7 +509,11 @@ fn persistence_alerts(cluster: &MonitoredRedis<'_>) -> Vec<AlertRule> {
                  primary, it has old data or none, and its replicas copy that state (measured).",
             )
             .threshold_reason("the last write succeeded")
-            .test_fires("the last write failed", cluster.node_series(first, &[0, 1]), cluster.instance_labels(0))
+            .test_fires(
+                "the last write failed",
+                cluster.node_series(first, &[0, 1]),
+                cluster.instance_labels(0),
+            )
             .test_silent("all succeeded", ok),
     ]
 }

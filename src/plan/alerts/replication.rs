@@ -16,7 +16,12 @@ use crate::plan::alert_timing;
 /// The alerts about replication in a region.
 pub(crate) fn replication_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
     let mut alerts = Vec::new();
-    for cluster in context.blueprint.postgres.iter().filter_map(|spec| MonitoredPatroni::new(context, spec)) {
+    for cluster in context
+        .blueprint
+        .postgres
+        .iter()
+        .filter_map(|spec| MonitoredPatroni::new(context, spec))
+    {
         let standbys = expected_standbys(&cluster);
         if standbys > 0 {
             alerts.push(standbys_missing_alert(&cluster, standbys));
@@ -28,7 +33,11 @@ pub(crate) fn replication_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
         }
         match cluster.role {
             PostgresRole::Primary => {
-                alerts.extend(cross_region_alerts(&cluster).into_iter().map(|alert| cluster.in_writer_region(alert)));
+                alerts.extend(
+                    cross_region_alerts(&cluster)
+                        .into_iter()
+                        .map(|alert| cluster.in_writer_region(alert)),
+                );
             }
             PostgresRole::Standby => alerts.push(cut_off_alert(&cluster)),
             PostgresRole::Subscriber => {}
@@ -51,7 +60,10 @@ pub(crate) fn expected_standbys(cluster: &MonitoredPatroni<'_>) -> u64 {
 
 /// Keeps only the series of the primary.
 fn primary_filter(cluster: &MonitoredPatroni<'_>) -> String {
-    format!("and on (instance) {} == 0", cluster.exporter.metric("pg_replication_is_replica"))
+    format!(
+        "and on (instance) {} == 0",
+        cluster.exporter.metric("pg_replication_is_replica")
+    )
 }
 
 fn role_series(cluster: &MonitoredPatroni<'_>) -> Vec<TestSeries> {
@@ -60,7 +72,9 @@ fn role_series(cluster: &MonitoredPatroni<'_>) -> Vec<TestSeries> {
 
 /// Selects one series for each standby that streams.
 pub(crate) fn streaming_selector(cluster: &MonitoredPatroni<'_>) -> String {
-    cluster.exporter.select("pg_stat_replication_pg_wal_lsn_diff", &["state=\"streaming\""])
+    cluster
+        .exporter
+        .select("pg_stat_replication_pg_wal_lsn_diff", &["state=\"streaming\""])
 }
 
 fn standbys_missing_alert(cluster: &MonitoredPatroni<'_>, standbys: u64) -> AlertRule {
@@ -69,7 +83,10 @@ fn standbys_missing_alert(cluster: &MonitoredPatroni<'_>, standbys: u64) -> Aler
         let row = |at: u64| {
             let name = format!("standby-{at}");
             let more = [("application_name", name.as_str()), ("state", "streaming")];
-            constant_series(cluster.exporter.series("pg_stat_replication_pg_wal_lsn_diff", 0, &more), 0)
+            constant_series(
+                cluster.exporter.series("pg_stat_replication_pg_wal_lsn_diff", 0, &more),
+                0,
+            )
         };
         (0..count).map(row).collect()
     };
@@ -103,8 +120,11 @@ fn standbys_missing_alert(cluster: &MonitoredPatroni<'_>, standbys: u64) -> Aler
 pub(crate) fn retained_wal(cluster: &MonitoredPatroni<'_>) -> String {
     // The slots of other regions have thresholds of their own.
     let slots: Vec<String> = region_slots(cluster).into_iter().map(|reader| reader.slot).collect();
-    let others =
-        if slots.is_empty() { Vec::new() } else { vec![format!("slot_name!~{}", quote_string(&slots.join("|")))] };
+    let others = if slots.is_empty() {
+        Vec::new()
+    } else {
+        vec![format!("slot_name!~{}", quote_string(&slots.join("|")))]
+    };
     let more: Vec<&str> = others.iter().map(String::as_str).collect();
     let kept = cluster.exporter.select("pg_replication_slots_pg_wal_lsn_diff", &more);
     format!("max by (slot_name) ({kept} {})", primary_filter(cluster))
@@ -116,19 +136,34 @@ fn standby_behind_alert(cluster: &MonitoredPatroni<'_>) -> AlertRule {
     let with = |bytes: u64| {
         concat_series(
             role_series(cluster),
-            vec![slot_series(cluster, "pg_replication_slots_pg_wal_lsn_diff", "member_1", bytes)],
+            vec![slot_series(
+                cluster,
+                "pg_replication_slots_pg_wal_lsn_diff",
+                "member_1",
+                bytes,
+            )],
         )
     };
     cluster
         .alert("PostgresStandbyBehind", Severity::Warning, expr)
         .for_minutes(5)
         .annotations(
-            format!("A standby of PostgreSQL {} is too far behind to take over", cluster.spec.name),
+            format!(
+                "A standby of PostgreSQL {} is too far behind to take over",
+                cluster.spec.name
+            ),
             "Slot {{ $labels.slot_name }} retains more WAL than the lag allowed for a failover. The member is slow, \
              cut off or down, and Patroni will not promote it (F-PT-05).",
         )
-        .threshold_reason(format!("postgres.{}.failover.maximumLag = {most} (X-PT-16)", cluster.spec.name))
-        .test_fires("a standby is cut off", with(most.get() * 4), labels(&[("slot_name", "member_1")]))
+        .threshold_reason(format!(
+            "postgres.{}.failover.maximumLag = {most} (X-PT-16)",
+            cluster.spec.name
+        ))
+        .test_fires(
+            "a standby is cut off",
+            with(most.get() * 4),
+            labels(&[("slot_name", "member_1")]),
+        )
         .test_silent("it follows", with(0))
 }
 
@@ -155,7 +190,10 @@ fn slot_alerts(cluster: &MonitoredPatroni<'_>) -> [AlertRule; 2] {
     };
     let wal = |status: &str| {
         let more = [("slot_name", "member_1"), ("wal_status", status)];
-        vec![constant_series(cluster.exporter.series("pg_replication_slots_wal_status", 0, &more), 1)]
+        vec![constant_series(
+            cluster.exporter.series("pg_replication_slots_wal_status", 0, &more),
+            1,
+        )]
     };
     let fires = || labels(&[("slot_name", "member_1")]);
     [
@@ -186,13 +224,21 @@ fn slot_alerts(cluster: &MonitoredPatroni<'_>) -> [AlertRule; 2] {
 
 /// The RPO that the lag of a role eats into.
 fn lag_rpo(cluster: &MonitoredPatroni<'_>) -> Option<Duration> {
-    let scenario = if cluster.role == PostgresRole::Primary { Scenario::PrimaryLoss } else { Scenario::RegionLoss };
+    let scenario = if cluster.role == PostgresRole::Primary {
+        Scenario::PrimaryLoss
+    } else {
+        Scenario::RegionLoss
+    };
     scenario_rpo(cluster, scenario)
 }
 
 pub(crate) fn scenario_rpo(cluster: &MonitoredPatroni<'_>, scenario: Scenario) -> Option<Duration> {
     let spec = &cluster.spec.spec;
-    cluster.context.blueprint.targets(&spec.objectives, spec.tier.as_ref(), Some(scenario)).rpo
+    cluster
+        .context
+        .blueprint
+        .targets(&spec.objectives, spec.tier.as_ref(), Some(scenario))
+        .rpo
 }
 
 /// The threshold of a lag in seconds of an alert that pages, and why it is that.
@@ -292,7 +338,10 @@ fn replay_lag_alert(cluster: &MonitoredPatroni<'_>) -> AlertRule {
             MetricLabels::new(),
         )
         .test_fires("Patroni has no metrics", lagging(), MetricLabels::new())
-        .test_silent("it follows", cluster.exporter_series("pg_replication_lag_seconds", &[0]))
+        .test_silent(
+            "it follows",
+            cluster.exporter_series("pg_replication_lag_seconds", &[0]),
+        )
         .test_silent(
             "all of it was replayed, from the archive",
             concat_series(lagging(), positions(SEGMENT, 2 * SEGMENT)),
@@ -313,10 +362,16 @@ pub(crate) struct MonitoredRegionSlot<'a> {
 
 /// The slots of the other regions: physical ones of standby clusters, logical ones of subscribers.
 pub(crate) fn region_slots<'a>(cluster: &'a MonitoredPatroni<'_>) -> Vec<MonitoredRegionSlot<'a>> {
-    let Some(cross) = &cluster.spec.spec.cross_region else { return Vec::new() };
+    let Some(cross) = &cluster.spec.spec.cross_region else {
+        return Vec::new();
+    };
     let logical = cross.mode == CrossRegionMode::Logical;
     let region_slot = |region: &'a String| {
-        let slot = if logical { names::subscriber_slot(region) } else { names::standby_slot(region) };
+        let slot = if logical {
+            names::subscriber_slot(region)
+        } else {
+            names::standby_slot(region)
+        };
         let which = format!("slot_name={}", quote_string(&slot));
         let select = |metric: &str| cluster.exporter.select(metric, &[&which]);
         // A logical slot keeps WAL for its oldest transaction, too: what its reader has confirmed is what counts.
@@ -327,12 +382,22 @@ pub(crate) fn region_slots<'a>(cluster: &'a MonitoredPatroni<'_>) -> Vec<Monitor
             format!("{now} - {confirmed}")
         };
         let kept = if logical {
-            format!("({} or {})", unconfirmed("pg_replication_slots"), unconfirmed("pg_replication_slot"))
+            format!(
+                "({} or {})",
+                unconfirmed("pg_replication_slots"),
+                unconfirmed("pg_replication_slot")
+            )
         } else {
             select("pg_replication_slots_pg_wal_lsn_diff")
         };
         let presence_selector = select("pg_replication_slots_active");
-        MonitoredRegionSlot { region: region.as_str(), slot, lag_bytes: kept, presence_selector, logical }
+        MonitoredRegionSlot {
+            region: region.as_str(),
+            slot,
+            lag_bytes: kept,
+            presence_selector,
+            logical,
+        }
     };
     cross.to.iter().map(region_slot).collect()
 }
@@ -351,12 +416,30 @@ impl MonitoredRegionSlot<'_> {
         let mut all = role_series(cluster);
         all.push(slot_series(cluster, "pg_replication_slots_active", &self.slot, 1));
         if self.logical {
-            all.push(slot_series(cluster, "pg_replication_slots_slot_current_wal_lsn", &self.slot, lag_bytes));
-            all.push(slot_series(cluster, "pg_replication_slots_slot_confirmed_flush_lsn", &self.slot, 0));
+            all.push(slot_series(
+                cluster,
+                "pg_replication_slots_slot_current_wal_lsn",
+                &self.slot,
+                lag_bytes,
+            ));
+            all.push(slot_series(
+                cluster,
+                "pg_replication_slots_slot_confirmed_flush_lsn",
+                &self.slot,
+                0,
+            ));
         } else {
-            all.push(slot_series(cluster, "pg_replication_slots_pg_wal_lsn_diff", &self.slot, lag_bytes));
+            all.push(slot_series(
+                cluster,
+                "pg_replication_slots_pg_wal_lsn_diff",
+                &self.slot,
+                lag_bytes,
+            ));
         }
-        all.push(super::model::counter_series(cluster.patroni.series("patroni_xlog_location", 0, &[]), writes));
+        all.push(super::model::counter_series(
+            cluster.patroni.series("patroni_xlog_location", 0, &[]),
+            writes,
+        ));
         all
     }
 }
@@ -383,7 +466,12 @@ struct WalLagLimit {
 impl WalLagLimit {
     fn new(cluster: &MonitoredPatroni<'_>, hold: Duration) -> Self {
         let name = alert_timing::CROSS_REGION_LAG.name;
-        let (allowed, why) = lag_limit(&cluster.context, name, scenario_rpo(cluster, Scenario::RegionLoss), hold);
+        let (allowed, why) = lag_limit(
+            &cluster.context,
+            name,
+            scenario_rpo(cluster, Scenario::RegionLoss),
+            hold,
+        );
         let allowed = cluster.context.time_threshold(name, allowed);
         let why = cluster.context.threshold_reason(name, why);
         let window = humanize_duration(&cluster.context.rate_window());
@@ -400,7 +488,12 @@ impl WalLagLimit {
             ),
             None => format!("of WAL at the write rate of the last {window}, if the lag is over 16MiB"),
         };
-        Self { allowed, declared, measured, reason: format!("{allowed:#} {at}; {why}") }
+        Self {
+            allowed,
+            declared,
+            measured,
+            reason: format!("{allowed:#} {at}; {why}"),
+        }
     }
 
     /// The condition that a region lacks more than is allowed.
@@ -420,7 +513,10 @@ impl WalLagLimit {
 fn cross_region_alerts(cluster: &MonitoredPatroni<'_>) -> Vec<AlertRule> {
     let hold = alert_timing::CROSS_REGION_LAG.hold;
     let rates = WalLagLimit::new(cluster, hold);
-    region_slots(cluster).iter().map(|reader| cross_region_alert(cluster, reader, &rates).hold(hold)).collect()
+    region_slots(cluster)
+        .iter()
+        .map(|reader| cross_region_alert(cluster, reader, &rates).hold(hold))
+        .collect()
 }
 
 fn cross_region_alert(
@@ -428,9 +524,17 @@ fn cross_region_alert(
     reader: &MonitoredRegionSlot<'_>,
     rates: &WalLagLimit,
 ) -> AlertRule {
-    let MonitoredRegionSlot { region, slot: slot_name, .. } = reader;
+    let MonitoredRegionSlot {
+        region,
+        slot: slot_name,
+        ..
+    } = reader;
     let kept = reader.lag_query(cluster);
-    let expr = format!("{}\nor\nabsent({})", rates.exceeded_expr(&kept), reader.presence_selector);
+    let expr = format!(
+        "{}\nor\nabsent({})",
+        rates.exceeded_expr(&kept),
+        reader.presence_selector
+    );
     let allowed = rates.allowed.secs().max(1);
     let with = |lag_bytes: u64, writes: u64| reader.lag_series(cluster, lag_bytes, writes);
     let fires = || labels(&[("slot_name", slot_name)]);
@@ -440,26 +544,40 @@ fn cross_region_alert(
     let declared = rates.declared.unwrap_or(u64::MAX);
     let mut gone = cluster.exporter.equality_labels();
     gone.insert("slot_name".to_owned(), slot_name.clone());
-    let (copy, lost) = if reader.logical { ("subscriber", "confirmed") } else { ("copy", "received") };
+    let (copy, lost) = if reader.logical {
+        ("subscriber", "confirmed")
+    } else {
+        ("copy", "received")
+    };
     let mut alert = cluster
         .alert(alert_timing::CROSS_REGION_LAG.name, Severity::Critical, expr)
         .time_based()
         .annotations(
-            format!("The {copy} of PostgreSQL {} in {region} is too far behind", cluster.spec.name),
+            format!(
+                "The {copy} of PostgreSQL {} in {region} is too far behind",
+                cluster.spec.name
+            ),
             format!(
                 "That region lacks more WAL than the RPO for the loss of a region allows, or its slot is missing. It \
                  may be slow, cut off or down. If this region is lost, so is all WAL that the other has not {lost}."
             ),
         )
         .threshold_reason(rates.reason.clone())
-        .test_fires("the region is cut off while little is written", with(2 * SEGMENT, little), fires())
+        .test_fires(
+            "the region is cut off while little is written",
+            with(2 * SEGMENT, little),
+            fires(),
+        )
         .test_silent("it follows", with((SEGMENT / 4).min(declared / 4), SEGMENT))
         .fires_without_series(gone);
     if let Some(bytes) = rates.declared {
         alert = alert.test_fires("the region is cut off", with(bytes.saturating_mul(3), bytes), fires());
     }
     if declared > 4 * SEGMENT {
-        alert = alert.test_silent("the backlog is large, and so is the write rate", with(2 * SEGMENT, busy));
+        alert = alert.test_silent(
+            "the backlog is large, and so is the write rate",
+            with(2 * SEGMENT, busy),
+        );
     }
     alert.labels.insert("standby_region".to_owned(), (*region).to_owned());
     alert
@@ -479,7 +597,10 @@ fn cut_off_alert(cluster: &MonitoredPatroni<'_>) -> AlertRule {
         .alert("StandbyRegionCutOff", Severity::Critical, expr)
         .for_minutes(1)
         .annotations(
-            format!("PostgreSQL {} receives nothing from the primary region", cluster.spec.name),
+            format!(
+                "PostgreSQL {} receives nothing from the primary region",
+                cluster.spec.name
+            ),
             "The leader of this standby cluster is not streaming. If the primary region is lost, all writes from now \
              on are lost too. The lag in seconds stays at 0 meanwhile.",
         )

@@ -21,7 +21,9 @@ pub(super) fn sentinel_alerts(context: &AlertContext<'_>, store: &Redis) -> Vec<
     };
     // One series per sentinel: 0 for the first `zeros`, and 1 for the rest.
     let of_each = |metric: &str, more: &[(&str, &str)], zeros: usize| -> Vec<TestSeries> {
-        (0..count).map(|at| constant_series(scope.series(metric, at, more), u64::from(at >= zeros))).collect()
+        (0..count)
+            .map(|at| constant_series(scope.series(metric, at, more), u64::from(at >= zeros)))
+            .collect()
     };
     let seen = [("master_name", name.as_str())];
     let up = scope.metric("redis_up");
@@ -41,43 +43,58 @@ pub(super) fn sentinel_alerts(context: &AlertContext<'_>, store: &Redis) -> Vec<
     let first = "10.0.0.1:6379";
     let other = "10.0.0.2:6379";
     vec![
-        alert("RedisSentinelDown", Severity::Warning, format!("(sum({up}) or vector(0)) < {count}"))
-            .for_minutes(5)
-            .annotations(
-                format!("Fewer sentinels of Redis {name} answer than declared"),
-                format!(
-                    "With fewer than {majority} sentinels, a failover cannot start and clients cannot discover a new \
+        alert(
+            "RedisSentinelDown",
+            Severity::Warning,
+            format!("(sum({up}) or vector(0)) < {count}"),
+        )
+        .for_minutes(5)
+        .annotations(
+            format!("Fewer sentinels of Redis {name} answer than declared"),
+            format!(
+                "With fewer than {majority} sentinels, a failover cannot start and clients cannot discover a new \
                      primary."
-                ),
-            )
-            .threshold_reason(format!("{count} sentinels are declared"))
-            .test_fires("one is down", of_each("redis_up", &[], 1), MetricLabels::new())
-            .test_silent("all answer", of_each("redis_up", &[], 0))
-            .fires_without_series(MetricLabels::new()),
-        alert("RedisSentinelQuorumLost", Severity::Critical, format!("(sum({quorum}) or vector(0)) < {majority}"))
-            .for_minutes(2)
-            .annotations(
-                format!("The sentinels of Redis {name} have no quorum for a failover"),
-                "Fewer than a majority of the sentinels reach enough others to declare the primary down and authorise \
+            ),
+        )
+        .threshold_reason(format!("{count} sentinels are declared"))
+        .test_fires("one is down", of_each("redis_up", &[], 1), MetricLabels::new())
+        .test_silent("all answer", of_each("redis_up", &[], 0))
+        .fires_without_series(MetricLabels::new()),
+        alert(
+            "RedisSentinelQuorumLost",
+            Severity::Critical,
+            format!("(sum({quorum}) or vector(0)) < {majority}"),
+        )
+        .for_minutes(2)
+        .annotations(
+            format!("The sentinels of Redis {name} have no quorum for a failover"),
+            "Fewer than a majority of the sentinels reach enough others to declare the primary down and authorise \
                  a failover. If the primary fails now, no replica takes over (F-RD-18).",
-            )
-            .threshold_reason(format!("{majority} of {count} sentinels must see a quorum (R-RD-25)"))
-            .test_fires(
-                "too few see one",
-                of_each("redis_sentinel_master_ckquorum_status", &seen, count - majority + 1),
-                MetricLabels::new(),
-            )
-            .test_silent("enough see one", of_each("redis_sentinel_master_ckquorum_status", &seen, count - majority))
-            .fires_without_series(MetricLabels::new()),
-        alert("RedisSentinelsDisagree", Severity::Critical, format!("count(count by (master_address) ({status})) > 1"))
-            .for_minutes(2)
-            .annotations(
-                format!("The sentinels of Redis {name} report different primaries"),
-                "Clients of different sentinels write to different nodes, and the writes to one of these nodes are \
+        )
+        .threshold_reason(format!("{majority} of {count} sentinels must see a quorum (R-RD-25)"))
+        .test_fires(
+            "too few see one",
+            of_each("redis_sentinel_master_ckquorum_status", &seen, count - majority + 1),
+            MetricLabels::new(),
+        )
+        .test_silent(
+            "enough see one",
+            of_each("redis_sentinel_master_ckquorum_status", &seen, count - majority),
+        )
+        .fires_without_series(MetricLabels::new()),
+        alert(
+            "RedisSentinelsDisagree",
+            Severity::Critical,
+            format!("count(count by (master_address) ({status})) > 1"),
+        )
+        .for_minutes(2)
+        .annotations(
+            format!("The sentinels of Redis {name} report different primaries"),
+            "Clients of different sentinels write to different nodes, and the writes to one of these nodes are \
                  lost (X-RD-4). After a normal failover, all sentinels report the new primary within seconds.",
-            )
-            .threshold_reason("every sentinel learns of a failover within 2 s (F-RD-20)")
-            .test_fires("two are named", named([first, other]), MetricLabels::new())
-            .test_silent("one is named", named([first, first])),
+        )
+        .threshold_reason("every sentinel learns of a failover within 2 s (F-RD-20)")
+        .test_fires("two are named", named([first, other]), MetricLabels::new())
+        .test_silent("one is named", named([first, first])),
     ]
 }

@@ -59,7 +59,13 @@ struct Burn {
 }
 
 const BURNS: [Burn; 4] = [
-    Burn { timing: alert_timing::FAST_BURN, tenths: 144, long: "1h", short: "5m", severity: Severity::Critical },
+    Burn {
+        timing: alert_timing::FAST_BURN,
+        tenths: 144,
+        long: "1h",
+        short: "5m",
+        severity: Severity::Critical,
+    },
     Burn {
         timing: AlertTiming::new("ErrorBudgetBurn6x", 1),
         tenths: 60,
@@ -133,14 +139,20 @@ impl Counter<'_> {
                 .label_matches("pod", format!("({}){POD_SUFFIX}", batch.pattern()))
                 .instance(&[]),
             [only] => mesh().label_eq("reporter", only).instance(&[]),
-            [first, ..] => mesh().label_matches("reporter", self.reporters.join("|")).instance(&[("reporter", first)]),
+            [first, ..] => mesh()
+                .label_matches("reporter", self.reporters.join("|"))
+                .instance(&[("reporter", first)]),
         }
     }
 
     /// The sum of an expression for each service. The inner sum drops a scraped label `service`: overwriting it could
     /// make two series equal, which fails the whole rule.
     fn by_service(&self, expr: &str) -> String {
-        let (label, suffix) = if self.in_mesh() { (DESTINATION, "") } else { ("pod", POD_SUFFIX) };
+        let (label, suffix) = if self.in_mesh() {
+            (DESTINATION, "")
+        } else {
+            ("pod", POD_SUFFIX)
+        };
         format!(
             "sum by (service) (label_replace(\n  sum by ({label}) (\n    {}\n  ),\n  \
              \"service\", \"$1\", \"{label}\", \"(.+){suffix}\"\n))",
@@ -151,7 +163,11 @@ impl Counter<'_> {
     /// For a test: a service answers so many requests a minute with this status code.
     fn request_series(&self, scope: &MetricScope, service: &str, code: &str, count: u64) -> TestSeries {
         let pod = format!("{service}-5d4f8c7b9d-abcde");
-        let own = if self.in_mesh() { (DESTINATION, service) } else { ("pod", pod.as_str()) };
+        let own = if self.in_mesh() {
+            (DESTINATION, service)
+        } else {
+            ("pod", pod.as_str())
+        };
         counter_series(scope.series(self.metric, 0, &[own, (self.code, code)]), count)
     }
 }
@@ -169,7 +185,10 @@ pub(crate) fn slo_rules(context: &AlertContext<'_>) -> (Vec<RecordingRule>, Vec<
             continue;
         };
         if service.replicas(context.region) == (0, 0) {
-            remarks.push(format!("{}: no SLO alerts, because it has no pods in this region", service.name));
+            remarks.push(format!(
+                "{}: no SLO alerts, because it has no pods in this region",
+                service.name
+            ));
             continue;
         }
         let Some(counter) = request_counter(context, service) else {
@@ -181,7 +200,11 @@ pub(crate) fn slo_rules(context: &AlertContext<'_>) -> (Vec<RecordingRule>, Vec<
             continue;
         };
         let group = format!("slo-{}-{}", objective.fraction(), counter.name());
-        alike.entry(group).or_insert_with(|| (objective, counter, Vec::new())).2.push(&service.name);
+        alike
+            .entry(group)
+            .or_insert_with(|| (objective, counter, Vec::new()))
+            .2
+            .push(&service.name);
         for burn in &BURNS {
             let parts = burn.threshold(objective);
             if parts >= WHOLE {
@@ -218,7 +241,9 @@ pub(crate) fn is_recorded(context: &AlertContext<'_>, service: &Service) -> bool
 /// The lowest burn rate that pages.
 pub(crate) fn paging_burn_rate() -> f64 {
     let paging = BURNS.iter().filter(|burn| burn.severity == Severity::Critical);
-    paging.map(|burn| burn.tenths as f64 / 10.0).fold(f64::INFINITY, f64::min)
+    paging
+        .map(|burn| burn.tenths as f64 / 10.0)
+        .fold(f64::INFINITY, f64::min)
 }
 
 fn format_factor(tenths: u64) -> String {
@@ -231,10 +256,20 @@ fn request_counter<'a>(context: &AlertContext<'a>, service: &'a Service) -> Opti
         return None;
     }
     if let Some(metric) = &service.spec.metrics.requests {
-        return Some(Counter { namespace, metric, code: &service.spec.metrics.code, reporters: &[] });
+        return Some(Counter {
+            namespace,
+            metric,
+            code: &service.spec.metrics.code,
+            reporters: &[],
+        });
     }
-    let mesh =
-        context.blueprint.spec.edge.mesh.as_ref().filter(|_| calls::counted_by_mesh(context.blueprint, service))?;
+    let mesh = context
+        .blueprint
+        .spec
+        .edge
+        .mesh
+        .as_ref()
+        .filter(|_| calls::counted_by_mesh(context.blueprint, service))?;
     // Count each request once, on arrival. In an ambient mesh that is at the waypoint. External requests bypass it, and
     // the Gateway reports them as `source`.
     let reporters: &[&str] = match (mesh.data_plane, service.is_public()) {
@@ -242,7 +277,12 @@ fn request_counter<'a>(context: &AlertContext<'a>, service: &'a Service) -> Opti
         (DataPlane::Ambient, true) => &["source", "waypoint"],
         (DataPlane::Ambient, false) => &["waypoint"],
     };
-    Some(Counter { namespace, metric: "istio_requests_total", code: "response_code", reporters })
+    Some(Counter {
+        namespace,
+        metric: "istio_requests_total",
+        code: "response_code",
+        reporters,
+    })
 }
 
 /// The reason why the mesh cannot count a service's requests, if any.
@@ -266,7 +306,10 @@ fn recording_rules(
         // Before the first error there is no series of errors, and the ratio would be empty instead of 0; without any
         // request it is empty, not 0 / 0.
         let failed = counter.by_service(&format!("rate({bad}[{window}])\nor\n0 * rate({all}[{window}])"));
-        format!("{failed}\n/\n({} > 0)", counter.by_service(&format!("rate({all}[{window}])")))
+        format!(
+            "{failed}\n/\n({} > 0)",
+            counter.by_service(&format!("rate({all}[{window}])"))
+        )
     };
     let rule = |name: String, expr: String| RecordingRule {
         name,
@@ -278,14 +321,24 @@ fn recording_rules(
     let mut records: Vec<RecordingRule> = WINDOWS.iter().map(|w| rule(format!("{RATIO}{w}"), ratio(w))).collect();
     // The objective is recorded even for a service without any series.
     let target = objective.fraction();
-    let declared =
-        |name: &String| format!("label_replace(vector({target}), \"service\", {}, \"\", \"\")", quote_string(name));
-    records.push(rule(OBJECTIVE.to_owned(), batch.services.iter().map(declared).collect::<Vec<_>>().join("\nor ")));
+    let declared = |name: &String| {
+        format!(
+            "label_replace(vector({target}), \"service\", {}, \"\", \"\")",
+            quote_string(name)
+        )
+    };
+    records.push(rule(
+        OBJECTIVE.to_owned(),
+        batch.services.iter().map(declared).collect::<Vec<_>>().join("\nor "),
+    ));
     if objective.complement_micro() > 0 {
         // The mean of the recorded ratio: weighing each minute alike is what a budget in minutes means.
         let window = context.monitoring.slo.window.go();
         let budget = exact_decimal(objective.complement_micro(), 100_000_000);
-        let mean = format!("avg_over_time({RATIO}5m{{{}}}[{window}])", record_matchers(context, batch));
+        let mean = format!(
+            "avg_over_time({RATIO}5m{{{}}}[{window}])",
+            record_matchers(context, batch)
+        );
         records.push(rule(LEFT.to_owned(), format!("1 - {mean} / {budget}")));
     }
     records
@@ -338,17 +391,31 @@ fn burn_rate_alert(
     // not.
     let traffic = |bad: u64| vec![requests("200", WHOLE - bad), requests("500", bad)];
     let bad = if parts == 0 { WHOLE / 10 } else { (parts * 2).min(WHOLE) };
-    AlertRule::new(burn.timing.name, burn.severity, format!("{}\nand\n{}", over(burn.long), over(burn.short)))
-        .hold(burn.timing.hold)
-        .about_each(batch)
-        .annotations(
-            format!("{SERVICE} burns its error budget {} times too fast", format_factor(burn.tenths)),
-            description,
-        )
-        .threshold_reason(format!("{} x (1 - {objective}) = {threshold} (X-PR-2, F-PR-06)", format_factor(burn.tenths)))
-        .test_fires("more errors than the budget allows", traffic(bad), labels(&[("service", batch.first())]))
-        .test_silent("half as many errors as the threshold", traffic(parts / 2))
-        .test_silent("no errors, and so no series of them", vec![requests("200", 600)])
+    AlertRule::new(
+        burn.timing.name,
+        burn.severity,
+        format!("{}\nand\n{}", over(burn.long), over(burn.short)),
+    )
+    .hold(burn.timing.hold)
+    .about_each(batch)
+    .annotations(
+        format!(
+            "{SERVICE} burns its error budget {} times too fast",
+            format_factor(burn.tenths)
+        ),
+        description,
+    )
+    .threshold_reason(format!(
+        "{} x (1 - {objective}) = {threshold} (X-PR-2, F-PR-06)",
+        format_factor(burn.tenths)
+    ))
+    .test_fires(
+        "more errors than the budget allows",
+        traffic(bad),
+        labels(&[("service", batch.first())]),
+    )
+    .test_silent("half as many errors as the threshold", traffic(parts / 2))
+    .test_silent("no errors, and so no series of them", vec![requests("200", 600)])
 }
 
 /// Formats the time in which a burn rate exhausts the window's budget.
@@ -360,23 +427,35 @@ fn exhaustion_time(window: u64, tenths: u64) -> String {
 /// counter has.
 fn metrics_absent_alert(batch: &ServiceBatch, counter: &Counter<'_>) -> AlertRule {
     let scope = counter.scope(batch);
-    let mut declared = format!("group by (service) ({OBJECTIVE}{{service=~{}}})", quote_string(&batch.pattern()));
+    let mut declared = format!(
+        "group by (service) ({OBJECTIVE}{{service=~{}}})",
+        quote_string(&batch.pattern())
+    );
     let mut fires = labels(&[("service", batch.first())]);
     if counter.in_mesh() {
         declared = copy_label(&declared, "service", DESTINATION);
         fires.insert(DESTINATION.to_owned(), batch.first().to_owned());
     }
-    let expr = format!("{declared}\nunless on (service)\n{}", counter.by_service(&scope.metric(counter.metric)));
-    let counted = batch.services.iter().map(|name| counter.request_series(&scope, name, "200", 600));
-    AlertRule { labels: scope.equality_labels(), ..AlertRule::new("ServiceMetricsAbsent", Severity::Warning, expr) }
-        .for_minutes(10)
-        .about_each(batch)
-        .annotations(
-            format!("{SERVICE} has no request metrics"),
-            "The service is down, is not scraped, or has had no request since it started. Its SLO alerts cannot fire \
+    let expr = format!(
+        "{declared}\nunless on (service)\n{}",
+        counter.by_service(&scope.metric(counter.metric))
+    );
+    let counted = batch
+        .services
+        .iter()
+        .map(|name| counter.request_series(&scope, name, "200", 600));
+    AlertRule {
+        labels: scope.equality_labels(),
+        ..AlertRule::new("ServiceMetricsAbsent", Severity::Warning, expr)
+    }
+    .for_minutes(10)
+    .about_each(batch)
+    .annotations(
+        format!("{SERVICE} has no request metrics"),
+        "The service is down, is not scraped, or has had no request since it started. Its SLO alerts cannot fire \
              without the request counter.",
-        )
-        .threshold_reason("the metric is absent (R-AL-21)")
-        .test_fires("one service has no counter", counted.clone().skip(1).collect(), fires)
-        .test_silent("requests are counted", counted.collect())
+    )
+    .threshold_reason("the metric is absent (R-AL-21)")
+    .test_fires("one service has no counter", counted.clone().skip(1).collect(), fires)
+    .test_silent("requests are counted", counted.collect())
 }

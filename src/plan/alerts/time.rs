@@ -25,7 +25,11 @@ pub(crate) fn lag_threshold(rpo: Duration, latency: Duration) -> (Duration, bool
     let left = rpo.millis().saturating_sub(latency.millis() + 1000) / 1000 * 1000;
     let half = rpo.millis() / 2;
     let whole = |millis: u64| Duration::from_secs((millis / 1000).max(1));
-    if left == 0 { (whole(half), false) } else { (whole(half.min(left)), true) }
+    if left == 0 {
+        (whole(half), false)
+    } else {
+        (whole(half.min(left)), true)
+    }
 }
 
 /// One and a half times, in whole seconds (R-AL-09).
@@ -43,9 +47,13 @@ pub(crate) fn longest_gap(cron: &Cron) -> Duration {
 pub(crate) fn gap_without(cron: &Cron, replaced_by: &[&Cron]) -> Duration {
     let schedule = |cron: &Cron| Schedule::parse(cron.as_str()).ok();
     let left = schedule(cron).map(|own| {
-        replaced_by.iter().filter_map(|other| schedule(other)).fold(own, |left, other| left.without(&other))
+        replaced_by
+            .iter()
+            .filter_map(|other| schedule(other))
+            .fold(own, |left, other| left.without(&other))
     });
-    left.and_then(|left| left.longest_gap()).unwrap_or(Duration::from_secs(366 * 86_400))
+    left.and_then(|left| left.longest_gap())
+        .unwrap_or(Duration::from_secs(366 * 86_400))
 }
 
 /// A duration in seconds, as an exact number of PromQL.

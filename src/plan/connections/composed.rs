@@ -31,13 +31,20 @@ impl Connection {
     /// Every placeholder that this connection fills.
     fn placeholder_values(&self) -> impl Iterator<Item = (String, EnvFragment)> {
         let prefix = names::env_prefix(&self.need.name);
-        let settings =
-            self.settings.iter().map(|(key, value)| (placeholder_name(key), EnvFragment::Text(value.clone())));
+        let settings = self
+            .settings
+            .iter()
+            .map(|(key, value)| (placeholder_name(key), EnvFragment::Text(value.clone())));
         let file = EnvFragment::Text(format!("{CERTIFICATES}/{}/ca.crt", self.need.name));
         let secrets = (self.secrets.iter()).map(move |(key, secret)| {
-            (placeholder_name(key), EnvFragment::Secret(format!("{prefix}_{key}"), secret.clone()))
+            (
+                placeholder_name(key),
+                EnvFragment::Secret(format!("{prefix}_{key}"), secret.clone()),
+            )
         });
-        settings.chain(self.authority.as_ref().map(|_| ("caFile".to_owned(), file))).chain(secrets)
+        settings
+            .chain(self.authority.as_ref().map(|_| ("caFile".to_owned(), file)))
+            .chain(secrets)
     }
 
     /// On failure, returns the placeholder that has no value.
@@ -55,7 +62,12 @@ impl Connection {
                 continue;
             }
             let (name, behind) = after.split_once('}').ok_or("")?;
-            all.push(self.placeholder_values().find(|(known, _)| known == name).ok_or(name)?.1);
+            all.push(
+                self.placeholder_values()
+                    .find(|(known, _)| known == name)
+                    .ok_or(name)?
+                    .1,
+            );
             rest = behind;
         }
         all.push(EnvFragment::Text(rest.to_owned()));
@@ -67,8 +79,10 @@ impl ServiceClient<'_> {
     /// The service's composed variables, each with its pieces.
     pub(crate) fn composed_variables(&self) -> impl Iterator<Item = (&str, Vec<EnvFragment>)> {
         self.service.spec.composed_variables().filter_map(|(name, composed)| {
-            let connection =
-                self.connections.iter().find(|candidate| candidate.need.reference == composed.from.as_str())?;
+            let connection = self
+                .connections
+                .iter()
+                .find(|candidate| candidate.need.reference == composed.from.as_str())?;
             Some((name.as_str(), connection.expand_placeholders(&composed.text).ok()?))
         })
     }
@@ -87,7 +101,9 @@ impl ServiceClient<'_> {
 
 /// Whether the pieces make a URL, in which a password must be escaped.
 pub(crate) fn is_url(pieces: &[EnvFragment]) -> bool {
-    pieces.iter().any(|piece| matches!(piece, EnvFragment::Text(text) if text.contains("://")))
+    pieces
+        .iter()
+        .any(|piece| matches!(piece, EnvFragment::Text(text) if text.contains("://")))
 }
 
 /// The placeholders that cannot be filled in some region.
@@ -96,7 +112,9 @@ pub(in crate::plan) fn check_placeholders(blueprint: &Blueprint) -> Vec<Diagnost
     for service in calls::kubernetes_workloads(blueprint) {
         let needs = calls::needs_with_fallbacks(service);
         for (name, composed) in service.spec.composed_variables() {
-            let Some(need) = needs.iter().find(|need| need.reference == composed.from.as_str()) else { continue };
+            let Some(need) = needs.iter().find(|need| need.reference == composed.from.as_str()) else {
+                continue;
+            };
             let at = Place::Value(path!["services", &service.name, "env", name, "text"]);
             problems.extend(check_text(blueprint, need, &composed.text, at));
         }
@@ -135,7 +153,10 @@ fn check_text(blueprint: &Blueprint, need: &Need, text: &str, at: Place) -> Opti
 
 fn unfilled_placeholder(connection: &Connection, wanted: &str, at: Place) -> Diagnostic {
     let known: Vec<String> = connection.placeholder_values().map(|(name, _)| name).collect();
-    let unknown = connection.unknown.iter().find(|(key, _)| placeholder_name(key) == wanted);
+    let unknown = connection
+        .unknown
+        .iter()
+        .find(|(key, _)| placeholder_name(key) == wanted);
     let fix = match nearest(wanted, known.iter().map(String::as_str)) {
         _ if unknown.is_some() => "give the dependency its address in the blueprint".to_owned(),
         Some(near) => format!("did you mean `{{{near}}}`?"),

@@ -22,11 +22,22 @@ pub(super) fn connect_store(
     to: &mut Connection,
 ) -> bool {
     let has_copy = store.in_region(region) && !store.writes_in(region);
-    let copy = store.address_in(region).filter(|_| has_copy).map(|address| reader_host(store, address));
+    let copy = store
+        .address_in(region)
+        .filter(|_| has_copy)
+        .map(|address| reader_host(store, address));
     let reads_copy = has_copy && to.need.spec.read == Some(raw::ReadFrom::Local);
-    let home = if reads_copy { Some(region) } else { store.writer_region(&blueprint.regions, region) };
+    let home = if reads_copy {
+        Some(region)
+    } else {
+        store.writer_region(&blueprint.regions, region)
+    };
     let Some(home) = home else { return false };
-    let host = if reads_copy { copy.clone() } else { store.address_in(home).map(ToString::to_string) };
+    let host = if reads_copy {
+        copy.clone()
+    } else {
+        store.address_in(home).map(ToString::to_string)
+    };
     let Some(host) = host else {
         to.awaited_address = match store.instance_class() {
             Some(_) => Some(AwaitedAddress::Field(store.address_field(home))),
@@ -54,10 +65,14 @@ pub(super) fn set_endpoints(to: &mut Connection, (host, reader): (String, Option
 }
 
 pub(super) fn connect_broker(blueprint: &Blueprint, region: &Region, to: &mut Connection) {
-    let Some(broker) = blueprint.spec.brokers.get(to.need.name.as_str()) else { return };
-    to.secrets.extend(broker.credential.clone().map(|secret| ("CREDENTIAL", secret)));
+    let Some(broker) = blueprint.spec.brokers.get(to.need.name.as_str()) else {
+        return;
+    };
+    to.secrets
+        .extend(broker.credential.clone().map(|secret| ("CREDENTIAL", secret)));
     let Some((_, address)) = broker.endpoint_for(&region.name, &blueprint.primary().name) else {
-        to.unknown.insert("URL", format!("{} ran only in a lost region", to.need.reference));
+        to.unknown
+            .insert("URL", format!("{} ran only in a lost region", to.need.reference));
         return;
     };
     let servers = broker.parse_servers(address);
@@ -65,7 +80,9 @@ pub(super) fn connect_broker(blueprint: &Blueprint, region: &Region, to: &mut Co
     to.ports = servers.iter().filter_map(|(_, port)| *port).collect();
     to.ports.sort_unstable();
     to.ports.dedup();
-    servers.iter().for_each(|(host, _)| to.add_namespace_of(blueprint, host));
+    servers
+        .iter()
+        .for_each(|(host, _)| to.add_namespace_of(blueprint, host));
     to.peer = match broker.kind {
         // Bootstrap servers name further brokers, at addresses that the blueprint does not know.
         raw::BrokerKind::Kafka => Peer::Anywhere,

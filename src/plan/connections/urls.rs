@@ -18,11 +18,21 @@ pub(crate) enum Url {
 
 /// The key that holds a store's whole URL, beside its password.
 pub(crate) fn url_secret(target: NeedTarget, store: &str, password: Option<&raw::SecretRef>) -> raw::SecretRef {
-    let own = if target == NeedTarget::Postgres { names::postgres(store) } else { names::redis(store) };
+    let own = if target == NeedTarget::Postgres {
+        names::postgres(store)
+    } else {
+        names::redis(store)
+    };
     match password.filter(|password| password.secret.as_str() != own) {
         // Several stores may share such a Secret.
-        Some(shared) => raw::SecretRef { secret: shared.secret.clone(), key: format!("{own}-url") },
-        None => raw::SecretRef { secret: raw::ObjectName::new(own), key: "url".to_owned() },
+        Some(shared) => raw::SecretRef {
+            secret: shared.secret.clone(),
+            key: format!("{own}-url"),
+        },
+        None => raw::SecretRef {
+            secret: raw::ObjectName::new(own),
+            key: "url".to_owned(),
+        },
     }
 }
 
@@ -36,28 +46,53 @@ impl Connection {
             let name = format!("{prefix}_{key}");
             let is_overridden =
                 service.spec.env.contains_key(name.as_str()) || service.spec.secrets.contains_key(name.as_str());
-            if is_overridden { Some(format!("$({name})")) } else { self.settings.get(key).cloned() }
+            if is_overridden {
+                Some(format!("$({name})"))
+            } else {
+                self.settings.get(key).cloned()
+            }
         };
         let place = part("HOST").zip(part("PORT")).map(|(hosts, port)| {
-            let with_port =
-                |host: &str| port.parse().map_or_else(|_| format!("{host}:{port}"), |port| host_port(host, port));
+            let with_port = |host: &str| {
+                port.parse()
+                    .map_or_else(|_| format!("{host}:{port}"), |port| host_port(host, port))
+            };
             // libpq tries several hosts in turn.
             hosts.split(',').map(with_port).collect::<Vec<_>>().join(",")
         });
-        let password = self.secrets.iter().find(|(key, _)| *key == "PASSWORD").map(|(_, secret)| secret);
+        let password = self
+            .secrets
+            .iter()
+            .find(|(key, _)| *key == "PASSWORD")
+            .map(|(_, secret)| secret);
         let login = password.map(|_| format!("{}:$({prefix}_PASSWORD)@", part("USER").unwrap_or_default()));
         let login = login.unwrap_or_default();
         let text = match (self.need.target, place) {
             (NeedTarget::Postgres | NeedTarget::Redis, None) => {
-                return Some((variable, Url::Secret(url_secret(self.need.target, &self.need.name, password))));
+                return Some((
+                    variable,
+                    Url::Secret(url_secret(self.need.target, &self.need.name, password)),
+                ));
             }
             (NeedTarget::Postgres, Some(place)) => {
-                let mode = part("SSLMODE").map(|mode| format!("?sslmode={mode}")).unwrap_or_default();
-                let authority = self.authority.as_ref().map(|_| format!("&sslrootcert=$({prefix}_CA_FILE)"));
-                format!("postgresql://{login}{place}/{}{mode}{}", part("DATABASE")?, authority.unwrap_or_default())
+                let mode = part("SSLMODE")
+                    .map(|mode| format!("?sslmode={mode}"))
+                    .unwrap_or_default();
+                let authority = self
+                    .authority
+                    .as_ref()
+                    .map(|_| format!("&sslrootcert=$({prefix}_CA_FILE)"));
+                format!(
+                    "postgresql://{login}{place}/{}{mode}{}",
+                    part("DATABASE")?,
+                    authority.unwrap_or_default()
+                )
             }
             (NeedTarget::Redis, Some(place)) => {
-                format!("redis{}://{login}{place}", if self.settings.contains_key("TLS") { "s" } else { "" })
+                format!(
+                    "redis{}://{login}{place}",
+                    if self.settings.contains_key("TLS") { "s" } else { "" }
+                )
             }
             (NeedTarget::Service, _) if self.settings.contains_key("URL") => self.settings.get("URL")?.clone(),
             (NeedTarget::Service, place) if self.speaks_http => format!("http://{}", place?),

@@ -66,11 +66,17 @@ pub(crate) fn in_pods(blueprint: &Blueprint) -> bool {
 }
 
 fn secret_ref(name: &str, key: &str) -> SecretRef {
-    SecretRef { secret: raw::ObjectName::new(name), key: key.to_owned() }
+    SecretRef {
+        secret: raw::ObjectName::new(name),
+        key: key.to_owned(),
+    }
 }
 
 pub(crate) fn all_exports(blueprint: &Blueprint) -> Vec<ScheduledExport<'_>> {
-    dump_exports(blueprint).chain(object_exports(blueprint)).chain(secret_exports(blueprint)).collect()
+    dump_exports(blueprint)
+        .chain(object_exports(blueprint))
+        .chain(secret_exports(blueprint))
+        .collect()
 }
 
 fn dump_exports(blueprint: &Blueprint) -> impl Iterator<Item = ScheduledExport<'_>> {
@@ -91,9 +97,17 @@ fn dump_exports(blueprint: &Blueprint) -> impl Iterator<Item = ScheduledExport<'
 }
 
 fn object_exports(blueprint: &Blueprint) -> impl Iterator<Item = ScheduledExport<'_>> {
-    blueprint.spec.storage.iter().filter(|(_, config)| config.kind == ObjectStorageKind::Supabase).filter_map(
-        |(name, storage)| {
-            let kept = storage.to.iter().filter_map(|to| blueprint.spec.backup.get(to.parts().1)?.retention).max();
+    blueprint
+        .spec
+        .storage
+        .iter()
+        .filter(|(_, config)| config.kind == ObjectStorageKind::Supabase)
+        .filter_map(|(name, storage)| {
+            let kept = storage
+                .to
+                .iter()
+                .filter_map(|to| blueprint.spec.backup.get(to.parts().1)?.retention)
+                .max();
             let key = |key: &str, what: &str| (secret_ref("supabase", key), format!("Supabase Storage: the S3 {what}"));
             let bucket = storage.bucket.as_deref().unwrap_or(name.as_str());
             Some(ScheduledExport {
@@ -103,10 +117,12 @@ fn object_exports(blueprint: &Blueprint) -> impl Iterator<Item = ScheduledExport
                 to: Some(&storage.to).filter(|to| !to.is_empty())?,
                 schedule: storage.copy.as_ref()?,
                 retention: kept.unwrap_or(RETENTION),
-                reads: vec![key("s3-access-key", "access key id"), key("s3-secret-key", "secret access key")],
+                reads: vec![
+                    key("s3-access-key", "access key id"),
+                    key("s3-secret-key", "secret access key"),
+                ],
             })
-        },
-    )
+        })
 }
 
 /// A secret store such as Vault has its own backups, so only these get a job.
@@ -114,17 +130,22 @@ fn secret_exports(blueprint: &Blueprint) -> impl Iterator<Item = ScheduledExport
     let has_job = |source: &raw::Source| {
         source.holds == SourceContent::Secrets && ["kubernetes", "vercel", "github"].contains(&source.at.as_str())
     };
-    blueprint.spec.sources.iter().filter(move |(_, source)| has_job(source)).filter_map(|(name, source)| {
-        Some(ScheduledExport {
-            item: name.as_str(),
-            origin: path!["sources", name],
-            subject: ExportSubject::Secrets,
-            to: Some(&source.to).filter(|to| !to.is_empty())?,
-            schedule: source.copy.as_ref()?,
-            retention: source.retention.unwrap_or(RETENTION),
-            reads: service_secrets(blueprint),
+    blueprint
+        .spec
+        .sources
+        .iter()
+        .filter(move |(_, source)| has_job(source))
+        .filter_map(|(name, source)| {
+            Some(ScheduledExport {
+                item: name.as_str(),
+                origin: path!["sources", name],
+                subject: ExportSubject::Secrets,
+                to: Some(&source.to).filter(|to| !to.is_empty())?,
+                schedule: source.copy.as_ref()?,
+                retention: source.retention.unwrap_or(RETENTION),
+                reads: service_secrets(blueprint),
+            })
         })
-    })
 }
 
 /// The secrets that the services read.
@@ -132,11 +153,17 @@ fn service_secrets(blueprint: &Blueprint) -> Vec<SecretUse> {
     let mut all = Vec::new();
     for service in calls::kubernetes_workloads(blueprint) {
         let secrets = ServiceClient::new(blueprint, blueprint.primary(), service).secret_variables();
-        all.extend(secrets.into_iter().map(|(name, secret)| (secret, format!("{name} of {}", service.name))));
+        all.extend(
+            secrets
+                .into_iter()
+                .map(|(name, secret)| (secret, format!("{name} of {}", service.name))),
+        );
     }
     for service in blueprint.hosted_services() {
         for (name, value) in hosted::env_variables(blueprint, service) {
-            let HostedEnvValue::Secret(secret) = value else { continue };
+            let HostedEnvValue::Secret(secret) = value else {
+                continue;
+            };
             all.push((secret, format!("{name} of {}", service.name)));
         }
     }
@@ -145,7 +172,10 @@ fn service_secrets(blueprint: &Blueprint) -> Vec<SecretUse> {
 
 /// The passphrase that copies at a destination are encrypted with.
 pub(crate) fn passphrase(destination: &Destination) -> Option<&SecretRef> {
-    destination.passphrase.as_ref().filter(|_| destination.encryption == Encryption::Aes256Cbc)
+    destination
+        .passphrase
+        .as_ref()
+        .filter(|_| destination.encryption == Encryption::Aes256Cbc)
 }
 
 impl<'a> ScheduledExport<'a> {
@@ -170,7 +200,11 @@ impl<'a> ScheduledExport<'a> {
 
     /// The prefix of its copies in a bucket. Environments with different namespaces stay apart.
     pub(crate) fn directory(&self, blueprint: &Blueprint, to: &Destination) -> String {
-        let prefix = to.path.as_ref().map(|path| format!("{}/", path.as_str().trim_matches('/'))).unwrap_or_default();
+        let prefix = to
+            .path
+            .as_ref()
+            .map(|path| format!("{}/", path.as_str().trim_matches('/')))
+            .unwrap_or_default();
         format!("{prefix}{}/{}", blueprint.namespace, self.name())
     }
 
@@ -192,7 +226,10 @@ impl<'a> ScheduledExport<'a> {
         &self,
         blueprint: &'a Blueprint,
     ) -> impl Iterator<Item = (&'a str, &'a Destination)> + use<'a> {
-        self.to.iter().map(|to| to.parts().1).filter_map(|name| Some((name, blueprint.spec.backup.get(name)?)))
+        self.to
+            .iter()
+            .map(|to| to.parts().1)
+            .filter_map(|name| Some((name, blueprint.spec.backup.get(name)?)))
     }
 
     /// The first destination without keys that names a role.
@@ -228,9 +265,14 @@ impl<'a> ScheduledExport<'a> {
         };
         match self.subject {
             ExportSubject::Database(_, backup) => {
-                let test =
-                    backup.verify.as_ref().map(|cron| run("test-dump", "test", "Test the restore of", cron, &[]));
-                [run("dump", "dump", "Dump", self.schedule, &self.reads)].into_iter().chain(test).collect()
+                let test = backup
+                    .verify
+                    .as_ref()
+                    .map(|cron| run("test-dump", "test", "Test the restore of", cron, &[]));
+                [run("dump", "dump", "Dump", self.schedule, &self.reads)]
+                    .into_iter()
+                    .chain(test)
+                    .collect()
             }
             ExportSubject::Objects(..) => vec![run("copy", "copy", "Copy", self.schedule, &self.reads)],
             ExportSubject::Secrets => vec![run("seal", "copy", "Copy", self.schedule, &self.reads)],
@@ -240,18 +282,30 @@ impl<'a> ScheduledExport<'a> {
     pub(crate) fn outbound_flows(&self, blueprint: &Blueprint) -> Vec<Flow> {
         let source = match self.subject {
             // The address is in a Secret.
-            ExportSubject::Database(cluster, _) => {
-                Some(Flow { peers: vec![Peer::Anywhere], ports: vec![cluster.spec.ports.postgres] })
-            }
-            ExportSubject::Objects(..) => Some(Flow { peers: vec![Peer::Internet], ports: vec![443] }),
+            ExportSubject::Database(cluster, _) => Some(Flow {
+                peers: vec![Peer::Anywhere],
+                ports: vec![cluster.spec.ports.postgres],
+            }),
+            ExportSubject::Objects(..) => Some(Flow {
+                peers: vec![Peer::Internet],
+                ports: vec![443],
+            }),
             ExportSubject::Secrets => None,
         };
         let stores = egress::to_stores(blueprint, self.to);
-        source.into_iter().chain(stores).chain(egress::to_pushgateway(blueprint)).collect()
+        source
+            .into_iter()
+            .chain(stores)
+            .chain(egress::to_pushgateway(blueprint))
+            .collect()
     }
 }
 
 /// Those that have CronJobs in a region.
 pub(crate) fn in_region<'a>(blueprint: &'a Blueprint, region: &Region) -> Vec<ScheduledExport<'a>> {
-    if region.is_primary() && in_pods(blueprint) { all_exports(blueprint) } else { Vec::new() }
+    if region.is_primary() && in_pods(blueprint) {
+        all_exports(blueprint)
+    } else {
+        Vec::new()
+    }
 }

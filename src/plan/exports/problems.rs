@@ -33,17 +33,25 @@ pub(crate) fn check_exports(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let first = exports.first().filter(|_| in_pods(blueprint));
     match (first, &blueprint.spec.platform.job_image) {
         (Some(export), None) => problems.push(
-            Diagnostic::error("BP497", Place::Key(export.origin.clone()), "the image of this job is missing")
-                .because("it runs as a CronJob, and needs bash, curl, openssl, rclone and, for a dump, PostgreSQL")
-                .fix(
-                    "write `jobImage: REGISTRY/NAME:TAG@sha256:DIGEST` under `platform`; if you have no Kubernetes, \
+            Diagnostic::error(
+                "BP497",
+                Place::Key(export.origin.clone()),
+                "the image of this job is missing",
+            )
+            .because("it runs as a CronJob, and needs bash, curl, openssl, rclone and, for a dump, PostgreSQL")
+            .fix(
+                "write `jobImage: REGISTRY/NAME:TAG@sha256:DIGEST` under `platform`; if you have no Kubernetes, \
                      write `flavour: files` under `monitoring.prometheus`",
-                ),
+            ),
         ),
         (None, Some(_)) => problems.push(
-            Diagnostic::warning("BP497", Place::Key(path!["platform", "jobImage"]), "no job uses this image")
-                .because("only dumps and copies use it, and only on Kubernetes")
-                .fix("leave it out"),
+            Diagnostic::warning(
+                "BP497",
+                Place::Key(path!["platform", "jobImage"]),
+                "no job uses this image",
+            )
+            .because("only dumps and copies use it, and only on Kubernetes")
+            .fix("leave it out"),
         ),
         _ => {}
     }
@@ -51,7 +59,9 @@ pub(crate) fn check_exports(blueprint: &Blueprint) -> Vec<Diagnostic> {
 }
 
 fn check_destinations(blueprint: &Blueprint, export: &ScheduledExport<'_>) -> Vec<Diagnostic> {
-    let role = export.role_destination(blueprint).and_then(|destination| destination.workload_identity.as_ref());
+    let role = export
+        .role_destination(blueprint)
+        .and_then(|destination| destination.workload_identity.as_ref());
     let mut problems = Vec::new();
     for (index, (name, to)) in export.destinations(blueprint).enumerate() {
         let has_keys = to.access_key.is_some() && to.secret_key.is_some();
@@ -64,9 +74,10 @@ fn check_destinations(blueprint: &Blueprint, export: &ScheduledExport<'_>) -> Ve
                 "whoever reads this bucket could read the secrets",
                 "use a destination with `encryption: aes-256-cbc` and a `passphrase`",
             ),
-            ExportSubject::Objects(..) if passphrase(to).is_some() => {
-                ("objects are copied as they are, without a passphrase", "use a destination with `encryption: kms`")
-            }
+            ExportSubject::Objects(..) if passphrase(to).is_some() => (
+                "objects are copied as they are, without a passphrase",
+                "use a destination with `encryption: kms`",
+            ),
             _ if !has_keys && to.workload_identity.is_none() && !in_pods(blueprint) => (
                 "the workflow cannot log in to this destination",
                 "give it a `workloadIdentity`, or an `accessKey` and a `secretKey`",
@@ -78,19 +89,30 @@ fn check_destinations(blueprint: &Blueprint, export: &ScheduledExport<'_>) -> Ve
             _ => continue,
         };
         let problem = Diagnostic::error("BP498", Place::Value(export.origin.key("to").index(index)), title);
-        problems.push(problem.also(Place::Key(path!["backup", name]), "the destination").fix(fix));
+        problems.push(
+            problem
+                .also(Place::Key(path!["backup", name]), "the destination")
+                .fix(fix),
+        );
     }
     problems
 }
 
 /// Two secrets whose names differ only in `-`, `.` and `_` would share a variable.
 fn check_variables(blueprint: &Blueprint, export: &ScheduledExport<'_>) -> Option<Diagnostic> {
-    let of_stores = export.destinations(blueprint).flat_map(|(_, to)| [&to.access_key, &to.secret_key, &to.passphrase]);
+    let of_stores = export
+        .destinations(blueprint)
+        .flat_map(|(_, to)| [&to.access_key, &to.secret_key, &to.passphrase]);
     let mut seen: BTreeMap<String, &SecretRef> = BTreeMap::new();
     let mut secrets = export.reads.iter().map(|(secret, _)| secret).chain(of_stores.flatten());
-    let twice =
-        secrets.find(|secret| seen.insert(secret_variable(secret), secret).is_some_and(|other| other != *secret))?;
-    let title = format!("two secrets of this job would both be in the variable {}", secret_variable(twice));
+    let twice = secrets.find(|secret| {
+        seen.insert(secret_variable(secret), secret)
+            .is_some_and(|other| other != *secret)
+    })?;
+    let title = format!(
+        "two secrets of this job would both be in the variable {}",
+        secret_variable(twice)
+    );
     let fix = format!("rename the key `{}` of the secret `{}`", twice.key, twice.secret);
     Some(Diagnostic::error("BP499", Place::Key(export.origin.clone()), title).fix(fix))
 }
@@ -113,7 +135,12 @@ fn check_dump(at: &Path, cluster: &Postgres, backup: &PostgresBackup) -> Vec<Dia
     ];
     let unused = written.into_iter().filter(|(_, written)| *written).map(|(field, _)| {
         let why = "each dump is complete in itself, and has no WAL";
-        refuse(Place::Key(at.key(field)), format!("`{field}` means nothing for a dump"), why, "leave it out")
+        refuse(
+            Place::Key(at.key(field)),
+            format!("`{field}` means nothing for a dump"),
+            why,
+            "leave it out",
+        )
     });
     let checks = backup.checks.iter().filter_map(|(name, check)| {
         let here = at.key("checks").key(name);
@@ -126,9 +153,17 @@ fn check_dump(at: &Path, cluster: &Postgres, backup: &PostgresBackup) -> Vec<Dia
                 "write `verify: \"0 4 1 * *\"`",
             ));
         }
-        let other = check.database.as_ref().filter(|database| database.as_str() != cluster.database)?;
+        let other = check
+            .database
+            .as_ref()
+            .filter(|database| database.as_str() != cluster.database)?;
         let why = "a dump holds only the cluster's `database`";
-        Some(refuse(Place::Value(here.key("database")), format!("`{other}` is not in the dump"), why, "leave it out"))
+        Some(refuse(
+            Place::Value(here.key("database")),
+            format!("`{other}` is not in the dump"),
+            why,
+            "leave it out",
+        ))
     });
     unused.chain(checks).collect()
 }

@@ -128,7 +128,14 @@ pub(crate) struct GoogleAlertPolicy {
 impl GoogleAlertPolicy {
     fn new(kind: GoogleAlertKind, subject: GoogleAlertSubject, origin: &Path, query: String) -> Self {
         let hold = kind.hold;
-        Self { kind, subject, query, hold, severity: kind.severity, origin: origin.clone() }
+        Self {
+            kind,
+            subject,
+            query,
+            hold,
+            severity: kind.severity,
+            origin: origin.clone(),
+        }
     }
 
     /// Whether it reads logs instead of metrics.
@@ -139,24 +146,39 @@ impl GoogleAlertPolicy {
 
 /// The policies, with the overrides of `monitoring.alerts`.
 pub(crate) fn alert_policies(blueprint: &Blueprint) -> Vec<GoogleAlertPolicy> {
-    let Some(monitoring) = blueprint.spec.cloud_monitoring() else { return Vec::new() };
+    let Some(monitoring) = blueprint.spec.cloud_monitoring() else {
+        return Vec::new();
+    };
     let overridden = |policy: GoogleAlertPolicy| {
         let own = monitoring.alerts.get(policy.kind.name).cloned().unwrap_or_default();
         let hold = own.hold.unwrap_or(policy.hold);
         let severity = own.severity.unwrap_or(policy.severity);
-        (own.enabled != Some(false)).then_some(GoogleAlertPolicy { hold, severity, ..policy })
+        (own.enabled != Some(false)).then_some(GoogleAlertPolicy {
+            hold,
+            severity,
+            ..policy
+        })
     };
     default_policies(blueprint).into_iter().filter_map(overridden).collect()
 }
 
 /// The policies without the overrides.
 pub(crate) fn default_policies(blueprint: &Blueprint) -> Vec<GoogleAlertPolicy> {
-    let mut all: Vec<GoogleAlertPolicy> =
-        blueprint.cloud_run().flat_map(|service| service_policies(blueprint, service)).collect();
-    all.extend(blueprint.memorystore_instances().flat_map(|store| store_policies(blueprint, store)));
+    let mut all: Vec<GoogleAlertPolicy> = blueprint
+        .cloud_run()
+        .flat_map(|service| service_policies(blueprint, service))
+        .collect();
+    all.extend(
+        blueprint
+            .memorystore_instances()
+            .flat_map(|store| store_policies(blueprint, store)),
+    );
     for bucket in replicated_buckets(&blueprint.spec).filter(|entry| entry.replicator == Replicator::CloudStorage) {
         // The window is long, so that a value that arrives hours late still counts.
-        let query = format!("min(last_over_time({}[6h])) == 0", metrics::meets_rpo(blueprint, bucket.name));
+        let query = format!(
+            "min(last_over_time({}[6h])) == 0",
+            metrics::meets_rpo(blueprint, bucket.name)
+        );
         all.push(GoogleAlertPolicy::new(
             BUCKET,
             GoogleAlertSubject::Bucket(bucket.origin.to_string()),
@@ -166,15 +188,23 @@ pub(crate) fn default_policies(blueprint: &Blueprint) -> Vec<GoogleAlertPolicy> 
     }
     for host in services_by_host(blueprint).into_keys() {
         let policy = |kind, query| {
-            GoogleAlertPolicy::new(kind, GoogleAlertSubject::Host(host.to_owned()), &path!["edge", "ingress"], query)
+            GoogleAlertPolicy::new(
+                kind,
+                GoogleAlertSubject::Host(host.to_owned()),
+                &path!["edge", "ingress"],
+                query,
+            )
         };
         let [passed, days] = ["check_passed", "time_until_ssl_cert_expires"]
             .map(|metric| metrics::uptime_selector(blueprint, host, metric));
         all.push(policy(ENDPOINT, format!("count by (check_id) ({passed} == 0) > 1")));
         all.push(policy(CERTIFICATE, format!("min({days}) < 14")));
     }
-    for (name, metric) in
-        blueprint.spec.switches.iter().filter_map(|(name, entry)| Some((name, entry.metric.as_ref()?)))
+    for (name, metric) in blueprint
+        .spec
+        .switches
+        .iter()
+        .filter_map(|(name, entry)| Some((name, entry.metric.as_ref()?)))
     {
         all.push(GoogleAlertPolicy::new(
             SWITCH,
@@ -185,7 +215,13 @@ pub(crate) fn default_policies(blueprint: &Blueprint) -> Vec<GoogleAlertPolicy> 
     }
     let mut counters = BTreeSet::new();
     for service in blueprint.cloud_run() {
-        if let Some(counter) = service.spec.metrics.fallbacks.as_ref().filter(|counter| counters.insert(*counter)) {
+        if let Some(counter) = service
+            .spec
+            .metrics
+            .fallbacks
+            .as_ref()
+            .filter(|counter| counters.insert(*counter))
+        {
             let at = path!["services", &service.name, "metrics", "fallbacks"];
             all.push(GoogleAlertPolicy::new(
                 FALLBACK,
@@ -207,26 +243,47 @@ fn service_policies(blueprint: &Blueprint, service: &Service) -> Vec<GoogleAlert
     let at = path!["services", &service.name];
     let subject = GoogleAlertSubject::Service(service.name.clone());
     let policy = |kind, query| GoogleAlertPolicy::new(kind, subject.clone(), &at, query);
-    let mut all = vec![policy(REGION_ERRORS, format!("{} > 0.05", metrics::regional_errors(blueprint, service)))];
+    let mut all = vec![policy(
+        REGION_ERRORS,
+        format!("{} > 0.05", metrics::regional_errors(blueprint, service)),
+    )];
     if service.spec.probes.readiness.is_some() {
         // Below 60% of ready instances a region counts as unhealthy (F-MS-06, F-MS-154).
         let [unready, total] = [",readiness_status=\"UNHEALTHY\"", ""]
             .map(|status| metrics::cloud_run(blueprint, service, "container_instance_count_with_readiness", status));
-        all.push(policy(UNREADY, format!("sum by (location) ({unready}) / sum by (location) ({total}) > 0.4")));
+        all.push(policy(
+            UNREADY,
+            format!("sum by (location) ({unready}) / sum by (location) ({total}) > 0.4"),
+        ));
     }
     // A fixed number of instances is always at its maximum.
     if u64::from(service.max()) * 9 > u64::from(service.spec.replicas.min) * 10 {
-        all.push(policy(FULL, format!("{} >= 0.9 * {}", metrics::instance_count(blueprint, service), service.max())));
+        all.push(policy(
+            FULL,
+            format!(
+                "{} >= 0.9 * {}",
+                metrics::instance_count(blueprint, service),
+                service.max()
+            ),
+        ));
     }
-    for (kind, tenths, windows) in
-        [(FAST_BURN, 144, ["1h", "5m"]), (BURN, 60, ["6h", "30m"]), (SLOW_BURN, 30, ["1d", "2h"])]
-    {
-        let Some(objective) = service.targets.availability else { break };
+    for (kind, tenths, windows) in [
+        (FAST_BURN, 144, ["1h", "5m"]),
+        (BURN, 60, ["6h", "30m"]),
+        (SLOW_BURN, 30, ["1d", "2h"]),
+    ] {
+        let Some(objective) = service.targets.availability else {
+            break;
+        };
         let limit = exact_decimal(objective.complement_micro() * tenths, 1_000_000_000);
         let [long, short] = windows.map(|window| metrics::error_ratio(blueprint, service, window));
         all.push(policy(kind, format!("{long} > {limit} and {short} > {limit}")));
     }
-    for region in blueprint.regions.iter().filter(|region| !service.is_scaled_to_zero(region)) {
+    for region in blueprint
+        .regions
+        .iter()
+        .filter(|region| !service.is_scaled_to_zero(region))
+    {
         let gauge = metrics::cloud_run(
             blueprint,
             service,
@@ -247,8 +304,12 @@ fn store_policies(blueprint: &Blueprint, store: &Redis) -> Vec<GoogleAlertPolicy
     let at = path!["redis", &store.name];
     let subject = GoogleAlertSubject::Store(store.name.clone());
     let used = metrics::memorystore_selector(blueprint, store, "stats_memory_system_memory_usage_ratio", None);
-    let mut all =
-        vec![GoogleAlertPolicy::new(REDIS_MEMORY, subject.clone(), &at, format!("max by (region) ({used}) > 0.8"))];
+    let mut all = vec![GoogleAlertPolicy::new(
+        REDIS_MEMORY,
+        subject.clone(),
+        &at,
+        format!("max by (region) ({used}) > 0.8"),
+    )];
     for region in blueprint.regions.iter().filter(|region| store.in_region(region)) {
         let gauge = metrics::memorystore_selector(blueprint, store, "server_uptime", Some(&region.name));
         all.push(GoogleAlertPolicy::new(
@@ -272,7 +333,10 @@ fn store_policies(blueprint: &Blueprint, store: &Redis) -> Vec<GoogleAlertPolicy
 
 /// The first escalation contact with a pager, and the first with an email address. Only critical alerts page.
 pub(crate) fn recipients(operations: &Operations) -> [Option<(&Name, &Contact)>; 2] {
-    let mut escalation = operations.escalation.iter().filter_map(|name| operations.contacts.get_key_value(name));
+    let mut escalation = operations
+        .escalation
+        .iter()
+        .filter_map(|name| operations.contacts.get_key_value(name));
     [
         escalation.clone().find(|(_, contact)| contact.pagerduty.is_some()),
         escalation.find(|(_, contact)| contact.email.is_some()),

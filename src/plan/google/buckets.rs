@@ -49,30 +49,49 @@ impl MemorystoreExport<'_> {
 pub(crate) fn memorystore_export<'a>(blueprint: &'a Blueprint, store: &'a Redis) -> Option<MemorystoreExport<'a>> {
     let backup = store.spec.backup.as_ref()?;
     let destination = blueprint.spec.backup.get(backup.to.first()?.parts().1)?;
-    let path = destination.path.as_ref().map(|path| format!("{}/", path.as_str().trim_matches('/')));
-    let directory = format!("{}{}/memorystore/{}/", path.unwrap_or_default(), blueprint.name, store.name);
-    Some(MemorystoreExport { backup, bucket: destination.bucket.as_deref()?, directory })
+    let path = destination
+        .path
+        .as_ref()
+        .map(|path| format!("{}/", path.as_str().trim_matches('/')));
+    let directory = format!(
+        "{}{}/memorystore/{}/",
+        path.unwrap_or_default(),
+        blueprint.name,
+        store.name
+    );
+    Some(MemorystoreExport {
+        backup,
+        bucket: destination.bucket.as_deref()?,
+        directory,
+    })
 }
 
 /// The buckets of `backup` and `storage`, by name.
 pub(crate) fn gcs_buckets(blueprint: &Blueprint) -> Vec<GcsBucket<'_>> {
     let spec = &blueprint.spec;
-    let own =
-        spec.backup.iter().filter(|(name, _)| !blueprint.extensions().destination(name.as_str()).is_in_other_account());
-    let of_backups = own.filter(|(_, config)| config.kind == raw::DestinationKind::Gcs).filter_map(|(name, config)| {
-        Some(GcsBucket {
-            name: config.bucket.as_deref()?,
-            origin: path!["backup", name],
-            location: config.region.as_deref()?,
-            second: config.replicate_to.as_deref(),
-            is_turbo: config.replicate_within.is_some(),
-            versions: config.retention,
-            immutable: config.immutable,
-            exports: Vec::new(),
-        })
-    });
-    let of_storage = spec.storage.iter().filter(|(_, config)| config.kind == raw::ObjectStorageKind::Gcs).filter_map(
-        |(name, config)| {
+    let own = spec
+        .backup
+        .iter()
+        .filter(|(name, _)| !blueprint.extensions().destination(name.as_str()).is_in_other_account());
+    let of_backups = own
+        .filter(|(_, config)| config.kind == raw::DestinationKind::Gcs)
+        .filter_map(|(name, config)| {
+            Some(GcsBucket {
+                name: config.bucket.as_deref()?,
+                origin: path!["backup", name],
+                location: config.region.as_deref()?,
+                second: config.replicate_to.as_deref(),
+                is_turbo: config.replicate_within.is_some(),
+                versions: config.retention,
+                immutable: config.immutable,
+                exports: Vec::new(),
+            })
+        });
+    let of_storage = spec
+        .storage
+        .iter()
+        .filter(|(_, config)| config.kind == raw::ObjectStorageKind::Gcs)
+        .filter_map(|(name, config)| {
             Some(GcsBucket {
                 name: config.bucket.as_deref()?,
                 origin: path!["storage", name],
@@ -83,8 +102,7 @@ pub(crate) fn gcs_buckets(blueprint: &Blueprint) -> Vec<GcsBucket<'_>> {
                 immutable: None,
                 exports: Vec::new(),
             })
-        },
-    );
+        });
     let mut buckets: BTreeMap<&str, GcsBucket<'_>> = BTreeMap::new();
     for bucket in of_backups.chain(of_storage).filter(|_| spec.platform.google.is_some()) {
         let versions = bucket.versions;
@@ -93,7 +111,10 @@ pub(crate) fn gcs_buckets(blueprint: &Blueprint) -> Vec<GcsBucket<'_>> {
         known.versions = known.versions.max(versions);
         known.immutable = known.immutable.max(immutable);
     }
-    for export in blueprint.memorystore_instances().filter_map(|store| memorystore_export(blueprint, store)) {
+    for export in blueprint
+        .memorystore_instances()
+        .filter_map(|store| memorystore_export(blueprint, store))
+    {
         if let Some(bucket) = buckets.get_mut(export.bucket) {
             bucket.exports.push((export.directory, export.backup.retention));
         }

@@ -10,8 +10,16 @@ fn format_selector(blueprint: &Blueprint, metric: &str, resource: &str, labels: 
 
 /// A metric of a service. `more` is empty, or labels with a leading comma.
 pub(crate) fn cloud_run(blueprint: &Blueprint, service: &Service, metric: &str, more: &str) -> String {
-    let labels = format!("service_name=\"{}\"{more}", google::service_name(&blueprint.spec, &service.name));
-    format_selector(blueprint, &format!("run_googleapis_com:{metric}"), "cloud_run_revision", &labels)
+    let labels = format!(
+        "service_name=\"{}\"{more}",
+        google::service_name(&blueprint.spec, &service.name)
+    );
+    format_selector(
+        blueprint,
+        &format!("run_googleapis_com:{metric}"),
+        "cloud_run_revision",
+        &labels,
+    )
 }
 
 /// A metric of a store in one region, or in all. Its label holds the instance's whole path.
@@ -29,7 +37,12 @@ pub(crate) fn memorystore_selector(blueprint: &Blueprint, store: &Redis, metric:
 /// 1 while a bucket in several regions meets its replication target, and otherwise 0 (F-MS-155).
 pub(crate) fn meets_rpo(blueprint: &Blueprint, bucket: &str) -> String {
     let labels = format!("bucket_name=\"{bucket}\"");
-    format_selector(blueprint, "storage_googleapis_com:replication_meeting_rpo", "gcs_bucket", &labels)
+    format_selector(
+        blueprint,
+        "storage_googleapis_com:replication_meeting_rpo",
+        "gcs_bucket",
+        &labels,
+    )
 }
 
 /// A metric of the uptime checks of a host.
@@ -45,9 +58,17 @@ pub(crate) fn uptime_selector(blueprint: &Blueprint, host: &str, metric: &str) -
 /// The share of a service's requests that fail. The load balancer also counts those that reach no region.
 pub(crate) fn error_ratio(blueprint: &Blueprint, service: &Service, window: &str) -> String {
     let [failed, all] = if blueprint.spec.balances_globally(&service.spec) {
-        let backend = format!("backend_target_name=\"{}\"", google::service_name(&blueprint.spec, &service.name));
+        let backend = format!(
+            "backend_target_name=\"{}\"",
+            google::service_name(&blueprint.spec, &service.name)
+        );
         [format!("{backend},response_code_class=\"500\""), backend].map(|labels| {
-            format_selector(blueprint, "loadbalancing_googleapis_com:https_request_count", "https_lb_rule", &labels)
+            format_selector(
+                blueprint,
+                "loadbalancing_googleapis_com:https_request_count",
+                "https_lb_rule",
+                &labels,
+            )
         })
     } else {
         request_selectors(blueprint, service)
@@ -63,7 +84,10 @@ pub(crate) fn regional_errors(blueprint: &Blueprint, service: &Service) -> Strin
 
 /// The instances of a service in each region.
 pub(crate) fn instance_count(blueprint: &Blueprint, service: &Service) -> String {
-    format!("sum by (location) ({})", cloud_run(blueprint, service, "container_instance_count", ""))
+    format!(
+        "sum by (location) ({})",
+        cloud_run(blueprint, service, "container_instance_count", "")
+    )
 }
 
 fn request_selectors(blueprint: &Blueprint, service: &Service) -> [String; 2] {

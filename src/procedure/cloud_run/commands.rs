@@ -18,12 +18,18 @@ pub(crate) struct ClientMove<'a> {
 impl<'a> ClientMove<'a> {
     /// A move from all running regions.
     pub(crate) fn to_reserve(blueprint: &'a Blueprint, to: &'a str) -> Self {
-        Self { blueprint, from: blueprint.regions.iter().map(|region| region.name.as_str()).collect(), to }
+        Self {
+            blueprint,
+            from: blueprint.regions.iter().map(|region| region.name.as_str()).collect(),
+            to,
+        }
     }
 
     /// The services behind the global load balancer.
     pub(crate) fn balanced_services(&self) -> impl Iterator<Item = &'a Service> {
-        self.blueprint.cloud_run().filter(|service| self.blueprint.spec.balances_globally(&service.spec))
+        self.blueprint
+            .cloud_run()
+            .filter(|service| self.blueprint.spec.balances_globally(&service.spec))
     }
 
     /// Whether the load balancer sends a service's clients to a region while nothing is wrong.
@@ -33,7 +39,8 @@ impl<'a> ClientMove<'a> {
 
     /// The services that have clients to move.
     pub(crate) fn affected_services(&self) -> impl Iterator<Item = &'a Service> {
-        self.balanced_services().filter(|service| self.from.iter().any(|region| self.serves(service, region)))
+        self.balanced_services()
+            .filter(|service| self.from.iter().any(|region| self.serves(service, region)))
     }
 
     /// Without the global load balancer, hagen cannot tell, and assumes so.
@@ -52,7 +59,9 @@ impl<'a> ClientMove<'a> {
     }
 
     pub(crate) fn is_deployed(&self, service: &Service) -> bool {
-        self.blueprint.region(self.to).is_some_and(|to| google::is_deployed_in(&self.blueprint.spec, service, to))
+        self.blueprint
+            .region(self.to)
+            .is_some_and(|to| google::is_deployed_in(&self.blueprint.spec, service, to))
     }
 
     /// Whether something must be created in the target first.
@@ -73,8 +82,15 @@ impl<'a> ClientMove<'a> {
     /// Shell lines that move the clients with Terraform.
     pub(crate) fn drain_lines(&self) -> Vec<String> {
         let drained: Vec<String> = self.from.iter().map(|region| format!("\"{region}\"")).collect();
-        let activated = if self.joins() { format!(" 'activated = [\"{}\"]'", self.to) } else { String::new() };
-        terraform_lines(&format!("printf '%s\\n' 'drained = [{}]'{activated}", drained.join(", ")), "global")
+        let activated = if self.joins() {
+            format!(" 'activated = [\"{}\"]'", self.to)
+        } else {
+            String::new()
+        };
+        terraform_lines(
+            &format!("printf '%s\\n' 'drained = [{}]'{activated}", drained.join(", ")),
+            "global",
+        )
     }
 
     fn gcloud(&self, command: [&str; 3], service: &Service, flags: &[&str]) -> CommandCall {
@@ -87,7 +103,11 @@ impl<'a> ClientMove<'a> {
 
     fn service_command(&self, verb: &str, service: &Service, flags: &[&str]) -> CommandCall {
         let region = format!("--region={}", self.to);
-        self.gcloud(["run", "services", verb], service, &[&[region.as_str()], flags].concat())
+        self.gcloud(
+            ["run", "services", verb],
+            service,
+            &[&[region.as_str()], flags].concat(),
+        )
     }
 
     pub(crate) fn check_ready(&self, service: &Service) -> StepCheck {
@@ -109,7 +129,10 @@ impl<'a> ClientMove<'a> {
             service,
             &[r#"--format=value(metadata.annotations."run.googleapis.com/minScale")"#],
         )
-        .into_check(Expect::Number(least, u32::MAX), format!("the minimum number of instances is at least {least}"))
+        .into_check(
+            Expect::Number(least, u32::MAX),
+            format!("the minimum number of instances is at least {least}"),
+        )
     }
 
     pub(crate) fn add_backend(&self, service: &Service, region: &str) -> CommandCall {
@@ -121,15 +144,26 @@ impl<'a> ClientMove<'a> {
     }
 
     fn change_backend(&self, verb: &str, service: &Service, region: &str) -> CommandCall {
-        let group = format!("--network-endpoint-group={}", google::service_name(&self.blueprint.spec, &service.name));
+        let group = format!(
+            "--network-endpoint-group={}",
+            google::service_name(&self.blueprint.spec, &service.name)
+        );
         let region = format!("--network-endpoint-group-region={region}");
-        self.gcloud(["compute", "backend-services", verb], service, &["--global", &group, &region])
-            .with_timeout(CHANGE_LIMIT)
+        self.gcloud(
+            ["compute", "backend-services", verb],
+            service,
+            &["--global", &group, &region],
+        )
+        .with_timeout(CHANGE_LIMIT)
     }
 
     /// Prints the region of each backend, from URLs that end in `REGION/networkEndpointGroups/NAME`.
     pub(crate) fn list_backends(&self, service: &Service) -> CommandCall {
-        let flags = ["--global", "--flatten=backends", "--format=value(backends.group.segment(-3))"];
+        let flags = [
+            "--global",
+            "--flatten=backends",
+            "--format=value(backends.group.segment(-3))",
+        ];
         self.gcloud(["compute", "backend-services", "describe"], service, &flags)
     }
 }
@@ -157,7 +191,18 @@ pub(crate) fn public_url(service: &Service) -> Option<String> {
 pub(crate) fn check_answer(service: &Service) -> Option<StepCheck> {
     let url = public_url(service)?;
     let limit = if ready_path(service).is_some() { 400 } else { 500 };
-    let call = CommandCall::new(&["curl", "--silent", "--show-error", "--max-time", "10", "--output", "/dev/null"])
-        .with_args(&["--write-out", "%{http_code}\\n", &url]);
-    Some(call.into_check(Expect::Number(200, limit - 1), format!("{url} answers with a status below {limit}")))
+    let call = CommandCall::new(&[
+        "curl",
+        "--silent",
+        "--show-error",
+        "--max-time",
+        "10",
+        "--output",
+        "/dev/null",
+    ])
+    .with_args(&["--write-out", "%{http_code}\\n", &url]);
+    Some(call.into_check(
+        Expect::Number(200, limit - 1),
+        format!("{url} answers with a status below {limit}"),
+    ))
 }

@@ -27,14 +27,18 @@ fn client_move<'a>(script: &ProcedureBuilder<'a>, to: &'a str) -> ClientMove<'a>
 /// Whether the clients of a system on Cloud Run alone are expected to need none of the steps.
 pub(super) fn heals_itself(script: &ProcedureBuilder<'_>) -> bool {
     let to = script.intent.to.as_deref().filter(|_| script.intent.lost.is_some());
-    let change = to.filter(|_| script.blueprint.spec.is_serverless()).map(|to| client_move(script, to));
+    let change = to
+        .filter(|_| script.blueprint.spec.is_serverless())
+        .map(|to| client_move(script, to));
     change.is_some_and(|change| change.is_automatic() || !change.has_clients())
 }
 
 /// A planned move stops nothing until its target is ready.
 pub(super) fn prepare_target(script: &mut ProcedureBuilder<'_>, to: &str) {
     if script.blueprint.cloud_run().next().is_some() {
-        creation_steps(script, &client_move(script, to), StepId::from).into_iter().for_each(|it| script.add_step(it));
+        creation_steps(script, &client_move(script, to), StepId::from)
+            .into_iter()
+            .for_each(|it| script.add_step(it));
     }
 }
 
@@ -52,7 +56,11 @@ pub(super) fn move_clients(script: &mut ProcedureBuilder<'_>, to: &str) {
                 "Copy the Terraform files from the plan's serving/ into your tree. Apply the region's root module, \
                  then the global one.",
             )
-            .with_estimate(script.constant_time(REGION_APPLY).then(script.constant_time(BALANCER_CHANGE)));
+            .with_estimate(
+                script
+                    .constant_time(REGION_APPLY)
+                    .then(script.constant_time(BALANCER_CHANGE)),
+            );
         return script.add_step(step.with_mark(Mark::Serves));
     }
     let is_manual = change.has_clients() && !change.is_automatic();
@@ -118,22 +126,35 @@ fn creation_steps(
             id(StepKind::RunReady),
             format!("Check that the services on Cloud Run are ready in {to}"),
         );
-        return vec![step.after(ready).cause("If all regions fail, suspect a release: runbooks/bad-deployment.md.")];
+        return vec![
+            step.after(ready)
+                .cause("If all regions fail, suspect a release: runbooks/bad-deployment.md."),
+        ];
     }
     let is_new = |store: &&Redis| blueprint.region(to).is_none_or(|region| !store.in_region(region));
     let stores: Vec<&Redis> = blueprint.memorystore_instances().filter(is_new).collect();
     let apply = script.constant_time(REGION_APPLY);
     let create = MEMORYSTORE_CREATE.for_items(blueprint, stores.iter().map(|store| ItemRef::Redis(&store.name)));
     let mut step = script
-        .manual_step(id(StepKind::RunCreate), format!("Create the services on Cloud Run in {to}"))
+        .manual_step(
+            id(StepKind::RunCreate),
+            format!("Create the services on Cloud Run in {to}"),
+        )
         .note(
             "Expect a plan that only adds. If a new service account is denied access to a secret, apply again. Commit \
              the file.",
         )
         .by_hand(change.creation_lines())
         .after(ready)
-        .with_estimate(if stores.is_empty() { apply } else { Estimate::from(create).then(apply) });
-    for store in stores.into_iter().filter(|store| matches!(store.spec.usage, Usage::Sessions | Usage::Queue)) {
+        .with_estimate(if stores.is_empty() {
+            apply
+        } else {
+            Estimate::from(create).then(apply)
+        });
+    for store in stores
+        .into_iter()
+        .filter(|store| matches!(store.spec.usage, Usage::Sessions | Usage::Queue))
+    {
         if buckets::memorystore_export(blueprint, store).is_some() {
             // No check shows the import, and it would overwrite what clients have written.
             step.approval = true;
@@ -160,18 +181,27 @@ fn capacity_steps(change: &ClientMove<'_>) -> Vec<RecoveryStep> {
 
 fn check_backend(change: &ClientMove<'_>, service: &Service) -> StepCheck {
     let description = format!("the backends of {} include {}", service.name, change.to);
-    change.list_backends(service).into_check(Expect::Lists(vec![change.to.to_owned()]), description).check_once()
+    change
+        .list_backends(service)
+        .into_check(Expect::Lists(vec![change.to.to_owned()]), description)
+        .check_once()
 }
 
 /// gcloud refuses to add a backend twice, so each has a step of its own.
 fn joining_steps(change: &ClientMove<'_>) -> Vec<RecoveryStep> {
-    let steps = change.affected_services().filter(|service| !change.serves(service, change.to)).map(|service| {
-        let title = format!("Add {} as a backend of {}", change.to, service.name);
-        let step = RecoveryStep::new(StepKind::BalancerAdd.qualified(&service.name), title)
-            .with_command(change.add_backend(service, change.to))
-            .after([check_backend(change, service)]);
-        RecoveryStep { undo: Some(change.remove_backend(service, change.to)), ..step }
-    });
+    let steps = change
+        .affected_services()
+        .filter(|service| !change.serves(service, change.to))
+        .map(|service| {
+            let title = format!("Add {} as a backend of {}", change.to, service.name);
+            let step = RecoveryStep::new(StepKind::BalancerAdd.qualified(&service.name), title)
+                .with_command(change.add_backend(service, change.to))
+                .after([check_backend(change, service)]);
+            RecoveryStep {
+                undo: Some(change.remove_backend(service, change.to)),
+                ..step
+            }
+        });
     steps.collect()
 }
 
@@ -182,9 +212,14 @@ fn draining_steps(change: &ClientMove<'_>) -> Vec<RecoveryStep> {
             let id = StepKind::BalancerRemove.qualified(&service.name).qualified(region);
             let stays = check_backend(change, service);
             let description = format!("the backends of {} do not include {region}", service.name);
-            let gone = change.list_backends(service).into_check(Expect::PrintsNot(region.to_owned()), description);
+            let gone = change
+                .list_backends(service)
+                .into_check(Expect::PrintsNot(region.to_owned()), description);
             let step = RecoveryStep::new(id, format!("Remove {region} from the backends of {}", service.name))
-                .before([StepCheck { standing: change.serves(service, change.to), ..stays.clone() }])
+                .before([StepCheck {
+                    standing: change.serves(service, change.to),
+                    ..stays.clone()
+                }])
                 .before([change.check_ready(service).overrulable()])
                 .with_command(change.remove_backend(service, region))
                 .after([stays, gone.check_once()])
@@ -192,7 +227,10 @@ fn draining_steps(change: &ClientMove<'_>) -> Vec<RecoveryStep> {
                     format!("If an earlier incident took {} out, put it back first.", change.to),
                     change.add_backend(service, change.to),
                 );
-            steps.push(RecoveryStep { undo: Some(change.add_backend(service, region)), ..step });
+            steps.push(RecoveryStep {
+                undo: Some(change.add_backend(service, region)),
+                ..step
+            });
         }
     }
     steps

@@ -25,12 +25,17 @@ impl CnpgDatabase<'_> {
     }
 
     pub(crate) fn get(self, output: &str) -> CommandCall {
-        self.0.site.kubectl(&["get", &self.resource(), &format!("--output={output}")])
+        self.0
+            .site
+            .kubectl(&["get", &self.resource(), &format!("--output={output}")])
     }
 
     /// The flag that selects its members, without the pool and the jobs that create them.
     pub(crate) fn selector(self) -> String {
-        format!("--selector={CLUSTER_LABEL}={},cnpg.io/podRole=instance", self.0.cluster.object())
+        format!(
+            "--selector={CLUSTER_LABEL}={},cnpg.io/podRole=instance",
+            self.0.cluster.object()
+        )
     }
 
     pub(crate) fn volume_selector(self) -> String {
@@ -41,8 +46,16 @@ impl CnpgDatabase<'_> {
     /// names.
     pub(crate) fn exec(self, flags: &[&str], words: &[&str]) -> CommandCall {
         let pods = self.0.site.kubectl(&["get", "pods", &self.selector(), "--output=name"]);
-        let call = self.0.site.kubectl(&["exec", POD]).with_args(flags).with_args(&["--container=postgres", "--"]);
-        CommandCall { pods_of: Some(Box::new(pods)), ..call.with_args(words).with_timeout(20) }
+        let call = self
+            .0
+            .site
+            .kubectl(&["exec", POD])
+            .with_args(flags)
+            .with_args(&["--container=postgres", "--"]);
+        CommandCall {
+            pods_of: Some(Box::new(pods)),
+            ..call.with_args(words).with_timeout(20)
+        }
     }
 
     /// Prints what the operator is doing.
@@ -52,7 +65,9 @@ impl CnpgDatabase<'_> {
 
     fn role_command(self, patch_flag: &str) -> CommandCall {
         let manager = format!("--field-manager={MANAGER}");
-        self.0.site.kubectl(&["patch", &self.resource(), &manager, "--type=merge", patch_flag])
+        self.0
+            .site
+            .kubectl(&["patch", &self.resource(), &manager, "--type=merge", patch_flag])
     }
 
     pub(crate) fn patch_replica(self, replica: &Value) -> CommandCall {
@@ -82,8 +97,12 @@ impl CnpgDatabase<'_> {
     pub(crate) fn has_token(self) -> StepCheck {
         let template = "go-template={{if and .status.demotionToken (not \
                         .status.switchReplicaClusterStatus.inProgress)}}ready{{end}}";
-        let description = format!("{} has its demotion token, and the command prints ready", self.0.title());
-        self.get(template).into_check(Expect::Prints("ready".into()), description)
+        let description = format!(
+            "{} has its demotion token, and the command prints ready",
+            self.0.title()
+        );
+        self.get(template)
+            .into_check(Expect::Prints("ready".into()), description)
     }
 
     /// Stops PostgreSQL in every member, or lets it start again. The pods and their volumes stay.
@@ -91,7 +110,10 @@ impl CnpgDatabase<'_> {
         let patch = json!({"metadata": {"annotations": {FENCED: is_set.then_some(EVERY_MEMBER)}}});
         let patch = format!("--patch={patch}");
         let timeout = format!("--request-timeout={SILENCE}s");
-        self.0.site.kubectl(&["patch", &self.resource(), "--type=merge", &patch, &timeout]).with_timeout(2 * SILENCE)
+        self.0
+            .site
+            .kubectl(&["patch", &self.resource(), "--type=merge", &patch, &timeout])
+            .with_timeout(2 * SILENCE)
     }
 
     /// Prints how many members may run and how many do, in the words that [`Expect::Fenced`] reads.
@@ -102,7 +124,8 @@ impl CnpgDatabase<'_> {
              running={{{{or .status.readyInstances 0}}}} epoch={{{{index .metadata.annotations \"hagen.dev/epoch\"}}}}",
             annotation(FENCED)
         );
-        self.get(&template).with_args(&["--ignore-not-found", &format!("--request-timeout={SILENCE}s")])
+        self.get(&template)
+            .with_args(&["--ignore-not-found", &format!("--request-timeout={SILENCE}s")])
     }
 
     /// The host that the services of its region write to. A pool reaches only the Cluster beside it.
@@ -111,7 +134,10 @@ impl CnpgDatabase<'_> {
         match (self.0.site.region == primary, cluster.has_pool()) {
             (true, true) => names::postgres_pool(&cluster.name),
             (true, false) => cluster.writer_service(),
-            (false, _) => cluster.pool_endpoint(primary).or_else(|| cluster.endpoint(primary)).unwrap_or_default(),
+            (false, _) => cluster
+                .pool_endpoint(primary)
+                .or_else(|| cluster.endpoint(primary))
+                .unwrap_or_default(),
         }
     }
 
@@ -122,7 +148,11 @@ impl CnpgDatabase<'_> {
         let password = self.0.site.kubectl(&["get", &self.application_secret(), &template]);
         let psql =
             "PGPASSWORD=$(cat) PGCONNECT_TIMEOUT=3 exec timeout 5 psql -XAt -h \"$0\" -U \"$1\" -d \"$2\" -c \"$3\"";
-        self.exec(&["--stdin"], &["sh", "-c", psql, host, &cluster.user, &cluster.database, query]).piped_from(password)
+        self.exec(
+            &["--stdin"],
+            &["sh", "-c", psql, host, &cluster.user, &cluster.database, query],
+        )
+        .piped_from(password)
     }
 
     pub(crate) fn application_secret(self) -> String {
@@ -132,18 +162,20 @@ impl CnpgDatabase<'_> {
     /// The operator's Deployment has none of hagen's labels.
     pub(crate) fn pool_is_available(self) -> StepCheck {
         let pool = names::postgres_pool(&self.0.cluster.name);
-        self.0.site.rolled_out(&format!("--selector={POOL_LABEL}={pool}"), &format!("{pool} has"))
+        self.0
+            .site
+            .rolled_out(&format!("--selector={POOL_LABEL}={pool}"), &format!("{pool} has"))
     }
 
     pub(crate) fn check_archiving(self) -> Option<StepCheck> {
         let command = self.get(r#"jsonpath={.status.conditions[?(@.type=="ContinuousArchiving")].status}"#);
         let description = format!("{} archives its WAL, and the command prints True", self.0.title());
-        self.0
-            .cluster
-            .spec
-            .backup
-            .as_ref()
-            .map(|_| command.into_check(Expect::Prints("True".into()), description).check_once().overrulable())
+        self.0.cluster.spec.backup.as_ref().map(|_| {
+            command
+                .into_check(Expect::Prints("True".into()), description)
+                .check_once()
+                .overrulable()
+        })
     }
 
     /// The Backup that a stage takes, and the command that starts it.
@@ -159,7 +191,11 @@ impl CnpgDatabase<'_> {
             "pluginConfiguration": {"name": PLUGIN}
         });
         let backup = json!({"apiVersion": API, "kind": "Backup", "metadata": {"name": name}, "spec": spec});
-        let create = self.0.site.kubectl(&["create", "--filename=-"]).with_stdin(backup.to_string());
+        let create = self
+            .0
+            .site
+            .kubectl(&["create", "--filename=-"])
+            .with_stdin(backup.to_string());
         Some((format!("backups.postgresql.cnpg.io/{name}"), create))
     }
 
@@ -173,8 +209,17 @@ impl CnpgDatabase<'_> {
         // Only a new ScheduledBackup backs up at once.
         let schedule = format!("scheduledbackups.postgresql.cnpg.io/{}", self.0.cluster.object());
         let kubectl = |words: &[&str]| self.0.site.kubectl(words).shell_line();
-        let list = kubectl(&["get", "pvc", &self.volume_selector(), "--output=jsonpath={.items[*].spec.volumeName}"]);
-        let retain = kubectl(&["patch", "pv", r#"--patch={"spec":{"persistentVolumeReclaimPolicy":"Retain"}}"#]);
+        let list = kubectl(&[
+            "get",
+            "pvc",
+            &self.volume_selector(),
+            "--output=jsonpath={.items[*].spec.volumeName}",
+        ]);
+        let retain = kubectl(&[
+            "patch",
+            "pv",
+            r#"--patch={"spec":{"persistentVolumeReclaimPolicy":"Retain"}}"#,
+        ]);
         let delete = kubectl(&["delete", &self.resource(), &schedule, "--ignore-not-found"]);
         let script = format!("volumes=$({list}); for volume in $volumes; do {retain} $volume; done; {delete}");
         (description, CommandCall::new(&["sh", "-ec", &script]))

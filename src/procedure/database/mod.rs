@@ -29,7 +29,11 @@ impl<'a> SiteDatabase<'a> {
 
     /// The id of one of its steps. It names the cluster only where there are several.
     pub(crate) fn step_id(self, kind: StepKind) -> StepId {
-        if self.blueprint.postgres.len() > 1 { kind.qualified(&self.cluster.name) } else { kind.into() }
+        if self.blueprint.postgres.len() > 1 {
+            kind.qualified(&self.cluster.name)
+        } else {
+            kind.into()
+        }
     }
 
     pub(crate) fn title(self) -> String {
@@ -50,12 +54,18 @@ impl<'a> SiteDatabase<'a> {
         if let Some(cnpg) = self.as_cnpg() {
             return cnpg.selector();
         }
-        self.site.selector(&format!("{}={},{}=database", names::INSTANCE, self.cluster.object(), names::COMPONENT))
+        self.site.selector(&format!(
+            "{}={},{}=database",
+            names::INSTANCE,
+            self.cluster.object(),
+            names::COMPONENT
+        ))
     }
 
     /// The flag that selects their volumes.
     pub(crate) fn volume_selector(self) -> String {
-        self.as_cnpg().map_or_else(|| self.selector(), CnpgDatabase::volume_selector)
+        self.as_cnpg()
+            .map_or_else(|| self.selector(), CnpgDatabase::volume_selector)
     }
 
     /// The command that prints the members' last log lines.
@@ -64,7 +74,8 @@ impl<'a> SiteDatabase<'a> {
             PostgresRuntime::Cnpg => "--container=postgres",
             PostgresRuntime::Patroni | PostgresRuntime::External => "--container=patroni",
         };
-        self.site.kubectl(&["logs", &self.selector(), container, "--tail=20", "--prefix"])
+        self.site
+            .kubectl(&["logs", &self.selector(), container, "--tail=20", "--prefix"])
     }
 
     fn exec(self, words: &[&str]) -> CommandCall {
@@ -74,7 +85,11 @@ impl<'a> SiteDatabase<'a> {
         let pods = self.cluster.pods(self.blueprint.primary()).collect();
         CommandCall {
             pods,
-            ..self.site.kubectl(&["exec", POD, "--container=patroni", "--"]).with_args(words).with_timeout(20)
+            ..self
+                .site
+                .kubectl(&["exec", POD, "--container=patroni", "--"])
+                .with_args(words)
+                .with_timeout(20)
         }
     }
 
@@ -95,7 +110,10 @@ impl<'a> SiteDatabase<'a> {
 
     fn exec_in_all(self, name: &str, words: &[&str]) -> CommandCall {
         let name = format!("{name}_{}_{}", self.cluster.name, self.site.region).replace('-', "_");
-        CommandCall { name: Some(name), ..self.exec(words) }
+        CommandCall {
+            name: Some(name),
+            ..self.exec(words)
+        }
     }
 
     /// Prints one line of JSON for each member. PostgreSQL itself answers, so the answer does not depend on the
@@ -120,7 +138,8 @@ impl<'a> SiteDatabase<'a> {
     }
 
     fn check_members(self, members: Members, statement: &str) -> StepCheck {
-        self.member_status().into_check(Expect::Members(members), format!("{} {statement}", self.title()))
+        self.member_status()
+            .into_check(Expect::Members(members), format!("{} {statement}", self.title()))
     }
 
     pub(crate) fn check_writer(self) -> StepCheck {
@@ -139,9 +158,12 @@ impl<'a> SiteDatabase<'a> {
     }
 
     pub(crate) fn check_follows(self, primary: Self) -> StepCheck {
-        let statement =
-            format!("streams from {}, and has the same system identifier as the database there", primary.endpoint());
-        self.check_members(Members::Follow(primary.endpoint()), &statement).compared_with(primary.member_status())
+        let statement = format!(
+            "streams from {}, and has the same system identifier as the database there",
+            primary.endpoint()
+        );
+        self.check_members(Members::Follow(primary.endpoint()), &statement)
+            .compared_with(primary.member_status())
     }
 
     pub(crate) fn has_caught_up(self, with: Self) -> StepCheck {
@@ -156,7 +178,8 @@ impl<'a> SiteDatabase<'a> {
             "has no member that is writable or whose system identifier differs from that in {}",
             to.site.region
         );
-        self.check_members(Members::NoStranger, &statement).compared_with(to.member_status())
+        self.check_members(Members::NoStranger, &statement)
+            .compared_with(to.member_status())
     }
 
     /// Changes named keys of Patroni's dynamic configuration.
@@ -167,8 +190,10 @@ impl<'a> SiteDatabase<'a> {
 
     /// Makes a standby take writes.
     pub(crate) fn promote_command(self) -> CommandCall {
-        self.as_cnpg()
-            .map_or_else(|| self.edit_config(&["standby_cluster=null".to_owned()]), CnpgDatabase::promote_command)
+        self.as_cnpg().map_or_else(
+            || self.edit_config(&["standby_cluster=null".to_owned()]),
+            CnpgDatabase::promote_command,
+        )
     }
 
     /// Makes it a standby of another region.
@@ -183,24 +208,44 @@ impl<'a> SiteDatabase<'a> {
         vec![
             format!("standby_cluster.host={}", primary.endpoint()),
             format!("standby_cluster.port={}", self.cluster.spec.ports.postgres),
-            format!("standby_cluster.primary_slot_name={}", names::standby_slot(&self.site.region)),
+            format!(
+                "standby_cluster.primary_slot_name={}",
+                names::standby_slot(&self.site.region)
+            ),
             "standby_cluster.create_replica_methods=[basebackup]".to_owned(),
         ]
     }
 
     /// No member archives to the path from before the recovery. The kubelet updates the file some time after an apply.
     pub(crate) fn has_left_archive(self) -> Option<StepCheck> {
-        let first = self.blueprint.spec.backup.get(self.cluster.spec.backup.as_ref()?.to.first()?.parts().1)?;
-        let old = format!("repo1-path={}", self.cluster.repository(&self.site.system, self.blueprint.primary(), first));
+        let first = self
+            .blueprint
+            .spec
+            .backup
+            .get(self.cluster.spec.backup.as_ref()?.to.first()?.parts().1)?;
+        let old = format!(
+            "repo1-path={}",
+            self.cluster
+                .repository(&self.site.system, self.blueprint.primary(), first)
+        );
         let command = self.exec_in_all("archive", &["sh", "-c", "grep ^repo1-path= \"$PGBACKREST_CONFIG\""]);
-        Some(command.into_check(Expect::PrintsNot(old.clone()), format!("no member has {old} any more")).check_once())
+        Some(
+            command
+                .into_check(Expect::PrintsNot(old.clone()), format!("no member has {old} any more"))
+                .check_once(),
+        )
     }
 
     /// Creates the repositories of the next generation, so that archiving works as soon as a member has the new path.
     pub(crate) fn prepare_archive(self) -> Option<CommandCall> {
-        let paths = self.cluster.repository_options(self.blueprint, self.cluster.spec.backup.as_ref()?.generation + 1);
+        let paths = self
+            .cluster
+            .repository_options(self.blueprint, self.cluster.spec.backup.as_ref()?.generation + 1);
         let stanza = format!("--stanza={}", names::stanza(&self.cluster.name));
-        Some(self.exec(&["pgbackrest", &stanza, "--no-online", "stanza-create"]).with_args(&paths))
+        Some(
+            self.exec(&["pgbackrest", &stanza, "--no-online", "stanza-create"])
+                .with_args(&paths),
+        )
     }
 
     /// Writes dirty pages now, so that a shutdown has little left to write.
@@ -219,7 +264,10 @@ impl<'a> SiteDatabase<'a> {
              unknown time$$))",
             self.title()
         );
-        CommandCall { name: None, ..self.sql_command("", &query) }
+        CommandCall {
+            name: None,
+            ..self.sql_command("", &query)
+        }
     }
 
     /// Prints how far the running copies of this database are.
@@ -239,8 +287,16 @@ impl<'a> SiteDatabase<'a> {
             }
             None => self.write_as_client(),
         };
-        let description = format!("{host} in {} commits a write, and the command prints t", self.site.region);
-        StepCheck { writes: true, ..command.into_check(Expect::Prints("t".into()), description).overrulable() }
+        let description = format!(
+            "{host} in {} commits a write, and the command prints t",
+            self.site.region
+        );
+        StepCheck {
+            writes: true,
+            ..command
+                .into_check(Expect::Prints("t".into()), description)
+                .overrulable()
+        }
     }
 
     /// The address of the services under Patroni, and the command that writes there.
@@ -262,7 +318,9 @@ impl<'a> SiteDatabase<'a> {
     /// Checks that the pool, if any, has rolled out.
     pub(crate) fn pool_is_available(self) -> Option<StepCheck> {
         let check = || self.site.check_available("pool", "every pool has");
-        self.cluster.has_pool().then(|| self.as_cnpg().map_or_else(check, CnpgDatabase::pool_is_available))
+        self.cluster
+            .has_pool()
+            .then(|| self.as_cnpg().map_or_else(check, CnpgDatabase::pool_is_available))
     }
 
     /// The old members cannot write, as far as their cluster can be asked.
@@ -275,7 +333,11 @@ impl<'a> SiteDatabase<'a> {
         let timeout = format!("--request-timeout={SILENCE}s");
         let (command, state) = match self.as_cnpg() {
             Some(cnpg) => (cnpg.fence_state(), "is fenced and has no ready member"),
-            None => (self.site.kubectl(&["get", &set, "--ignore-not-found", &timeout, output]), "has no pod"),
+            None => (
+                self.site
+                    .kubectl(&["get", &set, "--ignore-not-found", &timeout, output]),
+                "has no pod",
+            ),
         };
         let description = format!("{} {state}, or its cluster does not answer", self.title());
         command

@@ -21,7 +21,9 @@ pub(crate) fn script_command(words: &[&str]) -> CommandCall {
 /// The script records a fact only after it has seen it.
 pub(super) fn has_fact(name: &str, statement: &str) -> StepCheck {
     let description = format!("{statement}, and the command prints a value");
-    script_command(&["facts", name]).into_check(Expect::PrintsSomething, description).check_once()
+    script_command(&["facts", name])
+        .into_check(Expect::PrintsSomething, description)
+        .check_once()
 }
 
 pub(super) fn lacks_fact(name: &str, statement: &str) -> StepCheck {
@@ -46,7 +48,8 @@ impl RestoreSteps<'_, '_> {
     }
 
     pub(super) fn scripted(&self, kind: StepKind, verb: &str, title: &str) -> RecoveryStep {
-        self.step(kind, title).with_action(StepAction::Restore(script_command(&[verb]).with_timeout(WEEK)))
+        self.step(kind, title)
+            .with_action(StepAction::Restore(script_command(&[verb]).with_timeout(WEEK)))
     }
 
     /// Adds a step with the time that the assessment has for it.
@@ -60,7 +63,12 @@ impl RestoreSteps<'_, '_> {
 
     /// The step that runs `backup.checks`, if there are any.
     pub(super) fn data_checks(&self, kind: StepKind, verb: &str, fact: &str) -> Option<RecoveryStep> {
-        self.here.cluster.spec.backup.as_ref().filter(|backup| !backup.checks.is_empty())?;
+        self.here
+            .cluster
+            .spec
+            .backup
+            .as_ref()
+            .filter(|backup| !backup.checks.is_empty())?;
         let step = self
             .scripted(kind, verb, "Run backup.checks on the restored data")
             .after([has_fact(fact, "every data check holds").overrulable()])
@@ -74,6 +82,8 @@ impl RestoreSteps<'_, '_> {
     }
 
     pub(super) fn create_missing(&self, tree: &str, labels: Option<&str>) -> CommandCall {
-        self.script.stage_objects(self.here.site, RecoveryStage::Settled, labels).creation_command(tree)
+        self.script
+            .stage_objects(self.here.site, RecoveryStage::Settled, labels)
+            .creation_command(tree)
     }
 }

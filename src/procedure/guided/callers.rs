@@ -27,16 +27,21 @@ impl DatabaseCallers {
         let item = ItemRef::Postgres(&cluster.name).to_string();
         let mut all = Self::default();
         for caller in blueprint.services.iter().chain(&blueprint.jobs) {
-            if crate::plan::calls::needs_with_fallbacks(caller).iter().all(|need| need.reference != item) {
+            if crate::plan::calls::needs_with_fallbacks(caller)
+                .iter()
+                .all(|need| need.reference != item)
+            {
                 continue;
             }
             let name = &caller.name;
             if let Some(server) = scaled_object(caller) {
-                all.minimums.extend(minimum_pods(blueprint, caller).map(|count| (server.clone(), count)));
+                all.minimums
+                    .extend(minimum_pods(blueprint, caller).map(|count| (server.clone(), count)));
                 all.servers.push(server);
             } else if caller.spec.is_job() && is_managed_in_pods(caller) {
                 let schedule = caller.spec.schedule.as_ref().map(|_| format!("cronjob/{name}"));
-                all.running_schedules.extend(schedule.clone().filter(|_| !caller.is_suspended(blueprint.primary())));
+                all.running_schedules
+                    .extend(schedule.clone().filter(|_| !caller.is_suspended(blueprint.primary())));
                 all.schedules.extend(schedule);
                 all.jobs.push(name.clone());
             } else {
@@ -52,7 +57,9 @@ impl DatabaseCallers {
 pub(super) fn dependent_workloads(blueprint: &Blueprint, cluster: &Postgres) -> BTreeMap<String, u32> {
     let mut all = DatabaseCallers::find(blueprint, cluster).minimums;
     let graph = CallGraph::new(blueprint);
-    let Some(database) = graph.node(&ItemRef::Postgres(&cluster.name).to_string()) else { return all };
+    let Some(database) = graph.node(&ItemRef::Postgres(&cluster.name).to_string()) else {
+        return all;
+    };
 
     let reached = graph.spread(&[(database, ())], None);
     for service in &blueprint.services {
@@ -73,7 +80,13 @@ fn scaled_object(service: &Service) -> Option<String> {
     if service.spec.is_job() || !is_managed_in_pods(service) {
         return None;
     }
-    match service.spec.adopted.as_ref().map(|adopted| adopted.kind).unwrap_or_default() {
+    match service
+        .spec
+        .adopted
+        .as_ref()
+        .map(|adopted| adopted.kind)
+        .unwrap_or_default()
+    {
         WorkloadKind::Deployment => Some(format!("deployment/{}", service.name)),
         WorkloadKind::StatefulSet => Some(format!("statefulset/{}", service.name)),
         WorkloadKind::DaemonSet => None,
@@ -83,6 +96,8 @@ fn scaled_object(service: &Service) -> Option<String> {
 /// `None` if the blueprint itself keeps the service stopped.
 fn minimum_pods(blueprint: &Blueprint, service: &Service) -> Option<u32> {
     let region = blueprint.primary();
-    let is_stopped = service.pod_fields(Some(region)).is_some_and(|fields| fields.spec.field("replicas") == 0);
+    let is_stopped = service
+        .pod_fields(Some(region))
+        .is_some_and(|fields| fields.spec.field("replicas") == 0);
     Some(service.replicas(region).0).filter(|count| *count > 0 && !is_stopped)
 }

@@ -20,7 +20,11 @@ pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
     hold_empty_cluster(steps);
     prepare_namespace(steps);
     let look = steps
-        .scripted(StepKind::RestoreLook, "look", "Read the archive, and suspend the scheduled backups")
+        .scripted(
+            StepKind::RestoreLook,
+            "look",
+            "Read the archive, and suspend the scheduled backups",
+        )
         .with_undo(script_command(&["end"]));
     steps.add_timed(RestoreWork::Look, look);
     let flush = steps
@@ -33,14 +37,25 @@ pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
     add_copy(steps);
     add_decision(steps);
     record_drill(steps);
-    let end = steps.scripted(StepKind::RestoreEnd, "end", "Remove the copy, and resume the scheduled backups");
+    let end = steps.scripted(
+        StepKind::RestoreEnd,
+        "end",
+        "Remove the copy, and resume the scheduled backups",
+    );
     let mode = if steps.replaces { Mode::Drill } else { Mode::Always };
-    steps.script.add_step(RecoveryStep { mode, ..end.with_estimate(pod_start_time(1)) });
+    steps.script.add_step(RecoveryStep {
+        mode,
+        ..end.with_estimate(pod_start_time(1))
+    });
 }
 
 /// A drill whose data checks were overruled does not count.
 fn record_drill(steps: &mut RestoreSteps<'_, '_>) {
-    let has_checks = steps.script.steps.iter().any(|step| step.id.kind() == Some(StepKind::RestoreCheck));
+    let has_checks = steps
+        .script
+        .steps
+        .iter()
+        .any(|step| step.id.kind() == Some(StepKind::RestoreCheck));
     let first = steps.script.steps.len();
     drill::add_result(steps.script);
     if let Some(step) = steps.script.steps.get_mut(first).filter(|_| has_checks) {
@@ -50,36 +65,54 @@ fn record_drill(steps: &mut RestoreSteps<'_, '_>) {
 
 fn hold_empty_cluster(steps: &mut RestoreSteps<'_, '_>) {
     let site = steps.here.site;
-    let Some(hold) = steps.script.gitops_hold(site).filter(|_| steps.replaces) else { return };
-    let claims = site.kubectl(&["get", "persistentvolumeclaims", &steps.here.volume_selector(), "--output=name"]);
-    let step =
-        RecoveryStep::new(StepKind::GitopsHold.qualified("first"), "Keep GitOps from creating an empty database")
-            .at_site(site)
-            .unless(claims.into_check(Expect::PrintsSomething, "the command lists a volume of the database"))
-            .with_command(hold.command(true))
-            .after([hold.check_held()])
-            .cause("If the tool's object is gone too, create it suspended.");
-    steps.script.add_step(RecoveryStep { mode: Mode::Incident, ..step });
+    let Some(hold) = steps.script.gitops_hold(site).filter(|_| steps.replaces) else {
+        return;
+    };
+    let claims = site.kubectl(&[
+        "get",
+        "persistentvolumeclaims",
+        &steps.here.volume_selector(),
+        "--output=name",
+    ]);
+    let step = RecoveryStep::new(
+        StepKind::GitopsHold.qualified("first"),
+        "Keep GitOps from creating an empty database",
+    )
+    .at_site(site)
+    .unless(claims.into_check(Expect::PrintsSomething, "the command lists a volume of the database"))
+    .with_command(hold.command(true))
+    .after([hold.check_held()])
+    .cause("If the tool's object is gone too, create it suspended.");
+    steps.script.add_step(RecoveryStep {
+        mode: Mode::Incident,
+        ..step
+    });
 }
 
 /// Adds the steps that a restore needs if the namespace or the whole Kubernetes cluster is new.
 fn prepare_namespace(steps: &mut RestoreSteps<'_, '_>) {
     let site = steps.here.site;
-    let Some(model) = steps.script.plan.regions.iter().find(|here| here.region.is_primary()) else { return };
+    let Some(model) = steps.script.plan.regions.iter().find(|here| here.region.is_primary()) else {
+        return;
+    };
     let usual = Estimate::up_to(0, "nothing to do, unless they were deleted");
     let operators = steps
         .script
         .manual_step(StepKind::NewOperators, "Have the operators installed")
         .note("See \"Prerequisites\" in settled/README.md.")
         .after([waves::check_apis(site, RecoveryStage::Settled).overrulable()]);
-    steps.script.add_step(operators.at_site(site).with_estimate(usual.clone()));
+    steps
+        .script
+        .add_step(operators.at_site(site).with_estimate(usual.clone()));
     if let Some(check) = waves::check_secrets(site, model, Maker::People) {
         let secrets = steps
             .script
             .manual_step(StepKind::NewSecrets, "Have the Secrets in place")
             .note("Create the namespace first. The archive's keys and passphrase must open the existing backups.")
             .after([check.overrulable()]);
-        steps.script.add_step(secrets.at_site(site).with_estimate(usual.clone()));
+        steps
+            .script
+            .add_step(secrets.at_site(site).with_estimate(usual.clone()));
     }
     let cluster = steps.here.cluster;
     let reader = if cluster.uses_cnpg() {
@@ -88,11 +121,18 @@ fn prepare_namespace(steps: &mut RestoreSteps<'_, '_>) {
         format!("cronjob/{}", names::postgres_backup(&cluster.name, "look"))
     };
     let exists = site.kubectl(&["get", &reader, "--ignore-not-found", "--output=name"]);
-    let base = RecoveryStep::new(StepKind::NewBase, "Create the namespace and the settings that are missing")
-        .at_site(site)
-        .unless(exists.into_check(Expect::PrintsSomething, "the command prints a name"))
-        .with_command(steps.create_missing(FORMER, Some(&waves::base_selector())))
-        .with_command(steps.create_missing(FORMER, Some(&steps.own_label())).with_args(&[waves::WITHOUT_PODS]));
+    let base = RecoveryStep::new(
+        StepKind::NewBase,
+        "Create the namespace and the settings that are missing",
+    )
+    .at_site(site)
+    .unless(exists.into_check(Expect::PrintsSomething, "the command prints a name"))
+    .with_command(steps.create_missing(FORMER, Some(&waves::base_selector())))
+    .with_command(
+        steps
+            .create_missing(FORMER, Some(&steps.own_label()))
+            .with_args(&[waves::WITHOUT_PODS]),
+    );
     steps.script.add_step(base.with_estimate(usual));
 }
 
@@ -101,22 +141,35 @@ fn add_copy(steps: &mut RestoreSteps<'_, '_>) {
         .scripted(StepKind::RestoreCopy, "copy", "Restore a copy beside production")
         .after([has_fact("copied", "the copy has reached the target")])
         .with_undo(script_command(&["end"]));
-    let is_needless = script_command(&["facts", "proved"])
-        .into_check(Expect::Prints("needless".into()), "no volume could be lost, and the command prints needless");
+    let is_needless = script_command(&["facts", "proved"]).into_check(
+        Expect::Prints("needless".into()),
+        "no volume could be lost, and the command prints needless",
+    );
     if steps.replaces {
         steps.add_timed(RestoreWork::Copy, copy.clone().unless(is_needless));
         let drilled = steps
-            .scripted(StepKind::DrillCopy, "copy", "Restore the copy all the same, for the drill")
+            .scripted(
+                StepKind::DrillCopy,
+                "copy",
+                "Restore the copy all the same, for the drill",
+            )
             .unless(has_fact("copied", "there is a copy"))
             .after(copy.after);
-        steps.add_timed(RestoreWork::Copy, RecoveryStep { mode: Mode::Drill, ..drilled });
+        steps.add_timed(
+            RestoreWork::Copy,
+            RecoveryStep {
+                mode: Mode::Drill,
+                ..drilled
+            },
+        );
     } else {
         steps.add_timed(RestoreWork::Copy, copy);
     }
     if let Some(step) = steps.data_checks(StepKind::RestoreCheck, "check-copy", "copyChecked") {
-        steps
-            .script
-            .add_step(step.unless(lacks_fact("copied", "there is no copy")).with_undo(script_command(&["end"])));
+        steps.script.add_step(
+            step.unless(lacks_fact("copied", "there is no copy"))
+                .with_undo(script_command(&["end"])),
+        );
     }
 }
 
@@ -124,9 +177,14 @@ fn add_decision(steps: &mut RestoreSteps<'_, '_>) {
     let blueprint = steps.here.blueprint;
     let name = &steps.here.cluster.name;
     let mut step = if steps.replaces {
-        let step = steps.script.manual_step(StepKind::DecideReplace, format!("Replace PostgreSQL {name}?"));
-        RecoveryStep { confirm: Some(name.clone()), ..step }
-            .note("To finish without replacing it, run this plan again with --drill.")
+        let step = steps
+            .script
+            .manual_step(StepKind::DecideReplace, format!("Replace PostgreSQL {name}?"));
+        RecoveryStep {
+            confirm: Some(name.clone()),
+            ..step
+        }
+        .note("To finish without replacing it, run this plan again with --drill.")
     } else {
         steps
             .script
@@ -146,5 +204,8 @@ fn add_decision(steps: &mut RestoreSteps<'_, '_>) {
     }
     let time = blueprint.spec.operations.decision.restore;
     let step = step.with_estimate(Estimate::from_field(time, &path!["operations", "decision", "restore"]));
-    steps.script.add_step(RecoveryStep { mode: Mode::Incident, ..step });
+    steps.script.add_step(RecoveryStep {
+        mode: Mode::Incident,
+        ..step
+    });
 }

@@ -19,10 +19,18 @@ pub(crate) use builder::SCRIPT;
 pub(crate) use builder::script_command;
 
 pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, target: &RestoreTarget) {
-    let Some(cluster) = script.blueprint.postgres(&target.cluster) else { return };
-    let Some(site) = script.find_site(SiteRole::Primary) else { return };
+    let Some(cluster) = script.blueprint.postgres(&target.cluster) else {
+        return;
+    };
+    let Some(site) = script.find_site(SiteRole::Primary) else {
+        return;
+    };
     let replaces = is_replaceable(script.blueprint, cluster);
-    let mut steps = RestoreSteps { here: script.database(cluster, &site), script, replaces };
+    let mut steps = RestoreSteps {
+        here: script.database(cluster, &site),
+        script,
+        replaces,
+    };
     copy::add_steps(&mut steps);
     if replaces {
         replace::add_steps(&mut steps);

@@ -23,8 +23,12 @@ pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
     steps.script.phase = Phase::Replace;
     // A tree from before the restore would make the new database write into the former archive. The services get
     // their epoch last, because it also refuses `kubectl rollout undo`.
-    let guard =
-        epoch_step(steps, StepKind::RestoreGuard, "Raise the epoch of the namespace", Some(&waves::base_selector()));
+    let guard = epoch_step(
+        steps,
+        StepKind::RestoreGuard,
+        "Raise the epoch of the namespace",
+        Some(&waves::base_selector()),
+    );
     steps.script.add_step(guard.non_blocking());
     replace_database(steps);
     if needs_standby(steps.here.cluster) {
@@ -35,7 +39,9 @@ pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
         await_backup(steps);
     }
     let title = "Make the cluster refuse the tree from before the restore";
-    steps.script.add_step(epoch_step(steps, StepKind::RestoreEpoch, title, None));
+    steps
+        .script
+        .add_step(epoch_step(steps, StepKind::RestoreEpoch, title, None));
     gitops::add_resume_steps(steps.script, RecoveryStage::Settled);
     for step in &mut steps.script.steps[first..] {
         step.mode = Mode::Incident;
@@ -43,7 +49,9 @@ pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
 }
 
 fn epoch_step(steps: &RestoreSteps<'_, '_>, kind: StepKind, title: &str, labels: Option<&str>) -> RecoveryStep {
-    let objects = steps.script.stage_objects(steps.here.site, RecoveryStage::Settled, labels);
+    let objects = steps
+        .script
+        .stage_objects(steps.here.site, RecoveryStage::Settled, labels);
     steps
         .step(kind, title)
         .with_command(objects.change_command(&[]))
@@ -52,31 +60,52 @@ fn epoch_step(steps: &RestoreSteps<'_, '_>, kind: StepKind, title: &str, labels:
 
 fn check_no_clients() -> StepCheck {
     let description = "no client is connected, and the command prints nothing";
-    script_command(&["clients"]).into_check(Expect::Prints(String::new()), description).check_once().overrulable()
+    script_command(&["clients"])
+        .into_check(Expect::Prints(String::new()), description)
+        .check_once()
+        .overrulable()
 }
 
 fn stop_writes(steps: &mut RestoreSteps<'_, '_>) {
-    let may_keep = steps.here.site.kubectl(&["auth", "can-i", "patch", "persistentvolumes", "--all-namespaces"]);
+    let may_keep = steps
+        .here
+        .site
+        .kubectl(&["auth", "can-i", "patch", "persistentvolumes", "--all-namespaces"]);
     let stop = steps
-        .scripted(StepKind::RestoreStop, "stop", "Stop the services and the pool, and close the database to clients")
+        .scripted(
+            StepKind::RestoreStop,
+            "stop",
+            "Stop the services and the pool, and close the database to clients",
+        )
         .before([may_keep
             .into_check(Expect::Succeeds, "you may set volumes to Retain")
             .required_in_dry_run()
             .overrulable()])
-        .after([has_fact("stopped", "they are scaled to 0 and the database is closed"), check_no_clients()])
+        .after([
+            has_fact("stopped", "they are scaled to 0 and the database is closed"),
+            check_no_clients(),
+        ])
         .with_undo(script_command(&["cancel"]))
         .with_mark(Mark::Stops)
         .cause("A client that can still log in would write rows that only the kept volumes have.");
     steps.add_timed(RestoreWork::Stop, stop);
     let seal = steps
-        .scripted(StepKind::RestoreSeal, "seal", "Archive the last writes, so that the replacement can be undone")
+        .scripted(
+            StepKind::RestoreSeal,
+            "seal",
+            "Archive the last writes, so that the replacement can be undone",
+        )
         .unless(is_database_gone())
         .after([has_fact("undo", "the archive can undo the replacement").overrulable()])
         .with_undo(script_command(&["cancel"]))
         .cause("If you go on without that, only the kept volumes have the last writes.");
     steps.add_timed(RestoreWork::Seal, seal);
     let keep = steps
-        .scripted(StepKind::RestoreKeep, "keep", "Set every volume of the database to Retain")
+        .scripted(
+            StepKind::RestoreKeep,
+            "keep",
+            "Set every volume of the database to Retain",
+        )
         .after([has_fact("kept", "the volumes are kept")])
         .with_undo(script_command(&["cancel"]));
     steps.add_timed(RestoreWork::Keep, keep);
@@ -94,14 +123,23 @@ fn replace_database(steps: &mut RestoreSteps<'_, '_>) {
     let title = "Create the objects of the database that are missing";
     let objects = creation_step(steps, StepKind::RestoreObjects, title, Some(&steps.own_label()));
     let replace = steps
-        .scripted(StepKind::RestoreReplace, "replace", "Remove the database, and restore it under its name")
+        .scripted(
+            StepKind::RestoreReplace,
+            "replace",
+            "Remove the database, and restore it under its name",
+        )
         .before(steps.script.gitops_hold(steps.here.site).map(|hold| hold.check_held()))
-        .after([has_fact("replaced", "the restored database runs, with the archive's system identifier")])
+        .after([has_fact(
+            "replaced",
+            "the restored database runs, with the archive's system identifier",
+        )])
         .cause("The old volumes and the archive are kept. Correct the cause, and run again.");
     // The operator would start an empty database. Patroni's script needs the StatefulSet, whose members start none.
     if steps.here.cluster.uses_cnpg() {
         steps.add_timed(RestoreWork::Replace, replace);
-        steps.script.add_step(objects.before([has_fact("replaced", "the database is restored")]));
+        steps
+            .script
+            .add_step(objects.before([has_fact("replaced", "the database is restored")]));
     } else {
         steps.script.add_step(objects);
         steps.add_timed(RestoreWork::Replace, replace);
@@ -122,7 +160,11 @@ fn admit_clients(steps: &mut RestoreSteps<'_, '_>) {
         .stage_objects(here.site, RecoveryStage::Settled, Some(&steps.own_label()))
         .change_command(&["--skip-kind=Cluster"]);
     let mut pool = steps
-        .scripted(StepKind::RestorePool, "start-pool", "Open the database, and log in as the services do")
+        .scripted(
+            StepKind::RestorePool,
+            "start-pool",
+            "Open the database, and log in as the services do",
+        )
         .after([
             has_fact("pooled", "the database is open and the pool is started"),
             here.accepts_clients(&here.site.region).check_once(),
@@ -135,10 +177,16 @@ fn admit_clients(steps: &mut RestoreSteps<'_, '_>) {
     let title = "Create the other objects that are missing";
     let others: Vec<String> = other_databases(steps).map(Postgres::object).collect();
     let labels = (!others.is_empty()).then(|| format!("{} notin ({})", names::INSTANCE, others.join(",")));
-    steps.script.add_step(creation_step(steps, StepKind::SvcStart, title, labels.as_deref()));
+    steps
+        .script
+        .add_step(creation_step(steps, StepKind::SvcStart, title, labels.as_deref()));
 
     let open = steps
-        .scripted(StepKind::RestoreOpen, "start-callers", "Start the services and their jobs")
+        .scripted(
+            StepKind::RestoreOpen,
+            "start-callers",
+            "Start the services and their jobs",
+        )
         .after([has_fact("opened", "they are scaled up")])
         .after(check_serving(steps))
         .with_mark(Mark::Serves)
@@ -146,7 +194,11 @@ fn admit_clients(steps: &mut RestoreSteps<'_, '_>) {
         .cause("If a service needs another datastore that is not back yet, overrule the check, and restore that next.");
     steps.add_timed(
         RestoreWork::Open,
-        RecoveryStep { limit: POD_LIMIT, progress: here.site.diagnostic_commands(), ..open },
+        RecoveryStep {
+            limit: POD_LIMIT,
+            progress: here.site.diagnostic_commands(),
+            ..open
+        },
     );
 }
 
@@ -156,15 +208,26 @@ fn check_serving(steps: &RestoreSteps<'_, '_>) -> Option<StepCheck> {
     if workloads.is_empty() {
         return None;
     }
-    let list = steps.here.site.kubectl(&["get", "deployments,statefulsets,horizontalpodautoscalers", "--output=json"]);
+    let list = steps.here.site.kubectl(&[
+        "get",
+        "deployments,statefulsets,horizontalpodautoscalers",
+        "--output=json",
+    ]);
     let description = "every service that depends on the database has its minimum of available pods";
-    Some(list.into_check(Expect::Serving(workloads), description).check_once().overrulable())
+    Some(
+        list.into_check(Expect::Serving(workloads), description)
+            .check_once()
+            .overrulable(),
+    )
 }
 
 /// The databases that need a restore of their own if the namespace was deleted.
 fn other_databases<'s>(steps: &RestoreSteps<'s, '_>) -> impl Iterator<Item = &'s Postgres> + use<'s> {
     let here = steps.here;
-    here.blueprint.postgres.iter().filter(move |other| restores_itself(other) && other.name != here.cluster.name)
+    here.blueprint
+        .postgres
+        .iter()
+        .filter(move |other| restores_itself(other) && other.name != here.cluster.name)
 }
 
 fn opening_decision(steps: &RestoreSteps<'_, '_>) -> RecoveryStep {
@@ -179,8 +242,10 @@ fn opening_decision(steps: &RestoreSteps<'_, '_>) -> RecoveryStep {
         .with_estimate(Estimate::up_to(0, "people work beside the replacement"));
     let caches: Vec<&str> = blueprint.redis.iter().map(|store| store.name.as_str()).collect();
     if !caches.is_empty() {
-        step =
-            step.note(format!("Clear the cached rows in Redis, which may be discarded ones: {}.", caches.join(", ")));
+        step = step.note(format!(
+            "Clear the cached rows in Redis, which may be discarded ones: {}.",
+            caches.join(", ")
+        ));
     }
     for other in other_databases(steps) {
         step = step.note(format!(
@@ -193,7 +258,11 @@ fn opening_decision(steps: &RestoreSteps<'_, '_>) -> RecoveryStep {
 
 fn await_backup(steps: &mut RestoreSteps<'_, '_>) {
     let mut step = steps
-        .scripted(StepKind::RestoreSettle, "settle", "Wait for a full backup and for all members")
+        .scripted(
+            StepKind::RestoreSettle,
+            "settle",
+            "Wait for a full backup and for all members",
+        )
         .after([has_fact("settled", "the backup is complete and all members are ready")])
         .with_mark(Mark::Redundant);
     if !steps.here.cluster.uses_cnpg() {

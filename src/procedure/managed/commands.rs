@@ -23,7 +23,12 @@ pub(crate) struct ManagedPromotion {
 
 /// The flag that selects the blueprint's Google project, if it names one.
 pub(crate) fn project_flag(blueprint: &Blueprint) -> Option<String> {
-    blueprint.spec.platform.google.as_ref().map(|google| format!("--project={}", google.project))
+    blueprint
+        .spec
+        .platform
+        .google
+        .as_ref()
+        .map(|google| format!("--project={}", google.project))
 }
 
 /// A command that needs the output of another. Identifiers and regions hold only letters, digits and hyphens.
@@ -64,7 +69,11 @@ pub(crate) fn plan_promotion(
     };
     // A dry run then proves the credential and the identifier.
     Some(ManagedPromotion {
-        before: promotion.before.into_iter().map(StepCheck::required_in_dry_run).collect(),
+        before: promotion
+            .before
+            .into_iter()
+            .map(StepCheck::required_in_dry_run)
+            .collect(),
         ..promotion
     })
 }
@@ -74,7 +83,9 @@ fn rds_promotion(store: &ManagedStore<'_>, id: &str, region: &str) -> ManagedPro
     let field =
         |name| aws("describe-db-instances").with_args(&["--output=text", &format!("--query=DBInstances[0].{name}")]);
     let source = || field("ReadReplicaSourceDBInstanceIdentifier");
-    let days = store.retention_days().map(|days| format!("--backup-retention-period={days}"));
+    let days = store
+        .retention_days()
+        .map(|days| format!("--backup-retention-period={days}"));
     ManagedPromotion {
         before: vec![source().into_check(Expect::PrintsNot("None".to_owned()), format!("{id} is a replica"))],
         call: aws("promote-read-replica").with_args(days.as_slice()),
@@ -96,7 +107,11 @@ pub(crate) fn replica_restore(blueprint: &Blueprint, replica: &BackupReplica<'_>
     let region = replica.region.aws_region();
     let source = store.id_in(blueprint.primary());
     let id = store.id_in(&replica.region);
-    let id = if store.in_region(&replica.region) { format!("{id}-restored") } else { id };
+    let id = if store.in_region(&replica.region) {
+        format!("{id}-restored")
+    } else {
+        id
+    };
     let aws = |verb: &str, id: &str| format!("aws rds {verb} --region {region} --db-instance-identifier {id}");
     let standby = if store.standby_count() > 0 { " --multi-az" } else { "" };
     let list = format!(
@@ -110,7 +125,10 @@ pub(crate) fn replica_restore(blueprint: &Blueprint, replica: &BackupReplica<'_>
          --use-latest-restorable-time --db-subnet-group-name SUBNET_GROUP --vpc-security-group-ids SECURITY_GROUP \
          --db-parameter-group-name PARAMETER_GROUP{standby} --no-publicly-accessible --deletion-protection"
     );
-    let address = format!("{} --query 'DBInstances[0].Endpoint.Address'", aws("describe-db-instances", &id));
+    let address = format!(
+        "{} --query 'DBInstances[0].Endpoint.Address'",
+        aws("describe-db-instances", &id)
+    );
     [
         ("Find the BACKUP_ARN with the latest time; later writes are lost", list),
         (
@@ -118,7 +136,10 @@ pub(crate) fn replica_restore(blueprint: &Blueprint, replica: &BackupReplica<'_>
              and allow the new DbiResourceId in the policies for rds-db:connect",
             restore,
         ),
-        ("Wait, and repeat this if it gives up", aws("wait db-instance-available", &id)),
+        (
+            "Wait, and repeat this if it gives up",
+            aws("wait db-instance-available", &id),
+        ),
         ("Print the new address", address),
     ]
 }
@@ -136,23 +157,45 @@ fn aurora_promotion(id: &str, region: &str, planned: Option<&str>) -> ManagedPro
          --query=\"GlobalClusters[?GlobalClusterMembers[?{own}]].GlobalClusterIdentifier\""
     );
     let arn = field("DBClusterArn");
-    let verb = if is_planned { "switchover-global-cluster" } else { "failover-global-cluster --allow-data-loss" };
+    let verb = if is_planned {
+        "switchover-global-cluster"
+    } else {
+        "failover-global-cluster --allow-data-loss"
+    };
     let members = |role: &str| {
         let query = format!("--query=length(GlobalClusters[].GlobalClusterMembers[] | [?{role} && {own}])");
-        CommandCall::new(&["aws", "rds", "describe-global-clusters", "--region", region, "--output=json", &query])
+        CommandCall::new(&[
+            "aws",
+            "rds",
+            "describe-global-clusters",
+            "--region",
+            region,
+            "--output=json",
+            &query,
+        ])
     };
     let api_region = planned.unwrap_or(region);
     let named = format!("--region {api_region} --global-cluster-identifier \"$({global})\"");
     let detach = format!("aws rds remove-from-global-cluster {named} --db-cluster-identifier \"$({arn})\"");
     let advice = "If AWS refuses the failover, detach the cluster, and run again. It then takes writes on its own.";
     let writes = if is_planned {
-        expect_output(members("IsWriter"), "1", format!("{id} is the writer of its global database"))
+        expect_output(
+            members("IsWriter"),
+            "1",
+            format!("{id} is the writer of its global database"),
+        )
     } else {
         expect_output(members("!IsWriter"), "0", format!("{id} is no longer a secondary"))
     };
     ManagedPromotion {
-        before: vec![expect_output(members("!IsWriter"), "1", format!("{id} is a secondary of a global database"))],
-        call: shell_call(&format!("aws rds {verb} {named} --target-db-cluster-identifier \"$({arn})\"")),
+        before: vec![expect_output(
+            members("!IsWriter"),
+            "1",
+            format!("{id} is a secondary of a global database"),
+        )],
+        call: shell_call(&format!(
+            "aws rds {verb} {named} --target-db-cluster-identifier \"$({arn})\""
+        )),
         after: vec![
             writes.overrulable(),
             expect_output(shell_call(&field("Status")), "available", format!("{id} is available"))
@@ -184,7 +227,11 @@ fn elasticache_promotion(id: &str, region: &str, is_planned: bool) -> ManagedPro
     );
     let advice = "If AWS refuses the failover, detach the group, and run again. It then takes writes on its own.";
     let writes = if is_planned {
-        expect_output(role(), "primary", format!("{id} is the primary of its Global Datastore"))
+        expect_output(
+            role(),
+            "primary",
+            format!("{id} is the primary of its Global Datastore"),
+        )
     } else {
         role().into_check(
             Expect::PrintsOneOf(vec!["primary".to_owned(), "None".to_owned()]),
@@ -192,7 +239,11 @@ fn elasticache_promotion(id: &str, region: &str, is_planned: bool) -> ManagedPro
         )
     };
     ManagedPromotion {
-        before: vec![expect_output(role(), "secondary", format!("{id} is a secondary of a Global Datastore"))],
+        before: vec![expect_output(
+            role(),
+            "secondary",
+            format!("{id} is a secondary of a Global Datastore"),
+        )],
         call: shell_call(&format!(
             "aws elasticache failover-global-replication-group --region {region} {global} {target}"
         )),
@@ -209,10 +260,18 @@ fn cloud_sql_promotion(blueprint: &Blueprint, id: &str) -> ManagedPromotion {
     };
     let field = |name| gcloud("describe").with_args(&[format!("--format=value({name})")]);
     ManagedPromotion {
-        before: vec![expect_output(field("instanceType"), "READ_REPLICA_INSTANCE", format!("{id} is a replica"))],
+        before: vec![expect_output(
+            field("instanceType"),
+            "READ_REPLICA_INSTANCE",
+            format!("{id} is a replica"),
+        )],
         call: gcloud("promote-replica").with_args(&["--quiet"]).with_timeout(1800),
         after: vec![
-            expect_output(field("instanceType"), "CLOUD_SQL_INSTANCE", format!("{id} is no longer a replica")),
+            expect_output(
+                field("instanceType"),
+                "CLOUD_SQL_INSTANCE",
+                format!("{id} is no longer a replica"),
+            ),
             expect_output(field("state"), "RUNNABLE", format!("{id} runs")).check_once(),
         ],
         reverses_replication: false,

@@ -13,7 +13,11 @@ use crate::blueprint::vendor::{self, ManagedStore, StoreSpec, Vendor};
 use crate::blueprint::{ItemRef, Need, NeedTarget, Postgres, PostgresRole};
 
 fn store_title(store: &ManagedStore<'_>, site: &RecoverySite) -> String {
-    let engine = if matches!(store.engine, StoreSpec::Postgres(_)) { "PostgreSQL" } else { "Redis" };
+    let engine = if matches!(store.engine, StoreSpec::Postgres(_)) {
+        "PostgreSQL"
+    } else {
+        "Redis"
+    };
     format!("{engine} {} in {}", store.name, site.region)
 }
 
@@ -33,7 +37,13 @@ pub(super) fn promote_postgres(script: &mut ProcedureBuilder<'_>, here: SiteData
         ManagedStore::find_postgres(&script.blueprint.spec, &here.cluster.name).filter(|it| it.vendor.has_commands());
     store
         .inspect(|store| {
-            add_promotion(script, store, here.site, here.step_id(StepKind::PgDrain), here.step_id(StepKind::PgPromote))
+            add_promotion(
+                script,
+                store,
+                here.site,
+                here.step_id(StepKind::PgDrain),
+                here.step_id(StepKind::PgPromote),
+            )
         })
         .is_some()
 }
@@ -52,11 +62,15 @@ pub(super) fn restore_backup_replica(script: &ProcedureBuilder<'_>, here: SiteDa
     let title = format!("Restore {} from its replicated backups", store_title(store, here.site));
     let lines = commands::replica_restore(blueprint, &replica).into_iter();
     let lines = lines.flat_map(|(what, command)| [format!("# {what}"), command]);
-    let mut step = script.manual_step(here.step_id(StepKind::PgPromote), title).by_hand(lines.collect());
+    let mut step = script
+        .manual_step(here.step_id(StepKind::PgPromote), title)
+        .by_hand(lines.collect());
     if *region == here.site.region {
         step = step.with_estimate(replica.restore_time(blueprint).into());
     } else {
-        step = step.note(format!("That instance runs in {region}. Copy a snapshot of it here, and restore that."));
+        step = step.note(format!(
+            "That instance runs in {region}. Copy a snapshot of it here, and restore that."
+        ));
     }
     let step = step
         .note(match store.address_in(blueprint.primary()) {
@@ -67,7 +81,11 @@ pub(super) fn restore_backup_replica(script: &ProcedureBuilder<'_>, here: SiteDa
             None => "Put the new address into the Secret from which the services read it.".to_owned(),
         })
         .note(runbook_hint(store));
-    Some(RecoveryStep { again: RepeatPolicy::Once, irreversible: true, ..step.with_mark(Mark::Writes) })
+    Some(RecoveryStep {
+        again: RepeatPolicy::Once,
+        irreversible: true,
+        ..step.with_mark(Mark::Writes)
+    })
 }
 
 /// The step of a failover that promotes the first database at a provider. From there on, a returning region stops
@@ -79,7 +97,11 @@ pub(super) fn first_promotion(script: &ProcedureBuilder<'_>) -> Option<StepId> {
         Vendor::for_postgres(&cluster.spec).is_some_and(Vendor::has_commands)
             && script.initial_role(cluster, &site) == Some(PostgresRole::Standby)
     };
-    blueprint.postgres.iter().find(is_copy).map(|cluster| script.database(cluster, &site).step_id(StepKind::PgPromote))
+    blueprint
+        .postgres
+        .iter()
+        .find(is_copy)
+        .map(|cluster| script.database(cluster, &site).step_id(StepKind::PgPromote))
 }
 
 fn add_promotion(
@@ -125,8 +147,11 @@ fn add_promotion(
     };
     let step = RecoveryStep::new(id, format!("Promote {}", store_title(store, site)));
     let expected = Estimate::from_field(None, &constants::override_path(&step.constant_key()));
-    let mut step =
-        step.before(promotion.before).with_command(promotion.call).after(promotion.after).with_estimate(expected);
+    let mut step = step
+        .before(promotion.before)
+        .with_command(promotion.call)
+        .after(promotion.after)
+        .with_estimate(expected);
     if !is_planned || !promotion.reverses_replication {
         step = step.note(
             "hagen cannot stop the old primary. If its region returns, keep the services there from writing to it.",
@@ -140,7 +165,11 @@ fn add_promotion(
         store.item_ref(),
         runbook_hint(store)
     ));
-    script.add_step(RecoveryStep { again: RepeatPolicy::Once, irreversible: true, ..step.with_mark(Mark::Writes) });
+    script.add_step(RecoveryStep {
+        again: RepeatPolicy::Once,
+        irreversible: true,
+        ..step.with_mark(Mark::Writes)
+    });
     if let Some(call) = promotion.follow_up {
         let step = script.manual_step(
             StepKind::Complete.qualified(store.object_name()),
@@ -148,7 +177,11 @@ fn add_promotion(
         );
         let why =
             "A promoted replica has no backups and no standby. Turning them on restarts it, so choose the moment.";
-        script.add_step(step.note(why).note(format!("Run: {}", commands::display_command(&call))).non_blocking());
+        script.add_step(
+            step.note(why)
+                .note(format!("Run: {}", commands::display_command(&call)))
+                .non_blocking(),
+        );
     }
     if is_planned && !promotion.reverses_replication {
         let home = &blueprint.primary().name;
@@ -178,7 +211,13 @@ pub(super) fn promote_other_stores(script: &mut ProcedureBuilder<'_>, site: &Rec
     };
     for store in vendor::managed_stores(&blueprint.spec).filter(is_promoted) {
         let id = |kind: StepKind| kind.qualified(store.name);
-        add_promotion(script, &store, site, id(StepKind::RedisDrain), id(StepKind::RedisPromote));
+        add_promotion(
+            script,
+            &store,
+            site,
+            id(StepKind::RedisDrain),
+            id(StepKind::RedisPromote),
+        );
     }
     for (name, broker) in &blueprint.spec.brokers {
         let id = StepKind::BrokerMove.qualified(name);
@@ -194,7 +233,10 @@ pub(super) fn promote_other_stores(script: &mut ProcedureBuilder<'_>, site: &Rec
             }
             _ => continue,
         };
-        script.add_step(step.note(format!("Follow runbooks/broker-{name}.md.")).with_mark(Mark::Writes));
+        script.add_step(
+            step.note(format!("Follow runbooks/broker-{name}.md."))
+                .with_mark(Mark::Writes),
+        );
     }
     cloud_run_clients(script, site);
 }
@@ -202,12 +244,18 @@ pub(super) fn promote_other_stores(script: &mut ProcedureBuilder<'_>, site: &Rec
 /// Services on Cloud Run get their addresses from Terraform, so they reach a promoted store only after an apply.
 fn cloud_run_clients(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     let moves = |need: &Need| matches!(need.target, NeedTarget::Postgres | NeedTarget::Broker);
-    if !script.blueprint.cloud_run().any(|service| service.needs.iter().any(moves)) {
+    if !script
+        .blueprint
+        .cloud_run()
+        .any(|service| service.needs.iter().any(moves))
+    {
         return;
     }
     let stage = script.first_stage().name();
-    let step = script
-        .manual_step(StepKind::RunClients, format!("Point the services on Cloud Run to the stores of {}", site.region));
+    let step = script.manual_step(
+        StepKind::RunClients,
+        format!("Point the services on Cloud Run to the stores of {}", site.region),
+    );
     let step = step.note(format!(
         "Copy {stage}/{0}/terraform/*.tf over the root module of {0}, and run terraform apply there. Do the same in \
          every other region that serves. Until then the services use the old addresses.",
@@ -220,7 +268,9 @@ fn cloud_run_clients(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
 pub(super) fn in_new_region(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     let blueprint = script.blueprint;
     let lost = script.intent.lost.as_ref().and_then(|name| blueprint.region(name));
-    let Some(lost) = lost.filter(|_| script.find_site(SiteRole::Primary).is_some()) else { return };
+    let Some(lost) = lost.filter(|_| script.find_site(SiteRole::Primary).is_some()) else {
+        return;
+    };
     let is_copied = |store: &ManagedStore<'_>| store.is_replicated() && store.in_region(lost);
     for store in vendor::managed_stores(&blueprint.spec).filter(is_copied) {
         let step = script.manual_step(
@@ -242,7 +292,8 @@ pub(super) fn in_new_region(script: &mut ProcedureBuilder<'_>, site: &RecoverySi
             format!("Provide the broker {name} in {}", site.region),
         );
         script.add_step(
-            step.note(format!("Follow \"The way back\" in runbooks/broker-{name}.md.")).with_mark(Mark::Redundant),
+            step.note(format!("Follow \"The way back\" in runbooks/broker-{name}.md."))
+                .with_mark(Mark::Redundant),
         );
     }
 }

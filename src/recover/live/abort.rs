@@ -17,7 +17,11 @@ fn record_end<'a>(store: &JournalStore<'a>) -> Result<ReversibleChanges<'a>, Den
     store.pull().map_err(Denied::Unreachable)?;
     let journal = store.read_journal();
     if journal.is_final(store.saved) {
-        let way = if store.saved.procedure.intent.restore.is_some() { "another restore" } else { "a planned move" };
+        let way = if store.saved.procedure.intent.restore.is_some() {
+            "another restore"
+        } else {
+            "a planned move"
+        };
         return Err(Denied::Held(format!(
             "it is too late to abort, because a step that cannot be undone has begun; finish the recovery, then go \
              back with {way}"

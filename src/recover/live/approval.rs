@@ -25,7 +25,11 @@ pub(crate) fn prepare_answer(
 ) -> Result<JournalEntry, AnswerRefusal> {
     if event == JournalEvent::Skipped {
         let entry = store.new_entry(&step.id, event, because);
-        return if step.approval { Err(AnswerRefusal::NotSkippable) } else { Ok(entry) };
+        return if step.approval {
+            Err(AnswerRefusal::NotSkippable)
+        } else {
+            Ok(entry)
+        };
     }
     let journal = store.read_journal();
     let latest = journal.latest_entry(&step.id);
@@ -47,6 +51,13 @@ pub(crate) fn prepare_answer(
     if is_restore && !journal.has_event(&StepId::from(StepKind::DecideReplace), JournalEvent::Waits) {
         return Err(AnswerRefusal::NotReached);
     }
-    let id = if is_objected { StepId::from(StepKind::SeeLost) } else { step.id.clone() };
-    Ok(JournalEntry { checks, ..store.new_entry(&id, event, because) })
+    let id = if is_objected {
+        StepId::from(StepKind::SeeLost)
+    } else {
+        step.id.clone()
+    };
+    Ok(JournalEntry {
+        checks,
+        ..store.new_entry(&id, event, because)
+    })
 }

@@ -30,16 +30,28 @@ impl CommandExecutor {
             let result = map(&items[index]);
             *results[index].lock().unwrap_or_else(PoisonError::into_inner) = Some(result);
         });
-        results.into_iter().filter_map(|slot| slot.into_inner().unwrap_or_else(PoisonError::into_inner)).collect()
+        results
+            .into_iter()
+            .filter_map(|slot| slot.into_inner().unwrap_or_else(PoisonError::into_inner))
+            .collect()
     }
 
     pub(super) fn run(&self, call: &CommandCall) -> ProcessOutput {
         if let Some(other) = &call.input_of {
             let ran = self.run(other);
             if !ran.is_ok() {
-                return ProcessOutput { stdout: String::new(), ..ran };
+                return ProcessOutput {
+                    stdout: String::new(),
+                    ..ran
+                };
             }
-            return self.run(&CommandCall { input_of: None, ..call.clone() }.with_stdin(ran.stdout));
+            return self.run(
+                &CommandCall {
+                    input_of: None,
+                    ..call.clone()
+                }
+                .with_stdin(ran.stdout),
+            );
         }
         if let Some(list) = &call.pods_of {
             let ran = self.run(list);
@@ -51,7 +63,11 @@ impl CommandExecutor {
                     stdout: String::new(),
                     stderr: "it has no pod".to_owned(),
                 },
-                (true, false) => self.run(&CommandCall { pods, pods_of: None, ..call.clone() }),
+                (true, false) => self.run(&CommandCall {
+                    pods,
+                    pods_of: None,
+                    ..call.clone()
+                }),
             };
         }
         if call.pods.is_empty() {
@@ -71,15 +87,35 @@ impl CommandExecutor {
         if !all.iter().any(ProcessOutput::is_ok) {
             return all.swap_remove(0);
         }
-        let out = all.iter().filter(|ran| ran.is_ok()).map(|ran| ran.stdout.as_str()).collect();
-        ProcessOutput { exit: ProcessExit::Status(0), stdout: out, stderr: String::new() }
+        let out = all
+            .iter()
+            .filter(|ran| ran.is_ok())
+            .map(|ran| ran.stdout.as_str())
+            .collect();
+        ProcessOutput {
+            exit: ProcessExit::Status(0),
+            stdout: out,
+            stderr: String::new(),
+        }
     }
 
     fn run_once(&self, call: &CommandCall, pod: &str) -> ProcessOutput {
-        let words: Vec<String> =
-            call.words.iter().map(|word| if word == POD { pod } else { word }.to_owned()).collect();
-        let directory = if call.beside_blueprint { &self.home } else { &self.directory };
-        self.host.run_program(&words, directory, call.input.as_deref().unwrap_or_default(), call.seconds)
+        let words: Vec<String> = call
+            .words
+            .iter()
+            .map(|word| if word == POD { pod } else { word }.to_owned())
+            .collect();
+        let directory = if call.beside_blueprint {
+            &self.home
+        } else {
+            &self.directory
+        };
+        self.host.run_program(
+            &words,
+            directory,
+            call.input.as_deref().unwrap_or_default(),
+            call.seconds,
+        )
     }
 
     /// The trimmed stdout, or the reason for the failure. A user's command shows output only if it fails.
@@ -94,7 +130,11 @@ impl CommandExecutor {
                 Err(anyhow!("your command ended with status {status}{}", quote_output(&ran)))
             };
         }
-        if ran.is_ok() { Ok(ran.stdout.trim().to_owned()) } else { Err(anyhow!(failure_reason(&ran))) }
+        if ran.is_ok() {
+            Ok(ran.stdout.trim().to_owned())
+        } else {
+            Err(anyhow!(failure_reason(&ran)))
+        }
     }
 
     pub(crate) fn run_check(&self, check: &StepCheck) -> CheckResult {
@@ -107,7 +147,10 @@ impl CommandExecutor {
                     return CheckResult::No(format!("it ended with status {status}{}", quote_output(&ran)));
                 }
                 let counts_silence = matches!(check.expect, Expect::Silent | Expect::Fenced(_)) && is_silence(&ran);
-                match counts_silence.then(|| self.host.find_obstacle(&check.ask.words, &ran)).flatten() {
+                match counts_silence
+                    .then(|| self.host.find_obstacle(&check.ask.words, &ran))
+                    .flatten()
+                {
                     Some(why) => CheckResult::Unknown(why),
                     None => evaluate_output(&check.expect, &ran, &other.unwrap_or_default()),
                 }

@@ -20,9 +20,14 @@ pub(super) fn fold_repeats(entries: &[&JournalEntry]) -> BTreeSet<JournalEntry> 
     for attempt in entries.chunk_by(|last, next| last.event != JournalEvent::Aborted && next.at - last.at <= DORMANT) {
         let mut repeats = BTreeMap::<_, Vec<usize>>::new();
         for (index, entry) in attempt.iter().enumerate().filter(|(_, entry)| is_routine(entry)) {
-            repeats.entry((&entry.step, entry.event, &entry.new)).or_default().push(index);
+            repeats
+                .entry((&entry.step, entry.event, &entry.new))
+                .or_default()
+                .push(index);
         }
-        let middles = repeats.values().filter_map(|all| all.get(KEPT..all.len().saturating_sub(KEPT)));
+        let middles = repeats
+            .values()
+            .filter_map(|all| all.get(KEPT..all.len().saturating_sub(KEPT)));
         let dropped = middles.flatten().copied().collect::<BTreeSet<_>>();
         let mut last_kept = 0;
         for (index, &entry) in attempt.iter().enumerate() {
@@ -33,7 +38,13 @@ pub(super) fn fold_repeats(entries: &[&JournalEntry]) -> BTreeSet<JournalEntry> 
                 let event = JournalEvent::Noted;
                 let step = String::new();
                 let text = "repeats were dropped".to_owned();
-                kept.insert(JournalEntry { event, step, text, checks: Vec::new(), ..entry.clone() });
+                kept.insert(JournalEntry {
+                    event,
+                    step,
+                    text,
+                    checks: Vec::new(),
+                    ..entry.clone()
+                });
             } else {
                 continue;
             }
@@ -50,7 +61,11 @@ mod tests {
     #[test]
     fn a_week_of_repeats_keeps_its_ends_and_decisions_and_stays_one_attempt() {
         let entry = |minute: u64| -> JournalEntry {
-            let event = if minute == 5000 { "approved" } else { ["began", "failed"][minute as usize % 2] };
+            let event = if minute == 5000 {
+                "approved"
+            } else {
+                ["began", "failed"][minute as usize % 2]
+            };
             let at = minute * 60_000;
             let line = serde_json::json!({"at": at, "event": event, "step": "a", "who": "", "text": "", "run": ""});
             serde_json::from_value(line).unwrap()
@@ -58,8 +73,17 @@ mod tests {
         let all: BTreeSet<_> = (0..10_080).map(entry).collect();
         let folded = fold_repeats(&Vec::from_iter(&all));
         assert!(folded.len() < 60, "{}", folded.len());
-        assert!([0, 1, 5000, 10_078, 10_079].iter().all(|minute| folded.contains(&entry(*minute))));
-        assert!(folded.iter().zip(folded.iter().skip(1)).all(|(last, next)| next.at - last.at <= DORMANT));
+        assert!(
+            [0, 1, 5000, 10_078, 10_079]
+                .iter()
+                .all(|minute| folded.contains(&entry(*minute)))
+        );
+        assert!(
+            folded
+                .iter()
+                .zip(folded.iter().skip(1))
+                .all(|(last, next)| next.at - last.at <= DORMANT)
+        );
         assert_eq!(fold_repeats(&Vec::from_iter(all.union(&folded))), folded);
     }
 }

@@ -33,11 +33,16 @@ pub(crate) fn publish_stage(
             Err(anyhow!("git {}: {}", words[1], failure_reason(&ran)))
         }
     };
-    let lock =
-        Os.read(&executor.directory.join(&name).join(LOCK)).map_err(|error| anyhow!("{name}/{LOCK}: {error}"))?;
+    let lock = Os
+        .read(&executor.directory.join(&name).join(LOCK))
+        .map_err(|error| anyhow!("{name}/{LOCK}: {error}"))?;
     let branch = format!("hagen/recover-{name}-{}", &digest(&lock)[..8]);
-    let beside =
-        |at: usize| format!("{path}.recovery-{epoch}{}.yaml", if at == 0 { String::new() } else { format!("-{at}") });
+    let beside = |at: usize| {
+        format!(
+            "{path}.recovery-{epoch}{}.yaml",
+            if at == 0 { String::new() } else { format!("-{at}") }
+        )
+    };
     let mut advice = format!(
         "open a pull request from {branch} into {}, and merge it; the branch holds the tree that your blueprint \
          renders with the overlay {}",
@@ -48,7 +53,8 @@ pub(crate) fn publish_stage(
         Lock::parse(git(&["show", &format!("{base}:{path}/{LOCK}")], "")?.as_bytes()).map_err(anyhow::Error::msg)?;
     let has_stage = git(&["cat-file", "-e", &format!("{base}:{}", beside(0))], "").is_ok();
     let is_unplanned = |file: &&LockedFile| {
-        Os.read(&executor.directory.join(FORMER).join(&file.path)).is_ok_and(|text| digest(&text) != file.sha256)
+        Os.read(&executor.directory.join(FORMER).join(&file.path))
+            .is_ok_and(|text| digest(&text) != file.sha256)
     };
     if let Some(file) = former.files.iter().filter(|_| !has_stage).find(is_unplanned) {
         advice += &format!(
@@ -66,24 +72,51 @@ pub(crate) fn publish_stage(
         .into_iter()
         .map(|file| (file.path, file.executable))
         .chain([(LOCK.to_owned(), false)]);
-    let mut files: Vec<_> =
-        rendered.map(|(file, runs)| (format!("{name}/{file}"), format!("{path}/{file}"), runs)).collect();
-    files.extend(overlays.iter().enumerate().map(|(at, overlay)| (overlay.clone(), beside(at), false)));
-    let sources: Vec<String> =
-        files.iter().map(|(source, ..)| executor.directory.join(source).display().to_string()).collect();
+    let mut files: Vec<_> = rendered
+        .map(|(file, runs)| (format!("{name}/{file}"), format!("{path}/{file}"), runs))
+        .collect();
+    files.extend(
+        overlays
+            .iter()
+            .enumerate()
+            .map(|(at, overlay)| (overlay.clone(), beside(at), false)),
+    );
+    let sources: Vec<String> = files
+        .iter()
+        .map(|(source, ..)| executor.directory.join(source).display().to_string())
+        .collect();
     let blobs = git(&["hash-object", "-w", "--stdin-paths"], &sources.join("\n"))?;
     // Only files that hagen wrote are removed.
     let nothing = "0".repeat(blobs.lines().next().map_or(40, str::len));
-    let removed = former.files.iter().map(|file| format!("0 {nothing}\t{path}/{}\0", file.path));
+    let removed = former
+        .files
+        .iter()
+        .map(|file| format!("0 {nothing}\t{path}/{}\0", file.path));
     let added = files
         .iter()
         .zip(blobs.lines())
         .map(|((_, to, runs), blob)| format!("100{} {blob}\t{to}\0", if *runs { 755 } else { 644 }));
     git(&["read-tree", &base], "")?;
-    git(&["update-index", "-z", "--index-info"], &removed.chain(added).collect::<String>())?;
+    git(
+        &["update-index", "-z", "--index-info"],
+        &removed.chain(added).collect::<String>(),
+    )?;
     let tree = git(&["write-tree"], "");
     let _ = Os.remove_file(&index);
-    let commit = git(&["commit-tree", &tree?, "-p", &base, "-m", &format!("Move to the recovery stage {name}")], "")?;
-    git(&["push", "--quiet", "origin", &format!("{commit}:refs/heads/{branch}")], "")?;
+    let commit = git(
+        &[
+            "commit-tree",
+            &tree?,
+            "-p",
+            &base,
+            "-m",
+            &format!("Move to the recovery stage {name}"),
+        ],
+        "",
+    )?;
+    git(
+        &["push", "--quiet", "origin", &format!("{commit}:refs/heads/{branch}")],
+        "",
+    )?;
     Ok(advice)
 }

@@ -18,23 +18,37 @@ pub(crate) fn journal_key(site: &RecoverySite) -> String {
 
 /// The UID that the blueprint or the journal has for a cluster.
 pub(crate) fn known_uid<'a>(site: &'a RecoverySite, journal: &'a RecoveryJournal) -> Option<&'a String> {
-    site.cluster_id.as_ref().or_else(|| journal.0.iter().find_map(|entry| entry.values.get(&journal_key(site))))
+    site.cluster_id
+        .as_ref()
+        .or_else(|| journal.0.iter().find_map(|entry| entry.values.get(&journal_key(site))))
 }
 
 /// The UID of a site's cluster, if it is the right one.
 pub(crate) fn identify_cluster(store: &JournalStore<'_>, site: &RecoverySite) -> Result<String, CheckResult> {
     let query = |call| {
-        store.executor.output(&call).map_err(|why| CheckResult::Unknown(format!("context {}: {why}", site.context)))
+        store
+            .executor
+            .output(&call)
+            .map_err(|why| CheckResult::Unknown(format!("context {}: {why}", site.context)))
     };
     let wrong = |why: String| {
         let fix = format!("correct your kubeconfig, or regions.{}.kubeContext", site.region);
-        Err(CheckResult::No(format!("the context {} leads to the wrong cluster: {why}; {fix}", site.context)))
+        Err(CheckResult::No(format!(
+            "the context {} leads to the wrong cluster: {why}; {fix}",
+            site.context
+        )))
     };
     let uid = query(
-        site.kubectl(&["get", "namespace", "kube-system", "--output=jsonpath={.metadata.uid}"]).with_timeout(10),
+        site.kubectl(&["get", "namespace", "kube-system", "--output=jsonpath={.metadata.uid}"])
+            .with_timeout(10),
     )?;
     let journal = store.read_journal();
-    let mut others = store.saved.procedure.sites.iter().filter(|other| other.region != site.region);
+    let mut others = store
+        .saved
+        .procedure
+        .sites
+        .iter()
+        .filter(|other| other.region != site.region);
     if let Some(other) = others.find(|other| known_uid(other, &journal) == Some(&uid)) {
         return wrong(format!("that is the cluster of {}", other.key()));
     }
@@ -44,26 +58,41 @@ pub(crate) fn identify_cluster(store: &JournalStore<'_>, site: &RecoverySite) ->
         None => {}
     }
     let nodes = query(site.list_nodes())?;
-    let zones: BTreeSet<&str> = nodes.lines().filter_map(|line| line.split_whitespace().nth(1)).collect();
+    let zones: BTreeSet<&str> = nodes
+        .lines()
+        .filter_map(|line| line.split_whitespace().nth(1))
+        .collect();
     if site.zones.iter().any(|zone| zones.contains(zone.as_str())) {
         Ok(uid)
     } else if zones.is_empty() {
         let fix = format!("if it is the right cluster, write `clusterId: {uid}` into the region");
-        Err(CheckResult::Unknown(format!("context {}: no node has a zone; {fix}", site.context)))
+        Err(CheckResult::Unknown(format!(
+            "context {}: no node has a zone; {fix}",
+            site.context
+        )))
     } else {
-        wrong(format!("its nodes are in {}", zones.into_iter().collect::<Vec<_>>().join(", ")))
+        wrong(format!(
+            "its nodes are in {}",
+            zones.into_iter().collect::<Vec<_>>().join(", ")
+        ))
     }
 }
 
 /// Whether the surviving region is at the epoch of the plan, or at a later one that this recovery has led it to.
 pub(crate) fn check_epoch(store: &JournalStore<'_>) -> CheckResult {
     let procedure = &store.saved.procedure;
-    let Some(site) = store.lease_site() else { return CheckResult::Yes };
+    let Some(site) = store.lease_site() else {
+        return CheckResult::Yes;
+    };
     let epoch = match read_epoch(store, site) {
         Ok(epoch) => epoch,
         Err(why) => return CheckResult::Unknown(why),
     };
-    let last = if procedure.intent.new.is_some() { RecoveryStage::Serving } else { RecoveryStage::Alone };
+    let last = if procedure.intent.new.is_some() {
+        RecoveryStage::Serving
+    } else {
+        RecoveryStage::Alone
+    };
     let stale = format!(
         "the plan is stale: it starts from epoch {}, but in {} it is at epoch {epoch}; plan again from the blueprint \
          that is deployed, with the overlay of the last restore or recovery",
@@ -102,18 +131,27 @@ pub(crate) fn check_epoch(store: &JournalStore<'_>) -> CheckResult {
 }
 
 fn read_epoch(store: &JournalStore<'_>, site: &RecoverySite) -> Result<u32, String> {
-    let text = store.executor.output(&site.epoch_query()).map_err(|why| why.to_string())?;
+    let text = store
+        .executor
+        .output(&site.epoch_query())
+        .map_err(|why| why.to_string())?;
     if text.is_empty() {
         return Ok(0);
     }
-    text.parse().map_err(|_| format!("the epoch of the namespace in {} is not a number", site.region))
+    text.parse()
+        .map_err(|_| format!("the epoch of the namespace in {} is not a number", site.region))
 }
 
 /// Whether any attempt at this recovery has applied a stage, or somebody has recorded that they did it by hand.
 fn has_applied_stage(store: &JournalStore<'_>) -> anyhow::Result<bool> {
     let run = store.saved.run_id();
     let applies = |id: &str| {
-        let actions = store.saved.procedure.step(id).map(|step| step.actions.as_slice()).unwrap_or_default();
+        let actions = store
+            .saved
+            .procedure
+            .step(id)
+            .map(|step| step.actions.as_slice())
+            .unwrap_or_default();
         actions.iter().any(|action| matches!(action, StepAction::Apply { .. }))
     };
     let entries = store.merged_entries()?;
@@ -123,7 +161,12 @@ fn has_applied_stage(store: &JournalStore<'_>) -> anyhow::Result<bool> {
 
 /// Whether the plan restores a database that does not take writes in the surviving region yet.
 fn awaits_restore(store: &JournalStore<'_>) -> bool {
-    let restores = store.saved.procedure.steps.iter().filter(|step| step.id.kind() == Some(StepKind::PgRestore));
+    let restores = store
+        .saved
+        .procedure
+        .steps
+        .iter()
+        .filter(|step| step.id.kind() == Some(StepKind::PgRestore));
     let checks = restores.flat_map(|step| &step.after);
     let mut writers = checks.filter(|check| check.expect == Expect::Members(Members::OneWrites));
     writers.any(|check| store.executor.run_check(check) != CheckResult::Yes)

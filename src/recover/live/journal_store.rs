@@ -84,18 +84,34 @@ pub(crate) struct JournalStore<'a> {
 
 impl<'a> JournalStore<'a> {
     pub(crate) fn new(saved: &'a SavedPlan, directory: &Path) -> Self {
-        let executor =
-            CommandExecutor { directory: directory.to_owned(), home: directory.join(&saved.home), host: Arc::new(Os) };
+        let executor = CommandExecutor {
+            directory: directory.to_owned(),
+            home: directory.join(&saved.home),
+            host: Arc::new(Os),
+        };
         let user = ["USER", "USERNAME"].iter().find_map(|name| std::env::var(name).ok());
-        let user = user.or_else(|| executor.output(&CommandCall::new(&["whoami"])).ok()).unwrap_or_default();
+        let user = user
+            .or_else(|| executor.output(&CommandCall::new(&["whoami"])).ok())
+            .unwrap_or_default();
         let host = executor.output(&CommandCall::new(&["uname", "-n"])).unwrap_or_default();
         Self::with_executor(saved, executor, format!("{user}@{host}"))
     }
 
     pub(super) fn with_executor(saved: &'a SavedPlan, executor: CommandExecutor, who: String) -> Self {
-        let holder = format!("{who} ({})", &digest(executor.directory.as_os_str().as_encoded_bytes())[..8]);
+        let holder = format!(
+            "{who} ({})",
+            &digest(executor.directory.as_os_str().as_encoded_bytes())[..8]
+        );
         let path = executor.directory.join(JOURNAL);
-        Self { saved, executor, who, path, run: saved.run_id(), holder, state: Mutex::default() }
+        Self {
+            saved,
+            executor,
+            who,
+            path,
+            run: saved.run_id(),
+            holder,
+            state: Mutex::default(),
+        }
     }
 
     pub(super) fn lock_state(&self) -> MutexGuard<'_, StoreState> {
@@ -108,7 +124,11 @@ impl<'a> JournalStore<'a> {
 
     /// The cluster that keeps the lease and the journal.
     pub(crate) fn lease_site(&self) -> Option<&'a RecoverySite> {
-        self.saved.procedure.sites.iter().find(|site| site.part == SiteRole::Primary)
+        self.saved
+            .procedure
+            .sites
+            .iter()
+            .find(|site| site.part == SiteRole::Primary)
     }
 
     /// Reads the local copy again.
@@ -128,21 +148,44 @@ impl<'a> JournalStore<'a> {
     /// The journal as it is now. `approve` may have added to it.
     pub(crate) fn read_journal(&self) -> Arc<RecoveryJournal> {
         let attempt = Arc::clone(&self.refresh().attempt);
-        if attempt.has_ended(self.saved, self.host().now_millis()) { Arc::default() } else { attempt }
+        if attempt.has_ended(self.saved, self.host().now_millis()) {
+            Arc::default()
+        } else {
+            attempt
+        }
     }
 
     /// A new entry. It comes after all others, even if this clock is behind that of the last writer.
     pub(crate) fn new_entry(&self, step: &str, event: JournalEvent, text: &str) -> JournalEntry {
-        let at =
-            self.host().now_millis().max(self.refresh().attempt.0.last().map_or(0, |last| last.at.saturating_add(1)));
+        let at = self.host().now_millis().max(
+            self.refresh()
+                .attempt
+                .0
+                .last()
+                .map_or(0, |last| last.at.saturating_add(1)),
+        );
         let is_late = event == JournalEvent::Finished
-            || self.saved.procedure.step(step).is_some_and(|step| step.phase > Phase::Failover);
+            || self
+                .saved
+                .procedure
+                .step(step)
+                .is_some_and(|step| step.phase > Phase::Failover);
         let step = step.to_owned();
         let text = without_output(text);
         let who = self.who.clone();
         let run = self.run.clone();
         let new = is_late.then(|| self.saved.new_region().to_owned());
-        JournalEntry { at, event, step, who, text, checks: Vec::new(), values: BTreeMap::new(), run, new }
+        JournalEntry {
+            at,
+            event,
+            step,
+            who,
+            text,
+            checks: Vec::new(),
+            values: BTreeMap::new(),
+            run,
+            new,
+        }
     }
 
     pub(crate) fn write(&self, entry: &JournalEntry) -> anyhow::Result<()> {
@@ -169,19 +212,30 @@ impl<'a> JournalStore<'a> {
 
     /// The ConfigMap or the Lease; null if there is none.
     pub(crate) fn get_object(&self, site: &RecoverySite, kind: &str) -> anyhow::Result<Value> {
-        let text = self
-            .executor
-            .output(&site.kubectl(&["get", kind, OBJECT, "--ignore-not-found", "--output=json"]).with_timeout(10))?;
-        if text.is_empty() { Ok(Value::Null) } else { serde_json::from_str(&text).map_err(Into::into) }
+        let text = self.executor.output(
+            &site
+                .kubectl(&["get", kind, OBJECT, "--ignore-not-found", "--output=json"])
+                .with_timeout(10),
+        )?;
+        if text.is_empty() {
+            Ok(Value::Null)
+        } else {
+            serde_json::from_str(&text).map_err(Into::into)
+        }
     }
 
     /// Creates an object, or replaces the version that was read. It fails if somebody changed it in between.
     pub(crate) fn put_object(&self, site: &RecoverySite, mut object: Value, read: &Value) -> anyhow::Result<()> {
         object["metadata"]["name"] = OBJECT.into();
         object["metadata"]["resourceVersion"] = read["metadata"]["resourceVersion"].clone();
-        let call =
-            site.kubectl(&[if read.is_null() { "create" } else { "replace" }, "--filename=-", "--validate=false"]);
-        self.executor.output(&call.with_stdin(object.to_string()).with_timeout(10)).map(drop)
+        let call = site.kubectl(&[
+            if read.is_null() { "create" } else { "replace" },
+            "--filename=-",
+            "--validate=false",
+        ]);
+        self.executor
+            .output(&call.with_stdin(object.to_string()).with_timeout(10))
+            .map(drop)
     }
 
     /// The entries of all attempts in the local copy.
@@ -202,7 +256,9 @@ impl<'a> JournalStore<'a> {
     /// Adds what other people wrote to the local copy.
     pub(crate) fn pull(&self) -> anyhow::Result<()> {
         let Some(site) = self.lease_site() else { return Ok(()) };
-        let map = self.get_object(site, "configmap").or_else(|_| self.get_object(site, "configmap"))?;
+        let map = self
+            .get_object(site, "configmap")
+            .or_else(|_| self.get_object(site, "configmap"))?;
         self.import(shared_text(&map)).map(drop)
     }
 
@@ -218,7 +274,11 @@ impl<'a> JournalStore<'a> {
         if text == shared_text(&map) {
             return Ok(());
         }
-        self.put_object(site, json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {JOURNAL: text}}), &map)
+        self.put_object(
+            site,
+            json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {JOURNAL: text}}),
+            &map,
+        )
     }
 
     /// Completes the local copy from the shared one, and returns what the shared one should hold.
@@ -232,7 +292,10 @@ impl<'a> JournalStore<'a> {
         let is_small = text.len().max(state.local.bytes.len()) <= UNFOLDED;
         let (missing, merged) = if is_small && state.shared.ends_line() {
             let new = format_lines(here.difference(there).filter(is_own));
-            (format_lines(there.difference(here).filter(is_own)), format!("{text}{new}"))
+            (
+                format_lines(there.difference(here).filter(is_own)),
+                format!("{text}{new}"),
+            )
         } else {
             let own = fold_runs(there.union(here).filter(is_own));
             let others = fold_runs(there.iter().filter(|entry| !is_own(entry) && entry.at > oldest));
@@ -240,7 +303,11 @@ impl<'a> JournalStore<'a> {
             let lines = format_lines(&own);
             (
                 format_lines(own.difference(here)),
-                if others.len() + lines.len() > ROOM { lines } else { others + &lines },
+                if others.len() + lines.len() > ROOM {
+                    lines
+                } else {
+                    others + &lines
+                },
             )
         };
         drop(state);
@@ -262,7 +329,10 @@ fn shared_text(map: &Value) -> &str {
 }
 
 fn format_lines<'e>(entries: impl IntoIterator<Item = &'e JournalEntry>) -> String {
-    entries.into_iter().map(|entry| json!(entry).to_string() + "\n").collect()
+    entries
+        .into_iter()
+        .map(|entry| json!(entry).to_string() + "\n")
+        .collect()
 }
 
 fn fold_runs<'e>(entries: impl IntoIterator<Item = &'e JournalEntry>) -> BTreeSet<JournalEntry> {

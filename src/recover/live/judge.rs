@@ -32,25 +32,51 @@ impl CheckResult {
 }
 
 fn pass_if(holds: bool, seen: impl Into<String>) -> CheckResult {
-    if holds { CheckResult::Yes } else { CheckResult::No(seen.into()) }
+    if holds {
+        CheckResult::Yes
+    } else {
+        CheckResult::No(seen.into())
+    }
 }
 
 /// Holds if there is no fault; otherwise it names the first ones.
 fn pass_if_empty(label: &str, faults: impl IntoIterator<Item = impl AsRef<str>>) -> CheckResult {
     const SHOWN: usize = 20;
     let faults: Vec<String> = faults.into_iter().map(|fault| fault.as_ref().to_owned()).collect();
-    let more = if faults.len() > SHOWN { format!(" and {} more", faults.len() - SHOWN) } else { String::new() };
-    pass_if(faults.is_empty(), format!("{label}: {}{more}", faults[..faults.len().min(SHOWN)].join(", ")))
+    let more = if faults.len() > SHOWN {
+        format!(" and {} more", faults.len() - SHOWN)
+    } else {
+        String::new()
+    };
+    pass_if(
+        faults.is_empty(),
+        format!("{label}: {}{more}", faults[..faults.len().min(SHOWN)].join(", ")),
+    )
 }
 
 /// The last output lines of a failed command, with credentials masked.
 pub(crate) fn failure_reason(ran: &ProcessOutput) -> String {
-    let text = Masks::default().text(if ran.stderr.trim().is_empty() { &ran.stdout } else { &ran.stderr });
+    let text = Masks::default().text(if ran.stderr.trim().is_empty() {
+        &ran.stdout
+    } else {
+        &ran.stderr
+    });
     // kubectl repeats its last line in the form of a log.
-    let lines: Vec<&str> =
-        text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.contains(".go:")).collect();
-    let last: String = lines[lines.len().saturating_sub(3)..].join(" ").chars().take(600).collect();
-    if last.is_empty() { "the command failed without a message".to_owned() } else { last }
+    let lines: Vec<&str> = text
+        .lines()
+        .map(str::trim)
+        .filter(|line| !line.is_empty() && !line.contains(".go:"))
+        .collect();
+    let last: String = lines[lines.len().saturating_sub(3)..]
+        .join(" ")
+        .chars()
+        .take(600)
+        .collect();
+    if last.is_empty() {
+        "the command failed without a message".to_owned()
+    } else {
+        last
+    }
 }
 
 /// Whether a failure means that nothing serves. Refused credentials and a missing context do not: that region may be
@@ -73,8 +99,9 @@ pub(crate) fn is_silence(ran: &ProcessOutput) -> bool {
         "curl: (52)",
         "returned error: 5",
     ];
-    let is_local =
-        ["getting credentials", "localhost:8080", "proxyconnect"].iter().any(|pattern| ran.stderr.contains(pattern));
+    let is_local = ["getting credentials", "localhost:8080", "proxyconnect"]
+        .iter()
+        .any(|pattern| ran.stderr.contains(pattern));
     ran.exit == ProcessExit::TimedOut
         || !ran.is_ok() && !is_local && UNREACHABLE_PATTERNS.iter().any(|pattern| ran.stderr.contains(pattern))
 }
@@ -92,7 +119,14 @@ pub(super) fn is_answer(ran: &ProcessOutput) -> bool {
 
 /// Whether a silence is one that a computer without a network sees everywhere.
 pub(super) fn may_be_offline(ran: &ProcessOutput) -> bool {
-    ["dial tcp: lookup", "no such host", "network is unreachable", "curl: (6)"].iter().any(|it| ran.stderr.contains(it))
+    [
+        "dial tcp: lookup",
+        "no such host",
+        "network is unreachable",
+        "curl: (6)",
+    ]
+    .iter()
+    .any(|it| ran.stderr.contains(it))
 }
 
 pub(super) const ANOTHER_RECOVERY: &str = "ANOTHER RECOVERY has changed that region, so it may be a second primary";
@@ -107,7 +141,10 @@ pub(super) enum FenceReading {
 }
 
 pub(super) fn read_fence(out: &str, epoch: u32) -> FenceReading {
-    let field = |name: &str| out.split(' ').find_map(|word| word.strip_prefix(name)?.parse::<u32>().ok());
+    let field = |name: &str| {
+        out.split(' ')
+            .find_map(|word| word.strip_prefix(name)?.parse::<u32>().ok())
+    };
     let is_unwanted = field("wanted=") == Some(0);
     if out.is_empty() || is_unwanted && field("running=").unwrap_or(0) == 0 {
         FenceReading::Stopped
@@ -135,17 +172,25 @@ pub(crate) fn evaluate_output(expect: &Expect, ran: &ProcessOutput, other: &str)
         // The differences themselves may show what somebody edited in by hand.
         Expect::Applied if ran.exit == ProcessExit::Status(1) && out.starts_with("diff ") => pass_if_empty(
             "these objects differ",
-            lines().filter(|line| line.starts_with("diff ")).filter_map(|line| line.rsplit('/').next()),
+            lines()
+                .filter(|line| line.starts_with("diff "))
+                .filter_map(|line| line.rsplit('/').next()),
         ),
-        Expect::Applied if ran.exit == ProcessExit::Status(1) && out.starts_with("differs: ") => {
-            pass_if_empty("these objects differ", lines().filter_map(|line| line.strip_prefix("differs: ")))
-        }
+        Expect::Applied if ran.exit == ProcessExit::Status(1) && out.starts_with("differs: ") => pass_if_empty(
+            "these objects differ",
+            lines().filter_map(|line| line.strip_prefix("differs: ")),
+        ),
         Expect::Preserves(_) if other.is_empty() => CheckResult::Yes,
-        Expect::Applied if !ran.is_ok() => {
-            CheckResult::Unknown(failure_reason(&ProcessOutput { stdout: String::new(), ..ran.clone() }))
-        }
+        Expect::Applied if !ran.is_ok() => CheckResult::Unknown(failure_reason(&ProcessOutput {
+            stdout: String::new(),
+            ..ran.clone()
+        })),
         Expect::Members(Members::NoStranger) if matches!(ran.exit, ProcessExit::Status(_)) && was_admitted(ran) => {
-            check_members(&Members::NoStranger, &answers::parse_members(out), &answers::parse_members(other))
+            check_members(
+                &Members::NoStranger,
+                &answers::parse_members(out),
+                &answers::parse_members(other),
+            )
         }
         _ if !ran.is_ok() => CheckResult::Unknown(failure_reason(ran)),
         Expect::Succeeds | Expect::Passes | Expect::Applied => CheckResult::Yes,
@@ -160,7 +205,9 @@ pub(crate) fn evaluate_output(expect: &Expect, ran: &ProcessOutput, other: &str)
         }
         Expect::Completed => CheckResult::Unknown("it still runs".to_owned()),
         Expect::Preserves(name) => pass_if(
-            lines().map(|line| line.split(' ')).any(|mut set| set.next() == Some(other) && set.any(|it| it == name)),
+            lines()
+                .map(|line| line.split(' '))
+                .any(|mut set| set.next() == Some(other) && set.any(|it| it == name)),
             format!("add {name} to spec.preservedFields.annotations of the ApplicationSet {other}"),
         ),
         Expect::Same => pass_if(out == other, "the two commands print different results"),
@@ -169,7 +216,10 @@ pub(crate) fn evaluate_output(expect: &Expect, ran: &ProcessOutput, other: &str)
             pass_if_empty("missing", wanted.iter().filter(|line| !there.contains(line.as_str())))
         }
         Expect::ServesApis => {
-            let wanted: BTreeSet<&str> = other.lines().filter_map(|line| line.strip_prefix("apiVersion: ")).collect();
+            let wanted: BTreeSet<&str> = other
+                .lines()
+                .filter_map(|line| line.strip_prefix("apiVersion: "))
+                .collect();
             pass_if_empty("missing", wanted.difference(&lines().collect()))
         }
         Expect::Epoch(low, high) => match if out.is_empty() { Ok(0) } else { out.parse::<u32>() } {
@@ -203,28 +253,36 @@ fn low_risk(report: &Value, databases: &[String], demoted: bool) -> CheckResult 
     }
     // An apply deletes nothing, so objects that are left over carry no risk.
     let is_applied = |found: &&Value| found["what"] != "left" && found["artifact"].as_str().is_none_or(is_manifest);
-    let risky = array_or_empty(&report["differences"]).iter().filter(is_applied).filter_map(|found| {
-        let subject = found["subject"].as_str().unwrap_or_default();
-        let name = subject.rsplit('/').next().unwrap_or_default();
-        let is_database = databases.iter().any(|object| name == object || name.starts_with(&format!("{object}-")));
-        let is_planned = |at: &str, risk: Risk| match risk {
-            _ if is_database && is_staged_setting(at) => true,
-            Risk::Recreate => false,
-            Risk::DataLoss => is_database && demoted,
-            // A stage gives each region the replicas and the network paths of its new role.
-            Risk::Outage => is_database || at == "spec.replicas",
-            _ => is_database || subject.starts_with("NetworkPolicy "),
-        };
-        // An apply leaves the fields of others alone, and only a known risk may hold up a recovery.
-        let applied =
-            array_or_empty(&found["changes"]).iter().filter(|it| it["what"] != "foreign" && it["rated"] != false);
-        let risks = applied.filter_map(|change| {
-            let text = |key: &str| change[key].as_str().unwrap_or_default();
-            let risk = Risk::from_str(text("risk"), false).unwrap_or(Risk::DataLoss);
-            (risk > Risk::RollingRestart && !is_planned(text("at"), risk)).then(|| (risk, text("why")))
+    let risky = array_or_empty(&report["differences"])
+        .iter()
+        .filter(is_applied)
+        .filter_map(|found| {
+            let subject = found["subject"].as_str().unwrap_or_default();
+            let name = subject.rsplit('/').next().unwrap_or_default();
+            let is_database = databases
+                .iter()
+                .any(|object| name == object || name.starts_with(&format!("{object}-")));
+            let is_planned = |at: &str, risk: Risk| match risk {
+                _ if is_database && is_staged_setting(at) => true,
+                Risk::Recreate => false,
+                Risk::DataLoss => is_database && demoted,
+                // A stage gives each region the replicas and the network paths of its new role.
+                Risk::Outage => is_database || at == "spec.replicas",
+                _ => is_database || subject.starts_with("NetworkPolicy "),
+            };
+            // An apply leaves the fields of others alone, and only a known risk may hold up a recovery.
+            let applied = array_or_empty(&found["changes"])
+                .iter()
+                .filter(|it| it["what"] != "foreign" && it["rated"] != false);
+            let risks = applied.filter_map(|change| {
+                let text = |key: &str| change[key].as_str().unwrap_or_default();
+                let risk = Risk::from_str(text("risk"), false).unwrap_or(Risk::DataLoss);
+                (risk > Risk::RollingRestart && !is_planned(text("at"), risk)).then(|| (risk, text("why")))
+            });
+            risks
+                .max()
+                .map(|(risk, why)| format!("{subject} ({}: {why})", risk.name()))
         });
-        risks.max().map(|(risk, why)| format!("{subject} ({}: {why})", risk.name()))
-    });
     pass_if_empty("these changes are riskier", risky)
 }
 
@@ -240,20 +298,35 @@ fn is_staged_setting(at: &str) -> bool {
 }
 
 fn check_rollout(list: &Value) -> CheckResult {
-    let of_kind = |kind: &'static str| array_or_empty(&list["items"]).iter().filter(move |item| item["kind"] == kind);
+    let of_kind = |kind: &'static str| {
+        array_or_empty(&list["items"])
+            .iter()
+            .filter(move |item| item["kind"] == kind)
+    };
     let count = |value: &Value| value.as_u64().unwrap_or(0);
     let least: BTreeMap<_, _> = of_kind("HorizontalPodAutoscaler")
-        .map(|scaler| (scaler["spec"]["scaleTargetRef"]["name"].as_str(), count(&scaler["spec"]["minReplicas"])))
+        .map(|scaler| {
+            (
+                scaler["spec"]["scaleTargetRef"]["name"].as_str(),
+                count(&scaler["spec"]["minReplicas"]),
+            )
+        })
         .collect();
     let behind = of_kind("Deployment").filter_map(|deployment| {
         let name = deployment["metadata"]["name"].as_str();
         let status = &deployment["status"];
-        let wanted = least.get(&name).copied().unwrap_or(count(&deployment["spec"]["replicas"]));
+        let wanted = least
+            .get(&name)
+            .copied()
+            .unwrap_or(count(&deployment["spec"]["replicas"]));
         let ready = count(&status["availableReplicas"]);
         let old = count(&status["replicas"]).saturating_sub(count(&status["updatedReplicas"]));
         let is_seen = count(&status["observedGeneration"]) >= count(&deployment["metadata"]["generation"]);
         (!is_seen || old > 0 || ready < wanted).then(|| {
-            format!("{} (available pods: {ready}, wanted: {wanted}, outdated: {old})", name.unwrap_or_default())
+            format!(
+                "{} (available pods: {ready}, wanted: {wanted}, outdated: {old})",
+                name.unwrap_or_default()
+            )
         })
     });
     if of_kind("Deployment").next().is_none() {
@@ -266,7 +339,11 @@ fn check_rollout(list: &Value) -> CheckResult {
 /// A workload that somebody has scaled to 0 does not serve. One that its autoscaler has scaled to 0 starts on demand.
 fn check_serving(list: &Value, minimums: &BTreeMap<String, u32>) -> CheckResult {
     let reference = |kind: &Value, name: &Value| {
-        format!("{}/{}", kind.as_str().unwrap_or_default().to_lowercase(), name.as_str().unwrap_or_default())
+        format!(
+            "{}/{}",
+            kind.as_str().unwrap_or_default().to_lowercase(),
+            name.as_str().unwrap_or_default()
+        )
     };
     let mut workloads = BTreeMap::new();
     let mut on_demand = BTreeSet::new();
@@ -327,14 +404,22 @@ fn check_members(wanted: &Members, here: &[MemberStatus], there: &[MemberStatus]
     }
     match wanted {
         _ if writers > 0 => CheckResult::No("a member TAKES WRITES".to_owned()),
-        Members::Follow(host) => {
-            pass_if(streams(host), format!("no member streams from that host (members that answer: {})", here.len()))
-        }
+        Members::Follow(host) => pass_if(
+            streams(host),
+            format!("no member streams from that host (members that answer: {})", here.len()),
+        ),
         Members::CaughtUp(count) => {
-            let behind = here.iter().map(|member| source.position.saturating_sub(member.position)).max().unwrap_or(0);
+            let behind = here
+                .iter()
+                .map(|member| source.position.saturating_sub(member.position))
+                .max()
+                .unwrap_or(0);
             pass_if(
                 here.len() >= *count && behind == 0,
-                format!("members that answer: {} (wanted: {count}); the slowest is {behind} bytes behind", here.len()),
+                format!(
+                    "members that answer: {} (wanted: {count}); the slowest is {behind} bytes behind",
+                    here.len()
+                ),
             )
         }
         _ => CheckResult::Yes,
@@ -363,7 +448,10 @@ mod tests {
         assert_eq!(check(&[deployment(10, 3)]), CheckResult::Yes);
         assert_eq!(check(&[deployment(10, 2)]), fault("has 2 of 3 available pods"));
         assert_eq!(check(&[]), fault("does not exist"));
-        assert_eq!(check(&[deployment(0, 0), autoscaler(json!([]))]), fault("is scaled to 0"));
+        assert_eq!(
+            check(&[deployment(0, 0), autoscaler(json!([]))]),
+            fault("is scaled to 0")
+        );
 
         let keda = autoscaler(json!([{"kind": "ScaledObject"}]));
         assert_eq!(check(&[deployment(0, 0), keda.clone()]), CheckResult::Yes);

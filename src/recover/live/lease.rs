@@ -42,7 +42,12 @@ impl Claim {
         let procedure = &store.saved.procedure;
         let lost = procedure.intent.lost.clone();
         let to = procedure.intent.to.clone().unwrap_or_default();
-        Self { epoch: procedure.epoch, lost, to, by: Some(store.holder_identity().to_owned()) }
+        Self {
+            epoch: procedure.epoch,
+            lost,
+            to,
+            by: Some(store.holder_identity().to_owned()),
+        }
     }
 
     /// The claim of a lease, unless the plan is newer.
@@ -56,7 +61,11 @@ impl Claim {
 
     fn refusal(&self, site: &RecoverySite) -> Denied {
         let to = &self.to;
-        let lost = self.lost.as_ref().map(|lost| format!("--lost {lost} ")).unwrap_or_default();
+        let lost = self
+            .lost
+            .as_ref()
+            .map(|lost| format!("--lost {lost} "))
+            .unwrap_or_default();
         Denied::Held(format!(
             "another run has begun to promote {to}, which may take writes by now. Finish that recovery: plan with \
              `{lost}--to {to}` into a new directory, and run it. Only if the databases of {to} are stopped for good, \
@@ -86,7 +95,11 @@ fn active_holder(store: &JournalStore<'_>, lease: &Value) -> Option<String> {
     let oldest = format_timestamp(store.host().now_millis().saturating_sub(DURATION * 1000));
     // Times of one form are ordered like their texts.
     field("renewTime").filter(|renewed| **renewed > *oldest)?;
-    Some(format!("{} since {}", field("holderIdentity")?, field("acquireTime")?.replace(".000000", "")))
+    Some(format!(
+        "{} since {}",
+        field("holderIdentity")?,
+        field("acquireTime")?.replace(".000000", "")
+    ))
 }
 
 fn is_holder(store: &JournalStore<'_>, lease: &Value) -> bool {
@@ -150,7 +163,11 @@ fn changed_lease(
         "acquireTime": if is_own { &lease["spec"]["acquireTime"] } else { &now },
         "renewTime": now
     });
-    Ok(build_lease(spec, if let Change::Renew(seen) = change { seen } else { "" }, claim))
+    Ok(build_lease(
+        spec,
+        if let Change::Renew(seen) = change { seen } else { "" },
+        claim,
+    ))
 }
 
 /// After its promotion, a run goes on although somebody holds another region's lease. That run stops at the claim.
@@ -164,8 +181,13 @@ fn is_dispensable(store: &JournalStore<'_>, site: &RecoverySite, lease: &Value, 
 }
 
 fn awaits_namespace(store: &JournalStore<'_>, site: &RecoverySite) -> bool {
-    let phase =
-        site.kubectl(&["get", "namespace", &site.namespace, "--ignore-not-found", "--output=jsonpath={.status.phase}"]);
+    let phase = site.kubectl(&[
+        "get",
+        "namespace",
+        &site.namespace,
+        "--ignore-not-found",
+        "--output=jsonpath={.status.phase}",
+    ]);
     store.saved.procedure.intent.restore.is_some() && store.executor.output(&phase).is_ok_and(|phase| phase != "Active")
 }
 
@@ -196,16 +218,29 @@ fn find_sites<'a>(store: &JournalStore<'a>, step: Option<&RecoveryStep>) -> Vec<
         SiteRole::Lost if step.is_none_or(|step| step.site != Some(site.key())) => false,
         SiteRole::Living | SiteRole::Lost => identity::identify_cluster(store, site).is_ok(),
     });
-    let mut sites: Vec<_> = all.iter().zip(answers).filter_map(|(site, answers)| answers.then_some(site)).collect();
+    let mut sites: Vec<_> = all
+        .iter()
+        .zip(answers)
+        .filter_map(|(site, answers)| answers.then_some(site))
+        .collect();
     sites.sort_by_key(|site| &site.region);
-    store.lock_state().lease_sites.extend(sites.iter().map(|site| site.key()));
+    store
+        .lock_state()
+        .lease_sites
+        .extend(sites.iter().map(|site| site.key()));
     sites
 }
 
 /// The regions that answered when this run last asked for their lease.
 fn known_sites<'a>(store: &JournalStore<'a>) -> Vec<&'a RecoverySite> {
     let known = &store.lock_state().lease_sites;
-    store.saved.procedure.sites.iter().filter(|site| known.contains(&site.key())).collect()
+    store
+        .saved
+        .procedure
+        .sites
+        .iter()
+        .filter(|site| known.contains(&site.key()))
+        .collect()
 }
 
 /// Updates a lease, and lets the run go on where it can do without that one.
@@ -233,10 +268,22 @@ fn is_promotion(step: &RecoveryStep) -> bool {
 /// Whether a command to promote was sent, or people were asked to send one.
 fn may_have_promoted(store: &JournalStore<'_>) -> bool {
     let journal = store.read_journal();
-    store.saved.procedure.steps.iter().filter(|step| is_promotion(step)).any(|step| {
-        let sent = if step.people.is_some() { JournalEvent::Waits } else { JournalEvent::Acts };
-        journal.first_entry(&step.id, &[sent, JournalEvent::Done, JournalEvent::Found]).is_some()
-    })
+    store
+        .saved
+        .procedure
+        .steps
+        .iter()
+        .filter(|step| is_promotion(step))
+        .any(|step| {
+            let sent = if step.people.is_some() {
+                JournalEvent::Waits
+            } else {
+                JournalEvent::Acts
+            };
+            journal
+                .first_entry(&step.id, &[sent, JournalEvent::Done, JournalEvent::Found])
+                .is_some()
+        })
 }
 
 /// Takes the leases, and says whom they were taken from.
@@ -253,15 +300,23 @@ pub(crate) fn acquire_lease(store: &JournalStore<'_>, by_force: bool) -> Result<
 
 /// Only the lease of the surviving region is held without a break. Another may have run out while its region was away.
 fn keep_lease(store: &JournalStore<'_>, site: &RecoverySite, seen: &str) -> Result<(), Denied> {
-    let change = if site.part == SiteRole::Primary { Change::Renew(seen) } else { Change::Take };
+    let change = if site.part == SiteRole::Primary {
+        Change::Renew(seen)
+    } else {
+        Change::Take
+    };
     update_if_needed(store, site, change).map(drop)
 }
 
 /// The heartbeat. It also tells others what this run last saw.
 pub(crate) fn renew_lease(store: &JournalStore<'_>, seen: &str) -> Result<(), Denied> {
-    let results = store.executor.parallel_map(&known_sites(store), |site| keep_lease(store, site, seen));
+    let results = store
+        .executor
+        .parallel_map(&known_sites(store), |site| keep_lease(store, site, seen));
     let denials = results.into_iter().filter_map(Result::err);
-    denials.min_by_key(|denied| matches!(denied, Denied::Unreachable(_))).map_or(Ok(()), Err)
+    denials
+        .min_by_key(|denied| matches!(denied, Denied::Unreachable(_)))
+        .map_or(Ok(()), Err)
 }
 
 /// Makes sure that this run may take a step now. A promotion and a fence also ask the regions that were away.
@@ -288,14 +343,18 @@ pub(crate) fn confirm_lease(store: &JournalStore<'_>, step: &RecoveryStep) -> Re
 pub(crate) fn check_unclaimed(store: &JournalStore<'_>) -> Result<(), Denied> {
     let Some(site) = store.lease_site() else { return Ok(()) };
     let claim = Claim::read(store, &store.get_object(site, "lease").map_err(Denied::Unreachable)?);
-    claim.filter(|claim| *claim != Claim::of_run(store)).map_or(Ok(()), |claim| Err(claim.refusal(site)))
+    claim
+        .filter(|claim| *claim != Claim::of_run(store))
+        .map_or(Ok(()), |claim| Err(claim.refusal(site)))
 }
 
 /// Frees the leases, and withdraws a claim that no command followed. A lease that cannot be freed runs out.
 pub(crate) fn release_lease(store: &JournalStore<'_>) {
     let unused = (!may_have_promoted(store)).then(|| Claim::of_run(store));
     store.executor.parallel_map(&known_sites(store), |site| {
-        let Ok(lease) = store.get_object(site, "lease") else { return };
+        let Ok(lease) = store.get_object(site, "lease") else {
+            return;
+        };
         let mut spec = lease["spec"].clone();
         let mut claim = Claim::parse(&lease);
         let is_withdrawn = claim.take_if(|claim| Some(&*claim) == unused.as_ref()).is_some();
@@ -313,5 +372,8 @@ pub(crate) fn describe_runner(store: &JournalStore<'_>) -> Option<String> {
     let lease = store.get_object(store.lease_site()?, "lease").ok()?;
     let seen = lease["metadata"]["annotations"][SEEN].as_str().unwrap_or_default();
     let holder = active_holder(store, &lease);
-    Some(holder.map_or_else(|| "nobody is running this recovery now".to_owned(), |who| format!("run by {who}\n{seen}")))
+    Some(holder.map_or_else(
+        || "nobody is running this recovery now".to_owned(),
+        |who| format!("run by {who}\n{seen}"),
+    ))
 }

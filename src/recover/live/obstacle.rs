@@ -19,14 +19,18 @@ pub(super) fn find_obstacle(words: &[String], ran: &ProcessOutput) -> Option<Str
             let view = process::run(&[&words[..5], &view].concat(), Path::new("."), &[], "", 2 * SILENCE);
             // Google's wrapper of kubectl logs in first, to choose a version.
             if view.exit == ProcessExit::TimedOut {
-                return Some(format!("kubectl hangs at its start; use the context {context} in a terminal to log in"));
+                return Some(format!(
+                    "kubectl hangs at its start; use the context {context} in a terminal to log in"
+                ));
             }
             let config: Value = serde_json::from_str(&view.stdout).ok()?;
             let cluster = &config["clusters"][0]["cluster"];
             let login = &config["users"][0]["user"]["exec"];
             let own = cluster["proxy-url"].as_str().map(str::to_owned);
             let proxy = own.or_else(|| proxy_for(cluster["server"].as_str()?));
-            proxy.and_then(|proxy| check_proxy(&proxy)).or_else(|| check_login(context, login, cluster, ran))
+            proxy
+                .and_then(|proxy| check_proxy(&proxy))
+                .or_else(|| check_login(context, login, cluster, ran))
         }
         // curl names the host that it could not reach.
         _ => ["https_proxy", "http_proxy", "all_proxy"]
@@ -38,7 +42,10 @@ pub(super) fn find_obstacle(words: &[String], ran: &ProcessOutput) -> Option<Str
 }
 
 fn variable(name: &str) -> Option<String> {
-    [name.to_uppercase(), name.to_owned()].iter().filter_map(|name| std::env::var(name).ok()).find(|it| !it.is_empty())
+    [name.to_uppercase(), name.to_owned()]
+        .iter()
+        .filter_map(|name| std::env::var(name).ok())
+        .find(|it| !it.is_empty())
 }
 
 /// The proxy that the environment gives kubectl. Ranges in `NO_PROXY` are not read, which can only add a doubt.
@@ -73,9 +80,13 @@ fn check_login(context: &str, login: &Value, cluster: &Value, ran: &ProcessOutpu
     let words: Vec<String> = [program].into_iter().chain(arguments).map(str::to_owned).collect();
     let spec = json!({"interactive": false, "cluster": {"server": cluster["server"]}});
     let request = json!({"apiVersion": login["apiVersion"], "kind": "ExecCredential", "spec": spec}).to_string();
-    let own = array_or_empty(&login["env"]).iter().filter_map(|it| Some((it["name"].as_str()?, it["value"].as_str()?)));
-    let variables: Vec<(&str, &Path)> =
-        own.chain([("KUBERNETES_EXEC_INFO", request.as_str())]).map(|(name, text)| (name, Path::new(text))).collect();
+    let own = array_or_empty(&login["env"])
+        .iter()
+        .filter_map(|it| Some((it["name"].as_str()?, it["value"].as_str()?)));
+    let variables: Vec<(&str, &Path)> = own
+        .chain([("KUBERNETES_EXEC_INFO", request.as_str())])
+        .map(|(name, text)| (name, Path::new(text)))
+        .collect();
     let fault = match process::run(&words, Path::new("."), &variables, "", SILENCE).exit {
         ProcessExit::Status(0) => return None,
         ProcessExit::TimedOut => format!("does not finish within {SILENCE} s"),
@@ -83,5 +94,7 @@ fn check_login(context: &str, login: &Value, cluster: &Value, ran: &ProcessOutpu
         ProcessExit::Status(_) | ProcessExit::NotStarted if ran.exit != ProcessExit::TimedOut => return None,
         ProcessExit::Status(_) | ProcessExit::NotStarted => "fails when hagen runs it".to_owned(),
     };
-    Some(format!("the login of the context {context} ({program}) {fault}; use that context in a terminal to log in"))
+    Some(format!(
+        "the login of the context {context} ({program}) {fault}; use that context in a terminal to log in"
+    ))
 }

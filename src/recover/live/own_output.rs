@@ -23,15 +23,23 @@ pub(super) fn quote_output(ran: &ProcessOutput) -> String {
             || credential::needs_mask(name, value)
             || credential::may_hold_credential_variable(name, value)
         {
-            secrets.extend(value.lines().filter(|line| line.len() >= SHORTEST_SECRET).map(str::to_owned));
+            secrets.extend(
+                value
+                    .lines()
+                    .filter(|line| line.len() >= SHORTEST_SECRET)
+                    .map(str::to_owned),
+            );
         }
     }
     // One secret may contain another.
     secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
     let mut quoted = String::new();
     for stream in [&ran.stdout, &ran.stderr] {
-        let text =
-            Masks::default().text(&secrets.iter().fold(stream.clone(), |text, secret| text.replace(secret, "***")));
+        let text = Masks::default().text(
+            &secrets
+                .iter()
+                .fold(stream.clone(), |text, secret| text.replace(secret, "***")),
+        );
         let lines: Vec<&str> = text.lines().filter(|line| !line.trim().is_empty()).collect();
         for line in &lines[lines.len().saturating_sub(LINES)..] {
             quoted.extend(["\n", MARK]);

@@ -19,7 +19,9 @@ use crate::recover::journal::JournalEvent;
 
 /// The server-side dry run of a command, if it has one.
 fn dry_run_command(action: &StepAction) -> Option<CommandCall> {
-    let (StepAction::Run(call) | StepAction::Try(call) | StepAction::Apply { call, .. }) = action else { return None };
+    let (StepAction::Run(call) | StepAction::Try(call) | StepAction::Apply { call, .. }) = action else {
+        return None;
+    };
     // Input piped from another command may not exist yet, and a team's own command may take the flag for an argument.
     let has_one = call.input_of.is_none()
         && !call.beside_blueprint
@@ -49,22 +51,39 @@ impl Rehearsal<'_> {
         let procedure = &self.store.saved.procedure;
         let executor = &self.store.executor;
         let absent = self.identify_sites(report);
-        report(ReadyTopic::Plan.judge("the plan fits the epoch of the cluster", identity::check_epoch(self.store)));
+        report(ReadyTopic::Plan.judge(
+            "the plan fits the epoch of the cluster",
+            identity::check_epoch(self.store),
+        ));
         let ask = |check: &StepCheck| {
             let is_hold = matches!(check.expect, Expect::Preserves(_));
             let topic = if is_hold { ReadyTopic::Hold } else { ReadyTopic::Access };
             topic.judge(&check.description, executor.run_check(check))
         };
-        executor.parallel_map(&procedure.credentials, ask).into_iter().for_each(&mut *report);
+        executor
+            .parallel_map(&procedure.credentials, ask)
+            .into_iter()
+            .for_each(&mut *report);
         // Once a run has stopped the primary, no standby streams.
-        let has_acted = self.store.read_journal().0.iter().any(|entry| entry.event == JournalEvent::Acts);
+        let has_acted = self
+            .store
+            .read_journal()
+            .0
+            .iter()
+            .any(|entry| entry.event == JournalEvent::Acts);
         if self.kind == RehearsalKind::QuietDay || !has_acted {
             let results = executor.parallel_map(self.copies, |copy| self.ask_copy(copy, &absent));
             results.into_iter().flatten().for_each(&mut *report);
         }
-        for step in steps.iter().filter(|step| !step.site.as_ref().is_some_and(|site| absent.contains(site))) {
+        for step in steps
+            .iter()
+            .filter(|step| !step.site.as_ref().is_some_and(|site| absent.contains(site)))
+        {
             for result in self.ask_step(step) {
-                report(ReadyResult { step: Some(step.id.to_string()), ..result });
+                report(ReadyResult {
+                    step: Some(step.id.to_string()),
+                    ..result
+                });
             }
         }
     }
@@ -73,7 +92,14 @@ impl Rehearsal<'_> {
     fn identify_sites(&self, report: &mut dyn FnMut(ReadyResult)) -> Vec<String> {
         let mut absent = Vec::new();
         let is_dry_run = self.kind == RehearsalKind::DryRun;
-        for site in self.store.saved.procedure.sites.iter().filter(|site| is_dry_run || site.part != SiteRole::New) {
+        for site in self
+            .store
+            .saved
+            .procedure
+            .sites
+            .iter()
+            .filter(|site| is_dry_run || site.part != SiteRole::New)
+        {
             let found = identity::identify_cluster(self.store, site);
             absent.extend(found.is_err().then(|| site.key()));
             let is_lost = || {
@@ -82,7 +108,11 @@ impl Rehearsal<'_> {
             };
             report(match found {
                 Ok(uid) => ReadyTopic::Access.judge(
-                    format!("the context {} leads to {} (clusterId: {uid})", site.context, site.key()),
+                    format!(
+                        "the context {} leads to {} (clusterId: {uid})",
+                        site.context,
+                        site.key()
+                    ),
                     CheckResult::Yes,
                 ),
                 Err(CheckResult::Unknown(why)) if is_dry_run && (site.part == SiteRole::New || is_lost()) => {
@@ -105,7 +135,10 @@ impl Rehearsal<'_> {
                 // An archive that cannot be read stops no run.
                 let archives = probe.archives.iter().filter(|_| kind == RehearsalKind::QuietDay);
                 let archives = archives.map(|it| ReadyTopic::Archive.judge(&it.description, executor.run_check(it)));
-                [copy_result(copy, judge_standby(executor, probe, copy.rpo))].into_iter().chain(archives).collect()
+                [copy_result(copy, judge_standby(executor, probe, copy.rpo))]
+                    .into_iter()
+                    .chain(archives)
+                    .collect()
             }
             (LagSource::CloudWatch(metric), RehearsalKind::QuietDay) => {
                 vec![copy_result(copy, judge_metric(executor, metric, copy.rpo))]
@@ -113,7 +146,10 @@ impl Rehearsal<'_> {
             // The comparison with the tree reads the alerts.
             (LagSource::Alerts, RehearsalKind::QuietDay) => Vec::new(),
             (LagSource::CloudWatch(_) | LagSource::Alerts, RehearsalKind::DryRun) => {
-                let subject = format!("the lag of {} was not checked; `hagen recover ready` does that", copy.name);
+                let subject = format!(
+                    "the lag of {} was not checked; `hagen recover ready` does that",
+                    copy.name
+                );
                 vec![ReadyTopic::Standby.note(subject, None)]
             }
         }
@@ -123,8 +159,17 @@ impl Rehearsal<'_> {
         let executor = &self.store.executor;
         let is_dry_run = self.kind == RehearsalKind::DryRun;
         let is_open = !is_dry_run || self.store.read_journal().completion_entry(&step.id).is_none();
-        let topic = if step.id.kind() == Some(StepKind::GitopsHold) { ReadyTopic::Hold } else { ReadyTopic::Step };
-        let checks: Vec<&StepCheck> = step.before.iter().chain(&step.after).filter(|check| !check.writes).collect();
+        let topic = if step.id.kind() == Some(StepKind::GitopsHold) {
+            ReadyTopic::Hold
+        } else {
+            ReadyTopic::Step
+        };
+        let checks: Vec<&StepCheck> = step
+            .before
+            .iter()
+            .chain(&step.after)
+            .filter(|check| !check.writes)
+            .collect();
         let results = executor.parallel_map(&checks, |check| {
             if check.standing && is_open {
                 Some(topic.judge(&check.description, executor.run_check(check)))
@@ -163,14 +208,27 @@ impl Rehearsal<'_> {
                 return ReadyTopic::Step.note(&check.description, seen.failure_message().map(str::to_owned));
             }
         };
-        ReadyTopic::Step
-            .judge("your check works", CheckResult::No(format!("{problem}; try {}", check.ask.shell_line())))
+        ReadyTopic::Step.judge(
+            "your check works",
+            CheckResult::No(format!("{problem}; try {}", check.ask.shell_line())),
+        )
     }
 
     fn try_action(&self, topic: ReadyTopic, action: &StepAction) -> Vec<ReadyResult> {
         let executor = &self.store.executor;
-        let has_failed_over = self.store.read_journal().completion_entry(&StepId::from(StepKind::PgClients)).is_some();
-        if matches!(action, StepAction::Apply { stage: RecoveryStage::Joining, .. }) && !has_failed_over {
+        let has_failed_over = self
+            .store
+            .read_journal()
+            .completion_entry(&StepId::from(StepKind::PgClients))
+            .is_some();
+        if matches!(
+            action,
+            StepAction::Apply {
+                stage: RecoveryStage::Joining,
+                ..
+            }
+        ) && !has_failed_over
+        {
             return vec![topic.note(
                 "the API server would accept the objects for the new region",
                 Some("not tried, because they need the failover first".to_owned()),
@@ -178,24 +236,44 @@ impl Rehearsal<'_> {
         }
         let (what, warnings) = match (action.call().and_then(apply::dry_run_of), dry_run_command(action)) {
             (Some(call), _) => ("the changes of this step".to_owned(), executor.output(&call)),
-            (None, Some(call)) => (format!("kubectl {}", call.words[5]), executor.output(&call).map(|_| String::new())),
+            (None, Some(call)) => (
+                format!("kubectl {}", call.words[5]),
+                executor.output(&call).map(|_| String::new()),
+            ),
             (None, None) => return Vec::new(),
         };
-        let seen = warnings.as_ref().map_or_else(|why| CheckResult::No(why.to_string()), |_| CheckResult::Yes);
-        let notes = warnings.iter().flat_map(|text| text.lines()).map(|line| ReadyTopic::Tree.note(line, None));
-        [topic.judge(format!("the API server would accept {what}"), seen)].into_iter().chain(notes).collect()
+        let seen = warnings
+            .as_ref()
+            .map_or_else(|why| CheckResult::No(why.to_string()), |_| CheckResult::Yes);
+        let notes = warnings
+            .iter()
+            .flat_map(|text| text.lines())
+            .map(|line| ReadyTopic::Tree.note(line, None));
+        [topic.judge(format!("the API server would accept {what}"), seen)]
+            .into_iter()
+            .chain(notes)
+            .collect()
     }
 
     /// A witness that is silent on a quiet day would call a healthy region lost.
     fn ask_witness(&self, check: &StepCheck) -> ReadyResult {
         let subject = format!("the outage check \"{}\" sees that the region is up", check.description);
-        let lost = self.store.saved.procedure.intent.lost.as_ref().and_then(|name| self.blueprint.region(name));
+        let lost = self
+            .store
+            .saved
+            .procedure
+            .intent
+            .lost
+            .as_ref()
+            .and_then(|name| self.blueprint.region(name));
         let is_cold = lost.is_some_and(|lost| self.blueprint.services.iter().any(|it| it.is_scaled_to_zero(lost)));
         let seen = match self.store.executor.run_check(check) {
             CheckResult::No(_) => CheckResult::Yes,
             CheckResult::Yes if is_cold => {
-                return ReadyTopic::Witness
-                    .note(subject, Some("it gets no answer while no service runs there".to_owned()));
+                return ReadyTopic::Witness.note(
+                    subject,
+                    Some("it gets no answer while no service runs there".to_owned()),
+                );
             }
             CheckResult::Yes => CheckResult::No(format!("it gets no answer; try {}", check.ask.shell_line())),
             unknown @ CheckResult::Unknown(_) => unknown,

@@ -117,7 +117,12 @@ fn start_attempt(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Res
             store.log("", JournalEvent::Aborted, "the drill is finished")?;
             return Ok(store.log("", JournalEvent::Started, if options.is_drill { "drill" } else { "" })?);
         }
-        let mut real = store.saved.procedure.steps.iter().filter(|step| step.mode == Mode::Incident);
+        let mut real = store
+            .saved
+            .procedure
+            .steps
+            .iter()
+            .filter(|step| step.mode == Mode::Incident);
         if options.is_drill && !journal.is_drill() && !real.any(|step| journal.has_event(&step.id, JournalEvent::Acts))
         {
             return Ok(store.log("", JournalEvent::Started, "drill")?);
@@ -128,7 +133,9 @@ fn start_attempt(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Res
         (false, true) => "this recovery did not begin as a drill; leave out --drill to continue",
         _ => return Ok(()),
     };
-    Err(Halt::Refused(format!("{why}. To start over, use `hagen recover abort`")))
+    Err(Halt::Refused(format!(
+        "{why}. To start over, use `hagen recover abort`"
+    )))
 }
 
 fn run_with_watchers(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<RecoveryOutcome, Halt> {
@@ -141,7 +148,10 @@ fn run_with_watchers(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) ->
     }
     let mut outcome = Ok(RecoveryOutcome::Open);
     let watchers: [&(dyn Fn() + Sync); 2] = [&|| send_heartbeat(stepper), &|| keep_fenced(stepper)];
-    stepper.book.host().run_with_watchers(BEAT, &watchers, &mut || outcome = run_steps(stepper, options));
+    stepper
+        .book
+        .host()
+        .run_with_watchers(BEAT, &watchers, &mut || outcome = run_steps(stepper, options));
     outcome
 }
 
@@ -157,13 +167,21 @@ fn send_heartbeat(stepper: &Stepper<'_>) {
 fn run_steps(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<RecoveryOutcome, Halt> {
     let store = stepper.book;
     let all: Vec<&RecoveryStep> = store.saved.procedure.steps_of(options.is_drill).collect();
-    let end = all.iter().position(|step| Some(step.id.as_str()) == options.until).map_or(all.len(), |at| at + 1);
-    let steps: Vec<&RecoveryStep> =
-        all[..end].iter().copied().filter(|step| options.phase.is_none_or(|last| step.phase <= last)).collect();
+    let end = all
+        .iter()
+        .position(|step| Some(step.id.as_str()) == options.until)
+        .map_or(all.len(), |at| at + 1);
+    let steps: Vec<&RecoveryStep> = all[..end]
+        .iter()
+        .copied()
+        .filter(|step| options.phase.is_none_or(|last| step.phase <= last))
+        .collect();
     let approvals = |id: Option<&str>| {
         let journal = store.read_journal();
-        let answers =
-            journal.0.iter().filter(|entry| matches!(entry.event, JournalEvent::Approved | JournalEvent::Skipped));
+        let answers = journal
+            .0
+            .iter()
+            .filter(|entry| matches!(entry.event, JournalEvent::Approved | JournalEvent::Skipped));
         answers.filter(|entry| id.is_none_or(|id| id == entry.step)).count()
     };
     let mut done = BTreeSet::new();
@@ -202,7 +220,11 @@ fn run_steps(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<
             |id: &StepId| id.kind() == Some(StepKind::Tell) && options.until.is_some_and(|last| last != id.as_str());
         let is_done = steps.iter().all(|step| done.contains(&step.id) || is_beside(&step.id));
         if is_done || !options.wait {
-            return Ok(if is_done { RecoveryOutcome::Done } else { RecoveryOutcome::Open });
+            return Ok(if is_done {
+                RecoveryOutcome::Done
+            } else {
+                RecoveryOutcome::Open
+            });
         }
         let began = store.host().monotonic_time();
         while store.host().elapsed(began) < ROUND && approvals(None) == answered {
@@ -231,7 +253,10 @@ fn is_replanned(store: &JournalStore<'_>) -> bool {
 
 fn save_report(store: &JournalStore<'_>) -> anyhow::Result<()> {
     let report = RecoveryReport::new(&store.saved.procedure, &store.read_journal());
-    let files = [("report.md", report.to_markdown()), ("report.json", format!("{:#}\n", serde_json::json!(report)))];
+    let files = [
+        ("report.md", report.to_markdown()),
+        ("report.json", format!("{:#}\n", serde_json::json!(report))),
+    ];
     files.iter().try_for_each(|(name, text)| {
         store
             .host()

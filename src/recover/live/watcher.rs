@@ -21,7 +21,14 @@ pub(super) fn active_fences<'a>(store: &JournalStore<'a>) -> Vec<&'a RecoverySte
         journal.completion_entry(&step.id).is_some()
             && step.until.iter().all(|later| journal.completion_entry(later).is_none())
     };
-    store.saved.procedure.steps.iter().filter(|step| step.again == RepeatPolicy::Always).filter(is_kept).collect()
+    store
+        .saved
+        .procedure
+        .steps
+        .iter()
+        .filter(|step| step.again == RepeatPolicy::Always)
+        .filter(is_kept)
+        .collect()
 }
 
 pub(super) fn keep_fenced(stepper: &Stepper<'_>) {
@@ -41,9 +48,14 @@ pub(super) fn keep_fenced(stepper: &Stepper<'_>) {
 /// Fails with what people must know.
 fn keep_fence(stepper: &Stepper<'_>, step: &RecoveryStep, look: &WitnessLook<'_>) -> Result<(), String> {
     let store = stepper.book;
-    let Some(proposal @ Proposal::Fence(index)) = stepper.proposal(step) else { return Ok(()) };
+    let Some(proposal @ Proposal::Fence(index)) = stepper.proposal(step) else {
+        return Ok(());
+    };
     let answers = look.probes.iter().any(|(_, reach)| *reach == Reach::Answers);
-    match index.map_or_else(|| workload_state(store, step, look), |index| look.databases[index].old.clone()) {
+    match index.map_or_else(
+        || workload_state(store, step, look),
+        |index| look.databases[index].old.clone(),
+    ) {
         OldState::Unreachable if answers => {
             return Err(
                 "the lost region answers requests, but hagen cannot reach it to stop it; fence it at the provider"
@@ -51,7 +63,9 @@ fn keep_fence(stepper: &Stepper<'_>, step: &RecoveryStep, look: &WitnessLook<'_>
             );
         }
         OldState::Unknown(why) => {
-            return Err(format!("hagen cannot read the state of the lost region, so it cannot fence it: {why}"));
+            return Err(format!(
+                "hagen cannot read the state of the lost region, so it cannot fence it: {why}"
+            ));
         }
         OldState::Unreachable | OldState::Stopped => {
             stepper.withdraw_danger(step);
@@ -74,14 +88,27 @@ fn keep_fence(stepper: &Stepper<'_>, step: &RecoveryStep, look: &WitnessLook<'_>
     if let Err(Denied::Held(why)) = lease::confirm_lease(store, step) {
         return Err(format!("the lost region is back, and hagen may not stop it: {why}"));
     }
-    let what = if index.is_some() { "its PostgreSQL" } else { "its services and jobs" };
+    let what = if index.is_some() {
+        "its PostgreSQL"
+    } else {
+        "its services and jobs"
+    };
     let text = format!("the lost region answers, so hagen is stopping {what}");
     // The entry comes first, so that `abort` names the way back even after a kill.
-    if store.read_journal().step_entries(&step.id).next_back().is_none_or(|last| last.event != JournalEvent::Fenced) {
+    if store
+        .read_journal()
+        .step_entries(&step.id)
+        .next_back()
+        .is_none_or(|last| last.event != JournalEvent::Fenced)
+    {
         let _ = store.log(&step.id, JournalEvent::Fenced, &text);
     }
-    let results: Vec<_> =
-        step.actions.iter().filter_map(StepAction::call).map(|call| store.executor.output(call)).collect();
+    let results: Vec<_> = step
+        .actions
+        .iter()
+        .filter_map(StepAction::call)
+        .map(|call| store.executor.output(call))
+        .collect();
     if let Some(Err(why)) = results.last() {
         return Err(format!("the lost region answers, and {what} cannot be stopped: {why}"));
     }
@@ -98,11 +125,21 @@ fn workload_state(store: &JournalStore<'_>, step: &RecoveryStep, look: &WitnessL
         });
         return doubt.map_or(OldState::Unreachable, OldState::Unknown);
     }
-    let site = store.saved.procedure.sites.iter().find(|site| Some(site.key()) == step.site);
+    let site = store
+        .saved
+        .procedure
+        .sites
+        .iter()
+        .find(|site| Some(site.key()) == step.site);
     if let Some(Err(seen)) = site.map(|site| identity::identify_cluster(store, site)) {
         return OldState::Unknown(seen.failure_message().unwrap_or_default().to_owned());
     }
-    match step.after.iter().map(|check| store.executor.run_check(check)).find(|seen| *seen != CheckResult::Yes) {
+    match step
+        .after
+        .iter()
+        .map(|check| store.executor.run_check(check))
+        .find(|seen| *seen != CheckResult::Yes)
+    {
         None | Some(CheckResult::Yes) => OldState::Stopped,
         Some(CheckResult::No(_)) => OldState::Runs,
         Some(CheckResult::Unknown(why)) => OldState::Unknown(why),

@@ -33,12 +33,16 @@ enum Reply {
 
 /// The step that gives a database its new primary.
 pub(super) fn succession_step<'a>(procedure: &'a Procedure, database: &WatchedDatabase) -> Option<&'a RecoveryStep> {
-    database.step(procedure, StepKind::PgPromote).or_else(|| database.step(procedure, StepKind::PgRestore))
+    database
+        .step(procedure, StepKind::PgPromote)
+        .or_else(|| database.step(procedure, StepKind::PgRestore))
 }
 
 /// Whether a step has happened that replaces this one.
 pub(super) fn is_past(step: &RecoveryStep, journal: &RecoveryJournal) -> bool {
-    step.until.iter().any(|id| journal.has_event(id, JournalEvent::Acts) || journal.completion_entry(id).is_some())
+    step.until
+        .iter()
+        .any(|id| journal.has_event(id, JournalEvent::Acts) || journal.completion_entry(id).is_some())
 }
 
 fn succession(procedure: &Procedure, database: &WatchedDatabase, journal: &RecoveryJournal) -> Succession {
@@ -57,18 +61,30 @@ pub(super) fn ask_witnesses<'a>(store: &JournalStore<'a>, least_seconds: u64) ->
     let executor = &store.executor;
     let checks = procedure.witness_step().into_iter().flat_map(|step| &step.after);
     let probes: Vec<&StepCheck> = checks.filter(|check| check.expect == Expect::Silent).collect();
-    let fences = procedure.databases.iter().map(|database| procedure.step(&database.fence)?.after.first());
+    let fences = procedure
+        .databases
+        .iter()
+        .map(|database| procedure.step(&database.fence)?.after.first());
     let questions: Vec<Option<&StepCheck>> = probes.iter().copied().map(Some).chain(fences).collect();
     let mut replies = executor.parallel_map(&questions, |check| match check {
-        Some(check) => ask_lost(executor, &check.ask.clone().with_timeout(check.ask.seconds.max(least_seconds))),
+        Some(check) => ask_lost(
+            executor,
+            &check.ask.clone().with_timeout(check.ask.seconds.max(least_seconds)),
+        ),
         None => {
             Reply::Obstacle("the plan has no check that shows whether this database is fenced; plan again".to_owned())
         }
     });
     doubt_silence(store, &mut replies);
-    let fences: Vec<_> = procedure.databases.iter().zip(replies.split_off(probes.len())).collect();
+    let fences: Vec<_> = procedure
+        .databases
+        .iter()
+        .zip(replies.split_off(probes.len()))
+        .collect();
     // An API server that is not ready may still answer other questions.
-    let is_api_up = fences.iter().any(|(_, reply)| matches!(reply, Reply::Output(ran) if ran.is_ok()));
+    let is_api_up = fences
+        .iter()
+        .any(|(_, reply)| matches!(reply, Reply::Output(ran) if ran.is_ok()));
     let reach = |check: &StepCheck, reply| match reply {
         _ if is_api_up && check.ask.words.first().is_some_and(|program| program == "kubectl") => Reach::Answers,
         Reply::Output(ran) if judge::is_answer(&ran) => Reach::Answers,
@@ -76,19 +92,32 @@ pub(super) fn ask_witnesses<'a>(store: &JournalStore<'a>, least_seconds: u64) ->
         Reply::Silence(_) => Reach::Silent,
         Reply::Obstacle(why) => Reach::Unknown(why),
     };
-    let probes = probes.into_iter().zip(replies).map(|(check, it)| (check.description.as_str(), reach(check, it)));
+    let probes = probes
+        .into_iter()
+        .zip(replies)
+        .map(|(check, it)| (check.description.as_str(), reach(check, it)));
     let probes = probes.collect();
     let mut databases = executor.parallel_map(&fences, |(database, reply)| ask_about_old(store, database, reply));
     let at = store.host().now_millis();
     let copies = executor.parallel_map(&databases, |look| ask_copies(store, look));
-    databases.iter_mut().zip(copies).for_each(|(look, copies)| look.copies = copies);
+    databases
+        .iter_mut()
+        .zip(copies)
+        .for_each(|(look, copies)| look.copies = copies);
     WitnessLook { at, probes, databases }
 }
 
 /// Makes the standbys read their archive. Where packets are dropped, one attempt to connect keeps a standby from that
 /// for longer than a silence lasts (F-RC-12). PostgreSQL starts the next attempt by itself.
 pub(super) fn end_hung_receivers(store: &JournalStore<'_>) -> anyhow::Result<()> {
-    let standbys = Vec::from_iter(store.saved.procedure.databases.iter().flat_map(|database| &database.standbys));
+    let standbys = Vec::from_iter(
+        store
+            .saved
+            .procedure
+            .databases
+            .iter()
+            .flat_map(|database| &database.standbys),
+    );
     let results = store.executor.parallel_map(&standbys, |standby| {
         // The query is the last word, also in plans of format 1.
         let mut call = standby.members.clone().with_timeout(PATIENCE);
@@ -103,7 +132,10 @@ fn ask_lost(executor: &CommandExecutor, call: &CommandCall) -> Reply {
     if !judge::is_silence(&ran) {
         return Reply::Output(ran);
     }
-    executor.host.find_obstacle(&call.words, &ran).map_or(Reply::Silence(ran), Reply::Obstacle)
+    executor
+        .host
+        .find_obstacle(&call.words, &ran)
+        .map_or(Reply::Silence(ran), Reply::Obstacle)
 }
 
 /// Silence counts only on a computer that reaches something else.
@@ -111,7 +143,12 @@ fn doubt_silence(store: &JournalStore<'_>, replies: &mut [Reply]) {
     if !replies.iter().any(|reply| matches!(reply, Reply::Silence(_))) {
         return;
     }
-    let survivor = store.saved.procedure.sites.iter().find(|site| site.part == SiteRole::Primary);
+    let survivor = store
+        .saved
+        .procedure
+        .sites
+        .iter()
+        .find(|site| site.part == SiteRole::Primary);
     let control = survivor.map(|site| (site, store.executor.run(&site.epoch_query().with_timeout(PATIENCE))));
     for reply in replies {
         let Reply::Silence(ran) = reply else { continue };
@@ -135,26 +172,45 @@ fn ask_about_old<'a>(store: &JournalStore<'_>, database: &'a WatchedDatabase, re
         Reply::Output(ran) => old_state(store, database, judge::read_fence(ran.stdout.trim(), procedure.epoch)),
     };
     let sample = |name: &str| {
-        let call = database.noted_call(procedure, name).filter(|_| succession != Succession::Done)?;
+        let call = database
+            .noted_call(procedure, name)
+            .filter(|_| succession != Succession::Done)?;
         answers::parse_instant_value(&executor.output(call).ok()?)
     };
     let samples = executor.parallel_map(&["written", "seen"], |name| sample(name));
     let written = samples[0].map(|bytes| bytes as u64);
     let scraped = samples[1].map(to_millis);
-    DatabaseLook { database, succession, old, copies: Vec::new(), written, scraped }
+    DatabaseLook {
+        database,
+        succession,
+        old,
+        copies: Vec::new(),
+        written,
+        scraped,
+    }
 }
 
 fn old_state(store: &JournalStore<'_>, database: &WatchedDatabase, reading: FenceReading) -> OldState {
     // In the wrong cluster, a database is missing or somebody else's.
-    let lost = store.saved.procedure.sites.iter().find(|site| site.part == SiteRole::Lost);
+    let lost = store
+        .saved
+        .procedure
+        .sites
+        .iter()
+        .find(|site| site.part == SiteRole::Lost);
     if let Some(Err(CheckResult::No(why) | CheckResult::Unknown(why))) =
         lost.map(|site| identity::identify_cluster(store, site))
     {
         return OldState::Unknown(why);
     }
-    let members = database.old_members.as_ref().filter(|_| reading != FenceReading::Stopped);
+    let members = database
+        .old_members
+        .as_ref()
+        .filter(|_| reading != FenceReading::Stopped);
     let answer = members.and_then(|call| store.executor.output(&call.clone().with_timeout(PATIENCE / 2)).ok());
-    let writes = answers::parse_members(&answer.unwrap_or_default()).iter().any(|member| member.writes);
+    let writes = answers::parse_members(&answer.unwrap_or_default())
+        .iter()
+        .any(|member| member.writes);
     match (reading, writes) {
         (FenceReading::Stopped, _) => OldState::Stopped,
         (FenceReading::Runs, false) => OldState::Runs,
@@ -171,7 +227,12 @@ fn ask_copies<'a>(store: &JournalStore<'_>, look: &DatabaseLook<'a>) -> Vec<Copy
     // After the promotion, only a fence needs an answer, and it must not wait for a third region.
     let needs_fence = matches!(look.old, OldState::Runs | OldState::Writes);
     let is_asked = |copy: &&DatabaseCopy| look.succession != Succession::Done || needs_fence && is_successor(copy);
-    let copies: Vec<&'a DatabaseCopy> = database.primary.iter().chain(&database.standbys).filter(is_asked).collect();
+    let copies: Vec<&'a DatabaseCopy> = database
+        .primary
+        .iter()
+        .chain(&database.standbys)
+        .filter(is_asked)
+        .collect();
     executor.parallel_map(&copies, |&copy| {
         let answer = executor.output(&copy.members.clone().with_timeout(PATIENCE));
         CopyLook {

@@ -8,7 +8,12 @@ use crate::blueprint::region_names::mentions_cloud_name;
 use crate::blueprint::storage::is_cloud_region;
 
 pub(super) fn copy_regional_blocks(edit: &mut StageEditor<'_>, change: RegionMove<'_>) {
-    let services = edit.blueprint.spec.services.keys().map(|name| format!("services.{name}.kubernetes"));
+    let services = edit
+        .blueprint
+        .spec
+        .services
+        .keys()
+        .map(|name| format!("services.{name}.kubernetes"));
     for block in services.chain(["platform.workloads".to_owned()]) {
         let target = format!("{block}.regions.{}", change.to.name);
         let written = edit.get(&target);
@@ -17,18 +22,25 @@ pub(super) fn copy_regional_blocks(edit: &mut StageEditor<'_>, change: RegionMov
             continue;
         }
         let common = edit.get(&block);
-        let mut values = common["regions"].get(&change.from.name).cloned().unwrap_or_else(|| json!({}));
+        let mut values = common["regions"]
+            .get(&change.from.name)
+            .cloned()
+            .unwrap_or_else(|| json!({}));
         let counts = values.get("eligibleNodes").unwrap_or(&common["eligibleNodes"]);
         if change.to.spec.zones.iter().all(|zone| counts[zone].is_null()) {
             let zones = change.from.spec.zones.iter().zip(&change.to.spec.zones);
-            let moved: Map<_, _> =
-                zones.filter_map(|(old, new)| Some((new.clone(), counts.get(old)?.clone()))).collect();
+            let moved: Map<_, _> = zones
+                .filter_map(|(old, new)| Some((new.clone(), counts.get(old)?.clone())))
+                .collect();
             if !moved.is_empty() {
                 values["eligibleNodes"] = moved.into();
             }
         }
         for field in ["/pod/nodeSelector", "/pod/affinity/nodeAffinity"] {
-            values.pointer_mut(field).into_iter().for_each(|selection| rename_places(selection, change));
+            values
+                .pointer_mut(field)
+                .into_iter()
+                .for_each(|selection| rename_places(selection, change));
         }
         let is_new = values != *written && values != json!({});
         for key in take_foreign_annotations(&mut values, change) {
@@ -40,7 +52,9 @@ pub(super) fn copy_regional_blocks(edit: &mut StageEditor<'_>, change: RegionMov
         if is_new {
             edit.set(&target, values);
             let from = &change.from.name;
-            edit.notes.add_guessed_value(format!("`{target}` is copied from {from}: check its node pools and names."));
+            edit.notes.add_guessed_value(format!(
+                "`{target}` is copied from {from}: check its node pools and names."
+            ));
         }
     }
 }

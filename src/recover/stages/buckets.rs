@@ -49,10 +49,15 @@ pub(crate) fn replace_buckets(edit: &mut StageEditor<'_>, lost: &Region, new: Op
             continue;
         };
         edit.set(&at("replicateTo"), to.aws_region());
-        let named =
-            RegionMove { from: lost, to }.map_name(gone).or_else(|| replace_word(left, left_in, to.aws_region()));
+        let named = RegionMove { from: lost, to }
+            .map_name(gone)
+            .or_else(|| replace_word(left, left_in, to.aws_region()));
         let why = "it needs a new replica; S3 copies the existing objects only with Batch Replication";
-        edit.set_guessed(&at("replicaBucket"), named.unwrap_or_else(|| format!("{gone}-{}", to.aws_region())), why);
+        edit.set_guessed(
+            &at("replicaBucket"),
+            named.unwrap_or_else(|| format!("{gone}-{}", to.aws_region())),
+            why,
+        );
     }
     let allowed = &blueprint.spec.objectives.residency;
     if let Some(new) =

@@ -17,15 +17,27 @@ pub(super) fn move_stores(edit: &mut StageEditor<'_>, intent: &Intent, stage: Re
             move_primary(edit, &change);
         }
         let standby = |region: &str| at(&format!("standbys.{region}"));
-        let promoted = change.standby_key(&change.to).and_then(|key| edit.remove(&standby(key)));
+        let promoted = change
+            .standby_key(&change.to)
+            .and_then(|key| edit.remove(&standby(key)));
         let Some(lost) = &intent.lost else {
             if let Some(times) = promoted {
-                edit.set_derived(&standby(change.from), times, "the old primary becomes a standby of the new one");
+                edit.set_derived(
+                    &standby(change.from),
+                    times,
+                    "the old primary becomes a standby of the new one",
+                );
             }
             continue;
         };
-        let former = change.standby_key(lost).and_then(|key| edit.remove(&standby(key))).or(promoted);
-        let new = intent.new.as_ref().filter(|new| stage != RecoveryStage::Alone && new.name != change.to);
+        let former = change
+            .standby_key(lost)
+            .and_then(|key| edit.remove(&standby(key)))
+            .or(promoted);
+        let new = intent
+            .new
+            .as_ref()
+            .filter(|new| stage != RecoveryStage::Alone && new.name != change.to);
         if let Some((new, times)) = new.zip(former) {
             let why =
                 "you build this standby in the step store.protect, and hagen assumes the times of the previous standby";
@@ -43,7 +55,10 @@ fn move_primary(edit: &mut StageEditor<'_>, change: &StoreMove<'_>) {
     let from = edit.blueprint.region(change.from);
     let field = format!("{item}.region");
     let to = change.to.as_str();
-    if matches!(edit.get(&format!("regions.{to}.role")).as_str(), Some("primary" | "secondary")) {
+    if matches!(
+        edit.get(&format!("regions.{to}.role")).as_str(),
+        Some("primary" | "secondary")
+    ) {
         edit.set_derived(&field, to, "the store's primary runs there after the recovery");
     } else {
         edit.remove(&field);
@@ -60,7 +75,13 @@ fn move_primary(edit: &mut StageEditor<'_>, change: &StoreMove<'_>) {
     for helper in change.store.helpers.keys() {
         edit.remove(&format!("{item}.helpers.{helper}.places"));
     }
-    if change.store.url.as_ref().zip(from).is_some_and(|(url, from)| mentions_region(url.as_str(), from)) {
+    if change
+        .store
+        .url
+        .as_ref()
+        .zip(from)
+        .is_some_and(|(url, from)| mentions_region(url.as_str(), from))
+    {
         edit.notes.add_guessed(format!(
             "`{item}.url` stays as it is, but names {}: use a host name that you can point to the new primary.",
             change.from
@@ -82,7 +103,11 @@ pub(super) fn forget_places(edit: &mut StageEditor<'_>) {
         sections.shift_remove("cluster");
     }
     let claims = edit.fields.get_mut("claims").and_then(Value::as_object_mut);
-    for claim in claims.into_iter().flat_map(|all| all.values_mut()).filter_map(Value::as_object_mut) {
+    for claim in claims
+        .into_iter()
+        .flat_map(|all| all.values_mut())
+        .filter_map(Value::as_object_mut)
+    {
         claim.retain(|field, _| !matches!(field.as_str(), "zone" | "zones"));
     }
 }

@@ -57,7 +57,13 @@ impl StageEditor<'_> {
 
     /// The strings of the list at a path.
     pub(crate) fn string_list(&self, path: &str) -> Vec<String> {
-        self.get(path).as_array().into_iter().flatten().filter_map(Value::as_str).map(str::to_owned).collect()
+        self.get(path)
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter_map(Value::as_str)
+            .map(str::to_owned)
+            .collect()
     }
 
     /// Sets a value that needs no explanation.
@@ -68,7 +74,9 @@ impl StageEditor<'_> {
     /// Takes a value out.
     pub(crate) fn remove(&mut self, path: &str) -> Option<Value> {
         let (parent, key) = path.rsplit_once('.')?;
-        let parent = parent.split('.').try_fold(&mut self.fields, |value, key| value.get_mut(key))?;
+        let parent = parent
+            .split('.')
+            .try_fold(&mut self.fields, |value, key| value.get_mut(key))?;
         parent.as_object_mut()?.shift_remove(key)
     }
 
@@ -95,7 +103,12 @@ impl StageEditor<'_> {
         let list = self.string_list(path);
         if old != new && list.iter().any(|region| region == old) {
             let others = list.iter().filter(|region| *region != new);
-            self.set(path, others.map(|region| if region == old { new } else { region }).collect::<Vec<_>>());
+            self.set(
+                path,
+                others
+                    .map(|region| if region == old { new } else { region })
+                    .collect::<Vec<_>>(),
+            );
         }
     }
 }

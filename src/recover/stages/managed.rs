@@ -41,7 +41,12 @@ pub(crate) fn promote_stores(edit: &mut StageEditor<'_>, change: RegionMove<'_>)
         let why = "the backups go to the old primary region, unless that is lost";
         edit.set_derived(&store.backups_to_field().to_string(), change.from.name.as_str(), why);
     }
-    for (name, _) in blueprint.spec.brokers.iter().filter(|(_, entry)| !entry.endpoints.contains_key(&change.to.name)) {
+    for (name, _) in blueprint
+        .spec
+        .brokers
+        .iter()
+        .filter(|(_, entry)| !entry.endpoints.contains_key(&change.to.name))
+    {
         move_broker(edit, name.as_str(), change);
     }
 }
@@ -49,12 +54,24 @@ pub(crate) fn promote_stores(edit: &mut StageEditor<'_>, change: RegionMove<'_>)
 /// The former primary region would put a Memorystore instance into reserve with its services, which deletes it.
 pub(crate) fn keep_reserve_instances(edit: &mut StageEditor<'_>, to: &Region) {
     let blueprint = edit.blueprint;
-    let sites = google::region_plans(blueprint).into_iter().filter(|site| site.region.name == to.name);
-    let waiting = sites.flat_map(|site| site.stores).filter(|item| !item.provisioned).map(|item| item.store);
+    let sites = google::region_plans(blueprint)
+        .into_iter()
+        .filter(|site| site.region.name == to.name);
+    let waiting = sites
+        .flat_map(|site| site.stores)
+        .filter(|item| !item.provisioned)
+        .map(|item| item.store);
     for store in waiting.filter(|store| store.in_region(blueprint.primary())) {
-        let regions = blueprint.regions.iter().filter(|region| store.in_region(region)).chain([to]);
+        let regions = blueprint
+            .regions
+            .iter()
+            .filter(|region| store.in_region(region))
+            .chain([to]);
         let regions: Vec<_> = regions.map(|region| region.name.as_str()).collect();
-        let why = format!("the instance in {} keeps its data until you take it out", blueprint.primary().name);
+        let why = format!(
+            "the instance in {} keeps its data until you take it out",
+            blueprint.primary().name
+        );
         edit.set_derived(&format!("redis.{}.regions", store.name), regions, &why);
     }
 }
@@ -87,13 +104,21 @@ pub(crate) fn replace_stores(edit: &mut StageEditor<'_>, change: RegionMove<'_>)
 
 fn move_backup_replica(edit: &mut StageEditor<'_>, store: &ManagedStore<'_>, change: RegionMove<'_>) {
     let at = store.backups_to_field().to_string();
-    let Some(region) = edit.get(&at).as_str().map(str::to_owned) else { return };
+    let Some(region) = edit.get(&at).as_str().map(str::to_owned) else {
+        return;
+    };
     let becomes_primary = edit.blueprint.regions.len() == 1;
     if region == change.from.name && !becomes_primary && change.to.has_aws_name() {
-        edit.set_derived(&at, change.to.name.as_str(), "the new region takes the backups of the lost one");
+        edit.set_derived(
+            &at,
+            change.to.name.as_str(),
+            "the new region takes the backups of the lost one",
+        );
     } else if region == change.from.name || (becomes_primary && region == change.to.name) {
         edit.remove(&at);
-        edit.notes.add_guessed(format!("`{at}` is left out, so no backup leaves the region: name another one."));
+        edit.notes.add_guessed(format!(
+            "`{at}` is left out, so no backup leaves the region: name another one."
+        ));
     }
 }
 
@@ -111,10 +136,18 @@ fn note_stale_address(edit: &mut StageEditor<'_>, store: &ManagedStore<'_>, chan
 
 fn move_broker(edit: &mut StageEditor<'_>, name: &str, change: RegionMove<'_>) {
     let at = |region: &str| format!("brokers.{name}.endpoints.{region}");
-    let Some(Value::String(former)) = edit.remove(&at(&change.from.name)) else { return };
+    let Some(Value::String(former)) = edit.remove(&at(&change.from.name)) else {
+        return;
+    };
     let (address, why) = match change.map_name(&former) {
         Some(address) => (address, change.guess_reason()),
-        None => (former, format!("this is the address in {}; hagen cannot know the new one", change.from.name)),
+        None => (
+            former,
+            format!(
+                "this is the address in {}; hagen cannot know the new one",
+                change.from.name
+            ),
+        ),
     };
     edit.set_guessed(&at(&change.to.name), address, &why);
 }

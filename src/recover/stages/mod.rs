@@ -51,7 +51,11 @@ pub(crate) fn build_overlays(loaded: &Loaded, intent: &Intent) -> Result<Overlay
             // Only a new region has a step that reviews its guessed values.
             notes.missing.clone_from(&notes.guessed);
         }
-        let mut after = if loaded.environment.is_none() { own.clone() } else { before.clone() };
+        let mut after = if loaded.environment.is_none() {
+            own.clone()
+        } else {
+            before.clone()
+        };
         match &loaded.environment {
             Some(name) => patch::rewrite_environment(&mut after, name, &own),
             None => {
@@ -64,10 +68,18 @@ pub(crate) fn build_overlays(loaded: &Loaded, intent: &Intent) -> Result<Overlay
         let fields = patch::block_yaml(&patch::merge_patch(&before, &after), 0);
         texts.push((
             stage,
-            format!("# {}\napiVersion: hagen.dev/v1\nkind: Overlay\n{fields}", overlay_title(intent, stage)),
+            format!(
+                "# {}\napiVersion: hagen.dev/v1\nkind: Overlay\n{fields}",
+                overlay_title(intent, stage)
+            ),
         ));
     }
-    Ok(Overlays { stages: texts, derived: notes.derived, guessed: notes.guessed, missing: notes.missing })
+    Ok(Overlays {
+        stages: texts,
+        derived: notes.derived,
+        guessed: notes.guessed,
+        missing: notes.missing,
+    })
 }
 
 fn list_stages(blueprint: &Blueprint, intent: &Intent) -> Vec<RecoveryStage> {
@@ -92,14 +104,26 @@ fn list_stages(blueprint: &Blueprint, intent: &Intent) -> Vec<RecoveryStage> {
 /// The base of what was loaded, and each of its environments.
 fn load_environments(loaded: &Loaded) -> Result<(Loaded, Vec<(String, Loaded)>), String> {
     let sources = loaded.document.sources.iter();
-    let inputs = sources.map(|source| Input { name: source.name.clone(), text: source.text.clone(), directory: None });
+    let inputs = sources.map(|source| Input {
+        name: source.name.clone(),
+        text: source.text.clone(),
+        directory: None,
+    });
     let files = load::parse(inputs.collect());
     if files.bases() != 1 {
         return Err("a recovery needs exactly one base blueprint".to_owned());
     }
     let base = files.load(0, None);
-    let patches = base.document.root.get("environments").and_then(|all| all.map()).unwrap_or_default();
-    let environments = patches.iter().map(|patch| (patch.key.to_string(), files.load(0, Some(&patch.key)))).collect();
+    let patches = base
+        .document
+        .root
+        .get("environments")
+        .and_then(|all| all.map())
+        .unwrap_or_default();
+    let environments = patches
+        .iter()
+        .map(|patch| (patch.key.to_string(), files.load(0, Some(&patch.key))))
+        .collect();
     Ok((base, environments))
 }
 
@@ -116,8 +140,13 @@ fn stage_environment(
         return Ok(plain::json(&view.document.root));
     }
     let name = view.environment.as_deref().unwrap_or_default();
-    let regions =
-        |blueprint: &Blueprint| blueprint.regions.iter().map(|region| region.name.clone()).collect::<Vec<_>>();
+    let regions = |blueprint: &Blueprint| {
+        blueprint
+            .regions
+            .iter()
+            .map(|region| region.name.clone())
+            .collect::<Vec<_>>()
+    };
     let Some(own) = view.blueprint.as_ref().filter(|own| regions(own) == regions(base)) else {
         notes.add_derived(format!(
             "`environments.{name}` stays as it is, because it has other regions or roles; plan its recovery with \
@@ -125,26 +154,53 @@ fn stage_environment(
         ));
         return Ok(plain::json(&view.document.root));
     };
-    notes.add_derived(format!("`environments.{name}` follows the base, because it has the same regions and roles."));
+    notes.add_derived(format!(
+        "`environments.{name}` follows the base, because it has the same regions and roles."
+    ));
     // The given load balancer replaces that of the base, not one that the environment has for itself.
     let balancer = |blueprint: &Blueprint| {
-        Some(blueprint.region(intent.lost.as_deref()?)?.spec.load_balancer.as_ref()?.dns_name.to_string())
+        Some(
+            blueprint
+                .region(intent.lost.as_deref()?)?
+                .spec
+                .load_balancer
+                .as_ref()?
+                .dns_name
+                .to_string(),
+        )
     };
     let shared = balancer(own) == balancer(base);
-    let new = intent.new.clone().map(|new| NewRegion { balancer: new.balancer.filter(|_| shared), ..new });
+    let new = intent.new.clone().map(|new| NewRegion {
+        balancer: new.balancer.filter(|_| shared),
+        ..new
+    });
     stage_fields(view, &Intent { new, ..intent.clone() }, stage, &mut Notes::default())
 }
 
 /// The fields of a blueprint in a stage.
 fn stage_fields(view: &Loaded, intent: &Intent, stage: RecoveryStage, notes: &mut Notes) -> Result<Value, String> {
     let blueprint = view.blueprint.as_ref().ok_or("the blueprint is not valid")?;
-    let has_settled = matches!(stage, RecoveryStage::Share(_) | RecoveryStage::Serving | RecoveryStage::Settled);
-    let stage = if stage == RecoveryStage::Settled { RecoveryStage::Alone } else { stage };
-    let find =
-        |name: &String| blueprint.region(name).ok_or_else(|| format!("there is no region `{}`", name.escape_debug()));
+    let has_settled = matches!(
+        stage,
+        RecoveryStage::Share(_) | RecoveryStage::Serving | RecoveryStage::Settled
+    );
+    let stage = if stage == RecoveryStage::Settled {
+        RecoveryStage::Alone
+    } else {
+        stage
+    };
+    let find = |name: &String| {
+        blueprint
+            .region(name)
+            .ok_or_else(|| format!("there is no region `{}`", name.escape_debug()))
+    };
     let lost = intent.lost.as_ref().map(find).transpose()?;
     let to = intent.to.as_ref().map(find).transpose()?;
-    let mut edit = StageEditor { blueprint, fields: plain::json(&view.document.root), notes };
+    let mut edit = StageEditor {
+        blueprint,
+        fields: plain::json(&view.document.root),
+        notes,
+    };
     edit.fields["metadata"]["epoch"] = stage.epoch(blueprint.spec.metadata.epoch).into();
     // An earlier recovery may have left them.
     stores::remove_restore_fields(&mut edit);

@@ -28,9 +28,15 @@ impl RegionMove<'_> {
         let from = &self.from.name;
         let numeric = text.parse::<IpAddr>().is_ok() || text.parse::<std::net::SocketAddr>().is_ok();
         match self.map_name(text) {
-            _ if numeric => (text.to_owned(), format!("this is the address in {from}; hagen cannot know the new one")),
+            _ if numeric => (
+                text.to_owned(),
+                format!("this is the address in {from}; hagen cannot know the new one"),
+            ),
             Some(name) => (name, self.guess_reason()),
-            None => (format!("{}.{text}", self.to.name), format!("the name in {from} follows no pattern")),
+            None => (
+                format!("{}.{text}", self.to.name),
+                format!("the name in {from} follows no pattern"),
+            ),
         }
     }
 

@@ -10,11 +10,21 @@ const LINE: usize = 80;
 
 /// The patch that turns one value into another.
 pub(crate) fn merge_patch(before: &Value, after: &Value) -> Value {
-    let Value::Object(old) = before else { return after.clone() };
-    let Value::Object(new) = after else { return after.clone() };
-    let gone = old.keys().filter(|key| !new.contains_key(*key)).map(|key| (key.clone(), Value::Null));
+    let Value::Object(old) = before else {
+        return after.clone();
+    };
+    let Value::Object(new) = after else {
+        return after.clone();
+    };
+    let gone = old
+        .keys()
+        .filter(|key| !new.contains_key(*key))
+        .map(|key| (key.clone(), Value::Null));
     let changed = new.iter().filter(|(key, value)| old.get(*key) != Some(value));
-    Value::Object(gone.chain(changed.map(|(key, value)| (key.clone(), merge_patch(&before[key], value)))).collect())
+    Value::Object(
+        gone.chain(changed.map(|(key, value)| (key.clone(), merge_patch(&before[key], value))))
+            .collect(),
+    )
 }
 
 /// Rewrites the patch of an environment, so that it makes `wanted` of the base in `fields`.
@@ -22,7 +32,13 @@ pub(crate) fn rewrite_environment(fields: &mut Value, name: &str, wanted: &Value
     let mut wanted = wanted.clone();
     wanted["environments"] = fields["environments"].clone();
     let mut unset = Vec::new();
-    let mut patch = rewrite_patch(fields, &fields["environments"][name], &wanted, &Path::root(), &mut unset);
+    let mut patch = rewrite_patch(
+        fields,
+        &fields["environments"][name],
+        &wanted,
+        &Path::root(),
+        &mut unset,
+    );
     if !unset.is_empty() {
         patch["unset"] = unset.into();
     }
@@ -32,8 +48,12 @@ pub(crate) fn rewrite_environment(fields: &mut Value, name: &str, wanted: &Value
 /// A patch from `base` to `wanted` that stays close to `former`. An overlay cannot add a `null` to it, so `unset` gets
 /// those paths.
 fn rewrite_patch(base: &Value, former: &Value, wanted: &Value, at: &Path, unset: &mut Vec<String>) -> Value {
-    let Value::Object(inherited) = base else { return wanted.clone() };
-    let Value::Object(fields) = wanted else { return wanted.clone() };
+    let Value::Object(inherited) = base else {
+        return wanted.clone();
+    };
+    let Value::Object(fields) = wanted else {
+        return wanted.clone();
+    };
     let mut patch = Map::new();
     for key in inherited.keys().filter(|key| !fields.contains_key(*key)) {
         if former.get(key).is_some_and(Value::is_null) {
@@ -61,9 +81,9 @@ pub(crate) fn block_yaml(map: &Value, indent: usize) -> String {
         let line = flow_yaml(value);
         let rest = match value {
             Value::Object(_) if indent == 0 || line.len() > LINE => format!("\n{}", block_yaml(value, indent + 2)),
-            Value::Array(items) if line.len() > LINE => {
-                items.iter().fold("\n".to_owned(), |lines, item| format!("{lines}{margin}  - {}\n", flow_yaml(item)))
-            }
+            Value::Array(items) if line.len() > LINE => items.iter().fold("\n".to_owned(), |lines, item| {
+                format!("{lines}{margin}  - {}\n", flow_yaml(item))
+            }),
             _ => format!(" {line}\n"),
         };
         format!("{margin}{}:{rest}", yaml_string(key))
@@ -77,8 +97,10 @@ pub(crate) fn flow_yaml(value: &Value) -> String {
         Value::String(text) => yaml_string(text),
         Value::Array(items) => format!("[{}]", items.iter().map(flow_yaml).collect::<Vec<_>>().join(", ")),
         Value::Object(map) => {
-            let entries: Vec<_> =
-                map.iter().map(|(key, value)| format!("{}: {}", yaml_string(key), flow_yaml(value))).collect();
+            let entries: Vec<_> = map
+                .iter()
+                .map(|(key, value)| format!("{}: {}", yaml_string(key), flow_yaml(value)))
+                .collect();
             format!("{{{}}}", entries.join(", "))
         }
         other => other.to_string(),

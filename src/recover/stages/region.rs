@@ -38,7 +38,10 @@ pub(crate) fn promote_region(edit: &mut StageEditor<'_>, to: &Region) {
             copy_balancer(edit, RegionMove { from, to }, None);
         }
         if record.routing != Routing::Simple
-            && record.gate.as_ref().is_some_and(|gate| mentions_region(gate.host.as_str(), to))
+            && record
+                .gate
+                .as_ref()
+                .is_some_and(|gate| mentions_region(gate.host.as_str(), to))
         {
             edit.notes.add_guessed(format!(
                 "`dns.records.{label}.gate` stays in {}, which becomes primary: host it elsewhere before the next \
@@ -59,24 +62,39 @@ pub(crate) fn give_up(edit: &mut StageEditor<'_>, lost: &Region) {
     );
     edit.remove(&format!("{at}.clusterId"));
     stores::replace_destinations(edit, lost, None);
-    let living: Vec<_> =
-        edit.string_list(ALERTMANAGERS).into_iter().filter(|address| !mentions_region(address, lost)).collect();
+    let living: Vec<_> = edit
+        .string_list(ALERTMANAGERS)
+        .into_iter()
+        .filter(|address| !mentions_region(address, lost))
+        .collect();
     if !living.is_empty() {
         edit.set(ALERTMANAGERS, living);
     }
     let mirrored = mirrored_images(edit, lost);
     for section in ["platform", "services", "external", "operations"] {
-        note_stale_references(&edit.fields[section], &Path::root().key(section), lost, &mirrored, edit.notes);
+        note_stale_references(
+            &edit.fields[section],
+            &Path::root().key(section),
+            lost,
+            &mirrored,
+            edit.notes,
+        );
     }
 }
 
 /// Puts a new region in the place of a lost one.
 pub(crate) fn replace_region(edit: &mut StageEditor<'_>, lost: &Region, new: &NewRegion, stage: RecoveryStage) {
     let region = model_region(lost, new);
-    let change = RegionMove { from: lost, to: &region };
+    let change = RegionMove {
+        from: lost,
+        to: &region,
+    };
     let at = |field: &str| format!("regions.{}.{field}", new.name);
-    let reserve =
-        edit.get(&format!("regions.{}", new.name)).as_object().filter(|entry| entry["role"] == "reserve").cloned();
+    let reserve = edit
+        .get(&format!("regions.{}", new.name))
+        .as_object()
+        .filter(|entry| entry["role"] == "reserve")
+        .cloned();
     let is_written = |field: &str| reserve.as_ref().is_some_and(|fields| fields.contains_key(field));
     let fields = edit.remove(&format!("regions.{}", lost.name));
     if lost.name != new.name {
@@ -133,12 +151,20 @@ pub(crate) fn replace_region(edit: &mut StageEditor<'_>, lost: &Region, new: &Ne
     stores::replace_destinations(edit, lost, Some(&region));
     stores::move_endpoint(edit, "monitoring.prometheus.endpoints", change);
     let before = edit.string_list(ALERTMANAGERS);
-    let after: Vec<_> =
-        before.iter().map(|address| change.map_name(address).unwrap_or_else(|| address.clone())).collect();
+    let after: Vec<_> = before
+        .iter()
+        .map(|address| change.map_name(address).unwrap_or_else(|| address.clone()))
+        .collect();
     if after != before {
         edit.set_guessed(ALERTMANAGERS, after, &change.guess_reason());
     }
-    for waiver in edit.fields.pointer_mut("/policy/waive").and_then(Value::as_array_mut).into_iter().flatten() {
+    for waiver in edit
+        .fields
+        .pointer_mut("/policy/waive")
+        .and_then(Value::as_array_mut)
+        .into_iter()
+        .flatten()
+    {
         let keys = waiver["at"].as_str().unwrap_or_default().split('.').collect::<Vec<_>>();
         if keys.starts_with(&["regions", &lost.name]) {
             waiver["at"] = [&["regions", &new.name], &keys[2..]].concat().join(".").into();
@@ -146,8 +172,23 @@ pub(crate) fn replace_region(edit: &mut StageEditor<'_>, lost: &Region, new: &Ne
     }
     if lost.name != new.name {
         let mirrored = mirrored_images(edit, lost);
-        for section in ["platform", "services", "postgres", "redis", "external", "dns", "monitoring", "operations"] {
-            note_stale_references(&edit.fields[section], &Path::root().key(section), lost, &mirrored, edit.notes);
+        for section in [
+            "platform",
+            "services",
+            "postgres",
+            "redis",
+            "external",
+            "dns",
+            "monitoring",
+            "operations",
+        ] {
+            note_stale_references(
+                &edit.fields[section],
+                &Path::root().key(section),
+                lost,
+                &mirrored,
+                edit.notes,
+            );
         }
     }
 }
@@ -156,10 +197,15 @@ pub(crate) fn replace_region(edit: &mut StageEditor<'_>, lost: &Region, new: &Ne
 fn share_registries(edit: &mut StageEditor<'_>, lost: &Region, at: &str) {
     edit.remove(at);
     let blueprint = edit.blueprint;
-    let Some(survivor) = blueprint.regions.iter().find(|region| region.name != lost.name) else { return };
+    let Some(survivor) = blueprint.regions.iter().find(|region| region.name != lost.name) else {
+        return;
+    };
     let registries = edit.get(&format!("regions.{}.registries", survivor.name)).clone();
     if !registries.is_null() {
-        let why = format!("{} pulls from there; give the new region its own replica later", survivor.name);
+        let why = format!(
+            "{} pulls from there; give the new region its own replica later",
+            survivor.name
+        );
         edit.set_guessed(at, registries, &why);
     }
 }
@@ -177,7 +223,13 @@ fn keep_stopped(edit: &mut StageEditor<'_>, lost: &Region, fields: Option<Value>
 /// If the new region has the name of one that was lost earlier, it overwrites that entry. The clients of both need an
 /// answer.
 fn inherit_locations(edit: &mut StageEditor<'_>, lost: &Region, name: &str) {
-    let Some(mut geo) = edit.blueprint.spec.lost_regions.get(name).and_then(|former| former.geo.clone()) else {
+    let Some(mut geo) = edit
+        .blueprint
+        .spec
+        .lost_regions
+        .get(name)
+        .and_then(|former| former.geo.clone())
+    else {
         return;
     };
     let at = format!("regions.{name}.geo");
@@ -201,13 +253,21 @@ fn model_region(lost: &Region, new: &NewRegion) -> Region {
         }
     }
     let known = spec.load_balancer.take().zip(new.balancer.as_deref());
-    spec.load_balancer = known.map(|(former, name)| LoadBalancer { dns_name: DomainName::new(name), ..former });
-    Region { name: new.name.clone(), spec }
+    spec.load_balancer = known.map(|(former, name)| LoadBalancer {
+        dns_name: DomainName::new(name),
+        ..former
+    });
+    Region {
+        name: new.name.clone(),
+        spec,
+    }
 }
 
 /// Gives a region a load balancer like that of another. Placeholders stand for what only the provider can tell.
 fn copy_balancer(edit: &mut StageEditor<'_>, change: RegionMove<'_>, name: Option<&str>) {
-    let Some(former) = &change.from.spec.load_balancer else { return };
+    let Some(former) = &change.from.spec.load_balancer else {
+        return;
+    };
     let at = |field: &str| format!("regions.{}.loadBalancer.{field}", change.to.name);
     let region = change.to.aws_region();
     let unknown = LoadBalancer::UNKNOWN_NAME;
@@ -222,7 +282,11 @@ fn copy_balancer(edit: &mut StageEditor<'_>, change: RegionMove<'_>, name: Optio
     };
     match name {
         Some(name) => edit.set(&at("dnsName"), name),
-        None => edit.set_guessed(&at("dnsName"), placeholder, "this is a placeholder until the load balancer exists"),
+        None => edit.set_guessed(
+            &at("dnsName"),
+            placeholder,
+            "this is a placeholder until the load balancer exists",
+        ),
     }
     if region == change.from.aws_region() {
         return;
@@ -254,8 +318,9 @@ fn note_stale_references(value: &Value, at: &Path, lost: &Region, mirrored: &BTr
             }
         }
         Value::Object(map) => {
-            for (key, value) in
-                map.iter().filter(|(key, _)| !matches!(key.as_str(), "origin" | "restoreRegion" | "supabase"))
+            for (key, value) in map
+                .iter()
+                .filter(|(key, _)| !matches!(key.as_str(), "origin" | "restoreRegion" | "supabase"))
             {
                 note_stale_references(value, &at.key(key), lost, mirrored, notes);
             }
@@ -272,13 +337,26 @@ fn note_stale_references(value: &Value, at: &Path, lost: &Region, mirrored: &BTr
 
 /// The fields of the images that every running region of the stage pulls from elsewhere than the lost region.
 fn mirrored_images(edit: &StageEditor<'_>, lost: &Region) -> BTreeSet<Path> {
-    let regions = edit.get("regions").as_object().into_iter().flat_map(|regions| regions.values());
-    let running: Vec<&Value> = regions.filter(|region| region["lost"] != true && region["role"] != "reserve").collect();
+    let regions = edit
+        .get("regions")
+        .as_object()
+        .into_iter()
+        .flat_map(|regions| regions.values());
+    let running: Vec<&Value> = regions
+        .filter(|region| region["lost"] != true && region["role"] != "reserve")
+        .collect();
     let mirrors = |region: &Value, image: &str| {
-        region["registries"].as_object().into_iter().flatten().any(|(from, to)| {
-            strip_registry(image, from).is_some() && to.as_str().is_some_and(|to| !mentions_region(to, lost))
-        })
+        region["registries"]
+            .as_object()
+            .into_iter()
+            .flatten()
+            .any(|(from, to)| {
+                strip_registry(image, from).is_some() && to.as_str().is_some_and(|to| !mentions_region(to, lost))
+            })
     };
     let images = edit.blueprint.all_images();
-    images.filter(|(image, _)| running.iter().all(|region| mirrors(region, image))).map(|(_, at)| at).collect()
+    images
+        .filter(|(image, _)| running.iter().all(|region| mirrors(region, image)))
+        .map(|(_, at)| at)
+        .collect()
 }

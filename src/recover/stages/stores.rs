@@ -23,7 +23,9 @@ pub(crate) fn promote_stores(edit: &mut StageEditor<'_>, change: RegionMove<'_>)
         if cluster.role(change.to).is_none() {
             relocate_store(edit, &at, change);
             if !start_from_backups(edit, cluster) {
-                edit.notes.add_guessed(format!("`{at}` has no copy in {to}: restore it there before clients use it."));
+                edit.notes.add_guessed(format!(
+                    "`{at}` has no copy in {to}: restore it there before clients use it."
+                ));
             }
             continue;
         }
@@ -36,22 +38,37 @@ pub(crate) fn promote_stores(edit: &mut StageEditor<'_>, change: RegionMove<'_>)
                 "each region keeps the path of its backups",
             );
         }
-        for (list, name, _) in store_hosts(edit, &at).into_iter().filter(|(.., host)| host["zone"].is_null()) {
+        for (list, name, _) in store_hosts(edit, &at)
+            .into_iter()
+            .filter(|(.., host)| host["zone"].is_null())
+        {
             let why = "a host without a zone would follow the primary role to another region";
-            edit.set_guessed(&format!("{list}.{name}.zone"), change.from.spec.zones.first().cloned(), why);
+            edit.set_guessed(
+                &format!("{list}.{name}.zone"),
+                change.from.spec.zones.first().cloned(),
+                why,
+            );
         }
     }
-    for cluster in blueprint.redis.iter().filter(|store| store.in_region(change.from) && !store.in_region(change.to)) {
+    for cluster in blueprint
+        .redis
+        .iter()
+        .filter(|store| store.in_region(change.from) && !store.in_region(change.to))
+    {
         let at = ItemRef::Redis(&cluster.name).to_string();
         relocate_store(edit, &at, change);
-        edit.notes.add_guessed(format!("`{at}` moves to {to} and starts empty: it ran only beside the primary."));
+        edit.notes.add_guessed(format!(
+            "`{at}` moves to {to} and starts empty: it ran only beside the primary."
+        ));
     }
 }
 
 /// Makes a cluster restore itself when it starts, if it can. It archives to a new path, which the lost primary cannot
 /// spoil.
 fn start_from_backups(edit: &mut StageEditor<'_>, cluster: &Postgres) -> bool {
-    let Some(backup) = cluster.spec.backup.as_ref().filter(|_| restores_itself(cluster)) else { return false };
+    let Some(backup) = cluster.spec.backup.as_ref().filter(|_| restores_itself(cluster)) else {
+        return false;
+    };
     let at = format!("postgres.{}.backup", cluster.name);
     if cluster.uses_cnpg() {
         edit.set_derived(
@@ -76,10 +93,16 @@ fn start_from_backups(edit: &mut StageEditor<'_>, cluster: &Postgres) -> bool {
 /// The operator's plugin gives a restored cluster only an empty archive. pgBackRest keeps all timelines in one.
 pub(super) fn begin_generation(edit: &mut StageEditor<'_>, name: &str) {
     let blueprint = edit.blueprint;
-    let cluster = blueprint.postgres(name).filter(|cluster| cluster.uses_cnpg() && is_replaceable(blueprint, cluster));
+    let cluster = blueprint
+        .postgres(name)
+        .filter(|cluster| cluster.uses_cnpg() && is_replaceable(blueprint, cluster));
     if let Some(backup) = cluster.and_then(|cluster| cluster.spec.backup.as_ref()) {
         let why = "after a replacement, new backups go to a new path; the old backups are kept";
-        edit.set_derived(&format!("postgres.{name}.backup.generation"), backup.generation + 1, why);
+        edit.set_derived(
+            &format!("postgres.{name}.backup.generation"),
+            backup.generation + 1,
+            why,
+        );
     }
 }
 
@@ -96,21 +119,35 @@ pub(super) fn remove_restore_fields(edit: &mut StageEditor<'_>) {
 /// one, and no standby that reads that archive can start any more.
 pub(crate) fn leave_archives(edit: &mut StageEditor<'_>, to: &Region) {
     let blueprint = edit.blueprint;
-    for cluster in blueprint.postgres_in_pods().filter(|cluster| cluster.role(to) == Some(PostgresRole::Standby)) {
+    for cluster in blueprint
+        .postgres_in_pods()
+        .filter(|cluster| cluster.role(to) == Some(PostgresRole::Standby))
+    {
         let Some(backup) = &cluster.spec.backup else { continue };
         let why = "new backups go to a new path, which the lost primary cannot write to; the old backups are kept";
-        edit.set_derived(&format!("postgres.{}.backup.generation", cluster.name), backup.generation + 1, why);
+        edit.set_derived(
+            &format!("postgres.{}.backup.generation", cluster.name),
+            backup.generation + 1,
+            why,
+        );
     }
 }
 
 /// Under the operator, each region archives below its name, and the plugin refuses a directory that is not empty.
 pub(crate) fn leave_named_archives(edit: &mut StageEditor<'_>) {
     let blueprint = edit.blueprint;
-    for cluster in blueprint.cnpg_clusters().filter(|cluster| cluster.spec.cross_region.is_some()) {
+    for cluster in blueprint
+        .cnpg_clusters()
+        .filter(|cluster| cluster.spec.cross_region.is_some())
+    {
         let Some(backup) = &cluster.spec.backup else { continue };
         let why =
             "the new region's name has an archive already; new backups go to a new path, and the old backups are kept";
-        edit.set_derived(&format!("postgres.{}.backup.generation", cluster.name), backup.generation + 1, why);
+        edit.set_derived(
+            &format!("postgres.{}.backup.generation", cluster.name),
+            backup.generation + 1,
+            why,
+        );
     }
 }
 
@@ -128,7 +165,11 @@ pub(crate) fn replace_stores(edit: &mut StageEditor<'_>, change: RegionMove<'_>)
         {
             edit.remove(&format!("{at}.crossRegion"));
         }
-        let logical = cluster.spec.cross_region.as_ref().is_some_and(|cross| cross.mode == CrossRegionMode::Logical);
+        let logical = cluster
+            .spec
+            .cross_region
+            .as_ref()
+            .is_some_and(|cross| cross.mode == CrossRegionMode::Logical);
         if logical && cluster.spec.backup.is_some() && change.from.name == change.to.name {
             edit.notes.add_guessed(format!(
                 "`{at}.backup` keeps its path in {}, but the subscriber is a new cluster: move the previous backups \
@@ -178,7 +219,9 @@ fn relocate_store(edit: &mut StageEditor<'_>, store: &str, change: RegionMove<'_
             _ => continue,
         }
         edit.remove(&format!("{list}.{name}"));
-        let free = change.map_name(&name).filter(|name| edit.get(&list).get(name).is_none());
+        let free = change
+            .map_name(&name)
+            .filter(|name| edit.get(&list).get(name).is_none());
         let at = format!("{list}.{}", free.unwrap_or(name));
         let (address, why) = change.map_host_address(host["address"].as_str().unwrap_or_default());
         rename_directories(&mut host, change);
@@ -215,7 +258,10 @@ pub(crate) fn replace_destinations(edit: &mut StageEditor<'_>, lost: &Region, ne
             (true, Some((region, bucket))) => {
                 let field = if store.bucket.is_some() { "bucket" } else { "container" };
                 edit.set_derived(&at(field), bucket.as_str(), &format!("this copy in {region} survives"));
-                edit.set(&at("region"), blueprint.region(region).map_or(region.as_str(), Region::aws_region));
+                edit.set(
+                    &at("region"),
+                    blueprint.region(region).map_or(region.as_str(), Region::aws_region),
+                );
                 store.bucket.as_ref().or(store.container.as_ref())
             }
             (true, None) => {

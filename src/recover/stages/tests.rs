@@ -37,8 +37,11 @@ fn find_blueprints(directory: &Path) -> Vec<PathBuf> {
 }
 
 fn parse_inputs(texts: &[String]) -> load::Files {
-    let input =
-        |(at, text): (usize, &String)| Input { name: format!("{at}.yaml"), text: text.clone(), directory: None };
+    let input = |(at, text): (usize, &String)| Input {
+        name: format!("{at}.yaml"),
+        text: text.clone(),
+        directory: None,
+    };
     load::parse(texts.iter().enumerate().map(input).collect())
 }
 
@@ -46,8 +49,18 @@ fn parse_inputs(texts: &[String]) -> load::Files {
 fn load_valid(texts: &[String]) -> Vec<Loaded> {
     let all = loading::load_all(&parse_inputs(texts), 0, None);
     for view in &all {
-        let problems: Vec<_> = view.problems.iter().map(|problem| (&problem.id, &problem.title)).collect();
-        assert!(!view.is_invalid(), "{:?}: {problems:?}\n{:.300}\n{}", view.environment, texts[0], texts[1..].concat());
+        let problems: Vec<_> = view
+            .problems
+            .iter()
+            .map(|problem| (&problem.id, &problem.title))
+            .collect();
+        assert!(
+            !view.is_invalid(),
+            "{:?}: {problems:?}\n{:.300}\n{}",
+            view.environment,
+            texts[0],
+            texts[1..].concat()
+        );
     }
     all
 }
@@ -61,27 +74,46 @@ fn with_overlay(texts: &[String], overlay: &str) -> Vec<String> {
 }
 
 fn read_patched(path: &str, fields: &str) -> Vec<String> {
-    with_overlay(&read(path), &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{fields}\n"))
+    with_overlay(
+        &read(path),
+        &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{fields}\n"),
+    )
 }
 
 fn loss_intent(blueprint: &Blueprint, lost: &str, new: &str) -> Intent {
-    let to = blueprint.regions.iter().map(|region| region.name.clone()).find(|name| name != lost);
+    let to = blueprint
+        .regions
+        .iter()
+        .map(|region| region.name.clone())
+        .find(|name| name != lost);
     Intent {
         lost: Some(lost.into()),
         to,
-        new: Some(NewRegion { name: new.into(), zones: Vec::new(), balancer: None }),
+        new: Some(NewRegion {
+            name: new.into(),
+            zones: Vec::new(),
+            balancer: None,
+        }),
         restore: None,
     }
 }
 
 fn planned_intent(to: &str) -> Intent {
-    Intent { lost: None, to: Some(to.into()), new: None, restore: None }
+    Intent {
+        lost: None,
+        to: Some(to.into()),
+        new: None,
+        restore: None,
+    }
 }
 
 /// The inputs of each stage of the base.
 fn stage_inputs(texts: &[String], intent: &Intent) -> BTreeMap<RecoveryStage, Vec<String>> {
     let stages = build_overlays(&load_valid(texts)[0], intent).unwrap().stages;
-    stages.into_iter().map(|(stage, overlay)| (stage, with_overlay(texts, &overlay))).collect()
+    stages
+        .into_iter()
+        .map(|(stage, overlay)| (stage, with_overlay(texts, &overlay)))
+        .collect()
 }
 
 fn resolved_fields(view: &Loaded) -> Value {
@@ -96,9 +128,16 @@ fn backup_locations(blueprint: &Blueprint, region: &str) -> Vec<String> {
     let mut all = Vec::new();
     for store in blueprint.spec.backup.values() {
         let near = region.near(store);
-        let paths: Vec<_> =
-            blueprint.postgres.iter().map(|cluster| cluster.repository(&blueprint.name, region, store)).collect();
-        all.push(format!("{:?} {:?} {paths:?}", near.bucket, near.region).replace("-g1", "").replace("-g2", ""));
+        let paths: Vec<_> = blueprint
+            .postgres
+            .iter()
+            .map(|cluster| cluster.repository(&blueprint.name, region, store))
+            .collect();
+        all.push(
+            format!("{:?} {:?} {paths:?}", near.bucket, near.region)
+                .replace("-g1", "")
+                .replace("-g2", ""),
+        );
     }
     all
 }
@@ -109,13 +148,20 @@ fn check_stages(texts: &[String], views: &[Loaded], at: usize, intent: &Intent) 
         let staged = load_valid(&with_overlay(texts, &overlay));
         let after = staged[at].blueprint.as_ref().unwrap();
         assert_eq!(after.spec.metadata.epoch, stage.epoch(before.spec.metadata.epoch));
-        assert_eq!(after.regions.len() + usize::from(stage == RecoveryStage::Alone), before.regions.len());
+        assert_eq!(
+            after.regions.len() + usize::from(stage == RecoveryStage::Alone),
+            before.regions.len()
+        );
         if let Some(to) = &intent.to {
             assert_eq!(&after.primary().name, to);
             assert_eq!(backup_locations(before, to), backup_locations(after, to), "{overlay}");
         }
         for other in (0..views.len()).filter(|other| at > 0 && *other != at) {
-            assert_eq!(resolved_fields(&views[other]), resolved_fields(&staged[other]), "{overlay}");
+            assert_eq!(
+                resolved_fields(&views[other]),
+                resolved_fields(&staged[other]),
+                "{overlay}"
+            );
         }
     }
 }
@@ -123,8 +169,16 @@ fn check_stages(texts: &[String], views: &[Loaded], at: usize, intent: &Intent) 
 #[test]
 fn every_stage_of_every_blueprint_is_valid() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let directories = ["blueprints", "examples", "tests/conformance/blueprints", "tests/blueprints"];
-    let paths: Vec<_> = directories.iter().flat_map(|directory| find_blueprints(&root.join(directory))).collect();
+    let directories = [
+        "blueprints",
+        "examples",
+        "tests/conformance/blueprints",
+        "tests/blueprints",
+    ];
+    let paths: Vec<_> = directories
+        .iter()
+        .flat_map(|directory| find_blueprints(&root.join(directory)))
+        .collect();
     assert!(paths.len() > 20);
     let check = |path: &PathBuf| {
         let texts = read(path);
@@ -151,16 +205,21 @@ fn every_stage_of_every_blueprint_is_valid() {
 
 #[test]
 fn a_second_loss_follows_the_first() {
-    for path in
-        [PLATFORM, "tests/blueprints/route53/three-regions.yaml", "tests/conformance/blueprints/loopback-regions.yaml"]
-    {
+    for path in [
+        PLATFORM,
+        "tests/blueprints/route53/three-regions.yaml",
+        "tests/conformance/blueprints/loopback-regions.yaml",
+    ] {
         let first = base_blueprint(&read(path));
         let lost = &first.primary().name;
         let stages = stage_inputs(&read(path), &loss_intent(&first, lost, "us-west-2"));
         for texts in [&stages[&RecoveryStage::Alone], &stages[&RecoveryStage::Serving]] {
             let views = load_valid(texts);
             for (at, second) in views.iter().flat_map(|view| &view.blueprint).enumerate() {
-                for new in ["eu-west-1", "ca-central-1", lost].into_iter().filter(|new| second.region(new).is_none()) {
+                for new in ["eu-west-1", "ca-central-1", lost]
+                    .into_iter()
+                    .filter(|new| second.region(new).is_none())
+                {
                     check_stages(texts, &views, at, &loss_intent(second, &second.primary().name, new));
                 }
             }
@@ -188,8 +247,9 @@ fn render_tree(blueprint: &Blueprint) -> ArtifactSet {
 }
 
 fn region_objects(set: &ArtifactSet, region: &str) -> Vec<Value> {
-    let files =
-        set.values().filter(|file| file.kind == ArtifactKind::Kubernetes && file.region.as_deref() == Some(region));
+    let files = set
+        .values()
+        .filter(|file| file.kind == ArtifactKind::Kubernetes && file.region.as_deref() == Some(region));
     let nodes = files.flat_map(|file| yaml::parse_foreign(&Source::new(file.path.clone(), file.text.clone()), 0).0);
     nodes.map(|node| plain::json(&node)).collect()
 }
@@ -210,9 +270,19 @@ fn highest_risk(blueprint: &Blueprint, set: &ArtifactSet, deployed: &[Value]) ->
 }
 
 fn compare_with_dump(blueprint: &Blueprint, set: &ArtifactSet, deployed: &[Value]) -> diff::Comparison {
-    let dump = Dump { source: "dump".into(), region: None, objects: deployed.to_vec(), asked: None };
-    let state = State { deployed: vec![Deployed::Kubernetes(dump)] };
-    let options = diff::Options { unmanaged: false, budget: 100 };
+    let dump = Dump {
+        source: "dump".into(),
+        region: None,
+        objects: deployed.to_vec(),
+        asked: None,
+    };
+    let state = State {
+        deployed: vec![Deployed::Kubernetes(dump)],
+    };
+    let options = diff::Options {
+        unmanaged: false,
+        budget: 100,
+    };
     diff::compare(blueprint, set, &Selection::default(), &state, None, options)
 }
 
@@ -221,7 +291,10 @@ fn a_tree_that_undoes_a_promotion_loses_data() {
     let texts = read("tests/conformance/blueprints/own/recover.yaml");
     let alone = &stage_inputs(&texts, &loss_intent(&base_blueprint(&texts), "east", "south"))[&RecoveryStage::Alone];
     let renamed = vec![texts[0].replace("east", "south").replace("us-south-1", "us-west-2")];
-    let later = with_overlay(&renamed, "apiVersion: hagen.dev/v1\nkind: Overlay\nmetadata: {epoch: 2}\n");
+    let later = with_overlay(
+        &renamed,
+        "apiVersion: hagen.dev/v1\nkind: Overlay\nmetadata: {epoch: 2}\n",
+    );
     let rated = |applied: &[String], deployed: &[String]| {
         highest_risk(
             &base_blueprint(applied),
@@ -232,12 +305,18 @@ fn a_tree_that_undoes_a_promotion_loses_data() {
     for (risk, subjects) in [rated(&renamed, &texts), rated(&later, alone)] {
         assert_eq!(risk, Risk::DataLoss);
         for name in ["config", "pool"] {
-            assert!(subjects.contains(&format!("ConfigMap recover/postgres-main-{name}")), "{subjects:?}");
+            assert!(
+                subjects.contains(&format!("ConfigMap recover/postgres-main-{name}")),
+                "{subjects:?}"
+            );
         }
     }
     let (risk, subjects) = rated(&texts, alone);
     assert!(risk == Risk::DataLoss && subjects.contains(&"Namespace recover".to_owned()));
-    assert_eq!(rated(&[texts[0].replace("main.east.", "pg.east.")], &texts).0, Risk::Failover);
+    assert_eq!(
+        rated(&[texts[0].replace("main.east.", "pg.east.")], &texts).0,
+        Risk::Failover
+    );
 }
 
 #[test]
@@ -246,9 +325,18 @@ fn the_policy_needs_an_epoch_and_a_kubernetes_that_has_policies() {
         let fields = format!("metadata: {{epoch: {epoch}}}\nplatform: {{kubernetes: {{version: '1.{version}'}}}}");
         let blueprint = base_blueprint(&read_patched("examples/one-service/blueprint.yaml", &fields));
         let all = region_objects(&render_tree(&blueprint), &blueprint.primary().name);
-        assert_eq!(all.iter().any(|object| object["kind"] == "ValidatingAdmissionPolicy"), policy);
-        for object in all.iter().filter(|it| it["kind"] == "Namespace" || it["metadata"]["namespace"].is_string()) {
-            assert_eq!(object["metadata"]["annotations"]["hagen.dev/epoch"].is_string(), annotated);
+        assert_eq!(
+            all.iter().any(|object| object["kind"] == "ValidatingAdmissionPolicy"),
+            policy
+        );
+        for object in all
+            .iter()
+            .filter(|it| it["kind"] == "Namespace" || it["metadata"]["namespace"].is_string())
+        {
+            assert_eq!(
+                object["metadata"]["annotations"]["hagen.dev/epoch"].is_string(),
+                annotated
+            );
         }
     }
 }
@@ -265,17 +353,28 @@ fn stages_of_every_shape_render() {
         "tests/conformance/blueprints/subscriber-kubernetes.yaml",
     ] {
         let before = base_blueprint(&read(path));
-        for texts in stage_inputs(&read(path), &loss_intent(&before, &before.primary().name, "ca-central-1")).values() {
+        for texts in stage_inputs(
+            &read(path),
+            &loss_intent(&before, &before.primary().name, "ca-central-1"),
+        )
+        .values()
+        {
             let gone = format!("{}/", before.primary().name);
             let tree = render_tree(&base_blueprint(texts));
-            assert!(tree.values().all(|file| file.is_stopped() == file.path.starts_with(&gone)));
+            assert!(
+                tree.values()
+                    .all(|file| file.is_stopped() == file.path.starts_with(&gone))
+            );
         }
     }
 }
 
 #[test]
 fn the_survivor_keeps_its_objects_and_only_dns_follows_the_shares() {
-    let texts = read_patched(PLATFORM, "regions: {us-east-1: {clusterId: 3f2b8c1e-7a4d-4e9b-b5c6-0d1e2f3a4b5c}}");
+    let texts = read_patched(
+        PLATFORM,
+        "regions: {us-east-1: {clusterId: 3f2b8c1e-7a4d-4e9b-b5c6-0d1e2f3a4b5c}}",
+    );
     let before = base_blueprint(&texts);
     let mut intent = loss_intent(&before, "us-east-1", "us-west-2");
     intent.new.as_mut().unwrap().balancer = Some(BALANCER.into());
@@ -283,24 +382,48 @@ fn the_survivor_keeps_its_objects_and_only_dns_follows_the_shares() {
     assert_eq!(stages.len(), 5);
     let former = region_objects(&render_tree(&before), "eu-west-1");
     let mut trees = BTreeMap::new();
-    for stage in [RecoveryStage::Alone, RecoveryStage::Joining, RecoveryStage::Share(5), RecoveryStage::Serving] {
+    for stage in [
+        RecoveryStage::Alone,
+        RecoveryStage::Joining,
+        RecoveryStage::Share(5),
+        RecoveryStage::Serving,
+    ] {
         let after = base_blueprint(&stages[&stage]);
         assert!(after.regions.iter().all(|region| region.spec.cluster_id.is_none()));
-        assert_eq!(after.services[0].replicas(after.primary()), before.services[0].replicas(before.primary()));
+        assert_eq!(
+            after.services[0].replicas(after.primary()),
+            before.services[0].replicas(before.primary())
+        );
         let set = render_tree(&after);
-        assert!(set["eu-west-1/kubernetes/postgres-main-pool.yaml"].text.contains("= host=postgres-main port"));
+        assert!(
+            set["eu-west-1/kubernetes/postgres-main-pool.yaml"]
+                .text
+                .contains("= host=postgres-main port")
+        );
         let now = region_objects(&set, "eu-west-1");
         for old in &former {
             let name = &old["metadata"]["name"];
-            let new = now.iter().find(|new| new["kind"] == old["kind"] && new["metadata"]["name"] == *name);
-            assert_eq!(new.map(|new| &new["spec"]["selector"]), Some(&old["spec"]["selector"]), "{name}");
+            let new = now
+                .iter()
+                .find(|new| new["kind"] == old["kind"] && new["metadata"]["name"] == *name);
+            assert_eq!(
+                new.map(|new| &new["spec"]["selector"]),
+                Some(&old["spec"]["selector"]),
+                "{name}"
+            );
         }
         // The promotion and the new generation of backups rate high. No workload may get more than a restart.
         for difference in compare_with_dump(&after, &set, &former).differences {
-            let configures_database = ["ConfigMap", "CronJob", "NetworkPolicy"]
+            let configures_database = ["ConfigMap", "CronJob", "NetworkPolicy"].iter().any(|kind| {
+                difference
+                    .subject
+                    .starts_with(&format!("{kind} agentic-platform/postgres-main"))
+            });
+            for change in difference
+                .changes
                 .iter()
-                .any(|kind| difference.subject.starts_with(&format!("{kind} agentic-platform/postgres-main")));
-            for change in difference.changes.iter().filter(|change| change.graded.risk > Risk::RollingRestart) {
+                .filter(|change| change.graded.risk > Risk::RollingRestart)
+            {
                 let is_planned = configures_database && matches!(change.graded.risk, Risk::Failover | Risk::DataLoss);
                 assert!(is_planned, "{}: {change:?}", difference.subject);
             }
@@ -315,7 +438,10 @@ fn the_survivor_keeps_its_objects_and_only_dns_follows_the_shares() {
     }
     let plan = |stage| &trees[&stage]["global/dns/plan.tsv"].text;
     assert_eq!(
-        plan(RecoveryStage::Joining).lines().filter(|line| line.contains("us-west-2")).count(),
+        plan(RecoveryStage::Joining)
+            .lines()
+            .filter(|line| line.contains("us-west-2"))
+            .count(),
         2,
         "a name and a check"
     );
@@ -327,8 +453,14 @@ fn the_survivor_keeps_its_objects_and_only_dns_follows_the_shares() {
 fn only_the_word_makes_a_failover_automatic() {
     for (written, automatic) in [("automatic", true), ("0s", false)] {
         let fields = format!("operations: {{decision: {{regionFailover: {written}}}}}");
-        let decision = base_blueprint(&read_patched("blueprints/minimal.yaml", &fields)).spec.operations.decision;
-        assert_eq!((decision.is_automatic(), decision.region_failover.unwrap().secs()), (automatic, 0));
+        let decision = base_blueprint(&read_patched("blueprints/minimal.yaml", &fields))
+            .spec
+            .operations
+            .decision;
+        assert_eq!(
+            (decision.is_automatic(), decision.region_failover.unwrap().secs()),
+            (automatic, 0)
+        );
         assert_eq!(json!(decision)["regionFailover"], written);
     }
 }
@@ -343,8 +475,15 @@ fn a_stage_written_by_hand_is_checked() {
         ("us-east-1: {lost: true}", Some("BP020")),
         ("us-east-1: {lost: true}, eu-west-1: {role: primary}", None),
     ] {
-        let loaded = loading::load(&parse_inputs(&read_patched(PLATFORM, &format!("regions: {{{regions}}}"))), 0, None);
-        let found = loaded.problems.iter().find(|problem| problem.level == crate::diagnostics::Level::Error);
+        let loaded = loading::load(
+            &parse_inputs(&read_patched(PLATFORM, &format!("regions: {{{regions}}}"))),
+            0,
+            None,
+        );
+        let found = loaded
+            .problems
+            .iter()
+            .find(|problem| problem.level == crate::diagnostics::Level::Error);
         assert_eq!(found.map(|problem| &*problem.id), error, "{regions}");
     }
 }

@@ -63,8 +63,14 @@ pub(crate) fn build_config(blueprint: &Blueprint, monitoring: &Monitoring) -> Al
     let (critical, warning) = select_channels(operations);
     let mut receivers = vec![json!({"name": NULL_RECEIVER})];
     // A drill is announced in the chat, or by mail if there is none.
-    let drill: Vec<Channel> =
-        monitoring.exporters.pushgateway.as_ref().and(warning.first()).cloned().into_iter().collect();
+    let drill: Vec<Channel> = monitoring
+        .exporters
+        .pushgateway
+        .as_ref()
+        .and(warning.first())
+        .cloned()
+        .into_iter()
+        .collect();
     for (name, channels) in [("critical", &critical), ("warning", &warning), ("drill", &drill)] {
         if !channels.is_empty() {
             receivers.push(build_receiver(name, channels));
@@ -82,8 +88,10 @@ pub(crate) fn build_config(blueprint: &Blueprint, monitoring: &Monitoring) -> Al
         }
     }));
     let dead_man = operations.dead_man.as_ref().map(|dead_man| {
-        let each: Vec<String> =
-            switches.iter().map(|switch| format!("{} to the address in {}", switch.origin, switch.file)).collect();
+        let each: Vec<String> = switches
+            .iter()
+            .map(|switch| format!("{} to the address in {}", switch.origin, switch.file))
+            .collect();
         format!(
             "{WATCHDOG} is sent to an external monitor every {:#}, which raises an alarm when it stops: {}. Do not \
              share an address: one sender would hide the silence of another.",
@@ -98,7 +106,13 @@ pub(crate) fn build_config(blueprint: &Blueprint, monitoring: &Monitoring) -> Al
         critical: describe_delivery("A critical alert", &critical, "page"),
         warning: describe_delivery("A warning", &warning, "notify"),
         dead_man,
-        route: route_tree(operations, &switches, !critical.is_empty(), !warning.is_empty(), !drill.is_empty()),
+        route: route_tree(
+            operations,
+            &switches,
+            !critical.is_empty(),
+            !warning.is_empty(),
+            !drill.is_empty(),
+        ),
         inhibit: inhibit_rules(),
         receivers: Value::Array(receivers),
     }
@@ -116,23 +130,46 @@ struct DeadManSwitch {
 /// One switch for the global Prometheus, which monitors the regional watchdogs (`RegionWatchdogMissing`), and one for
 /// each region that it does not scrape.
 fn dead_man_switches(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<DeadManSwitch> {
-    let Some(dead_man) = &blueprint.spec.operations.dead_man else { return Vec::new() };
+    let Some(dead_man) = &blueprint.spec.operations.dead_man else {
+        return Vec::new();
+    };
     let file = dead_man.url_file.as_str();
     let readable = federated_regions(blueprint, monitoring);
     // A recovery keeps the address: the successor of an only region has that region's, and a survivor its own.
-    let replaced = blueprint.stopped.iter().filter(|region| region.former.regions.len() == 1).count();
+    let replaced = blueprint
+        .stopped
+        .iter()
+        .filter(|region| region.former.regions.len() == 1)
+        .count();
     let alone = readable.is_empty() && blueprint.regions.len() == 1 && blueprint.spec.lost_regions.len() == replaced;
     let mut switches = Vec::new();
     if !readable.is_empty() {
         let receiver = "dead-man".to_owned();
         let origin = "from the global Prometheus".to_owned();
-        switches.push(DeadManSwitch { receiver, file: file.to_owned(), region: String::new(), origin });
+        switches.push(DeadManSwitch {
+            receiver,
+            file: file.to_owned(),
+            region: String::new(),
+            origin,
+        });
     }
-    for region in blueprint.regions.iter().filter(|r| !readable.iter().any(|(known, _)| known.name == r.name)) {
+    for region in blueprint
+        .regions
+        .iter()
+        .filter(|r| !readable.iter().any(|(known, _)| known.name == r.name))
+    {
         let name = &region.name;
         switches.push(DeadManSwitch {
-            receiver: if alone { "dead-man".to_owned() } else { format!("dead-man-{name}") },
-            file: if alone { file.to_owned() } else { format!("{file}-{name}") },
+            receiver: if alone {
+                "dead-man".to_owned()
+            } else {
+                format!("dead-man-{name}")
+            },
+            file: if alone {
+                file.to_owned()
+            } else {
+                format!("{file}-{name}")
+            },
             region: name.clone(),
             origin: format!("from {name}"),
         });
@@ -216,7 +253,10 @@ fn global_settings(operations: &Operations, receivers: &[Value]) -> Value {
             map.insert("smtp_auth_username".to_owned(), json!(username));
         }
         if let Some(password) = &smtp.password {
-            map.insert("smtp_auth_password_file".to_owned(), json!(secret_path(operations, password)));
+            map.insert(
+                "smtp_auth_password_file".to_owned(),
+                json!(secret_path(operations, password)),
+            );
         }
     }
     Value::Object(map)
@@ -229,7 +269,13 @@ fn route_tree(
     warning: bool,
     drill: bool,
 ) -> Value {
-    let to = |enabled: bool, name: &str| if enabled { name.to_owned() } else { NULL_RECEIVER.to_owned() };
+    let to = |enabled: bool, name: &str| {
+        if enabled {
+            name.to_owned()
+        } else {
+            NULL_RECEIVER.to_owned()
+        }
+    };
     let severity = |name: &str, receiver: String, wait: Severity, repeat: &str| {
         json!({
             "matchers": [format!("severity=\"{name}\"")],
@@ -344,7 +390,12 @@ const CAUSES: [InhibitSource; 16] = [
     InhibitSource {
         comment: "If the leader is missing, members are missing too, and the routers find no primary.",
         name: "PostgresLeaderMissing",
-        mutes: &["PostgresServerDown", "PatroniMemberMissing", "PostgresStandbysMissing", "HaproxyPrimaryMissing"],
+        mutes: &[
+            "PostgresServerDown",
+            "PatroniMemberMissing",
+            "PostgresStandbysMissing",
+            "HaproxyPrimaryMissing",
+        ],
         equal_labels: IN_CLUSTER,
     },
     InhibitSource {
@@ -356,13 +407,23 @@ const CAUSES: [InhibitSource; 16] = [
     InhibitSource {
         comment: "If the consensus store has no quorum, members are missing and Patroni runs in failsafe mode.",
         name: "EtcdQuorumLost",
-        mutes: &["EtcdMemberMissing", "EtcdMemberWithoutLeader", "EtcdLeaderChanges", "PatroniFailsafeActive"],
+        mutes: &[
+            "EtcdMemberMissing",
+            "EtcdMemberWithoutLeader",
+            "EtcdLeaderChanges",
+            "PatroniFailsafeActive",
+        ],
         equal_labels: IN_CLUSTER,
     },
     InhibitSource {
         comment: "If a shard is lost, its nodes are down too.",
         name: "RedisSlotsNotServed",
-        mutes: &["RedisNodeDown", "RedisReplicaMissing", "RedisReplicaLinkDown", "RedisSlotsFailed"],
+        mutes: &[
+            "RedisNodeDown",
+            "RedisReplicaMissing",
+            "RedisReplicaLinkDown",
+            "RedisSlotsFailed",
+        ],
         equal_labels: IN_CLUSTER,
     },
     InhibitSource {
@@ -412,7 +473,10 @@ const CAUSES: [InhibitSource; 16] = [
 /// The names of all causes, and of what each explains.
 #[cfg(test)]
 pub(crate) fn inhibit_sources() -> Vec<(&'static str, &'static [&'static str], &'static [&'static str])> {
-    CAUSES.iter().map(|cause| (cause.name, cause.mutes, cause.equal_labels)).collect()
+    CAUSES
+        .iter()
+        .map(|cause| (cause.name, cause.mutes, cause.equal_labels))
+        .collect()
 }
 
 fn inhibit_rules() -> Vec<Inhibit> {
@@ -420,7 +484,10 @@ fn inhibit_rules() -> Vec<Inhibit> {
         let source = format!("alertname=\"{}\"", cause.name);
         let target = format!("alertname=~\"{}\"", cause.mutes.join("|"));
         // A label missing on both sides counts as equal, so require the source to have its cluster or service label.
-        let named = cause.equal_labels.iter().filter(|label| matches!(**label, "cluster" | "service"));
+        let named = cause
+            .equal_labels
+            .iter()
+            .filter(|label| matches!(**label, "cluster" | "service"));
         let named: Vec<String> = named.map(|label| format!("{label}!=\"\"")).collect();
         let sources: Vec<&String> = std::iter::once(&source).chain(&named).collect();
         Inhibit {

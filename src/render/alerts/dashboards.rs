@@ -55,7 +55,14 @@ pub(crate) fn render_files(context: &AlertContext<'_>, jobs: &mut Jobs<'_>) {
     let mut parts = Vec::new();
     for dashboard in region_dashboards(context) {
         let page = build_page(context, &dashboard);
-        jobs.push(file(&format!("dashboards/{}.json", dashboard.name), ArtifactKind::Json, TEMPLATE), &page);
+        jobs.push(
+            file(
+                &format!("dashboards/{}.json", dashboard.name),
+                ArtifactKind::Json,
+                TEMPLATE,
+            ),
+            &page,
+        );
         // No service has a dot in its name, so no service's ConfigMap has this one.
         let mut metadata =
             rules::object_metadata(blueprint, &format!("{}.dashboard-{}", blueprint.name, dashboard.name));
@@ -63,18 +70,32 @@ pub(crate) fn render_files(context: &AlertContext<'_>, jobs: &mut Jobs<'_>) {
             metadata["labels"]["grafana_dashboard"] = json!("1");
         }
         let key = format!("{}{DASHBOARD_KEY}", page.uid);
-        maps.push(ConfigMap { metadata, key: key.clone() });
+        maps.push(ConfigMap {
+            metadata,
+            key: key.clone(),
+        });
         parts.push((key, page));
     }
     if !maps.is_empty() && platform::has_objects(blueprint, region) {
-        let objects = file("kubernetes/41-dashboards.yaml", ArtifactKind::Kubernetes, "dashboards/objects.yaml.tera");
+        let objects = file(
+            "kubernetes/41-dashboards.yaml",
+            ArtifactKind::Kubernetes,
+            "dashboards/objects.yaml.tera",
+        );
         jobs.push(objects, &ConfigMaps { maps });
-        parts.into_iter().for_each(|(key, page)| jobs.part(key, TEMPLATE, &page));
+        parts
+            .into_iter()
+            .for_each(|(key, page)| jobs.part(key, TEMPLATE, &page));
     }
 }
 
 fn build_page(context: &AlertContext<'_>, dashboard: &Dashboard<'_>) -> DashboardPage {
-    let environment = context.blueprint.environment.as_ref().map(|name| format!(" ({name})")).unwrap_or_default();
+    let environment = context
+        .blueprint
+        .environment
+        .as_ref()
+        .map(|name| format!(" ({name})"))
+        .unwrap_or_default();
     let place = format!("{}{environment} in {}", context.blueprint.name, context.region.name);
     // A uid has at most 40 characters, which the names could exceed.
     let tag = format!("hagen-{:08x}", stable_hash(&place));
@@ -83,8 +104,13 @@ fn build_page(context: &AlertContext<'_>, dashboard: &Dashboard<'_>) -> Dashboar
         "query": "prometheus", "refresh": 1, "current": {"text": context.region.name, "value": context.region.name},
     });
     // Grafana would read `$name` and `[[name]]` in a link as variables.
-    let runbooks =
-        context.monitoring.runbooks.as_str().trim_end_matches('/').replace('$', "%24").replace("[[", "%5B%5B");
+    let runbooks = context
+        .monitoring
+        .runbooks
+        .as_str()
+        .trim_end_matches('/')
+        .replace('$', "%24")
+        .replace("[[", "%5B%5B");
     DashboardPage {
         uid: format!("{tag}-{}", dashboard.name),
         title: format!("{}: {place}", dashboard.title),

@@ -52,7 +52,9 @@ pub(crate) fn scrape_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
         }),
     }];
     if b.postgres_on_kubernetes_in(region).next().is_some()
-        || b.redis.iter().any(|r| r.on_kubernetes() && r.is_self_hosted() && r.in_region(region))
+        || b.redis
+            .iter()
+            .any(|r| r.on_kubernetes() && r.is_self_hosted() && r.in_region(region))
     {
         jobs.push(kubelet_job(context));
     }
@@ -100,7 +102,10 @@ pub(crate) fn scrape_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
         if let Some(steps) = job.get_mut("relabel_configs").and_then(Value::as_array_mut) {
             steps.insert(0, proxies);
         }
-        jobs.push(DiscoveryJob { comment: "The request counters of the mesh, from every proxy and waypoint.", job });
+        jobs.push(DiscoveryJob {
+            comment: "The request counters of the mesh, from every proxy and waypoint.",
+            job,
+        });
     }
     jobs
 }
@@ -137,9 +142,16 @@ fn service_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
     let region = context.region;
     let mut jobs = Vec::new();
     let mut pods = |name: String, comment, pattern: String, port: u16, path: &str, https: bool| {
-        jobs.push(DiscoveryJob { comment, job: pod_job(context, &name, &pattern, port, path, https) });
+        jobs.push(DiscoveryJob {
+            comment,
+            job: pod_job(context, &name, &pattern, port, path, https),
+        });
     };
-    for service in b.services.iter().filter(|s| s.on_kubernetes() && s.replicas(region).0 > 0) {
+    for service in b
+        .services
+        .iter()
+        .filter(|s| s.on_kubernetes() && s.replicas(region).0 > 0)
+    {
         let Some(port) = service.scraped_port() else { continue };
         pods(
             format!("services/{}", service.name),
@@ -159,15 +171,32 @@ fn store_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
     let region = context.region;
     let mut jobs = Vec::new();
     let mut pods = |name: String, comment, pattern: String, port: u16, path: &str, https: bool| {
-        jobs.push(DiscoveryJob { comment, job: pod_job(context, &name, &pattern, port, path, https) });
+        jobs.push(DiscoveryJob {
+            comment,
+            job: pod_job(context, &name, &pattern, port, path, https),
+        });
     };
     for cluster in b.cnpg_clusters_in(region) {
         let name = &cluster.name;
         let members = format!("{}-[0-9]+", escape_regex(&cluster.object()));
-        pods(format!("postgres/{name}"), "The members under CloudNativePG.", members, METRICS_PORT, "/metrics", false);
+        pods(
+            format!("postgres/{name}"),
+            "The members under CloudNativePG.",
+            members,
+            METRICS_PORT,
+            "/metrics",
+            false,
+        );
         if cluster.has_pool() {
             let pool = format!("{}-[a-z0-9]+-[a-z0-9]+", escape_regex(&names::postgres_pool(name)));
-            pods(format!("pgbouncer/{name}"), "Their pool.", pool, names::PORT_PGBOUNCER_EXPORTER, "/metrics", false);
+            pods(
+                format!("pgbouncer/{name}"),
+                "Their pool.",
+                pool,
+                names::PORT_PGBOUNCER_EXPORTER,
+                "/metrics",
+                false,
+            );
         }
     }
     for cluster in b.postgres_in(region) {
@@ -226,7 +255,14 @@ fn store_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
         if cluster.has_router() {
             let router = format!("{}-[a-z0-9]+-[a-z0-9]+", escape_regex(&names::postgres_router(name)));
             let port = cluster.spec.router.metrics_port;
-            pods(format!("haproxy/{name}"), "HAProxy's own metrics.", router, port, "/metrics", false);
+            pods(
+                format!("haproxy/{name}"),
+                "HAProxy's own metrics.",
+                router,
+                port,
+                "/metrics",
+                false,
+            );
         }
     }
     for cluster in b.redis.iter().filter(|r| r.on_kubernetes() && r.in_region(region)) {
@@ -235,12 +271,25 @@ fn store_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
         let port = cluster.spec.ports.exporter;
         let mut node = pod_job(context, &format!("redis/{name}"), &nodes, port, "/metrics", false);
         if !cluster.spec.is_sentinel() {
-            jobs.push(DiscoveryJob { comment: "redis_exporter.", job: node });
+            jobs.push(DiscoveryJob {
+                comment: "redis_exporter.",
+                job: node,
+            });
             continue;
         }
         set_job_label(&mut node, JOB_REDIS);
-        jobs.push(DiscoveryJob { comment: "redis_exporter.", job: node });
-        let mut sentinel = pod_job(context, &format!("redis-sentinel/{name}"), &nodes, port, "/scrape", false);
+        jobs.push(DiscoveryJob {
+            comment: "redis_exporter.",
+            job: node,
+        });
+        let mut sentinel = pod_job(
+            context,
+            &format!("redis-sentinel/{name}"),
+            &nodes,
+            port,
+            "/scrape",
+            false,
+        );
         set_job_label(&mut sentinel, JOB_SENTINEL);
         sentinel["params"] = json!({"target": [cluster.sentinel_beside()]});
         jobs.push(DiscoveryJob {
@@ -253,11 +302,27 @@ fn store_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
 
 fn fence_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
     let clusters = context.blueprint.postgres_on_kubernetes_in(context.region);
-    let jobs = clusters.filter(|cluster| context.blueprint.has_fence(cluster)).map(|cluster| {
-        let pool = format!("{}-[a-z0-9]+-[a-z0-9]+", escape_regex(&names::postgres_pool(&cluster.name)));
-        pod_job(context, &format!("fence/{}", cluster.name), &pool, fence::METRICS_PORT, "/metrics", false)
-    });
-    jobs.map(|job| DiscoveryJob { comment: "The fence in the pods of the pool.", job }).collect()
+    let jobs = clusters
+        .filter(|cluster| context.blueprint.has_fence(cluster))
+        .map(|cluster| {
+            let pool = format!(
+                "{}-[a-z0-9]+-[a-z0-9]+",
+                escape_regex(&names::postgres_pool(&cluster.name))
+            );
+            pod_job(
+                context,
+                &format!("fence/{}", cluster.name),
+                &pool,
+                fence::METRICS_PORT,
+                "/metrics",
+                false,
+            )
+        });
+    jobs.map(|job| DiscoveryJob {
+        comment: "The fence in the pods of the pool.",
+        job,
+    })
+    .collect()
 }
 
 /// Sets the `job` label that rules select on, since `job_name` must be unique.

@@ -39,7 +39,15 @@ pub(crate) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
         return;
     };
     let of_regions = jobs.each_region(blueprint, |region, jobs| {
-        render_region(plan, &AlertContext { blueprint, monitoring, region }, jobs)
+        render_region(
+            plan,
+            &AlertContext {
+                blueprint,
+                monitoring,
+                region,
+            },
+            jobs,
+        )
     });
     let mut summaries: Vec<readme::TopicSummary> = of_regions.into_iter().flatten().collect();
     render_global(blueprint, monitoring, &global, jobs);
@@ -102,7 +110,11 @@ fn render_region(plan: &Plan<'_>, context: &AlertContext<'_>, jobs: &mut Jobs<'_
     let blueprint = context.blueprint;
     let monitoring = context.monitoring;
     let region = context.region;
-    let common = RuleScope { blueprint, monitoring, region: Some(region) };
+    let common = RuleScope {
+        blueprint,
+        monitoring,
+        region: Some(region),
+    };
     let operator = monitoring.prometheus.flavour == Flavour::Operator;
     let mut objects = Vec::new();
     let mut origins = vec![path!["monitoring"], path!["regions", &region.name]];
@@ -121,7 +133,11 @@ fn render_region(plan: &Plan<'_>, context: &AlertContext<'_>, jobs: &mut Jobs<'_
     providers::render_config(context, jobs);
     if operator {
         let scraped = scrape::static_jobs(context);
-        objects.extend(scraped.iter().map(|job| Value::from_serializable(&scrape::operator_object(context, job))));
+        objects.extend(
+            scraped
+                .iter()
+                .map(|job| Value::from_serializable(&scrape::operator_object(context, job))),
+        );
         let title = format!(
             "Prometheus objects for {}: the rules of {}/alerts, and the scrape targets that no ServiceMonitor or \
              PodMonitor covers.",
@@ -161,7 +177,9 @@ fn render_region(plan: &Plan<'_>, context: &AlertContext<'_>, jobs: &mut Jobs<'_
 /// The rule file and the test file of a topic.
 fn render_topic(common: &RuleScope<'_>, topic: &Topic, groups: Vec<PrometheusRuleGroup>, jobs: &mut Jobs<'_>) {
     let directory = common.region.map_or("global", |region| region.name.as_str());
-    let place = common.region.map_or_else(|| "all regions".to_owned(), |region| region.name.clone());
+    let place = common
+        .region
+        .map_or_else(|| "all regions".to_owned(), |region| region.name.clone());
     let mut origins = topic.origins();
     origins.push(path!["monitoring"]);
     let audience = if common.region.is_some() {
@@ -190,10 +208,16 @@ fn render_topic(common: &RuleScope<'_>, topic: &Topic, groups: Vec<PrometheusRul
     if tests.is_empty() {
         return;
     }
-    let description =
-        if topic.alerts.is_empty() { "tests of the recorded series" } else { "tests of each alert, firing and silent" };
+    let description = if topic.alerts.is_empty() {
+        "tests of the recorded series"
+    } else {
+        "tests of each alert, firing and silent"
+    };
     let tests = TestFile {
-        title: format!("{}, in {place}: {description}. Run them with `promtool test rules`.", topic.title),
+        title: format!(
+            "{}, in {place}: {description}. Run them with `promtool test rules`.",
+            topic.title
+        ),
         rules: format!("{}.rules.yaml", topic.name),
         tests,
     };
@@ -211,7 +235,11 @@ fn render_topic(common: &RuleScope<'_>, topic: &Topic, groups: Vec<PrometheusRul
 }
 
 fn render_global(blueprint: &Blueprint, monitoring: &Monitoring, topic: &Topic, jobs: &mut Jobs<'_>) {
-    let common = RuleScope { blueprint, monitoring, region: None };
+    let common = RuleScope {
+        blueprint,
+        monitoring,
+        region: None,
+    };
     if !topic.alerts.is_empty() {
         render_topic(&common, topic, topic.rule_groups(&common), jobs);
     }

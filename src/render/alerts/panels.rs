@@ -37,8 +37,12 @@ pub(crate) fn lay_out_rows(rows: &[PanelRow], runbooks: &str) -> Vec<Value> {
         for (group, per_line, height) in [(narrow, 6, 3), (wide, 4, 4), (graphs, 3, 6)] {
             let lines = group.len().div_ceil(per_line).max(1);
             for line in group.chunks(group.len().div_ceil(lines).max(1)) {
-                let width =
-                    |at: usize| line[..at].iter().map(|p| if p.graph || p.by.is_some() { 2 } else { 1 }).sum::<usize>();
+                let width = |at: usize| {
+                    line[..at]
+                        .iter()
+                        .map(|p| if p.graph || p.by.is_some() { 2 } else { 1 })
+                        .sum::<usize>()
+                };
                 let edge = |at: usize| width(at) * COLUMNS / width(line.len());
                 for (at, entry) in line.iter().enumerate() {
                     let position = json!({"x": edge(at), "y": y, "w": edge(at + 1) - edge(at), "h": height});
@@ -58,7 +62,11 @@ fn panel_json(panel: &Panel, id: usize, position: &Value, runbooks: &str) -> Val
         Some("repo") => "repo {{repo}}:".to_owned(),
         Some(label) => format!("{{{{{label}}}}}"),
     };
-    let links = Vec::from_iter(panel.alert.map(|alert| link_json("Runbook", &format!("{runbooks}/{alert}"))));
+    let links = Vec::from_iter(
+        panel
+            .alert
+            .map(|alert| link_json("Runbook", &format!("{runbooks}/{alert}"))),
+    );
     json!({
         "title": panel.title,
         "type": if panel.graph { "timeseries" } else { "stat" },
@@ -104,7 +112,11 @@ fn panel_options(panel: &Panel) -> Value {
 }
 
 fn field_config(panel: &Panel) -> Value {
-    let missing = if matches!(panel.goal, Goal::Unmeasured) { "NOT MEASURED" } else { "NO DATA" };
+    let missing = if matches!(panel.goal, Goal::Unmeasured) {
+        "NOT MEASURED"
+    } else {
+        "NO DATA"
+    };
     let mut mappings = vec![
         json!({"type": "special", "options": {"match": "null+nan", "result": {"text": missing, "color": UNKNOWN}}}),
     ];
@@ -131,7 +143,11 @@ fn field_config(panel: &Panel) -> Value {
     }
     if panel.graph {
         // Without a limit, the only step is at 0.
-        let line = if matches!(panel.goal, Goal::None) { "off" } else { "dashed" };
+        let line = if matches!(panel.goal, Goal::None) {
+            "off"
+        } else {
+            "dashed"
+        };
         field["custom"] = json!({"spanNulls": false, "axisSoftMin": 0, "thresholdsStyle": {"mode": line}});
     }
     field
@@ -146,11 +162,21 @@ fn threshold_steps(goal: Goal) -> Vec<Value> {
         Goal::None | Goal::Unmeasured => (UNKNOWN, vec![(0.0, NEUTRAL)]),
         Goal::Exactly(count) => ("red", vec![(count as f64, "green"), (above(count as f64), "red")]),
         Goal::AtLeast(good, bad) => ("red", vec![(good, "green"), (bad, "orange")]),
-        Goal::AtMost(good, bad) => (UNKNOWN, vec![(0.0, "green"), (above(bad), "red"), (above(good), "orange")]),
+        Goal::AtMost(good, bad) => (
+            UNKNOWN,
+            vec![(0.0, "green"), (above(bad), "red"), (above(good), "orange")],
+        ),
     };
     // Orange comes last above, so it is the step that goes if both limits are equal.
     steps.sort_by(|a, b| a.0.total_cmp(&b.0));
     steps.dedup_by_key(|(value, _)| value.to_bits());
-    let steps = steps.into_iter().filter(|(value, _)| value.is_finite()).map(|(value, color)| (Some(value), color));
-    [(None, base)].into_iter().chain(steps).map(|(value, color)| json!({"value": value, "color": color})).collect()
+    let steps = steps
+        .into_iter()
+        .filter(|(value, _)| value.is_finite())
+        .map(|(value, color)| (Some(value), color));
+    [(None, base)]
+        .into_iter()
+        .chain(steps)
+        .map(|(value, color)| json!({"value": value, "color": color}))
+        .collect()
 }

@@ -36,16 +36,22 @@ pub(crate) fn region_config(context: &AlertContext<'_>) -> PrometheusConfigFile 
         job: json!({"job_name": "prometheus", "static_configs": [{"targets": ["localhost:9090"], "labels": own}]}),
     }];
     jobs.extend(alertmanager_job(context.monitoring, &own));
-    jobs.extend(
-        scrape::static_jobs(context)
-            .iter()
-            .map(|job| ScrapeEntry { comment: job.comment, job: scrape::config_entry(job) }),
-    );
-    jobs.extend(
-        discovery::scrape_jobs(context).into_iter().map(|found| ScrapeEntry { comment: found.comment, job: found.job }),
-    );
+    jobs.extend(scrape::static_jobs(context).iter().map(|job| ScrapeEntry {
+        comment: job.comment,
+        job: scrape::config_entry(job),
+    }));
+    jobs.extend(discovery::scrape_jobs(context).into_iter().map(|found| ScrapeEntry {
+        comment: found.comment,
+        job: found.job,
+    }));
     let rule_files = vec!["*.rules.yaml".to_owned()];
-    build_config(context.blueprint, context.monitoring, Some(&context.region.name), rule_files, jobs)
+    build_config(
+        context.blueprint,
+        context.monitoring,
+        Some(&context.region.name),
+        rule_files,
+        jobs,
+    )
 }
 
 /// The configuration of the Prometheus that reads those of the regions; `None` when none of them can be read.
@@ -95,7 +101,13 @@ pub(crate) fn global_config(blueprint: &Blueprint, monitoring: &Monitoring) -> O
         .chain(stopped_regions_job(blueprint))
         .chain(alertmanager_job(monitoring, &json!({})))
         .collect();
-    Some(build_config(blueprint, monitoring, None, vec!["global.rules.yaml".to_owned()], jobs))
+    Some(build_config(
+        blueprint,
+        monitoring,
+        None,
+        vec!["global.rules.yaml".to_owned()],
+        jobs,
+    ))
 }
 
 fn stopped_regions_job(blueprint: &Blueprint) -> Option<ScrapeEntry> {
@@ -122,7 +134,10 @@ fn alertmanager_job(monitoring: &Monitoring, labels: &Value) -> Option<ScrapeEnt
         return None;
     }
     let job = json!({"job_name": "alertmanager", "static_configs": [{"targets": targets, "labels": labels}]});
-    Some(ScrapeEntry { comment: "Alertmanager, for the alert about failing receivers.", job })
+    Some(ScrapeEntry {
+        comment: "Alertmanager, for the alert about failing receivers.",
+        job,
+    })
 }
 
 fn build_config(

@@ -37,7 +37,9 @@ pub(super) fn render_config(context: &AlertContext<'_>, jobs: &mut Jobs<'_>) {
     let mut metrics = Vec::<CloudwatchEntry>::new();
     let mut origins = vec![path!["monitoring", "exporters"]];
     for store in providers::monitored_stores(context) {
-        let Some(source) = provider_metrics::cloudwatch_source(&store, region) else { continue };
+        let Some(source) = provider_metrics::cloudwatch_source(&store, region) else {
+            continue;
+        };
         origins.push(store.blueprint_path());
         for metric in provider_metrics::store_metrics(&store, region) {
             let namespace = source.namespace;
@@ -50,7 +52,13 @@ pub(super) fn render_config(context: &AlertContext<'_>, jobs: &mut Jobs<'_>) {
                 Some(entry) => entry.patterns.push(source.pattern.clone()),
                 None => {
                     let patterns = vec![source.pattern.clone()];
-                    metrics.push(CloudwatchEntry { namespace, name, statistic: metric.statistic, dimension, patterns });
+                    metrics.push(CloudwatchEntry {
+                        namespace,
+                        name,
+                        statistic: metric.statistic,
+                        dimension,
+                        patterns,
+                    });
                 }
             }
         }
@@ -71,7 +79,20 @@ pub(super) fn render_config(context: &AlertContext<'_>, jobs: &mut Jobs<'_>) {
     if !metrics.is_empty() || !replication.is_empty() {
         let path = format!("{}/alerts/cloudwatch.yml", region.name);
         let template = "alerts/cloudwatch.yaml.tera";
-        let file = File { path, kind: ArtifactKind::CloudwatchExporter, region: Some(region), template, origins };
-        jobs.push(file, &CloudwatchConfig { region: region.aws_region(), metrics, replication });
+        let file = File {
+            path,
+            kind: ArtifactKind::CloudwatchExporter,
+            region: Some(region),
+            template,
+            origins,
+        };
+        jobs.push(
+            file,
+            &CloudwatchConfig {
+                region: region.aws_region(),
+                metrics,
+                replication,
+            },
+        );
     }
 }

@@ -76,10 +76,16 @@ pub(crate) fn build_page(blueprint: &Blueprint, monitoring: &Monitoring, topics:
             let regions = remarks.entry(remark).or_default();
             regions.extend(topic.region.clone());
         }
-        let at = views.iter().position(|view| view.title == topic.title).unwrap_or_else(|| {
-            views.push(TopicView { title: topic.title, rows: Vec::new() });
-            views.len() - 1
-        });
+        let at = views
+            .iter()
+            .position(|view| view.title == topic.title)
+            .unwrap_or_else(|| {
+                views.push(TopicView {
+                    title: topic.title,
+                    rows: Vec::new(),
+                });
+                views.len() - 1
+            });
         for row in topic.rows {
             let key = [row.name, row.severity, &row.hold, &row.threshold, &row.description].join("\n");
             match rows.entry((at, key)) {
@@ -93,7 +99,11 @@ pub(crate) fn build_page(blueprint: &Blueprint, monitoring: &Monitoring, topics:
     }
     views.retain(|view| !view.rows.is_empty());
     let remark = |(text, regions): (String, Vec<String>)| {
-        if regions.is_empty() { text } else { format!("{} ({})", text, regions.join(", ")) }
+        if regions.is_empty() {
+            text
+        } else {
+            format!("{} ({})", text, regions.join(", "))
+        }
     };
     AlertsPage {
         name: blueprint.name.clone(),
@@ -110,7 +120,11 @@ pub(crate) fn build_page(blueprint: &Blueprint, monitoring: &Monitoring, topics:
 /// X-PR-1, plus one scrape interval for federated alerts.
 fn notification_latency(monitoring: &Monitoring, alert: &AlertRule) -> Duration {
     let latency = page_latency(monitoring.interval, alert.hold, alert.severity);
-    let more = if alert.federated { monitoring.interval.millis() } else { 0 };
+    let more = if alert.federated {
+        monitoring.interval.millis()
+    } else {
+        0
+    };
     Duration::from_millis(latency.millis() + more)
 }
 
@@ -136,8 +150,9 @@ fn alert_row(monitoring: &Monitoring, alert: &AlertRule) -> AlertRow {
 fn replace_label_refs(text: &str) -> String {
     let mut out = String::new();
     let mut rest = text;
-    while let Some((before, (label, after))) =
-        rest.split_once("{{ $labels.").and_then(|(before, tail)| Some((before, tail.split_once(" }}")?)))
+    while let Some((before, (label, after))) = rest
+        .split_once("{{ $labels.")
+        .and_then(|(before, tail)| Some((before, tail.split_once(" }}")?)))
     {
         out.push_str(before);
         out.push_str(&label.replace('_', "-").to_uppercase());
@@ -160,6 +175,9 @@ mod tests {
             replace_label_refs("{{ $labels.job }} {{ $labels.instance }} does not answer"),
             "JOB INSTANCE does not answer"
         );
-        assert_eq!(replace_label_refs("no label, {{ only braces"), "no label, {{ only braces");
+        assert_eq!(
+            replace_label_refs("no label, {{ only braces"),
+            "no label, {{ only braces"
+        );
     }
 }

@@ -72,10 +72,17 @@ impl Topic {
         let mut groups: Vec<PrometheusRuleGroup> = Vec::new();
         let mut push = |group: String, rule: PrometheusRule| match groups.iter_mut().rev().find(|g| g.name == group) {
             Some(found) => found.rules.push(rule),
-            None => groups.push(PrometheusRuleGroup { name: group, interval: interval.clone(), rules: vec![rule] }),
+            None => groups.push(PrometheusRuleGroup {
+                name: group,
+                interval: interval.clone(),
+                rules: vec![rule],
+            }),
         };
         for record in &self.records {
-            push(record.group.clone().unwrap_or_else(|| self.name.to_owned()), scope.recording_rule(record));
+            push(
+                record.group.clone().unwrap_or_else(|| self.name.to_owned()),
+                scope.recording_rule(record),
+            );
         }
         for (at, alert) in self.alerts.iter().enumerate() {
             let name = match (&alert.batch, at / MAX_GROUP_RULES) {
@@ -95,7 +102,9 @@ impl Topic {
             by_name.entry(alert.name).or_default().push(alert);
         }
         let alerts = by_name.values().flat_map(|alerts| alert_tests(scope, alerts));
-        alerts.chain(self.records.iter().flat_map(|record| record_tests(scope, record))).collect()
+        alerts
+            .chain(self.records.iter().flat_map(|record| record_tests(scope, record)))
+            .collect()
     }
 }
 
@@ -108,7 +117,14 @@ impl RuleScope<'_> {
         };
         add("severity", severity_label(alert.severity));
         add("system", &self.blueprint.name);
-        if let Some(owner) = self.blueprint.spec.metadata.owner.as_ref().filter(|owner| !owner.is_empty()) {
+        if let Some(owner) = self
+            .blueprint
+            .spec
+            .metadata
+            .owner
+            .as_ref()
+            .filter(|owner| !owner.is_empty())
+        {
             add("team", owner);
         }
         if let Some(region) = self.region {
@@ -134,12 +150,18 @@ impl RuleScope<'_> {
     }
 
     fn alert_rule(&self, alert: &AlertRule) -> PrometheusRule {
-        let labels: MetricLabels =
-            self.alert_labels(alert).into_iter().map(|(label, value)| (label, escape_template(value))).collect();
+        let labels: MetricLabels = self
+            .alert_labels(alert)
+            .into_iter()
+            .map(|(label, value)| (label, escape_template(value)))
+            .collect();
         let mut annotations = self.alert_annotations(alert);
         let notifies = alert.severity != Severity::Info && alert.name != drills::IN_PROGRESS;
         if notifies && self.monitoring.exporters.pushgateway.is_some() {
-            annotations.entry("summary").or_default().push_str(&drills::summary_suffix(&self.blueprint.namespace));
+            annotations
+                .entry("summary")
+                .or_default()
+                .push_str(&drills::summary_suffix(&self.blueprint.namespace));
         }
         PrometheusRule {
             kind: "alert",
@@ -182,7 +204,10 @@ fn escalation_order(blueprint: &Blueprint) -> Option<String> {
     let operations = &blueprint.spec.operations;
     let describe_contact = |name: &crate::blueprint::raw::Name| {
         let within = operations.contacts.get(name).and_then(|contact| contact.respond_within);
-        within.map_or_else(|| name.to_string(), |within| format!("{name} (answers within {within:#})"))
+        within.map_or_else(
+            || name.to_string(),
+            |within| format!("{name} (answers within {within:#})"),
+        )
     };
     let all: Vec<String> = operations.escalation.iter().map(describe_contact).collect();
     (!all.is_empty()).then(|| all.join(", then "))
@@ -190,7 +215,11 @@ fn escalation_order(blueprint: &Blueprint) -> Option<String> {
 
 /// Escapes `{{` so that Prometheus does not expand the text as a template.
 fn escape_template(text: String) -> String {
-    if text.contains("{{") { text.replace("{{", "{{ \"{{\" }}") } else { text }
+    if text.contains("{{") {
+        text.replace("{{", "{{ \"{{\" }}")
+    } else {
+        text
+    }
 }
 
 /// The start of a label reference in an annotation.
@@ -204,7 +233,9 @@ fn expand_annotation(text: &str, result: &MetricLabels) -> String {
         let before = &rest[..start];
         let after = &rest[start + LABEL_PREFIX.len()..];
         out.push_str(before);
-        let Some((label, tail)) = after.split_once(" }}") else { break };
+        let Some((label, tail)) = after.split_once(" }}") else {
+            break;
+        };
         out.push_str(result.get(label).map_or("", String::as_str));
         rest = tail;
     }
@@ -271,7 +302,12 @@ impl<'a> AlertFixture<'a> {
         let labels = scope.alert_labels(alert);
         let annotations = scope.alert_annotations(alert);
         let shared = (labels.clone().into(), annotations.clone().into());
-        Self { alert, labels, annotations, shared }
+        Self {
+            alert,
+            labels,
+            annotations,
+            shared,
+        }
     }
 
     fn expected_alert(&self, result: &MetricLabels) -> ExpectedAlert {
@@ -284,12 +320,18 @@ impl<'a> AlertFixture<'a> {
         };
         let expands = self.annotations.values().any(|text| text.contains(LABEL_PREFIX));
         let exp_annotations = if expands {
-            let expanded = self.annotations.iter().map(|(key, text)| (*key, expand_annotation(text, result)));
+            let expanded = self
+                .annotations
+                .iter()
+                .map(|(key, text)| (*key, expand_annotation(text, result)));
             expanded.collect::<BTreeMap<&'static str, String>>().into()
         } else {
             self.shared.1.clone()
         };
-        ExpectedAlert { exp_labels, exp_annotations }
+        ExpectedAlert {
+            exp_labels,
+            exp_annotations,
+        }
     }
 }
 
@@ -314,7 +356,10 @@ fn record_tests(scope: &RuleScope<'_>, record: &RecordingRule) -> Vec<PromtoolTe
         input_series: case
             .series
             .iter()
-            .map(|s| InputSeries { series: s.name.clone(), values: s.values.to_promtool(at.minutes() + 5) })
+            .map(|s| InputSeries {
+                series: s.name.clone(),
+                values: s.values.to_promtool(at.minutes() + 5),
+            })
             .collect(),
         alert_rule_test: Vec::new(),
         promql_expr_test: case.asks.iter().map(expr_test).collect(),
@@ -333,7 +378,11 @@ fn alert_tests(scope: &RuleScope<'_>, alerts: &[&AlertRule]) -> Vec<PromtoolTest
             cases.push(case.name);
         }
     }
-    let at = alerts.iter().map(|alert| alert.eval_time()).max().unwrap_or(crate::plan::alerts::model::LEAD);
+    let at = alerts
+        .iter()
+        .map(|alert| alert.eval_time())
+        .max()
+        .unwrap_or(crate::plan::alerts::model::LEAD);
     let minutes = at.minutes() + 5;
     let carried: Vec<AlertFixture<'_>> = alerts.iter().map(|alert| AlertFixture::new(scope, alert)).collect();
     let test = |case: &&str| {
@@ -343,14 +392,19 @@ fn alert_tests(scope: &RuleScope<'_>, alerts: &[&AlertRule]) -> Vec<PromtoolTest
         for carried in &carried {
             // An alert without this case uses its non-firing series.
             let tests = &carried.alert.tests;
-            let Some(own) =
-                tests.iter().find(|c| c.name == *case).or_else(|| tests.iter().find(|c| c.fires.is_empty()))
+            let Some(own) = tests
+                .iter()
+                .find(|c| c.name == *case)
+                .or_else(|| tests.iter().find(|c| c.fires.is_empty()))
             else {
                 continue;
             };
             for TestSeries { name, values } in &own.series {
                 if known.insert(name.as_str()) {
-                    input_series.push(InputSeries { series: name.clone(), values: values.to_promtool(minutes) });
+                    input_series.push(InputSeries {
+                        series: name.clone(),
+                        values: values.to_promtool(minutes),
+                    });
                 }
             }
             exp_alerts.extend(own.fires.iter().map(|result| carried.expected_alert(result)));
@@ -359,7 +413,11 @@ fn alert_tests(scope: &RuleScope<'_>, alerts: &[&AlertRule]) -> Vec<PromtoolTest
             name: format!("{}: {case}", first.name),
             interval: "1m",
             input_series,
-            alert_rule_test: vec![RuleTest { eval_time: at.go(), alertname: first.name, exp_alerts }],
+            alert_rule_test: vec![RuleTest {
+                eval_time: at.go(),
+                alertname: first.name,
+                exp_alerts,
+            }],
             promql_expr_test: Vec::new(),
         }
     };
@@ -435,15 +493,26 @@ pub(crate) fn rule_objects(scope: &RuleScope<'_>, topic: &str, groups: &[Prometh
         }
     }
     let object = |(at, groups): (usize, &Vec<&PrometheusRuleGroup>)| {
-        let name = if at == 0 { name.clone() } else { format!("{name}-{}", at + 1) };
+        let name = if at == 0 {
+            name.clone()
+        } else {
+            format!("{name}-{}", at + 1)
+        };
         Shared::from_serializable(&PrometheusRuleObject {
             api_version: "monitoring.coreos.com/v1",
             kind: "PrometheusRule",
             metadata: object_metadata(scope.blueprint, &name),
-            spec: Spec { groups: groups.iter().map(manifest_group).collect() },
+            spec: Spec {
+                groups: groups.iter().map(manifest_group).collect(),
+            },
         })
     };
-    parts.iter().filter(|part| !part.is_empty()).enumerate().map(object).collect()
+    parts
+        .iter()
+        .filter(|part| !part.is_empty())
+        .enumerate()
+        .map(object)
+        .collect()
 }
 
 /// The metadata of an object of this family.
@@ -471,7 +540,10 @@ mod tests {
     #[test]
     fn an_annotation_is_expanded_as_prometheus_does() {
         let result = labels(&[("pod", "a")]);
-        assert_eq!(expand_annotation("{{ $labels.pod }} is {{ $labels.gone }}.", &result), "a is .");
+        assert_eq!(
+            expand_annotation("{{ $labels.pod }} is {{ $labels.gone }}.", &result),
+            "a is ."
+        );
         assert_eq!(escape_template("{{ $value }}".to_owned()), "{{ \"{{\" }} $value }}");
     }
 }

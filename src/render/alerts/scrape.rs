@@ -75,7 +75,11 @@ pub(crate) fn static_jobs(context: &AlertContext<'_>) -> Vec<StaticScrapeJob> {
     for cluster in b.postgres.iter().filter(|p| p.uses_patroni() && !p.on_kubernetes()) {
         jobs.extend(postgres_jobs(context, cluster));
     }
-    for cluster in b.redis.iter().filter(|r| r.is_self_hosted() && !r.on_kubernetes() && r.in_region(context.region)) {
+    for cluster in b
+        .redis
+        .iter()
+        .filter(|r| r.is_self_hosted() && !r.on_kubernetes() && r.in_region(context.region))
+    {
         jobs.push(redis_job(context, cluster));
         jobs.push(sentinel_job(context, cluster));
     }
@@ -157,24 +161,38 @@ fn postgres_jobs(context: &AlertContext<'_>, cluster: &Postgres) -> Vec<StaticSc
     let mut pgbackrest = StaticScrapeJob::new(JOB_PGBACKREST, "pgbackrest_exporter, beside every member.");
     for member in cluster.members(region) {
         let target_labels = host_labels(context, name, &member.name, Some(&member.zone));
-        patroni.targets.push((host_port(&member.address, member.ports.rest), target_labels.clone()));
-        exporter.targets.push((host_port(&member.address, member.ports.exporter), target_labels.clone()));
+        patroni
+            .targets
+            .push((host_port(&member.address, member.ports.rest), target_labels.clone()));
+        exporter
+            .targets
+            .push((host_port(&member.address, member.ports.exporter), target_labels.clone()));
         if cluster.spec.backup.is_some() {
-            pgbackrest.targets.push((host_port(&member.address, names::PORT_PGBACKREST_EXPORTER), target_labels));
+            pgbackrest.targets.push((
+                host_port(&member.address, names::PORT_PGBACKREST_EXPORTER),
+                target_labels,
+            ));
         }
     }
     let mut etcd = StaticScrapeJob::new(JOB_ETCD, "etcd's own metrics, at its client port.");
     for member in cluster.etcd(region) {
         let target_labels = host_labels(context, name, &member.name, member.zone.as_deref());
-        etcd.targets.push((host_port(&member.address, member.ports.client), target_labels));
+        etcd.targets
+            .push((host_port(&member.address, member.ports.client), target_labels));
     }
     let mut pgbouncer = StaticScrapeJob::new(JOB_PGBOUNCER, "pgbouncer_exporter, beside every pool.");
     let mut haproxy = StaticScrapeJob::new(JOB_HAPROXY, "HAProxy's own metrics.");
     for router in cluster.routers(region) {
         let target_labels = host_labels(context, name, &router.name, None);
-        haproxy.targets.push((host_port(&router.address, cluster.spec.router.metrics_port), target_labels.clone()));
+        haproxy.targets.push((
+            host_port(&router.address, cluster.spec.router.metrics_port),
+            target_labels.clone(),
+        ));
         if cluster.has_pool() {
-            pgbouncer.targets.push((host_port(&router.address, names::PORT_PGBOUNCER_EXPORTER), target_labels));
+            pgbouncer.targets.push((
+                host_port(&router.address, names::PORT_PGBOUNCER_EXPORTER),
+                target_labels,
+            ));
         }
     }
     // Only Patroni and etcd serve their metrics at a port that `tls` is for.
@@ -187,13 +205,19 @@ fn postgres_jobs(context: &AlertContext<'_>, cluster: &Postgres) -> Vec<StaticSc
 }
 
 fn redis_job(context: &AlertContext<'_>, cluster: &Redis) -> StaticScrapeJob {
-    let mut job = StaticScrapeJob::new(JOB_REDIS, "redis_exporter, beside every node, with that node as the target.");
+    let mut job = StaticScrapeJob::new(
+        JOB_REDIS,
+        "redis_exporter, beside every node, with that node as the target.",
+    );
     job.path = "/scrape";
     let scheme = if cluster.spec.tls.is_some() { "rediss" } else { "redis" };
     for node in cluster.nodes(context.region) {
         let Some(host) = &node.address else { continue };
         let mut target_labels = host_labels(context, &cluster.name, &node.name, Some(&node.zone));
-        target_labels.insert("__param_target".to_owned(), format!("{scheme}://{}", host_port(host, node.ports.redis)));
+        target_labels.insert(
+            "__param_target".to_owned(),
+            format!("{scheme}://{}", host_port(host, node.ports.redis)),
+        );
         job.targets.push((host_port(host, node.ports.exporter), target_labels));
     }
     job
@@ -207,14 +231,19 @@ fn sentinel_job(context: &AlertContext<'_>, store: &Redis) -> StaticScrapeJob {
     let nodes = store.nodes(context.region);
     for sentinel in store.sentinels(context.region) {
         let colocated = nodes.iter().find(|node| node.name == sentinel.name);
-        let exporter_node =
-            colocated.or_else(|| nodes.iter().find(|node| node.zone == sentinel.zone)).or_else(|| nodes.first());
+        let exporter_node = colocated
+            .or_else(|| nodes.iter().find(|node| node.zone == sentinel.zone))
+            .or_else(|| nodes.first());
         let Some(host) = &sentinel.address else { continue };
         let Some(node) = exporter_node else { continue };
         let Some(exporter) = &node.address else { continue };
         let mut target_labels = host_labels(context, &store.name, &sentinel.name, Some(&sentinel.zone));
-        target_labels.insert("__param_target".to_owned(), format!("{scheme}://{}", host_port(host, sentinel.port)));
-        job.targets.push((host_port(exporter, node.ports.exporter), target_labels));
+        target_labels.insert(
+            "__param_target".to_owned(),
+            format!("{scheme}://{}", host_port(host, sentinel.port)),
+        );
+        job.targets
+            .push((host_port(exporter, node.ports.exporter), target_labels));
     }
     job
 }
@@ -234,7 +263,11 @@ fn probe_job(context: &AlertContext<'_>, probe: &BlackboxProbe) -> StaticScrapeJ
         job.params.push(("hostname", probe.host.clone()));
     }
     let mut target_labels = region_labels(context);
-    target_labels.extend(labels(&[("host", &probe.host), ("probe", probe.kind), ("instance", &probe.url)]));
+    target_labels.extend(labels(&[
+        ("host", &probe.host),
+        ("probe", probe.kind),
+        ("instance", &probe.url),
+    ]));
     if let Some(exporter) = &context.monitoring.exporters.blackbox {
         job.targets.push((exporter.clone(), target_labels));
     }
@@ -280,8 +313,10 @@ fn provider_jobs(context: &AlertContext<'_>) -> Vec<StaticScrapeJob> {
         ),
     ];
     let job = |(is_aws, address, name, comment): (bool, &Option<String>, &str, &'static str)| {
-        let has_buckets =
-            is_aws && buckets::S3Metric::ALL.iter().any(|metric| !metric.monitored_buckets(context).is_empty());
+        let has_buckets = is_aws
+            && buckets::S3Metric::ALL
+                .iter()
+                .any(|metric| !metric.monitored_buckets(context).is_empty());
         if !has_buckets && !providers::monitored_stores(context).any(|store| store.vendor.is_aws() == is_aws) {
             return None;
         }
@@ -294,8 +329,13 @@ fn provider_jobs(context: &AlertContext<'_>) -> Vec<StaticScrapeJob> {
 
 /// The metrics of the Supabase project, and the probes of its edge functions.
 fn supabase_jobs(context: &AlertContext<'_>) -> Vec<StaticScrapeJob> {
-    let Some(project) = supabase::monitored_project(context) else { return Vec::new() };
-    let target_labels = labels(&[(names::REGION_LABEL, &context.region.name), ("project", &project.project)]);
+    let Some(project) = supabase::monitored_project(context) else {
+        return Vec::new();
+    };
+    let target_labels = labels(&[
+        (names::REGION_LABEL, &context.region.name),
+        ("project", &project.project),
+    ]);
     let comment = "The Supabase project. The password is its service_role key, which also opens all data (F-MS-163).";
     let mut metrics = StaticScrapeJob {
         path: "/customer/v1/privileged/metrics",
@@ -310,10 +350,24 @@ fn supabase_jobs(context: &AlertContext<'_>) -> Vec<StaticScrapeJob> {
     probes.params = vec![("module", MODULE_GUARDED.to_owned())];
     for (function, url) in supabase::probed_functions(context) {
         let mut target_labels = target_labels.clone();
-        target_labels.extend(labels(&[("service", &function.name), ("instance", &url), ("__param_target", &url)]));
-        probes.targets.extend(context.monitoring.exporters.blackbox.clone().map(|exporter| (exporter, target_labels)));
+        target_labels.extend(labels(&[
+            ("service", &function.name),
+            ("instance", &url),
+            ("__param_target", &url),
+        ]));
+        probes.targets.extend(
+            context
+                .monitoring
+                .exporters
+                .blackbox
+                .clone()
+                .map(|exporter| (exporter, target_labels)),
+        );
     }
-    [metrics, probes].into_iter().filter(|job| !job.targets.is_empty()).collect()
+    [metrics, probes]
+        .into_iter()
+        .filter(|job| !job.targets.is_empty())
+        .collect()
 }
 
 /// A job as a part of `scrape_configs`.
@@ -333,7 +387,10 @@ pub(crate) fn config_entry(job: &StaticScrapeJob) -> Value {
         let file = format!("/etc/prometheus/secrets/{}/{}", LOGIN[0], LOGIN[2]);
         map.insert("scheme".into(), json!("https"));
         map.insert("scrape_interval".into(), json!("1m"));
-        map.insert("basic_auth".into(), json!({"username": "service_role", "password_file": file}));
+        map.insert(
+            "basic_auth".into(),
+            json!({"username": "service_role", "password_file": file}),
+        );
     }
     if let Some(tls) = &job.tls {
         map.insert("scheme".into(), json!("https"));
@@ -358,13 +415,20 @@ pub(crate) fn config_entry(job: &StaticScrapeJob) -> Value {
 }
 
 fn params_json(job: &StaticScrapeJob) -> Value {
-    job.params.iter().map(|(key, value)| ((*key).to_owned(), json!([value]))).collect::<Map<_, _>>().into()
+    job.params
+        .iter()
+        .map(|(key, value)| ((*key).to_owned(), json!([value])))
+        .collect::<Map<_, _>>()
+        .into()
 }
 
 /// A job as an object of the Prometheus operator.
 pub(crate) fn operator_object(context: &AlertContext<'_>, job: &StaticScrapeJob) -> Value {
     let name = names::monitoring_object(&context.blueprint.name, &job.id);
-    let targets = job.targets.iter().map(|(target, labels)| json!({"targets": [target], "labels": labels}));
+    let targets = job
+        .targets
+        .iter()
+        .map(|(target, labels)| json!({"targets": [target], "labels": labels}));
     let mut spec = Map::new();
     spec.insert("scrapeInterval".into(), json!(context.monitoring.interval.go()));
     spec.insert("metricsPath".into(), json!(job.path));
@@ -378,7 +442,10 @@ pub(crate) fn operator_object(context: &AlertContext<'_>, job: &StaticScrapeJob)
         let key = |key: &str| json!({"name": LOGIN[0], "key": key});
         spec.insert("scheme".into(), json!("HTTPS"));
         spec.insert("scrapeInterval".into(), json!("1m"));
-        spec.insert("basicAuth".into(), json!({"username": key(LOGIN[1]), "password": key(LOGIN[2])}));
+        spec.insert(
+            "basicAuth".into(),
+            json!({"username": key(LOGIN[1]), "password": key(LOGIN[2])}),
+        );
     }
     if job.tls.is_some() {
         let key = |key: &str| json!({"secret": {"name": job.secret, "key": key}});
@@ -390,7 +457,10 @@ pub(crate) fn operator_object(context: &AlertContext<'_>, job: &StaticScrapeJob)
     }
     spec.insert("staticConfigs".into(), targets.collect());
     // The operator names a job after its object, but the rules select on this name.
-    spec.insert("relabelings".into(), json!([{"action": "replace", "targetLabel": "job", "replacement": job.name}]));
+    spec.insert(
+        "relabelings".into(),
+        json!([{"action": "replace", "targetLabel": "job", "replacement": job.name}]),
+    );
     json!({
         "apiVersion": "monitoring.coreos.com/v1alpha1",
         "kind": "ScrapeConfig",

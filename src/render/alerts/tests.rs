@@ -34,15 +34,23 @@ struct Catalogue(BTreeMap<String, BTreeSet<String>>);
 impl Catalogue {
     fn read() -> Self {
         let mut all: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-        let mut files: Vec<PathBuf> =
-            std::fs::read_dir(repo_root().join("tests/metrics")).unwrap().map(|e| e.unwrap().path()).collect();
+        let mut files: Vec<PathBuf> = std::fs::read_dir(repo_root().join("tests/metrics"))
+            .unwrap()
+            .map(|e| e.unwrap().path())
+            .collect();
         files.sort();
-        for line in files
-            .iter()
-            .flat_map(|f| std::fs::read_to_string(f).unwrap().lines().skip(1).map(str::to_owned).collect::<Vec<_>>())
-        {
+        for line in files.iter().flat_map(|f| {
+            std::fs::read_to_string(f)
+                .unwrap()
+                .lines()
+                .skip(1)
+                .map(str::to_owned)
+                .collect::<Vec<_>>()
+        }) {
             let fields: Vec<&str> = line.split('\t').collect();
-            let [name, kind, labels, seen, ..] = fields[..] else { panic!("{line}") };
+            let [name, kind, labels, seen, ..] = fields[..] else {
+                panic!("{line}")
+            };
             // Alerts must not rely on a metric that was neither observed nor documented.
             if seen == "unchecked" {
                 continue;
@@ -81,14 +89,19 @@ impl Catalogue {
             ("probe_ssl_earliest_cert_expiry", &["host", "probe"]),
         ];
         for (name, labels) in own {
-            all.entry(name.to_owned()).or_default().extend(labels.iter().map(|l| (*l).to_owned()));
+            all.entry(name.to_owned())
+                .or_default()
+                .extend(labels.iter().map(|l| (*l).to_owned()));
         }
         Self(all)
     }
 
     fn add_records(&mut self, topic: &Topic) {
         for record in &topic.records {
-            self.0.entry(record.name.clone()).or_default().extend(record.labels.keys().cloned());
+            self.0
+                .entry(record.name.clone())
+                .or_default()
+                .extend(record.labels.keys().cloned());
         }
     }
 
@@ -110,14 +123,24 @@ impl Catalogue {
                 errors.push(format!("`{name}` has no label `{}`", matcher.name));
             }
         }
-        self.0[&name].iter().cloned().chain(TARGET_LABELS.iter().map(|l| (*l).to_owned())).collect()
+        self.0[&name]
+            .iter()
+            .cloned()
+            .chain(TARGET_LABELS.iter().map(|l| (*l).to_owned()))
+            .collect()
     }
 
     /// The labels of an expression's result, as far as they can be known; complaints about it.
     fn check_expr(&self, expr: &Expr, errors: &mut Vec<String>) -> BTreeSet<String> {
         let grouped = |modifier: Option<&LabelModifier>, known: &BTreeSet<String>, errors: &mut Vec<String>| {
-            let Some(LabelModifier::Include(labels)) = modifier else { return };
-            let pattern = |label: &str| known.iter().any(|k| k.strip_suffix('*').is_some_and(|p| label.starts_with(p)));
+            let Some(LabelModifier::Include(labels)) = modifier else {
+                return;
+            };
+            let pattern = |label: &str| {
+                known
+                    .iter()
+                    .any(|k| k.strip_suffix('*').is_some_and(|p| label.starts_with(p)))
+            };
             for label in labels.labels.iter().filter(|l| !known.contains(*l) && !pattern(l)) {
                 errors.push(format!("nothing below `by` or `on` has the label `{label}`"));
             }
@@ -153,8 +176,12 @@ impl Catalogue {
                 left
             }
             Expr::Call(call) => {
-                let mut known: BTreeSet<String> =
-                    call.args.args.iter().flat_map(|arg| self.check_expr(arg, errors)).collect();
+                let mut known: BTreeSet<String> = call
+                    .args
+                    .args
+                    .iter()
+                    .flat_map(|arg| self.check_expr(arg, errors))
+                    .collect();
                 if call.func.name == "label_replace"
                     && let Some(Expr::StringLiteral(label)) = call.args.args.get(1).map(AsRef::as_ref)
                 {
@@ -187,23 +214,49 @@ fn repo_root() -> PathBuf {
 
 /// The shipped blueprints and those of `tests/alerts` that have monitoring.
 fn load_blueprints() -> Vec<(String, Blueprint)> {
-    let files = ["blueprints", "tests/alerts"].iter().flat_map(|d| std::fs::read_dir(repo_root().join(d)).unwrap());
-    let mut files: Vec<PathBuf> =
-        files.map(|e| e.unwrap().path()).filter(|p| p.extension().is_some_and(|e| e == "yaml")).collect();
+    let files = ["blueprints", "tests/alerts"]
+        .iter()
+        .flat_map(|d| std::fs::read_dir(repo_root().join(d)).unwrap());
+    let mut files: Vec<PathBuf> = files
+        .map(|e| e.unwrap().path())
+        .filter(|p| p.extension().is_some_and(|e| e == "yaml"))
+        .collect();
     files.sort();
     let read = |path: &PathBuf| {
         let name = path.file_name().unwrap().to_string_lossy().into_owned();
-        let input = load::Input { name: name.clone(), text: std::fs::read_to_string(path).unwrap(), directory: None };
-        let load::Loaded { blueprint, problems, .. } = load::parse(vec![input]).load(0, None);
-        (name.clone(), blueprint.unwrap_or_else(|| panic!("{name}: {problems:#?}")))
+        let input = load::Input {
+            name: name.clone(),
+            text: std::fs::read_to_string(path).unwrap(),
+            directory: None,
+        };
+        let load::Loaded {
+            blueprint, problems, ..
+        } = load::parse(vec![input]).load(0, None);
+        (
+            name.clone(),
+            blueprint.unwrap_or_else(|| panic!("{name}: {problems:#?}")),
+        )
     };
     files.iter().map(read).collect()
 }
 
 fn all_topics(blueprint: &Blueprint) -> Vec<Topic> {
-    let Some(monitoring) = &blueprint.spec.monitoring else { return Vec::new() };
-    let of_region = |region| region_topics(AlertContext { blueprint, monitoring, region });
-    blueprint.regions.iter().flat_map(of_region).chain([global_topic(blueprint, monitoring)]).collect()
+    let Some(monitoring) = &blueprint.spec.monitoring else {
+        return Vec::new();
+    };
+    let of_region = |region| {
+        region_topics(AlertContext {
+            blueprint,
+            monitoring,
+            region,
+        })
+    };
+    blueprint
+        .regions
+        .iter()
+        .flat_map(of_region)
+        .chain([global_topic(blueprint, monitoring)])
+        .collect()
 }
 
 #[test]
@@ -216,7 +269,11 @@ fn every_metric_and_label_exists() {
         for topic in &topics {
             let alerts = topic.alerts.iter().map(|alert| (alert.name.to_owned(), &alert.expr));
             for (rule, expr) in alerts.chain(topic.records.iter().map(|r| (r.name.clone(), &r.expr))) {
-                assert_eq!(catalogue.find_errors(expr), Vec::<String>::new(), "{name}: {rule}: {expr}");
+                assert_eq!(
+                    catalogue.find_errors(expr),
+                    Vec::<String>::new(),
+                    "{name}: {rule}: {expr}"
+                );
                 rules += 1;
             }
         }
@@ -235,8 +292,10 @@ fn postgres_metrics_exist_in_old_and_new_exporters() {
     for (name, blueprint) in load_blueprints() {
         for alert in all_topics(&blueprint).iter().flat_map(|topic| &topic.alerts) {
             let mut versions: BTreeMap<String, String> = BTreeMap::new();
-            for read in
-                metric.find_iter(&alert.expr).map(|found| found.as_str()).filter(|read| known.contains_key(read))
+            for read in metric
+                .find_iter(&alert.expr)
+                .map(|found| found.as_str())
+                .filter(|read| known.contains_key(read))
             {
                 *versions.entry(read.replace("_slots_", "_slot_")).or_default() += known[read];
             }
@@ -275,7 +334,10 @@ fn every_alert_is_tested_firing_and_silent_and_can_be_explained() {
     for (name, blueprint) in load_blueprints() {
         for alert in all_topics(&blueprint).iter().flat_map(|topic| &topic.alerts) {
             let at = format!("{name}: {}", alert.name);
-            assert!(alert.tests.iter().any(|case| !case.fires.is_empty()), "{at} never fires");
+            assert!(
+                alert.tests.iter().any(|case| !case.fires.is_empty()),
+                "{at} never fires"
+            );
             let silent = alert.tests.iter().any(|case| case.fires.is_empty());
             assert_eq!(silent, alert.name != crate::plan::alerts::global::WATCHDOG, "{at}");
             for text in [&alert.summary, &alert.description, &alert.threshold] {
@@ -288,7 +350,10 @@ fn every_alert_is_tested_firing_and_silent_and_can_be_explained() {
 
 #[test]
 fn overrides_that_change_nothing_are_reported() {
-    let (_, mut blueprint) = load_blueprints().into_iter().find(|(name, _)| name == "agentic-platform.yaml").unwrap();
+    let (_, mut blueprint) = load_blueprints()
+        .into_iter()
+        .find(|(name, _)| name == "agentic-platform.yaml")
+        .unwrap();
     let monitoring = blueprint.spec.monitoring.as_mut().unwrap();
     let above = |seconds| raw::AlertOverride {
         above: Some(crate::blueprint::units::Duration::from_secs(seconds)),
@@ -296,27 +361,54 @@ fn overrides_that_change_nothing_are_reported() {
     };
     monitoring.alerts.insert("ReplicationLag".to_owned(), above(45));
     monitoring.alerts.insert("ServiceDown".to_owned(), above(45));
-    monitoring.alerts.insert("ReplicatonLag".to_owned(), raw::AlertOverride::default());
     monitoring
         .alerts
-        .insert("EtcdQuorumLost".to_owned(), raw::AlertOverride { enabled: Some(false), ..Default::default() });
-    monitoring.prometheus.endpoints.insert("mars".to_owned(), "a:1".to_owned());
+        .insert("ReplicatonLag".to_owned(), raw::AlertOverride::default());
+    monitoring.alerts.insert(
+        "EtcdQuorumLost".to_owned(),
+        raw::AlertOverride {
+            enabled: Some(false),
+            ..Default::default()
+        },
+    );
+    monitoring
+        .prometheus
+        .endpoints
+        .insert("mars".to_owned(), "a:1".to_owned());
     let found: Vec<String> = problems(&blueprint).into_iter().map(|p| p.title).collect();
     assert_eq!(found.len(), 3, "{found:#?}");
     assert!(alert_names(&blueprint).contains_key("EtcdQuorumLost"));
     let topics = all_topics(&blueprint);
-    let lag = topics.iter().flat_map(|t| &t.alerts).find(|a| a.name == "ReplicationLag").unwrap();
+    let lag = topics
+        .iter()
+        .flat_map(|t| &t.alerts)
+        .find(|a| a.name == "ReplicationLag")
+        .unwrap();
     assert!(lag.expr.contains("> 45\n"), "{}", lag.expr);
-    assert!(!topics.iter().flat_map(|t| &t.alerts).any(|a| a.name == "EtcdQuorumLost"));
+    assert!(
+        !topics
+            .iter()
+            .flat_map(|t| &t.alerts)
+            .any(|a| a.name == "EtcdQuorumLost")
+    );
 }
 
 #[test]
 fn without_monitoring_nothing_is_rendered() {
-    let (_, mut blueprint) = load_blueprints().into_iter().find(|(name, _)| name == "agentic-platform.yaml").unwrap();
+    let (_, mut blueprint) = load_blueprints()
+        .into_iter()
+        .find(|(name, _)| name == "agentic-platform.yaml")
+        .unwrap();
     blueprint.spec.monitoring = None;
     let engine = Engine::embedded().unwrap();
     let selection = Selection::default();
-    let mut jobs = super::Jobs::new(Family::Alerts, Renderer { engine: &engine, selection: &selection });
+    let mut jobs = super::Jobs::new(
+        Family::Alerts,
+        Renderer {
+            engine: &engine,
+            selection: &selection,
+        },
+    );
     super::render_files(&crate::plan::Plan::new(&blueprint), &mut jobs);
     assert!(jobs.done().is_empty());
     assert_eq!(Flavour::default(), Flavour::Operator);
@@ -324,13 +416,33 @@ fn without_monitoring_nothing_is_rendered() {
 
 #[test]
 fn a_burn_rate_that_can_never_fire_is_left_out() {
-    let (_, blueprint) = load_blueprints().into_iter().find(|(name, _)| name == "low-objective.yaml").unwrap();
-    let slo = all_topics(&blueprint).into_iter().find(|topic| topic.name == "slo").unwrap();
-    let of_api = slo.alerts.iter().filter(|alert| alert.batch.as_ref().unwrap().services == ["api"]);
+    let (_, blueprint) = load_blueprints()
+        .into_iter()
+        .find(|(name, _)| name == "low-objective.yaml")
+        .unwrap();
+    let slo = all_topics(&blueprint)
+        .into_iter()
+        .find(|topic| topic.name == "slo")
+        .unwrap();
+    let of_api = slo
+        .alerts
+        .iter()
+        .filter(|alert| alert.batch.as_ref().unwrap().services == ["api"]);
     let names: BTreeSet<&str> = of_api.map(|alert| alert.name).collect();
-    assert!(!names.contains("ErrorBudgetBurn14x") && names.contains("ErrorBudgetBurn6x"), "{names:?}");
-    assert!(slo.remarks.iter().any(|remark| remark.contains("is 1.44")), "{:?}", slo.remarks);
-    let burn = slo.alerts.iter().find(|alert| alert.name == "ErrorBudgetBurn6x").unwrap();
+    assert!(
+        !names.contains("ErrorBudgetBurn14x") && names.contains("ErrorBudgetBurn6x"),
+        "{names:?}"
+    );
+    assert!(
+        slo.remarks.iter().any(|remark| remark.contains("is 1.44")),
+        "{:?}",
+        slo.remarks
+    );
+    let burn = slo
+        .alerts
+        .iter()
+        .find(|alert| alert.name == "ErrorBudgetBurn6x")
+        .unwrap();
     assert!(burn.expr.contains("> 0.6\n"), "{}", burn.expr);
 }
 
@@ -344,8 +456,12 @@ fn federation_ignores_source_timestamps() {
         .collect();
     assert!(!configs.is_empty());
     for config in configs {
-        let jobs: Vec<&serde_json::Value> =
-            config["jobs"].as_array().unwrap().iter().map(|entry| &entry["job"]).collect();
+        let jobs: Vec<&serde_json::Value> = config["jobs"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|entry| &entry["job"])
+            .collect();
         let federate = jobs.iter().find(|job| job["job_name"] == "federate").unwrap();
         // A series with explicit timestamps gets no staleness marker, so a dead member would stay primary for five more
         // minutes.
@@ -355,15 +471,28 @@ fn federation_ignores_source_timestamps() {
 
 #[test]
 fn kube_state_metrics_is_found_however_its_port_is_called() {
-    let (_, blueprint) = load_blueprints().into_iter().find(|(name, _)| name == "kubernetes-files.yaml").unwrap();
+    let (_, blueprint) = load_blueprints()
+        .into_iter()
+        .find(|(name, _)| name == "kubernetes-files.yaml")
+        .unwrap();
     let monitoring = blueprint.spec.monitoring.as_ref().unwrap();
-    let context = super::AlertContext { blueprint: &blueprint, monitoring, region: &blueprint.regions[0] };
+    let context = super::AlertContext {
+        blueprint: &blueprint,
+        monitoring,
+        region: &blueprint.regions[0],
+    };
     let found = super::discovery::scrape_jobs(&context);
-    let job = &found.iter().find(|found| found.job["job_name"] == "kube-state-metrics").unwrap().job;
+    let job = &found
+        .iter()
+        .find(|found| found.job["job_name"] == "kube-state-metrics")
+        .unwrap()
+        .job;
     let keeps = |label: &str, value: &str| {
         let steps = job["relabel_configs"].as_array().unwrap();
         let step = steps.iter().find(|step| step["source_labels"][0] == label).unwrap();
-        regex_lite::Regex::new(&format!("^(?:{})$", step["regex"].as_str().unwrap())).unwrap().is_match(value)
+        regex_lite::Regex::new(&format!("^(?:{})$", step["regex"].as_str().unwrap()))
+            .unwrap()
+            .is_match(value)
     };
     let port = |name| keeps("__meta_kubernetes_endpoint_port_name", name);
     // The upstream manifests (examples/standard) and the Helm chart name both ports differently.
@@ -372,13 +501,22 @@ fn kube_state_metrics_is_found_however_its_port_is_called() {
 
 #[test]
 fn the_switch_is_a_webhook_where_its_address_can_be_a_file() {
-    let (_, mut blueprint) = load_blueprints().into_iter().find(|(name, _)| name == "agentic-platform.yaml").unwrap();
+    let (_, mut blueprint) = load_blueprints()
+        .into_iter()
+        .find(|(name, _)| name == "agentic-platform.yaml")
+        .unwrap();
     let integrations = |blueprint: &Blueprint| {
         let config = super::alertmanager::build_config(blueprint, blueprint.spec.monitoring.as_ref().unwrap());
         let config = serde_json::to_value(config).unwrap();
         let receivers = config["receivers"].as_array().unwrap().clone();
-        let switch = receivers.iter().find(|r| r["name"].as_str().unwrap().starts_with("dead-man")).unwrap();
-        (switch.get("webhook_configs").is_some(), switch.get("slack_configs").is_some())
+        let switch = receivers
+            .iter()
+            .find(|r| r["name"].as_str().unwrap().starts_with("dead-man"))
+            .unwrap();
+        (
+            switch.get("webhook_configs").is_some(),
+            switch.get("slack_configs").is_some(),
+        )
     };
     assert_eq!(integrations(&blueprint), (true, false));
     blueprint.spec.monitoring.as_mut().unwrap().alertmanager.version = "0.25".to_owned();
@@ -387,35 +525,73 @@ fn the_switch_is_a_webhook_where_its_address_can_be_a_file() {
 
 #[test]
 fn inhibit_rules_name_known_alerts_and_no_backups() {
-    let known: BTreeSet<&str> =
-        load_blueprints().iter().flat_map(|(_, b)| all_topics(b)).flat_map(|t| t.alerts).map(|a| a.name).collect();
+    let known: BTreeSet<&str> = load_blueprints()
+        .iter()
+        .flat_map(|(_, b)| all_topics(b))
+        .flat_map(|t| t.alerts)
+        .map(|a| a.name)
+        .collect();
     for (cause, explains, within) in super::alertmanager::inhibit_sources() {
         for name in explains.iter().chain([&cause]) {
             assert!(known.contains(name), "no alert `{name}`");
         }
         assert!(!explains.contains(&cause), "{cause} explains itself");
-        assert!(within.starts_with(&["system", "region"]), "{cause} reaches beyond its region");
-        for word in ["Backup", "Snapshot", "Archive", "Restore", "Drill", "Repository", "Overdue"] {
+        assert!(
+            within.starts_with(&["system", "region"]),
+            "{cause} reaches beyond its region"
+        );
+        for word in [
+            "Backup",
+            "Snapshot",
+            "Archive",
+            "Restore",
+            "Drill",
+            "Repository",
+            "Overdue",
+        ] {
             assert!(!cause.contains(word), "{cause} explains nothing");
-            assert!(!explains.iter().any(|name| name.contains(word)), "{cause} must not hide {word}");
+            assert!(
+                !explains.iter().any(|name| name.contains(word)),
+                "{cause} must not hide {word}"
+            );
         }
     }
 }
 
 #[test]
 fn many_services_share_rules_in_objects_that_kubectl_can_apply() {
-    let (_, mut blueprint) = load_blueprints().into_iter().find(|(name, _)| name == "low-objective.yaml").unwrap();
-    let api = blueprint.services.iter().find(|service| service.name == "api").unwrap().clone();
+    let (_, mut blueprint) = load_blueprints()
+        .into_iter()
+        .find(|(name, _)| name == "low-objective.yaml")
+        .unwrap();
+    let api = blueprint
+        .services
+        .iter()
+        .find(|service| service.name == "api")
+        .unwrap()
+        .clone();
     blueprint.services = vec![api; 300];
     for (at, service) in blueprint.services.iter_mut().enumerate() {
         service.name = format!("s{at:062}");
     }
     let monitoring = blueprint.spec.monitoring.as_ref().unwrap();
-    let common = super::RuleScope { blueprint: &blueprint, monitoring, region: blueprint.regions.first() };
-    for topic in all_topics(&blueprint).iter().filter(|topic| ["slo", "kubernetes"].contains(&topic.name)) {
+    let common = super::RuleScope {
+        blueprint: &blueprint,
+        monitoring,
+        region: blueprint.regions.first(),
+    };
+    for topic in all_topics(&blueprint)
+        .iter()
+        .filter(|topic| ["slo", "kubernetes"].contains(&topic.name))
+    {
         assert!(topic.alerts.len() + topic.records.len() < 150, "{}", topic.name);
         let origins = topic.origins();
-        assert!(blueprint.services.iter().all(|service| origins.contains(&crate::path!["services", &service.name])));
+        assert!(
+            blueprint
+                .services
+                .iter()
+                .all(|service| origins.contains(&crate::path!["services", &service.name]))
+        );
         for object in super::rules::rule_objects(&common, topic.name, &topic.rule_groups(&common)) {
             assert!(serde_json::to_vec(&object).unwrap().len() < 256 << 10, "{}", topic.name);
         }

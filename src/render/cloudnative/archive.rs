@@ -24,7 +24,11 @@ pub(super) struct Archive {
 pub(super) fn build_context(site: &CnpgSite<'_>) -> Option<Archive> {
     let backup = site.cluster.spec.backup.as_ref()?;
     let store = site.blueprint.archive_destination(site.cluster)?;
-    let region = site.region.near(store).region.filter(|_| store.kind == DestinationKind::S3);
+    let region = site
+        .region
+        .near(store)
+        .region
+        .filter(|_| store.kind == DestinationKind::S3);
     Some(Archive {
         retention: format!("{}d", backup.retention.secs().div_ceil(86_400).max(1)),
         place: store_config(site, store),
@@ -38,7 +42,11 @@ pub(super) fn build_context(site: &CnpgSite<'_>) -> Option<Archive> {
 
 /// The member that a backup reads.
 pub(super) fn backup_target(backup: &raw::PostgresBackup) -> &'static str {
-    if backup.from == Some(raw::BackupSource::Primary) { "primary" } else { "prefer-standby" }
+    if backup.from == Some(raw::BackupSource::Primary) {
+        "primary"
+    } else {
+        "prefer-standby"
+    }
 }
 
 /// The address below which every region and generation has its directory.
@@ -48,8 +56,14 @@ pub(super) fn base_url(site: &CnpgSite<'_>, store: &raw::Destination) -> String 
         DestinationKind::Gcs => format!("gs://{bucket}"),
         DestinationKind::AzureBlob => {
             // As for pgBackRest, `endpoint` is what follows the account's name.
-            let domain = store.endpoint.as_ref().map_or("blob.core.windows.net", raw::Host::as_str);
-            format!("https://{}.{domain}/{bucket}", store.account.as_deref().unwrap_or_default())
+            let domain = store
+                .endpoint
+                .as_ref()
+                .map_or("blob.core.windows.net", raw::Host::as_str);
+            format!(
+                "https://{}.{domain}/{bucket}",
+                store.account.as_deref().unwrap_or_default()
+            )
         }
         DestinationKind::S3 | DestinationKind::Directory => format!("s3://{bucket}"),
     };
@@ -65,9 +79,10 @@ fn store_config(site: &CnpgSite<'_>, store: &raw::Destination) -> Value {
         (DestinationKind::Gcs, None) => ("googleCredentials", json!({"gkeEnvironment": true})),
         (DestinationKind::AzureBlob, Some(key)) => ("azureCredentials", json!({"storageKey": key})),
         (DestinationKind::AzureBlob, None) => ("azureCredentials", json!({"useDefaultAzureCredentials": true})),
-        (_, Some(id)) => {
-            ("s3Credentials", json!({"accessKeyId": id, "secretAccessKey": store.secret_key.as_ref().map(key)}))
-        }
+        (_, Some(id)) => (
+            "s3Credentials",
+            json!({"accessKeyId": id, "secretAccessKey": store.secret_key.as_ref().map(key)}),
+        ),
         (_, None) => ("s3Credentials", json!({"inheritFromIAMRole": true})),
     };
     let mut config = json!({"destinationPath": base_url(site, store), (field): login});

@@ -74,13 +74,22 @@ pub(super) fn member_spec(site: &CnpgSite<'_>) -> CnpgMemberSpec {
     let mut parameters = postgres_parameters(site.cluster);
     // The operator has a field of its own for these, and refuses the parameter.
     let libraries = parameters.remove(LIBRARIES).unwrap_or_default();
-    let libraries =
-        libraries.split(',').map(|name| name.trim().trim_matches(['"', '\''])).filter(|name| !name.is_empty());
+    let libraries = libraries
+        .split(',')
+        .map(|name| name.trim().trim_matches(['"', '\'']))
+        .filter(|name| !name.is_empty());
     CnpgMemberSpec {
         image: site.blueprint.required_image_in(site.region, spec.image.as_ref()),
         pull_secrets: common::pull_secrets(site.blueprint),
-        size: spec.storage.as_ref().map(|storage| storage.size.kubernetes()).unwrap_or_default(),
-        class: spec.storage.as_ref().and_then(|storage| Some(storage.class.as_ref()?.to_string())),
+        size: spec
+            .storage
+            .as_ref()
+            .map(|storage| storage.size.kubernetes())
+            .unwrap_or_default(),
+        class: spec
+            .storage
+            .as_ref()
+            .and_then(|storage| Some(storage.class.as_ref()?.to_string())),
         resources: stores::resource_requirements(spec.resources.as_ref().unwrap_or(&MEMBER)),
         inherited,
         identity: stores::identity_annotations(store),
@@ -93,17 +102,27 @@ pub(super) fn member_spec(site: &CnpgSite<'_>) -> CnpgMemberSpec {
 pub(super) fn serving_member(site: &CnpgSite<'_>) -> CnpgMemberSpec {
     let mut member = member_spec(site);
     let name = site.blueprint.fence_site(site.cluster, site.region);
-    member.parameters.extend(name.map(|name| (fence::SITE_PARAMETER.to_owned(), name)));
+    member
+        .parameters
+        .extend(name.map(|name| (fence::SITE_PARAMETER.to_owned(), name)));
     member
 }
 
 /// The member of a test restore. It runs under the members' ServiceAccount, and starts no work of its own.
 pub(super) fn passive_member(site: &CnpgSite<'_>) -> CnpgMemberSpec {
-    let mut member = CnpgMemberSpec { identity: BTreeMap::new(), pull_secrets: Vec::new(), ..member_spec(site) };
+    let mut member = CnpgMemberSpec {
+        identity: BTreeMap::new(),
+        pull_secrets: Vec::new(),
+        ..member_spec(site)
+    };
     // A restored subscription would take changes from the slot that production reads.
-    member.parameters.insert("max_logical_replication_workers".to_owned(), "0".to_owned());
+    member
+        .parameters
+        .insert("max_logical_replication_workers".to_owned(), "0".to_owned());
     if member.libraries.iter().any(|library| library == "pg_cron") {
-        member.parameters.insert("cron.launch_active_jobs".to_owned(), "off".to_owned());
+        member
+            .parameters
+            .insert("cron.launch_active_jobs".to_owned(), "off".to_owned());
     }
     member
 }
@@ -114,15 +133,25 @@ fn postgres_parameters(cluster: &Postgres) -> BTreeMap<String, String> {
     let mut all = BTreeMap::from([("max_slot_wal_keep_size".to_owned(), slots.postgres())]);
     if spec.cross_region.is_some() {
         // Another region streams without a slot, so only this keeps its WAL through an interruption (F-CN-126).
-        all.insert("wal_keep_size".to_owned(), Bytes::new((slots.mebibytes() / 2) << 20).postgres());
+        all.insert(
+            "wal_keep_size".to_owned(),
+            Bytes::new((slots.mebibytes() / 2) << 20).postgres(),
+        );
     }
     if spec.version < 14 {
         all.insert("password_encryption".to_owned(), "scram-sha-256".to_owned());
     }
     if let Some(backup) = &spec.backup {
-        all.insert("archive_timeout".to_owned(), format!("{}s", backup.archive_timeout.secs()));
+        all.insert(
+            "archive_timeout".to_owned(),
+            format!("{}s", backup.archive_timeout.secs()),
+        );
     }
-    all.extend(spec.parameters.iter().map(|(name, value)| (name.to_string(), value.0.trim().to_owned())));
+    all.extend(
+        spec.parameters
+            .iter()
+            .map(|(name, value)| (name.to_string(), value.0.trim().to_owned())),
+    );
     all
 }
 
@@ -134,20 +163,31 @@ pub(super) fn build_spec(site: &CnpgSite<'_>) -> CnpgClusterSpec {
     let has_zones = site.blueprint.has_zone_labels(site.region);
     let mut pg_hba = Vec::new();
     pg_hba.extend(spec.tls.as_ref().map(|_| "hostnossl all all all reject".to_owned()));
-    pg_hba.extend(spec.cross_region.as_ref().map(|_| format!("hostssl replication {REPLICATION} all scram-sha-256")));
+    pg_hba.extend(
+        spec.cross_region
+            .as_ref()
+            .map(|_| format!("hostssl replication {REPLICATION} all scram-sha-256")),
+    );
     let archiver = spec.backup.as_ref().map(|_| {
         let mut plugin = archive::plugin_config(site, &cluster.server_name(&site.region.name));
         plugin["isWALArchiver"] = json!(true);
         json!([plugin])
     });
-    let restored = site.blueprint.restored_archive(cluster).filter(|_| site.region.is_primary());
+    let restored = site
+        .blueprint
+        .restored_archive(cluster)
+        .filter(|_| site.region.is_primary());
     let mut external = external_clusters(site);
     external.extend(restored.as_ref().map(|server| restore_source(site, server)));
     external.extend(super::migration::external_cluster(site));
     CnpgClusterSpec {
         instances: spec.member_count(),
         priority: site.priority_class(),
-        apart: if members > zones || !has_zones { names::HOSTNAME } else { names::ZONE },
+        apart: if members > zones || !has_zones {
+            names::HOSTNAME
+        } else {
+            names::ZONE
+        },
         spread: (members > zones && has_zones)
             .then(|| json!([stores::zone_share(members, zones, &cluster.operator_selector(false))])),
         switchover_delay: SWITCHOVER_DELAY,
@@ -163,7 +203,12 @@ pub(super) fn build_spec(site: &CnpgSite<'_>) -> CnpgClusterSpec {
         replica: spec.cross_region.as_ref().map(|cross| Replica {
             own: site.region.name.clone(),
             primary: cluster.primary_region.clone(),
-            source: cross.to.first().filter(|_| site.region.is_primary()).unwrap_or(&cluster.primary_region).clone(),
+            source: cross
+                .to
+                .first()
+                .filter(|_| site.region.is_primary())
+                .unwrap_or(&cluster.primary_region)
+                .clone(),
             role: REPLICATION,
             secret: cluster.credentials.replication.secret.to_string(),
         }),
@@ -181,7 +226,11 @@ fn bootstrap_spec(site: &CnpgSite<'_>, restores: bool) -> Value {
     if restores {
         return recovery_bootstrap(
             cluster,
-            cluster.spec.backup.as_ref().and_then(|backup| backup.restore_until.as_deref()),
+            cluster
+                .spec
+                .backup
+                .as_ref()
+                .and_then(|backup| backup.restore_until.as_deref()),
         );
     }
     let mut start = application_database(cluster);
@@ -236,7 +285,11 @@ fn external_clusters(site: &CnpgSite<'_>) -> Vec<Value> {
     let authority = tls_secret(&cluster.spec);
     let login = &cluster.credentials.replication;
     let endpoints = cluster.spec.cross_region.iter().flat_map(|cross| &cross.endpoints);
-    let holds = |name: &str| site.blueprint.region(name).is_some_and(|region| cluster.role(region).is_some());
+    let holds = |name: &str| {
+        site.blueprint
+            .region(name)
+            .is_some_and(|region| cluster.role(region).is_some())
+    };
     let to_entry = |(region, host): (&String, &raw::Host)| {
         let mode = if authority.is_some() { "verify-ca" } else { "require" };
         let mut entry = json!({

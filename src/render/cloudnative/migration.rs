@@ -47,7 +47,10 @@ pub(super) fn external_cluster(site: &CnpgSite<'_>) -> Option<Value> {
         "password": {"name": login.secret.as_str(), "key": login.key},
     });
     if let Some(tls) = &old.spec.tls {
-        let secret = tls.secret.as_ref().map_or_else(|| names::postgres_tls(&old.name), ToString::to_string);
+        let secret = tls
+            .secret
+            .as_ref()
+            .map_or_else(|| names::postgres_tls(&old.name), ToString::to_string);
         entry["sslRootCert"] = json!({"name": secret, "key": "ca.crt"});
     }
     Some(entry)
@@ -56,7 +59,9 @@ pub(super) fn external_cluster(site: &CnpgSite<'_>) -> Option<Value> {
 pub(super) fn render_script(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
     let new = site.cluster;
     let region = site.region;
-    let Some(old) = site.blueprint.followed_cluster(new, region) else { return };
+    let Some(old) = site.blueprint.followed_cluster(new, region) else {
+        return;
+    };
     let context = MigrationScript {
         context: region.spec.kube_context.clone(),
         namespace: site.blueprint.namespace.clone(),
@@ -72,5 +77,8 @@ pub(super) fn render_script(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
         own_roles: names::SQL_ROLES.join(","),
     };
     let path = format!("{}/move.sh", new.operator_directory(&region.name));
-    jobs.push(site.file(path, ArtifactKind::Shell, "cloudnative-pg/move.sh.tera"), &context);
+    jobs.push(
+        site.file(path, ArtifactKind::Shell, "cloudnative-pg/move.sh.tera"),
+        &context,
+    );
 }

@@ -41,11 +41,21 @@ impl<'a> CnpgSite<'a> {
     }
 
     fn priority_class(&self) -> Option<String> {
-        self.cluster.spec.tier.as_ref().map(|tier| names::priority_class(&self.blueprint.namespace, tier.as_str()))
+        self.cluster
+            .spec
+            .tier
+            .as_ref()
+            .map(|tier| names::priority_class(&self.blueprint.namespace, tier.as_str()))
     }
 
     fn file(&self, path: String, kind: ArtifactKind, template: &'static str) -> File<'a> {
-        File { path, kind, region: Some(self.region), template, origins: vec![path!["postgres", &self.cluster.name]] }
+        File {
+            path,
+            kind,
+            region: Some(self.region),
+            template,
+            origins: vec![path!["postgres", &self.cluster.name]],
+        }
     }
 }
 
@@ -53,7 +63,12 @@ impl<'a> CnpgSite<'a> {
 pub(crate) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
     for region_plan in &plan.regions {
         for cluster in plan.blueprint.cnpg_clusters_in(region_plan.region) {
-            let site = CnpgSite { blueprint: plan.blueprint, cluster, region: region_plan.region, plan: region_plan };
+            let site = CnpgSite {
+                blueprint: plan.blueprint,
+                cluster,
+                region: region_plan.region,
+                plan: region_plan,
+            };
             objects::render_file(&site, jobs);
             verify::render_file(&site, jobs);
             pages::render_files(&site, jobs);

@@ -87,7 +87,10 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
     let blueprint = site.blueprint;
     let cluster = site.cluster;
     let labels = site.labels(common::DATABASE);
-    let monitoring = blueprint.spec.prometheus().filter(|_| platform::has_operator(blueprint));
+    let monitoring = blueprint
+        .spec
+        .prometheus()
+        .filter(|_| platform::has_operator(blueprint));
     let mut policies = vec![network_policy(site, Kind::Member)];
     policies.extend(cluster.has_pool().then(|| network_policy(site, Kind::Pool)));
     let context = CnpgObjectsContext {
@@ -107,13 +110,20 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
         }),
         queries: (blueprint.spec.prometheus().is_some() && cluster.has_standbys(site.region)).then(|| Queries {
             name: format!("{}.queries", cluster.object()),
-            labels: labels.clone().into_iter().chain([("cnpg.io/reload".to_owned(), "true".to_owned())]).collect(),
+            labels: labels
+                .clone()
+                .into_iter()
+                .chain([("cnpg.io/reload".to_owned(), "true".to_owned())])
+                .collect(),
         }),
         policies,
         labels,
     };
     let path = format!("{}/kubernetes/{}.yaml", site.region.name, cluster.object());
-    jobs.push(site.file(path, ArtifactKind::Kubernetes, "cloudnative-pg/objects.yaml.tera"), &context);
+    jobs.push(
+        site.file(path, ArtifactKind::Kubernetes, "cloudnative-pg/objects.yaml.tera"),
+        &context,
+    );
     super::patches::patch_cluster(site, jobs);
 }
 
@@ -160,15 +170,28 @@ fn build_endpoints(site: &CnpgSite<'_>) -> Vec<CnpgEndpoint> {
         name,
         labels: site.labels(part),
         annotations: stores::balancer_annotations(region, &address),
-        selector: selector.iter().map(|(key, value)| ((*key).to_owned(), value.clone())).collect(),
+        selector: selector
+            .iter()
+            .map(|(key, value)| ((*key).to_owned(), value.clone()))
+            .collect(),
     };
     let primary = cluster.endpoint(&region.name).map(|address| {
         let selector = [(CLUSTER_LABEL, cluster.object()), (ROLE_LABEL, "primary".to_owned())];
-        endpoint(names::postgres_endpoint(&cluster.name), common::DATABASE, address, &selector)
+        endpoint(
+            names::postgres_endpoint(&cluster.name),
+            common::DATABASE,
+            address,
+            &selector,
+        )
     });
     let pool = cluster.pool_endpoint(&region.name).map(|address| {
         let selector = [(POOL_LABEL, names::postgres_pool(&cluster.name))];
-        endpoint(cloudnative::pool_endpoint(&cluster.name), common::POOL, address, &selector)
+        endpoint(
+            cloudnative::pool_endpoint(&cluster.name),
+            common::POOL,
+            address,
+            &selector,
+        )
     });
     primary.into_iter().chain(pool).collect()
 }
@@ -178,7 +201,11 @@ fn network_policy(site: &CnpgSite<'_>, kind: Kind) -> CnpgNetworkPolicy {
     let is_pool = kind == Kind::Pool;
     let traffic = site.plan.traffic_of(&path!["postgres", &cluster.name], kind);
     CnpgNetworkPolicy {
-        name: if is_pool { names::postgres_pool(&cluster.name) } else { cluster.object() },
+        name: if is_pool {
+            names::postgres_pool(&cluster.name)
+        } else {
+            cluster.object()
+        },
         labels: site.labels(if is_pool { common::POOL } else { common::DATABASE }),
         selector: cluster.operator_selector(is_pool),
         ingress: flows::ingress_rules(site.blueprint, &traffic.inbound),

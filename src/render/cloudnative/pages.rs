@@ -97,16 +97,30 @@ pub(super) fn render_files(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
     let cluster = site.cluster;
     let page = build_page(site);
     let file = |name: &str, kind, template| site.file(format!("{}/{name}", page.directory), kind, template);
-    jobs.push(file("README.md", ArtifactKind::Markdown, "cloudnative-pg/README.md.tera"), &page);
+    jobs.push(
+        file("README.md", ArtifactKind::Markdown, "cloudnative-pg/README.md.tera"),
+        &page,
+    );
     if let Some(backup) = &cluster.spec.backup {
         let by_hand = ManualBackup {
             name: cluster.object(),
             namespace: site.blueprint.namespace.clone(),
             target: archive::backup_target(backup),
         };
-        jobs.push(file("backup.yaml", ArtifactKind::Text, "cloudnative-pg/by-hand/backup.yaml.tera"), &by_hand);
         jobs.push(
-            file("restore.yaml", ArtifactKind::Text, "cloudnative-pg/by-hand/restore.yaml.tera"),
+            file(
+                "backup.yaml",
+                ArtifactKind::Text,
+                "cloudnative-pg/by-hand/backup.yaml.tera",
+            ),
+            &by_hand,
+        );
+        jobs.push(
+            file(
+                "restore.yaml",
+                ArtifactKind::Text,
+                "cloudnative-pg/by-hand/restore.yaml.tera",
+            ),
             &restore_context(site),
         );
         super::patches::patch_copy(site, jobs);
@@ -119,13 +133,20 @@ fn build_page<'a>(site: &CnpgSite<'a>) -> CnpgPage<'a> {
     let cluster = site.cluster;
     let region = site.region;
     let spec = &site.cluster.spec;
-    let context = region.spec.kube_context.as_deref().map(|name| format!("--context {} ", shell_word(name)));
+    let context = region
+        .spec
+        .kube_context
+        .as_deref()
+        .map(|name| format!("--context {} ", shell_word(name)));
     let other = |other: &'a Region| CnpgPeerRegion {
         name: &other.name,
         kubectl: platform::namespaced_kubectl(blueprint, other),
         endpoint: cluster.endpoint(&other.name),
     };
-    let others = blueprint.regions.iter().filter(|other| other.name != region.name && cluster.role(other).is_some());
+    let others = blueprint
+        .regions
+        .iter()
+        .filter(|other| other.name != region.name && cluster.role(other).is_some());
     CnpgPage {
         cluster: &cluster.name,
         object: cluster.object(),
@@ -145,8 +166,11 @@ fn build_page<'a>(site: &CnpgSite<'a>) -> CnpgPage<'a> {
         quorum: cluster.has_failover_quorum(),
         certificate: cluster::tls_secret(spec),
         login: cluster.credentials.application.secret.to_string(),
-        backup: spec.backup.as_ref().zip(blueprint.archive_destination(cluster)).map(|(backup, store)| {
-            CnpgBackupSection {
+        backup: spec
+            .backup
+            .as_ref()
+            .zip(blueprint.archive_destination(cluster))
+            .map(|(backup, store)| CnpgBackupSection {
                 url: archive::base_url(site, store),
                 server: cluster.server_name(&region.name),
                 schedule: backup.full.to_string(),
@@ -160,8 +184,7 @@ fn build_page<'a>(site: &CnpgSite<'a>) -> CnpgPage<'a> {
                     job: blueprint.test_restore_name(&cluster.name),
                     copy: cloudnative::verified_name(&cluster.name),
                 }),
-            }
-        }),
+            }),
         others: others.map(other).collect(),
     }
 }

@@ -20,7 +20,9 @@ fn remove_empty_maps(value: &mut Value) {
 }
 
 pub(super) fn patch_cluster(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
-    let Some(Value::Object(mut spec)) = written_spec(site) else { return };
+    let Some(Value::Object(mut spec)) = written_spec(site) else {
+        return;
+    };
     // The operator takes one way to start, and a standby or a restore has another.
     if !site.region.is_primary() || site.blueprint.restored_archive(site.cluster).is_some() {
         spec.shift_remove("bootstrap");
@@ -33,10 +35,16 @@ pub(super) fn patch_cluster(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
 
 /// A restored copy, and the job that tests it. Roles and extensions come with the data.
 pub(super) fn patch_copy(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
-    let Some(Value::Object(mut spec)) = written_spec(site) else { return };
+    let Some(Value::Object(mut spec)) = written_spec(site) else {
+        return;
+    };
     spec.retain(|key, _| matches!(key.as_str(), "affinity" | "inheritedMetadata" | "resources"));
     if let Some(placement) = spec.get("affinity") {
-        jobs.patch("CronJob", None, json!({"spec": {"jobTemplate": {"spec": {"template": {"spec": placement}}}}}));
+        jobs.patch(
+            "CronJob",
+            None,
+            json!({"spec": {"jobTemplate": {"spec": {"template": {"spec": placement}}}}}),
+        );
     }
     jobs.patch("Cluster", None, json!({"spec": spec}));
 }

@@ -81,7 +81,9 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
     let blueprint = site.blueprint;
     let cluster = site.cluster;
     let Some(backup) = &cluster.spec.backup else { return };
-    let Some(schedule) = cluster.verify_schedule() else { return };
+    let Some(schedule) = cluster.verify_schedule() else {
+        return;
+    };
     // The dot keeps these names apart from those of a cluster that is called NAME-verify.
     let name = format!("{}.verify", cluster.object());
     let copy = verified_name(&cluster.name);
@@ -99,20 +101,37 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
         schedule: cron::to_portable(schedule.as_str()),
         suspended: !site.region.is_primary(),
         deadline: DEADLINE,
-        image: site.blueprint.required_image_in(site.region, cluster.spec.image.as_ref()),
+        image: site
+            .blueprint
+            .required_image_in(site.region, cluster.spec.image.as_ref()),
         pull_secrets: common::pull_secrets(blueprint),
         pod_security: common::pod_security(USER),
         container_security: common::container_security(),
         env: job_env(cluster),
         policies: [
-            policy(&name, job_selector(blueprint, cluster), test_restore_job(blueprint, cluster)),
-            policy(&format!("{name}-copy"), copy_selector(cluster), test_restore_copy(blueprint, cluster)),
+            policy(
+                &name,
+                job_selector(blueprint, cluster),
+                test_restore_job(blueprint, cluster),
+            ),
+            policy(
+                &format!("{name}-copy"),
+                copy_selector(cluster),
+                test_restore_copy(blueprint, cluster),
+            ),
         ],
         name,
         copy,
     };
     let path = format!("{}/kubernetes/{}.yaml", site.region.name, objects.name);
-    jobs.push(site.file(path, ArtifactKind::Kubernetes, "cloudnative-pg/verify/objects.yaml.tera"), &objects);
+    jobs.push(
+        site.file(
+            path,
+            ArtifactKind::Kubernetes,
+            "cloudnative-pg/verify/objects.yaml.tera",
+        ),
+        &objects,
+    );
     let restored = RestoredCluster {
         name: objects.copy,
         namespace: objects.namespace,
@@ -123,7 +142,11 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
         source: cluster::restore_source(site, &cluster.server_name(&site.region.name)),
     };
     jobs.part("copy.yaml", "cloudnative-pg/verify/copy.yaml.tera", &restored);
-    jobs.part("verify.sh", "cloudnative-pg/verify/verify.sh.tera", &script_context(site, backup));
+    jobs.part(
+        "verify.sh",
+        "cloudnative-pg/verify/verify.sh.tera",
+        &script_context(site, backup),
+    );
     super::patches::patch_copy(site, jobs);
 }
 
@@ -143,7 +166,10 @@ fn script_context<'a>(site: &CnpgSite<'a>, backup: &raw::PostgresBackup) -> Test
     let blueprint = site.blueprint;
     let cluster = site.cluster;
     let retention = backup.retention.secs();
-    let gateway = blueprint.spec.prometheus().and_then(|monitoring| monitoring.exporters.pushgateway.as_ref());
+    let gateway = blueprint
+        .spec
+        .prometheus()
+        .and_then(|monitoring| monitoring.exporters.pushgateway.as_ref());
     TestRestoreScript {
         namespace: &blueprint.namespace,
         source: cluster.object(),

@@ -57,7 +57,16 @@ pub(crate) struct CheckEndpoint {
 impl CheckEndpoint {
     /// The text that is hashed into a CallerReference. Any change to it replaces every deployed health check.
     fn identity_text(&self) -> String {
-        let Self { protocol, host, port, path, interval, failures, inverted, sni } = self;
+        let Self {
+            protocol,
+            host,
+            port,
+            path,
+            interval,
+            failures,
+            inverted,
+            sni,
+        } = self;
         format!(
             "Some(Endpoint {{ protocol: {protocol:?}, host: {host:?}, port: {port}, path: {path:?}, \
              interval: {interval}, failures: {failures}, inverted: {inverted}, sni: {sni} }})"
@@ -87,7 +96,10 @@ impl Route53Checks {
 
     /// The id placeholder of the named check.
     fn find_token(&self, name: &str) -> Option<String> {
-        self.all.iter().find(|check| check.name == name).map(|check| id_token(&check.reference))
+        self.all
+            .iter()
+            .find(|check| check.name == name)
+            .map(|check| id_token(&check.reference))
     }
 
     /// The placeholder of the check that probes a record's host in a region.
@@ -119,14 +131,22 @@ pub(super) fn id_token(reference: &str) -> String {
 
 /// The health checks of all records. A record that never fails over has none: an id on it would decide nothing.
 pub(crate) fn build_checks(blueprint: &Blueprint, records: &[Record]) -> Route53Checks {
-    let owner = blueprint
-        .environment
-        .as_ref()
-        .map_or_else(|| blueprint.name.clone(), |environment| format!("{}/{environment}", blueprint.name));
+    let owner = blueprint.environment.as_ref().map_or_else(
+        || blueprint.name.clone(),
+        |environment| format!("{}/{environment}", blueprint.name),
+    );
     let prefix = format!("hagen-{}-", &sha256_hex(&owner)[..8]);
     // The provider takes 27 characters and adds its own.
-    let digits = if blueprint.spec.route53().is_some_and(|dns| dns.is_in_terraform()) { 12 } else { 40 };
-    let mut checks = Route53Checks { prefix, digits, all: Vec::new() };
+    let digits = if blueprint.spec.route53().is_some_and(|dns| dns.is_in_terraform()) {
+        12
+    } else {
+        40
+    };
+    let mut checks = Route53Checks {
+        prefix,
+        digits,
+        all: Vec::new(),
+    };
     for record in records.iter().filter(|record| record.failover != DnsFailover::None) {
         for region in record.regions(&blueprint.regions) {
             let name = names::health_check(&record.host, &region.name);
@@ -138,7 +158,13 @@ pub(crate) fn build_checks(blueprint: &Blueprint, records: &[Record]) -> Route53
     for record in records.iter().filter(|record| record.failover == DnsFailover::Gated) {
         if let Some(endpoint) = gate_endpoint(record) {
             let purpose = format!("healthy once the gate of {} is open", record.host);
-            checks.push(&owner, record, names::gate_check(&record.host), Route53CheckKind::Endpoint(endpoint), purpose);
+            checks.push(
+                &owner,
+                record,
+                names::gate_check(&record.host),
+                Route53CheckKind::Endpoint(endpoint),
+                purpose,
+            );
         }
     }
     for record in records.iter().filter(|record| record.failover == DnsFailover::Gated) {
@@ -168,8 +194,17 @@ fn add_shut_out_checks(checks: &mut Route53Checks, owner: &str, record: &Record,
     let host = &record.host;
     let region = &primary.name;
     let name = names::shut_out_check(host, region);
-    let switch = Route53CheckKind::Endpoint(CheckEndpoint { path: gate.shut_out_path(region), ..endpoint });
-    checks.push(owner, record, name.clone(), switch, format!("healthy until {region} is shut out of {host}"));
+    let switch = Route53CheckKind::Endpoint(CheckEndpoint {
+        path: gate.shut_out_path(region),
+        ..endpoint
+    });
+    checks.push(
+        owner,
+        record,
+        name.clone(),
+        switch,
+        format!("healthy until {region} is shut out of {host}"),
+    );
     let both = Route53CheckKind::Calculated(checks.find_token(&name).into_iter().chain([serves]).collect());
     let purpose = format!("{region} serves {host} and is not shut out");
     checks.push(owner, record, names::admitted_check(host, region), both, purpose);
@@ -202,14 +237,30 @@ impl Route53Checks {
             Route53CheckKind::Calculated(children) => (None, children),
         };
         // The name is part of what is hashed, so that two records never share a check and its tags.
-        let target = endpoint.as_ref().map_or_else(|| "None".to_owned(), CheckEndpoint::identity_text);
+        let target = endpoint
+            .as_ref()
+            .map_or_else(|| "None".to_owned(), CheckEndpoint::identity_text);
         let content = format!("{name}\n{target}\n{children:?}");
         let reference = format!("{}{}", self.prefix, &sha256_hex(&content)[..self.digits]);
-        let column = if children.is_empty() { "None".to_owned() } else { children.join(",") };
+        let column = if children.is_empty() {
+            "None".to_owned()
+        } else {
+            children.join(",")
+        };
         let origins = vec![path!["dns", "records", record.label]];
         let owner = owner.to_owned();
         let threshold = children.len();
-        self.all.push(Route53Check { name, reference, owner, endpoint, children, threshold, column, purpose, origins });
+        self.all.push(Route53Check {
+            name,
+            reference,
+            owner,
+            endpoint,
+            children,
+            threshold,
+            column,
+            purpose,
+            origins,
+        });
     }
 }
 
@@ -248,7 +299,10 @@ fn gate_endpoint(record: &Record) -> Option<CheckEndpoint> {
 }
 
 fn sha256_hex(text: &str) -> String {
-    Sha256::digest(text.as_bytes()).iter().map(|byte| format!("{byte:02x}")).collect()
+    Sha256::digest(text.as_bytes())
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
 }
 
 #[cfg(test)]
@@ -257,8 +311,11 @@ mod tests {
 
     #[test]
     fn a_reference_and_its_token_fit_and_follow_the_content() {
-        let mut checks =
-            Route53Checks { prefix: format!("hagen-{}-", &sha256_hex("t")[..8]), digits: 40, all: Vec::new() };
+        let mut checks = Route53Checks {
+            prefix: format!("hagen-{}-", &sha256_hex("t")[..8]),
+            digits: 40,
+            all: Vec::new(),
+        };
         let spec: crate::blueprint::raw::Record =
             serde_yaml::from_str("{gate: {host: g.example.com, path: /g}}").unwrap();
         let record = Record {

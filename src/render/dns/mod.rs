@@ -49,23 +49,39 @@ pub(crate) fn render_files(plan: &crate::plan::Plan<'_>, jobs: &mut Jobs<'_>) {
     }
     let checks = health::build_checks(blueprint, records);
     let batches = records::build_batches(blueprint, records, &checks);
-    let zone = HostedZoneRef { name: spec.zone.as_str(), id: &spec.hosted_zone_id };
+    let zone = HostedZoneRef {
+        name: spec.zone.as_str(),
+        id: &spec.hosted_zone_id,
+    };
     // Files that could be applied beside Terraform would fight it.
     let terraform = spec.is_in_terraform();
     for check in checks.all().iter().filter(|_| !terraform) {
         push_check(check, jobs);
     }
     for batch in batches.iter().filter(|_| !terraform) {
-        let context = BatchContext { zone, comment: &batch.comment, records: &batch.records };
+        let context = BatchContext {
+            zone,
+            comment: &batch.comment,
+            records: &batch.records,
+        };
         let origins = vec![path!["dns"], path!["regions"]];
         let path = format!("global/dns/batches/{}.json", batch.name);
         jobs.push(
-            File { path, kind: ArtifactKind::Route53Changes, region: None, template: "dns/batch.json.tera", origins },
+            File {
+                path,
+                kind: ArtifactKind::Route53Changes,
+                region: None,
+                template: "dns/batch.json.tera",
+                origins,
+            },
             &context,
         );
     }
     let origins = || vec![path!["dns"]];
-    let plan = DnsApplyPlan { checks: checks.all(), batches: &batches };
+    let plan = DnsApplyPlan {
+        checks: checks.all(),
+        batches: &batches,
+    };
     jobs.push(
         File {
             path: "global/dns/plan.tsv".to_owned(),
@@ -178,15 +194,26 @@ fn script_context<'a>(
             .join(" ")
     };
     let unready = |candidate: &Region| {
-        candidate.spec.load_balancer.as_ref().map_or(candidate.traffic_percent() == 0, LoadBalancer::is_placeholder)
+        candidate
+            .spec
+            .load_balancer
+            .as_ref()
+            .map_or(candidate.traffic_percent() == 0, LoadBalancer::is_placeholder)
     };
-    let named: Vec<&Region> = records.iter().flat_map(|record| record.regions(&blueprint.regions)).collect();
+    let named: Vec<&Region> = records
+        .iter()
+        .flat_map(|record| record.regions(&blueprint.regions))
+        .collect();
     DnsApplyScript {
         zone,
         prefix,
         terraform: blueprint.spec.route53().is_some_and(|dns| dns.is_in_terraform()),
         system: &blueprint.name,
-        hosts: records.iter().map(|record| record.host.as_str()).collect::<Vec<_>>().join(" "),
+        hosts: records
+            .iter()
+            .map(|record| record.host.as_str())
+            .collect::<Vec<_>>()
+            .join(" "),
         regions: regions(&|_| true),
         unready: regions(&unready),
         placeholders: regions(&|candidate| {

@@ -13,7 +13,10 @@ use crate::blueprint::{Blueprint, Region, names};
 /// The minimum and maximum seconds until a load balancer detects lost targets (X-LB-1), and their derivation.
 fn target_detection_time(blueprint: &Blueprint) -> (u64, u64, &'static str) {
     let edge = &blueprint.spec.edge;
-    let aws = blueprint.regions.iter().all(|region| region.spec.provider == Provider::Aws);
+    let aws = blueprint
+        .regions
+        .iter()
+        .all(|region| region.spec.provider == Provider::Aws);
     // hagen configures the Gateway's and the ALB controller's balancers: interval 10 s, 2 failures, timeout 5 s.
     let is_configured =
         edge.ingress == Ingress::Alb || (edge.ingress == Ingress::GatewayApi && blueprint.owns_istio_gateway());
@@ -26,7 +29,11 @@ fn target_detection_time(blueprint: &Blueprint) -> (u64, u64, &'static str) {
     }
     // F-LB-01: a target group's own defaults, interval 30 s and 2 failures; HTTP waits for 6 s, TCP for 10 s.
     let network = |region: &Region| {
-        region.spec.load_balancer.as_ref().is_some_and(|balancer| balancer.kind == LoadBalancerKind::Network)
+        region
+            .spec
+            .load_balancer
+            .as_ref()
+            .is_some_and(|balancer| balancer.kind == LoadBalancerKind::Network)
     };
     let high = if blueprint.regions.iter().any(network) { 70 } else { 66 };
     (
@@ -147,13 +154,20 @@ pub(crate) fn build_page<'a>(
         terraform: dns.is_some_and(|dns| dns.is_in_terraform()),
         batches: batches
             .iter()
-            .map(|b| BatchLine { name: &b.name, comment: &b.comment, count: b.records.len() })
+            .map(|b| BatchLine {
+                name: &b.name,
+                comment: &b.comment,
+                count: b.records.len(),
+            })
             .collect(),
         checks: checks.all().iter().map(check_line).collect(),
         shares: blueprint
             .regions
             .iter()
-            .map(|region| TrafficShareRow { region: &region.name, percent: region.traffic_percent() })
+            .map(|region| TrafficShareRow {
+                region: &region.name,
+                percent: region.traffic_percent(),
+            })
             .filter(|share| share.percent < 100)
             .collect(),
         any_failover: hosts.iter().any(|host| host.fails_over),
@@ -167,27 +181,43 @@ pub(crate) fn build_page<'a>(
 
 fn check_line(check: &Route53Check) -> CheckLine<'_> {
     let description = check.endpoint.as_ref().map_or_else(
-        || format!("no endpoint: it is healthy while all {} child checks are healthy", check.children.len()),
+        || {
+            format!(
+                "no endpoint: it is healthy while all {} child checks are healthy",
+                check.children.len()
+            )
+        },
         |e| {
             let scheme = e.protocol.to_lowercase();
             let counts = if e.inverted { ", with the result inverted" } else { "" };
-            let times =
-                format!("every {} s, with a threshold of {} consecutive failures{counts}", e.interval, e.failures);
+            let times = format!(
+                "every {} s, with a threshold of {} consecutive failures{counts}",
+                e.interval, e.failures
+            );
             format!("{scheme}://{}:{}{} {times}", e.host, e.port, e.path)
         },
     );
-    CheckLine { name: &check.name, purpose: &check.purpose, asks: description }
+    CheckLine {
+        name: &check.name,
+        purpose: &check.purpose,
+        asks: description,
+    }
 }
 
 fn host_section<'a>(blueprint: &'a Blueprint, record: &'a Record<'a>) -> DnsHostSection<'a> {
     let timing = failover_timing(record);
     let decision = blueprint.spec.operations.decision.region_failover;
-    let gate = record.spec.gate.as_ref().filter(|_| record.failover == DnsFailover::Gated).map(|gate| DnsGateSection {
-        url: format!("https://{}{}", gate.host, gate.path),
-        shut_out: gate.shut_out_url(&blueprint.primary().name),
-        decision: decision.map(|time| time.to_string()),
-        total: Duration::from_secs(decision.map_or(0, Duration::secs) + timing.clients).to_string(),
-    });
+    let gate = record
+        .spec
+        .gate
+        .as_ref()
+        .filter(|_| record.failover == DnsFailover::Gated)
+        .map(|gate| DnsGateSection {
+            url: format!("https://{}{}", gate.host, gate.path),
+            shut_out: gate.shut_out_url(&blueprint.primary().name),
+            decision: decision.map(|time| time.to_string()),
+            total: Duration::from_secs(decision.map_or(0, Duration::secs) + timing.clients).to_string(),
+        });
     let how = match (record.spec.routing, record.failover) {
         (Routing::Simple, _) => "always the primary region",
         (Routing::Failover, DnsFailover::Gated) => "the primary region; another one once the gate is open",
@@ -203,19 +233,27 @@ fn host_section<'a>(blueprint: &'a Blueprint, record: &'a Record<'a>) -> DnsHost
     let regions = record.regions(&blueprint.regions);
     let mut columns = vec!["Clients in".to_owned(), "all regions up".to_owned()];
     columns.extend(regions.iter().map(|region| format!("{} down", region.name)));
-    let downs: Vec<Option<&str>> =
-        std::iter::once(None).chain(regions.iter().map(|region| Some(region.name.as_str()))).collect();
+    let downs: Vec<Option<&str>> = std::iter::once(None)
+        .chain(regions.iter().map(|region| Some(region.name.as_str())))
+        .collect();
     DnsHostSection {
         host: &record.host,
         how,
         ipv6: record.dual_stack,
         fails_over: record.failover != DnsFailover::None,
-        balancers: regions
-            .iter()
-            .any(|region| region.spec.load_balancer.as_ref().is_some_and(LoadBalancer::speaks_for_region)),
+        balancers: regions.iter().any(|region| {
+            region
+                .spec
+                .load_balancer
+                .as_ref()
+                .is_some_and(LoadBalancer::speaks_for_region)
+        }),
         timing,
         gate,
-        regional: regions.iter().map(|region| names::regional_host(&record.host, &region.name)).collect(),
+        regional: regions
+            .iter()
+            .map(|region| names::regional_host(&record.host, &region.name))
+            .collect(),
         columns,
         rows: location_rows(record, &downs),
     }
@@ -227,14 +265,25 @@ fn failover_timing(record: &Record) -> Timing {
     let failures = u64::from(record.spec.health.failures);
     let high = detection_seconds(&record.spec.health);
     let low = failures.saturating_sub(1) * interval;
-    Timing { interval, failures, timeout: CHECK_TIMEOUT, low, high, clients: high + TTL }
+    Timing {
+        interval,
+        failures,
+        timeout: CHECK_TIMEOUT,
+        low,
+        high,
+        clients: high + TTL,
+    }
 }
 
 /// X-DN-4: a row for each place that may be answered differently.
 fn location_rows(record: &Record, downs: &[Option<&str>]) -> Vec<LocationRow> {
     let mut places: Vec<(String, Location)> = Vec::new();
     if record.spec.routing == Routing::Geolocation {
-        places.extend(CONTINENTS.iter().map(|(c, name)| ((*name).to_owned(), Location::Continent(*c))));
+        places.extend(
+            CONTINENTS
+                .iter()
+                .map(|(c, name)| ((*name).to_owned(), Location::Continent(*c))),
+        );
         for answer in &record.answers {
             if let Location::Country(code) = &answer.location {
                 places.push((format!("country {code}"), answer.location.clone()));
@@ -247,7 +296,10 @@ fn location_rows(record: &Record, downs: &[Option<&str>]) -> Vec<LocationRow> {
     let cell = |location: &Location, down: Option<&str>| match dns::answer(record, location, down) {
         None => "no answer".to_owned(),
         Some(Answered { region, .. }) if Some(region) == down => format!("{region}, although it is down"),
-        Some(Answered { region, until_gate_opens: Some(first) }) => {
+        Some(Answered {
+            region,
+            until_gate_opens: Some(first),
+        }) => {
             format!("{region} once the gate is open, until then {first}")
         }
         Some(Answered { region, .. }) => region.to_owned(),
@@ -278,7 +330,14 @@ mod tests {
     fn a_failover_takes_as_long_as_the_formula_says() {
         let ten: crate::blueprint::raw::Record =
             serde_yaml::from_str("{health: {interval: 10s, failures: 3}}").unwrap();
-        let expected = Timing { interval: 10, failures: 3, timeout: 6, low: 20, high: 36, clients: 96 };
+        let expected = Timing {
+            interval: 10,
+            failures: 3,
+            timeout: 6,
+            low: 20,
+            high: 36,
+            clients: 96,
+        };
         assert_eq!(failover_timing(&sample_record(&ten)), expected);
         let thirty: crate::blueprint::raw::Record =
             serde_yaml::from_str("{health: {interval: 30s, failures: 3}}").unwrap();

@@ -77,12 +77,21 @@ pub(crate) fn build_batches(blueprint: &Blueprint, records: &[Record], checks: &
     let mut stages: [(&str, &str, Vec<RecordSet>); 4] = [
         ("regions", "a name for each region, to its load balancer", Vec::new()),
         ("failover", "failover pairs between the regions", Vec::new()),
-        ("shares", "weights for the regions that get a share of their clients", Vec::new()),
+        (
+            "shares",
+            "weights for the regions that get a share of their clients",
+            Vec::new(),
+        ),
         ("answers", "the public names", Vec::new()),
     ];
     for record in records {
         let kinds: &[&str] = if record.dual_stack { &["A", "AAAA"] } else { &["A"] };
-        let builder = RecordSetBuilder { zone, record, checks, kinds };
+        let builder = RecordSetBuilder {
+            zone,
+            record,
+            checks,
+            kinds,
+        };
         for region in record.regions(&blueprint.regions) {
             stages[0].2.extend(regional_aliases(record, region));
         }
@@ -94,7 +103,9 @@ pub(crate) fn build_batches(blueprint: &Blueprint, records: &[Record], checks: &
                 let name = names::failover_host(&record.host, head, &[]);
                 let pairs = builder.failover_chain(&answer.order, name);
                 stages[1].2.extend(pairs);
-                stages[2].2.extend(builder.weighted_records(answer, blueprint.primary()));
+                stages[2]
+                    .2
+                    .extend(builder.weighted_records(answer, blueprint.primary()));
             }
         }
         for answer in &record.answers {
@@ -108,7 +119,11 @@ pub(crate) fn build_batches(blueprint: &Blueprint, records: &[Record], checks: &
         let chunks = split_requests(records);
         let several = chunks.len() > 1;
         for (part, records) in chunks.into_iter().enumerate() {
-            let suffix = if several { format!("-{}", part + 1) } else { String::new() };
+            let suffix = if several {
+                format!("-{}", part + 1)
+            } else {
+                String::new()
+            };
             let name = format!("{:02}-{name}{suffix}", batches.len() + 1);
             let comment = format!("hagen {}: {comment}", blueprint.name);
             batches.push(ChangeBatch { name, comment, records });
@@ -120,14 +135,21 @@ pub(crate) fn build_batches(blueprint: &Blueprint, records: &[Record], checks: &
 /// Aliases from the regional name to the load balancer. If the balancer's target health does not reflect the region's,
 /// the health check on this name decides alone.
 fn regional_aliases(record: &Record, region: &Region) -> Vec<RecordSet> {
-    let Some(balancer) = &region.spec.load_balancer else { return Vec::new() };
+    let Some(balancer) = &region.spec.load_balancer else {
+        return Vec::new();
+    };
     let known = zones::load_balancer(region.aws_region(), balancer.kind).map(str::to_owned);
     let zone = balancer.hosted_zone_id.clone().or(known).unwrap_or_default();
     let kinds: &[&'static str] = if balancer.dual_stack { &["A", "AAAA"] } else { &["A"] };
     let name = names::regional_host(&record.host, &region.name);
     let evaluate = balancer.speaks_for_region();
     let to_set = |kind: &&'static str| {
-        RecordSet::new(kind, &name, (&zone, balancer.dns_name.as_str(), evaluate), RecordRoutingPolicy::default())
+        RecordSet::new(
+            kind,
+            &name,
+            (&zone, balancer.dns_name.as_str(), evaluate),
+            RecordRoutingPolicy::default(),
+        )
     };
     kinds.iter().map(to_set).collect()
 }
@@ -151,7 +173,11 @@ impl RecordSetBuilder<'_> {
         let mut sets = Vec::new();
         for at in (0..order.len().saturating_sub(1)).rev() {
             let passed: Vec<&str> = order[..at].iter().map(|region| region.name.as_str()).collect();
-            let pair = if at == 0 { name.clone() } else { names::failover_host(host, &order[at].name, &passed) };
+            let pair = if at == 0 {
+                name.clone()
+            } else {
+                names::failover_host(host, &order[at].name, &passed)
+            };
             let last = at + 2 == order.len();
             let fallback = order[at + 1];
             let target = if last {
@@ -185,12 +211,18 @@ impl RecordSetBuilder<'_> {
     fn entry_name(&self, answer: &Answer) -> String {
         let host = &self.record.host;
         let head = &answer.order[0].name;
-        if answer.order.len() == 1 { names::regional_host(host, head) } else { names::failover_host(host, head, &[]) }
+        if answer.order.len() == 1 {
+            names::regional_host(host, head)
+        } else {
+            names::failover_host(host, head, &[])
+        }
     }
 
     /// The two weighted records of a region that gets only a share of its clients.
     fn weighted_records(&self, answer: &Answer, primary: &Region) -> Vec<RecordSet> {
-        let Some(percent) = answer.traffic_share() else { return Vec::new() };
+        let Some(percent) = answer.traffic_share() else {
+            return Vec::new();
+        };
         let name = names::share_host(&self.record.host, &answer.order[0].name);
         let weighted = |id: &str, weight, target: String, health: Option<String>| {
             self.zone_aliases(&name, &target, answer.order.len() > 1, || RecordRoutingPolicy {
@@ -202,7 +234,12 @@ impl RecordSetBuilder<'_> {
         };
         let rest = names::regional_host(&self.record.host, &primary.name);
         let mut sets = weighted("share", percent, self.entry_name(answer), None);
-        sets.extend(weighted("rest", 100 - percent, rest, self.checks.admission_token(self.record, primary)));
+        sets.extend(weighted(
+            "rest",
+            100 - percent,
+            rest,
+            self.checks.admission_token(self.record, primary),
+        ));
         sets
     }
 
@@ -213,18 +250,28 @@ impl RecordSetBuilder<'_> {
         if answer.location == Location::Anywhere {
             if self.record.spec.routing == Routing::Simple {
                 let target = names::regional_host(host, head);
-                return (Vec::new(), self.zone_aliases(host, &target, true, RecordRoutingPolicy::default));
+                return (
+                    Vec::new(),
+                    self.zone_aliases(host, &target, true, RecordRoutingPolicy::default),
+                );
             }
             // An UPSERT cannot turn a pair into a simple record, so the last region holds both ranks.
-            let order = if answer.order.len() == 1 { answer.order.repeat(2) } else { answer.order.clone() };
+            let order = if answer.order.len() == 1 {
+                answer.order.repeat(2)
+            } else {
+                answer.order.clone()
+            };
             let (outer, inner) = self
                 .failover_chain(&order, host.clone())
                 .into_iter()
                 .partition(|set| set.name.trim_end_matches('.') == host.as_str());
             return (inner, outer);
         }
-        let target =
-            if answer.traffic_share().is_some() { names::share_host(host, head) } else { self.entry_name(answer) };
+        let target = if answer.traffic_share().is_some() {
+            names::share_host(host, head)
+        } else {
+            self.entry_name(answer)
+        };
         let evaluate = self.record.evaluates();
         let (id, continent, country) = match &answer.location {
             Location::Continent(continent) => {
@@ -302,7 +349,12 @@ mod tests {
     use super::*;
 
     fn sample_set(target: &str) -> RecordSet {
-        RecordSet::new("A", "a.example.com", ("Z1", target, true), RecordRoutingPolicy::default())
+        RecordSet::new(
+            "A",
+            "a.example.com",
+            ("Z1", target, true),
+            RecordRoutingPolicy::default(),
+        )
     }
 
     #[test]
@@ -318,7 +370,10 @@ mod tests {
         };
         for (kind, evaluate) in [("application", false), ("network", true)] {
             let text = format!("{{role: primary, zones: [a], loadBalancer: {{kind: {kind}, dnsName: x.example.com}}}}");
-            let region = Region { name: "eu-west-1".to_owned(), spec: serde_yaml::from_str(&text).unwrap() };
+            let region = Region {
+                name: "eu-west-1".to_owned(),
+                spec: serde_yaml::from_str(&text).unwrap(),
+            };
             assert_eq!(regional_aliases(&record, &region)[0].evaluate, evaluate, "{kind}");
         }
     }
@@ -330,7 +385,11 @@ mod tests {
         assert_eq!(chunks.iter().map(Vec::len).sum::<usize>(), 1201);
         let long = "x".repeat(200);
         let chunks = split_requests(vec![sample_set(&long); 200]);
-        assert!(chunks.iter().all(|c| c.iter().map(|r| r.target.len()).sum::<usize>() <= 16_000));
+        assert!(
+            chunks
+                .iter()
+                .all(|c| c.iter().map(|r| r.target.len()).sum::<usize>() <= 16_000)
+        );
         assert!(split_requests(Vec::new()).is_empty());
     }
 }

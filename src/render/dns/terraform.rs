@@ -16,7 +16,9 @@ fn create_before_destroy() -> HclBlock {
 /// The blocks of the global root module; none unless Terraform owns the records.
 pub(in crate::render) fn route53_blocks(plan: &Plan<'_>) -> Vec<HclBlock> {
     let blueprint = plan.blueprint;
-    let Some(dns) = blueprint.spec.route53().filter(|dns| dns.is_in_terraform()) else { return Vec::new() };
+    let Some(dns) = blueprint.spec.route53().filter(|dns| dns.is_in_terraform()) else {
+        return Vec::new();
+    };
     let checks = health::build_checks(blueprint, &plan.records);
     let mut all = Vec::new();
     let mut ids = BTreeMap::new();
@@ -27,10 +29,16 @@ pub(in crate::render) fn route53_blocks(plan: &Plan<'_>) -> Vec<HclBlock> {
     }
     // The batches put each target before its aliases.
     let mut targets: BTreeMap<(String, &str), Vec<Expr>> = BTreeMap::new();
-    for set in records::build_batches(blueprint, &plan.records, &checks).iter().flat_map(|batch| &batch.records) {
+    for set in records::build_batches(blueprint, &plan.records, &checks)
+        .iter()
+        .flat_map(|batch| &batch.records)
+    {
         let after = targets.get(&(set.target.clone(), set.kind)).cloned().map(Expr::List);
         let block = record_resource(&dns.hosted_zone_id, set, &ids, after);
-        targets.entry((set.name.clone(), set.kind)).or_default().push(block.reference());
+        targets
+            .entry((set.name.clone(), set.kind))
+            .or_default()
+            .push(block.reference());
         all.push(block);
     }
     all
@@ -52,16 +60,25 @@ fn health_check(check: &Route53Check, ids: &BTreeMap<String, Expr>) -> HclBlock 
         None => block
             .set("type", "CALCULATED")
             .set("child_health_threshold", check.threshold)
-            .set("child_healthchecks", Expr::list(check.children.iter().filter_map(|child| ids.get(child).cloned()))),
+            .set(
+                "child_healthchecks",
+                Expr::list(check.children.iter().filter_map(|child| ids.get(child).cloned())),
+            ),
     };
     block
-        .set("tags", Expr::object([("Name", &check.name), ("hagen:blueprint", &check.owner)]))
+        .set(
+            "tags",
+            Expr::object([("Name", &check.name), ("hagen:blueprint", &check.owner)]),
+        )
         .nest(create_before_destroy())
 }
 
 fn record_resource(zone: &str, set: &RecordSet, ids: &BTreeMap<String, Expr>, after: Option<Expr>) -> HclBlock {
     let name = set.name.trim_end_matches('.');
-    let label: Vec<&str> = [name, set.kind].into_iter().chain(set.set_identifier.as_deref()).collect();
+    let label: Vec<&str> = [name, set.kind]
+        .into_iter()
+        .chain(set.set_identifier.as_deref())
+        .collect();
     let alias = HclBlock::new("alias")
         .set("name", set.target.trim_end_matches('.'))
         .set("zone_id", &set.zone)
@@ -76,19 +93,31 @@ fn record_resource(zone: &str, set: &RecordSet, ids: &BTreeMap<String, Expr>, af
         HclBlock::new("precondition")
             .comment_next("This never holds. Terraform refuses a condition without a reference.")
             .set("condition", Expr::code("length(path.module) == 0"))
-            .set("error_message", "The load balancer is a placeholder: set its dnsName, and render again.")
+            .set(
+                "error_message",
+                "The load balancer is a placeholder: set its dnsName, and render again.",
+            )
     });
     HclBlock::resource("aws_route53_record", &label.join("."))
         .set("zone_id", zone)
         .set("name", name)
         .set("type", set.kind)
         .set_optional("set_identifier", set.set_identifier.as_ref())
-        .set_optional("health_check_id", set.health_check.as_ref().and_then(|token| ids.get(token)).cloned())
+        .set_optional(
+            "health_check_id",
+            set.health_check.as_ref().and_then(|token| ids.get(token)).cloned(),
+        )
         .set("allow_overwrite", true)
         .set_optional("depends_on", after)
         .nest(alias)
-        .nest_all(set.failover.map(|rank| HclBlock::new("failover_routing_policy").set("type", rank)))
-        .nest_all(set.weight.map(|weight| HclBlock::new("weighted_routing_policy").set("weight", weight)))
+        .nest_all(
+            set.failover
+                .map(|rank| HclBlock::new("failover_routing_policy").set("type", rank)),
+        )
+        .nest_all(
+            set.weight
+                .map(|weight| HclBlock::new("weighted_routing_policy").set("weight", weight)),
+        )
         .nest_all(place)
         .nest(create_before_destroy().nest_all(precondition))
 }

@@ -82,8 +82,12 @@ pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut 
     let blueprint = plan.blueprint;
     let any = |prefix: &str| jobs.iter().any(|job| job.path.starts_with(prefix));
     let serverless = blueprint.spec.is_serverless() || blueprint.is_all_hosted();
-    let regions: Vec<RegionSteps<'_>> =
-        plan.regions.iter().filter(|_| !serverless).map(|region_plan| region_steps(plan, region_plan, jobs)).collect();
+    let regions: Vec<RegionSteps<'_>> = plan
+        .regions
+        .iter()
+        .filter(|_| !serverless)
+        .map(|region_plan| region_steps(plan, region_plan, jobs))
+        .collect();
     let secrets = secrets::manual_keys(plan);
     let context = RootReadme {
         name: &blueprint.name,
@@ -92,7 +96,11 @@ pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut 
         on_kubernetes: regions.iter().any(|region| region.kubernetes.is_some()),
         serverless,
         stopped: blueprint.stopped.iter().map(|region| region.name.as_str()).collect(),
-        prerequisites: plan.prerequisites.iter().map(|prerequisite| prerequisite.text.clone()).collect(),
+        prerequisites: plan
+            .prerequisites
+            .iter()
+            .map(|prerequisite| prerequisite.text.clone())
+            .collect(),
         versions: version_rows(plan, jobs),
         differ: secrets.iter().any(|key| !key.is_needed_everywhere()),
         secrets,
@@ -100,7 +108,10 @@ pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut 
             .iter()
             .filter_map(|region| region.kubernetes.as_ref())
             .any(KubernetesSteps::needs_manual_rollout),
-        standby_regions: blueprint.postgres.iter().any(|it| it.is_self_hosted() && !it.standby_regions().is_empty()),
+        standby_regions: blueprint
+            .postgres
+            .iter()
+            .any(|it| it.is_self_hosted() && !it.standby_regions().is_empty()),
         promotions: steps::promotion_steps(blueprint),
         without_patroni: blueprint.cnpg_clusters().next().is_some()
             && !blueprint.postgres.iter().any(|it| it.uses_patroni()),
@@ -151,9 +162,15 @@ fn version_rows(plan: &Plan<'_>, jobs: &[Job]) -> Vec<&'static SupportedVersions
 }
 
 fn root_modules<'a>(plan: &Plan<'_>, jobs: &'a [Job]) -> Vec<&'a str> {
-    let mut places: Vec<&str> = jobs.iter().filter_map(|job| job.path.strip_suffix("/terraform/versions.tf")).collect();
+    let mut places: Vec<&str> = jobs
+        .iter()
+        .filter_map(|job| job.path.strip_suffix("/terraform/versions.tf"))
+        .collect();
     places.sort_by_key(|place| {
-        (*place == "global", plan.blueprint.region(place).is_none_or(|region| !region.is_primary()))
+        (
+            *place == "global",
+            plan.blueprint.region(place).is_none_or(|region| !region.is_primary()),
+        )
     });
     places
 }
@@ -194,24 +211,45 @@ fn directory_rows(jobs: &[Job]) -> Vec<DirectoryRow> {
             _ => "",
         };
         let end = if parts.next().is_some() { "/" } else { "" };
-        counts.entry(format!("{first}/{second}{end}")).or_insert((0, description)).0 += 1;
+        counts
+            .entry(format!("{first}/{second}{end}"))
+            .or_insert((0, description))
+            .0 += 1;
     }
-    counts.into_iter().map(|(path, (files, description))| DirectoryRow { path, files, what: description }).collect()
+    counts
+        .into_iter()
+        .map(|(path, (files, description))| DirectoryRow {
+            path,
+            files,
+            what: description,
+        })
+        .collect()
 }
 
 fn region_steps<'a>(plan: &Plan<'a>, region_plan: &RegionPlan<'a>, jobs: &[Job]) -> RegionSteps<'a> {
     let blueprint = plan.blueprint;
     let region = region_plan.region;
-    let patroni =
-        blueprint.postgres.iter().filter(|p| p.uses_patroni() && !p.on_kubernetes() && p.role(region).is_some());
-    let redis = blueprint.redis.iter().filter(|r| r.is_self_hosted() && !r.on_kubernetes() && r.in_region(region));
+    let patroni = blueprint
+        .postgres
+        .iter()
+        .filter(|p| p.uses_patroni() && !p.on_kubernetes() && p.role(region).is_some());
+    let redis = blueprint
+        .redis
+        .iter()
+        .filter(|r| r.is_self_hosted() && !r.on_kubernetes() && r.in_region(region));
     RegionSteps {
         name: &region.name,
         primary: region.is_primary(),
         zones: region.spec.zones.join(", "),
-        kubernetes: region_plan.on_kubernetes.then(|| steps::kubernetes_steps(plan, region_plan, jobs)),
+        kubernetes: region_plan
+            .on_kubernetes
+            .then(|| steps::kubernetes_steps(plan, region_plan, jobs)),
         patroni: patroni.map(|p| p.name.clone()).collect(),
-        sentinel: redis.clone().filter(|r| r.spec.is_sentinel()).map(|r| r.name.clone()).collect(),
+        sentinel: redis
+            .clone()
+            .filter(|r| r.spec.is_sentinel())
+            .map(|r| r.name.clone())
+            .collect(),
         redis: redis.map(|r| r.name.clone()).collect(),
     }
 }
@@ -222,7 +260,11 @@ mod tests {
     use crate::render::{Engine, Selection, render};
 
     fn readme_text(blueprint: &str) -> String {
-        let input = load::Input { name: "b.yaml".into(), text: blueprint.to_owned(), directory: None };
+        let input = load::Input {
+            name: "b.yaml".into(),
+            text: blueprint.to_owned(),
+            directory: None,
+        };
         let blueprint = load::parse(vec![input]).load(0, None).blueprint.unwrap();
         let mut set = render(&blueprint, &Engine::embedded().unwrap(), &Selection::default()).unwrap();
         set.remove("README.md").unwrap().text
@@ -240,7 +282,9 @@ mod tests {
         assert!(sentinel.contains("start the sentinels, then the nodes") && !sentinel.contains("start every node"));
         let cluster = readme_text(include_str!("../../../tests/conformance/blueprints/redis-tls.yaml"));
         assert!(cluster.contains("start every node") && !cluster.contains("sentinels"));
-        let regions = readme_text(include_str!("../../../tests/conformance/blueprints/loopback-regions.yaml"));
+        let regions = readme_text(include_str!(
+            "../../../tests/conformance/blueprints/loopback-regions.yaml"
+        ));
         assert!(regions.contains("`first-boot.sh`") && regions.contains("Patroni on one member"));
         assert!(regions.contains("(west/patroni/ledger/README.md#take-over-this-region)"));
         assert!(!regions.contains("standby_cluster"));
@@ -253,20 +297,33 @@ mod tests {
         let page = page_of(text);
         // Skip tables and prose that merely mention a command.
         let prose = ["| ", "2. Apply it in the same order"];
-        let commands = page.lines().filter(|line| !prose.iter().any(|start| line.starts_with(start)));
-        let bare: Vec<&str> =
-            commands.filter(|line| line.contains("kubectl ") && !line.contains("kubectl --context ")).collect();
+        let commands = page
+            .lines()
+            .filter(|line| !prose.iter().any(|start| line.starts_with(start)));
+        let bare: Vec<&str> = commands
+            .filter(|line| line.contains("kubectl ") && !line.contains("kubectl --context "))
+            .collect();
         assert!(bare.is_empty(), "{bare:?}");
-        for step in ["job/redis-sessions-bootstrap-", "patronictl list", "eu-west-1/patroni/main/README.md"] {
+        for step in [
+            "job/redis-sessions-bootstrap-",
+            "patronictl list",
+            "eu-west-1/patroni/main/README.md",
+        ] {
             assert!(page.contains(step), "{step}");
         }
-        let unnamed: String = text.lines().filter(|l| !l.contains("kubeContext")).map(|l| format!("{l}\n")).collect();
+        let unnamed: String = text
+            .lines()
+            .filter(|l| !l.contains("kubeContext"))
+            .map(|l| format!("{l}\n"))
+            .collect();
         assert_eq!(page_of(&unnamed).matches("point kubectl at the cluster of").count(), 2);
     }
 
     #[test]
     fn secrets_that_nobody_makes_are_listed() {
-        let page = readme_text(include_str!("../../../tests/conformance/blueprints/patroni-minimal.yaml"));
+        let page = readme_text(include_str!(
+            "../../../tests/conformance/blueprints/patroni-minimal.yaml"
+        ));
         assert!(
             page.contains(
                 "| `postgres-main` | `superuser-password` | PostgreSQL main: the password of the superuser |"

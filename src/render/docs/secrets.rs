@@ -29,17 +29,33 @@ const EVERYWHERE: &str = "all";
 /// The keys that people fill, each with the regions that need it.
 pub(super) fn manual_keys(plan: &Plan<'_>) -> Vec<SecretKeyRow> {
     let mut all: BTreeMap<(&str, &str), (&str, Vec<&str>)> = BTreeMap::new();
-    let applied: Vec<_> = plan.regions.iter().filter(|region_plan| region_plan.on_kubernetes).collect();
+    let applied: Vec<_> = plan
+        .regions
+        .iter()
+        .filter(|region_plan| region_plan.on_kubernetes)
+        .collect();
     for region_plan in &applied {
         for (secret, keys) in region_plan.secrets_made_by(Maker::People) {
             for (key, description) in keys {
-                all.entry((secret, key)).or_insert((description, Vec::new())).1.push(&region_plan.region.name);
+                all.entry((secret, key))
+                    .or_insert((description, Vec::new()))
+                    .1
+                    .push(&region_plan.region.name);
             }
         }
     }
     let rows = all.into_iter().map(|((secret, key), (description, regions))| {
-        let regions = if regions.len() == applied.len() { EVERYWHERE.to_owned() } else { regions.join(", ") };
-        SecretKeyRow { secret: secret.to_owned(), key: key.to_owned(), holds: description.to_owned(), regions }
+        let regions = if regions.len() == applied.len() {
+            EVERYWHERE.to_owned()
+        } else {
+            regions.join(", ")
+        };
+        SecretKeyRow {
+            secret: secret.to_owned(),
+            key: key.to_owned(),
+            holds: description.to_owned(),
+            regions,
+        }
     });
     rows.collect()
 }

@@ -95,11 +95,17 @@ impl RegionCommands<'_> {
     fn patronictl(&self, cluster: &Postgres, terminal: bool, what: &str) -> String {
         let terminal = if terminal { " --stdin --tty" } else { "" };
         let member = names::pod(&cluster.object(), 0);
-        format!("{} exec{terminal} {member} --container patroni -- patronictl {what}", self.namespaced_kubectl())
+        format!(
+            "{} exec{terminal} {member} --container patroni -- patronictl {what}",
+            self.namespaced_kubectl()
+        )
     }
 
     fn rollout_command(&self, workload: &str, minutes: u32) -> String {
-        format!("{} rollout status --timeout={minutes}m {workload}", self.namespaced_kubectl())
+        format!(
+            "{} rollout status --timeout={minutes}m {workload}",
+            self.namespaced_kubectl()
+        )
     }
 
     fn wait_command(&self, object: &str, component: &str, minutes: u32) -> String {
@@ -116,17 +122,27 @@ impl RegionCommands<'_> {
     }
 
     fn redis_clusters(&self) -> impl Iterator<Item = &Redis> {
-        self.blueprint.redis.iter().filter(|r| r.on_kubernetes() && r.in_region(self.region))
+        self.blueprint
+            .redis
+            .iter()
+            .filter(|r| r.on_kubernetes() && r.in_region(self.region))
     }
 
     /// The wait commands, in the plan's start order.
     fn wait_steps(&self, region_plan: &RegionPlan<'_>) -> Vec<Wait> {
         let mut waits = Vec::new();
-        for component in region_plan.components.iter().filter(|component| matches!(component.runs, Runs::Pods(1..))) {
+        for component in region_plan
+            .components
+            .iter()
+            .filter(|component| matches!(component.runs, Runs::Pods(1..)))
+        {
             let object = &component.id.name;
             let name = component.item();
             let mut rollout = |what: String, controller: &str| {
-                waits.push(Wait { what, command: self.rollout_command(&format!("{controller}/{object}"), 10) });
+                waits.push(Wait {
+                    what,
+                    command: self.rollout_command(&format!("{controller}/{object}"), 10),
+                });
             };
             let cnpg = self.blueprint.postgres(name).filter(|cluster| cluster.uses_cnpg());
             match component.id.kind {
@@ -146,12 +162,16 @@ impl RegionCommands<'_> {
                 Kind::Router => rollout(format!("router of PostgreSQL {name}"), "deployment"),
                 Kind::Pool => rollout(format!("pool of PostgreSQL {name}"), "deployment"),
                 Kind::Service => rollout(format!("service {name}"), "deployment"),
-                Kind::Member => {
-                    self.blueprint.postgres(name).into_iter().for_each(|p| self.wait_for_members(p, &mut waits))
-                }
-                Kind::Bootstrap => {
-                    self.blueprint.redis(name).into_iter().for_each(|r| self.wait_for_redis(r, &mut waits))
-                }
+                Kind::Member => self
+                    .blueprint
+                    .postgres(name)
+                    .into_iter()
+                    .for_each(|p| self.wait_for_members(p, &mut waits)),
+                Kind::Bootstrap => self
+                    .blueprint
+                    .redis(name)
+                    .into_iter()
+                    .for_each(|r| self.wait_for_redis(r, &mut waits)),
                 _ => {}
             }
         }
@@ -165,10 +185,19 @@ impl RegionCommands<'_> {
             command: self.wait_command(&cluster.object(), "cache", 10),
         });
         // The Job's name ends in a digest of its script, which only the renderer knows.
-        if let Some(job) = self.find_file(&cluster.object()).and_then(|file| file.one_time.as_ref()) {
+        if let Some(job) = self
+            .find_file(&cluster.object())
+            .and_then(|file| file.one_time.as_ref())
+        {
             waits.push(Wait {
-                what: format!("Redis {}: the cluster is formed (ready nodes are not enough)", cluster.name),
-                command: format!("{} wait --for=condition=complete --timeout=10m job/{job}", self.namespaced_kubectl()),
+                what: format!(
+                    "Redis {}: the cluster is formed (ready nodes are not enough)",
+                    cluster.name
+                ),
+                command: format!(
+                    "{} wait --for=condition=complete --timeout=10m job/{job}",
+                    self.namespaced_kubectl()
+                ),
             });
         }
     }
@@ -176,18 +205,25 @@ impl RegionCommands<'_> {
     /// Until the first scheduled backup, nothing could be restored and the backup alerts would fire.
     fn first_backups(&self, waits: &mut Vec<Wait>) {
         let mut first = |what: String, job: &str| {
-            let command = format!("{} create job --from=cronjob/{job} {job}-first", self.namespaced_kubectl());
+            let command = format!(
+                "{} create job --from=cronjob/{job} {job}-first",
+                self.namespaced_kubectl()
+            );
             waits.push(Wait { what, command });
         };
         let backed_up = |cluster: &&Postgres| {
-            matches!(cluster.role(self.region), Some(PostgresRole::Primary | PostgresRole::Subscriber))
+            matches!(
+                cluster.role(self.region),
+                Some(PostgresRole::Primary | PostgresRole::Subscriber)
+            )
         };
         for cluster in self.postgres_clusters().filter(backed_up) {
             let backup_jobs = cluster.backup_jobs();
             let name = &cluster.name;
-            for (kind, what) in
-                [("full", "the first full backup"), ("verify", "the first restore, after that backup finishes")]
-            {
+            for (kind, what) in [
+                ("full", "the first full backup"),
+                ("verify", "the first restore, after that backup finishes"),
+            ] {
                 let job = names::postgres_backup(name, kind);
                 if backup_jobs.contains(&job) {
                     first(format!("first installation only, PostgreSQL {name}: {what}"), &job);
@@ -209,7 +245,10 @@ impl RegionCommands<'_> {
         let name = &cluster.name;
         // The members are replaced by hand (`OnDelete`): `rollout status` knows nothing of them.
         waits.push(Wait {
-            what: format!("PostgreSQL {name}: all {} members ready", cluster.member_count(self.region)),
+            what: format!(
+                "PostgreSQL {name}: all {} members ready",
+                cluster.member_count(self.region)
+            ),
             command: self.wait_command(&cluster.object(), "database", 15),
         });
         let leader = match cluster.role(self.region) {
@@ -241,7 +280,11 @@ impl RegionCommands<'_> {
         let inside = self.namespaced_kubectl();
         // Prefer the script that pauses the pool: a plain switchover would make it reject clients.
         let script = format!("{}/patroni/{}/switchover.sh", self.region.name, cluster.name);
-        let held = self.jobs.iter().any(|job| job.path == script).then(|| format!("./{script}"));
+        let held = self
+            .jobs
+            .iter()
+            .any(|job| job.path == script)
+            .then(|| format!("./{script}"));
         MemberUpdateSteps {
             name: cluster.name.clone(),
             behind: format!(
@@ -261,14 +304,21 @@ impl RegionCommands<'_> {
 pub(super) fn kubernetes_steps(plan: &Plan<'_>, region_plan: &RegionPlan<'_>, jobs: &[Job]) -> KubernetesSteps {
     let blueprint = plan.blueprint;
     let region = region_plan.region;
-    let commands = RegionCommands { blueprint, region, jobs };
+    let commands = RegionCommands {
+        blueprint,
+        region,
+        jobs,
+    };
     let others = plan.regions.iter().filter(|other| other.on_kubernetes).count();
     let all = format!("-k {}/kubernetes", region.name);
     let services = !region_plan.clients.is_empty();
     KubernetesSteps {
         switch: region.spec.kube_context.is_none() && others > 1,
         commands: vec![
-            commands.apply_command(&format!(" --validate=strict -f {}/kubernetes/00-namespace.yaml", region.name)),
+            commands.apply_command(&format!(
+                " --validate=strict -f {}/kubernetes/00-namespace.yaml",
+                region.name
+            )),
             commands.apply_command(&format!(" --dry-run=server --validate=strict {all}")),
             crate::render::kubernetes::release_script(region_plan).map_or_else(
                 || commands.apply_command(&format!(" --validate=strict {all}")),
@@ -278,7 +328,10 @@ pub(super) fn kubernetes_steps(plan: &Plan<'_>, region_plan: &RegionPlan<'_>, jo
         waits: commands.wait_steps(region_plan),
         one: services
             .then(|| commands.apply_command(&format!(" --validate=strict -f {}/kubernetes/NAME.yaml", region.name))),
-        postgres: commands.postgres_clusters().map(|cluster| commands.update_steps(cluster)).collect(),
+        postgres: commands
+            .postgres_clusters()
+            .map(|cluster| commands.update_steps(cluster))
+            .collect(),
         redis: commands
             .redis_clusters()
             .map(|cluster| format!("sh {}/redis/{}/roll.sh", region.name, cluster.name))
@@ -290,8 +343,14 @@ pub(super) fn kubernetes_steps(plan: &Plan<'_>, region_plan: &RegionPlan<'_>, jo
 pub(super) fn promotion_steps(blueprint: &Blueprint) -> Vec<PromotionSteps> {
     let mut all = Vec::new();
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
-        let Some(primary) = blueprint.region(&cluster.primary_region) else { continue };
-        for region in blueprint.regions.iter().filter(|r| cluster.role(r) == Some(PostgresRole::Standby)) {
+        let Some(primary) = blueprint.region(&cluster.primary_region) else {
+            continue;
+        };
+        for region in blueprint
+            .regions
+            .iter()
+            .filter(|r| cluster.role(r) == Some(PostgresRole::Standby))
+        {
             let both = |redis: &&Redis| redis.in_region(primary) && redis.in_region(region);
             let kept = |redis: &&Redis| redis.spec.usage != raw::Usage::Cache && !redis.spec.is_replicated();
             all.push(PromotionSteps {
@@ -308,7 +367,13 @@ pub(super) fn promotion_steps(blueprint: &Blueprint) -> Vec<PromotionSteps> {
                 old_endpoint: cluster.endpoint(&primary.name),
                 new_endpoint: cluster.endpoint(&region.name),
                 backup: cluster.spec.backup.is_some(),
-                left_behind: blueprint.redis.iter().filter(both).filter(kept).map(|r| r.name.clone()).collect(),
+                left_behind: blueprint
+                    .redis
+                    .iter()
+                    .filter(both)
+                    .filter(kept)
+                    .map(|r| r.name.clone())
+                    .collect(),
             });
         }
     }

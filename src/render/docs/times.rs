@@ -7,7 +7,13 @@ use crate::verdict::record::{self, TargetRecord};
 use crate::verdict::times::{PATH, RecoveryTimes};
 
 fn record_file(path: &str, template: &'static str) -> File<'static> {
-    File { path: path.to_owned(), kind: ArtifactKind::Json, region: None, template, origins: vec![path!["objectives"]] }
+    File {
+        path: path.to_owned(),
+        kind: ArtifactKind::Json,
+        region: None,
+        template,
+        origins: vec![path!["objectives"]],
+    }
 }
 
 /// The files, if they are picked and something can fail.

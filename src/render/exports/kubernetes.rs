@@ -42,9 +42,16 @@ fn cron_job(run: ExportJob<'_>) -> CronJob {
     let secrets = run.secrets.iter().map(|(name, (secret, _))| {
         json!({"name": name, "valueFrom": {"secretKeyRef": {"name": secret.secret, "key": secret.key}}})
     });
-    let (cpu, memory) = if run.verb == "test" { ("1", "2Gi") } else { ("250m", "512Mi") };
+    let (cpu, memory) = if run.verb == "test" {
+        ("1", "2Gi")
+    } else {
+        ("250m", "512Mi")
+    };
     CronJob {
-        env: [json!({"name": "HOME", "value": "/tmp"})].into_iter().chain(secrets).collect(),
+        env: [json!({"name": "HOME", "value": "/tmp"})]
+            .into_iter()
+            .chain(secrets)
+            .collect(),
         resources: json!({"requests": {"cpu": cpu, "memory": memory}, "limits": {"memory": memory}}),
         name: run.name,
         verb: run.verb,
@@ -59,15 +66,24 @@ pub(super) fn render_file(blueprint: &Blueprint, export: &ScheduledExport<'_>, j
     let name = format!("export.{instance}");
     let identity = ObjectIdentity::store("job", "export", &instance);
     let labels = common::object_labels(blueprint, region, identity);
-    let metadata = [("name", json!(name)), ("namespace", json!(blueprint.namespace)), ("labels", json!(labels))];
-    let metadata: Map<_, _> = metadata.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
+    let metadata = [
+        ("name", json!(name)),
+        ("namespace", json!(blueprint.namespace)),
+        ("labels", json!(labels)),
+    ];
+    let metadata: Map<_, _> = metadata
+        .into_iter()
+        .map(|(key, value)| (key.to_owned(), value))
+        .collect();
     let egress = flows::egress_rules(blueprint, &export.outbound_flows(blueprint));
     let context = ExportObjects {
         title: format!("Copies of {}", export.title()),
         name: &name,
         namespace: &blueprint.namespace,
         labels: &labels,
-        role: export.role_destination(blueprint).and_then(|to| to.workload_identity.as_deref()),
+        role: export
+            .role_destination(blueprint)
+            .and_then(|to| to.workload_identity.as_deref()),
         image: blueprint.required_image_in(region, blueprint.spec.platform.job_image.as_ref()),
         deadline: DEADLINE.secs(),
         runs: export.scheduled_jobs(blueprint).into_iter().map(cron_job).collect(),
@@ -79,5 +95,14 @@ pub(super) fn render_file(blueprint: &Blueprint, export: &ScheduledExport<'_>, j
     let path = format!("{}/kubernetes/50-{instance}.yaml", region.name);
     let template = "exports/kubernetes.yaml.tera";
     let origins = vec![export.origin.clone()];
-    jobs.push(File { path, kind: ArtifactKind::Kubernetes, region: Some(region), template, origins }, &context);
+    jobs.push(
+        File {
+            path,
+            kind: ArtifactKind::Kubernetes,
+            region: Some(region),
+            template,
+            origins,
+        },
+        &context,
+    );
 }

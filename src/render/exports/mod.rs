@@ -15,7 +15,13 @@ use crate::plan::Plan;
 use crate::plan::exports::{self, ExportSubject, ScheduledExport};
 
 fn global_file<'a>(path: String, kind: ArtifactKind, template: &'static str, origins: Vec<Path>) -> File<'a> {
-    File { path, kind, region: None, template, origins }
+    File {
+        path,
+        kind,
+        region: None,
+        template,
+        origins,
+    }
 }
 
 /// All files of this part of the output.
@@ -26,7 +32,12 @@ pub(super) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
         let template = script::template_path(export);
         let context = script::ExportScript::new(blueprint, export);
         jobs.push(
-            global_file(export.script_path(), ArtifactKind::Shell, template, vec![export.origin.clone()]),
+            global_file(
+                export.script_path(),
+                ArtifactKind::Shell,
+                template,
+                vec![export.origin.clone()],
+            ),
             &context,
         );
         if exports::in_pods(blueprint) {
@@ -93,13 +104,25 @@ impl<'a> ExportsReadme<'a> {
             let mut runs = Vec::new();
             for run in export.scheduled_jobs(blueprint) {
                 secrets.extend(run.secrets);
-                runs.push(ExportRunRow { name: run.name, title: run.title, schedule: run.schedule.to_string() });
+                runs.push(ExportRunRow {
+                    name: run.name,
+                    title: run.title,
+                    schedule: run.schedule.to_string(),
+                });
             }
             let place = |(_, to): (_, &crate::blueprint::raw::Destination)| {
-                format!("s3://{}/{}", to.bucket.as_deref().unwrap_or_default(), export.directory(blueprint, to))
+                format!(
+                    "s3://{}/{}",
+                    to.bucket.as_deref().unwrap_or_default(),
+                    export.directory(blueprint, to)
+                )
             };
             let places = export.destinations(blueprint).map(place).collect();
-            rows.push(ExportRow { runs, retention: export.retention.to_string(), places });
+            rows.push(ExportRow {
+                runs,
+                retention: export.retention.to_string(),
+                places,
+            });
         }
         let secret = |(variable, (secret, holds)): (String, exports::SecretUse)| ExportSecretRow {
             variable,
@@ -107,7 +130,12 @@ impl<'a> ExportsReadme<'a> {
             key: secret.key,
             holds,
         };
-        let dumped = || blueprint.postgres.iter().filter(|cluster| cluster.spec.logical_dumps().is_some());
+        let dumped = || {
+            blueprint
+                .postgres
+                .iter()
+                .filter(|cluster| cluster.spec.logical_dumps().is_some())
+        };
         Self {
             exports: rows,
             secrets: secrets.into_iter().map(secret).collect(),
@@ -118,7 +146,9 @@ impl<'a> ExportsReadme<'a> {
             roles: all.iter().any(|export| export.role_destination(blueprint).is_some()),
             dumps: dumped().next().is_some(),
             supabase: dumped().any(script::is_at_supabase),
-            copies_secrets: all.iter().any(|export| matches!(export.subject, ExportSubject::Secrets)),
+            copies_secrets: all
+                .iter()
+                .any(|export| matches!(export.subject, ExportSubject::Secrets)),
         }
     }
 }

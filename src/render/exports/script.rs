@@ -96,7 +96,10 @@ fn build_remotes(blueprint: &Blueprint, export: &ScheduledExport<'_>) -> Vec<Exp
             .as_deref()
             .map(|target| blueprint.region(target).map_or(target, |target| target.aws_region()));
         let own = (name.to_owned(), to.bucket.as_deref(), to.region.as_deref());
-        for (name, bucket, region) in [own, (format!("{name}.replica"), to.replica_bucket.as_deref(), replica_region)] {
+        for (name, bucket, region) in [
+            own,
+            (format!("{name}.replica"), to.replica_bucket.as_deref(), replica_region),
+        ] {
             let Some(bucket) = bucket else { continue };
             let Some(region) = region else { continue };
             let provider_settings = match to.url_authority() {
@@ -108,7 +111,10 @@ fn build_remotes(blueprint: &Blueprint, export: &ScheduledExport<'_>) -> Vec<Exp
             let remote = format!("store{}", remotes.len() + 1);
             remotes.push(ExportRemote {
                 name,
-                settings: provider_settings.into_iter().chain([format!("REGION={region}")]).collect(),
+                settings: provider_settings
+                    .into_iter()
+                    .chain([format!("REGION={region}")])
+                    .collect(),
                 keys: keys
                     .into_iter()
                     .filter_map(|(key, secret)| Some((key, secret_variable(secret.as_ref()?))))
@@ -132,7 +138,11 @@ impl<'a> ExportScript<'a> {
                 supabase: is_at_supabase(cluster),
                 shared: if is_at_supabase(cluster) { SHARED } else { "" },
                 omitted: if is_at_supabase(cluster) { OMITTED } else { "" },
-                checks: backup.checks.iter().map(|(name, check)| (name.as_str(), check.sql.as_str())).collect(),
+                checks: backup
+                    .checks
+                    .iter()
+                    .map(|(name, check)| (name.as_str(), check.sql.as_str()))
+                    .collect(),
                 metric_restore: names::METRIC_RESTORE,
                 metric_drill: names::METRIC_DRILL,
                 metric_duration: names::METRIC_DRILL_DURATION,
@@ -144,7 +154,9 @@ impl<'a> ExportScript<'a> {
                 access_key: reads.next().unwrap_or_default(),
                 secret_key: reads.next().unwrap_or_default(),
             },
-            ExportSubject::Secrets => ExportSource::Secrets { values: reads.collect() },
+            ExportSubject::Secrets => ExportSource::Secrets {
+                values: reads.collect(),
+            },
         };
         let group = names::push_url("", "export", &blueprint.namespace, export.item);
         Self {
@@ -153,7 +165,9 @@ impl<'a> ExportScript<'a> {
             retention: export.retention.secs(),
             places: build_remotes(blueprint, export),
             destinations: export.destinations(blueprint).map(|(name, _)| name).collect(),
-            gateway: pushgateway_address(blueprint).map(|address| format!("http://{address}")).unwrap_or_default(),
+            gateway: pushgateway_address(blueprint)
+                .map(|address| format!("http://{address}"))
+                .unwrap_or_default(),
             group: group.trim_start_matches("http://").to_owned(),
             metric: names::METRIC_BACKUP,
             own,

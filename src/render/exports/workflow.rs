@@ -55,7 +55,12 @@ pub(super) fn render_files(blueprint: &Blueprint, export: &ScheduledExport<'_>, 
         };
         let path = format!("global/backups/workflows/{}.yaml", run.name);
         jobs.push(
-            global_file(path, ArtifactKind::Text, "exports/workflow.yaml.tera", vec![export.origin.clone()]),
+            global_file(
+                path,
+                ArtifactKind::Text,
+                "exports/workflow.yaml.tera",
+                vec![export.origin.clone()],
+            ),
             &context,
         );
     }

@@ -52,8 +52,10 @@ fn list_items<'a>(rest: &'a Map<String, Value>, key: &str) -> impl Iterator<Item
 
 /// Puts derived items in front of a list of the rest.
 fn prepend_items(map: &mut Value, key: &str, items: Vec<Value>) {
-    let all: Vec<Value> =
-        items.into_iter().chain(map.get(key).and_then(Value::as_array).into_iter().flatten().cloned()).collect();
+    let all: Vec<Value> = items
+        .into_iter()
+        .chain(map.get(key).and_then(Value::as_array).into_iter().flatten().cloned())
+        .collect();
     if !all.is_empty() {
         map[key] = Value::Array(all);
     }
@@ -100,14 +102,16 @@ impl AdoptedWorkload<'_> {
     /// Whether a NetworkPolicy must admit it by its labels. Other jobs keep their pod template as it was adopted.
     fn calls_confined_pods(&self) -> bool {
         let blueprint = self.blueprint;
-        calls::needs_with_fallbacks(self.service).iter().any(|need| match need.target {
-            NeedTarget::Service => blueprint.service(&need.name).is_some_and(Service::is_confined),
-            NeedTarget::Postgres => {
-                blueprint.postgres(&need.name).is_some_and(|target| target.is_self_hosted() && target.on_kubernetes())
-            }
-            NeedTarget::Redis => blueprint.redis(&need.name).is_some_and(|target| target.on_kubernetes()),
-            NeedTarget::External | NeedTarget::Storage | NeedTarget::Broker => false,
-        })
+        calls::needs_with_fallbacks(self.service)
+            .iter()
+            .any(|need| match need.target {
+                NeedTarget::Service => blueprint.service(&need.name).is_some_and(Service::is_confined),
+                NeedTarget::Postgres => blueprint
+                    .postgres(&need.name)
+                    .is_some_and(|target| target.is_self_hosted() && target.on_kubernetes()),
+                NeedTarget::Redis => blueprint.redis(&need.name).is_some_and(|target| target.on_kubernetes()),
+                NeedTarget::External | NeedTarget::Storage | NeedTarget::Broker => false,
+            })
     }
 
     fn selector(&self) -> ObjectLabels {
@@ -201,8 +205,9 @@ impl AdoptedWorkload<'_> {
         let mut pod = merge_fields(derived, &self.rest.pod.0);
         let mut container = self.container_spec();
         let authorities = self.settings.authorities.iter();
-        let (volumes, mounts) =
-            authorities.map(|(name, secret, at)| connections::authority_volume(name, secret, at)).unzip();
+        let (volumes, mounts) = authorities
+            .map(|(name, secret, at)| connections::authority_volume(name, secret, at))
+            .unzip();
         prepend_items(&mut container, "volumeMounts", mounts);
         prepend_items(&mut pod, "volumes", volumes);
         prepend_items(&mut pod, "containers", vec![container]);
@@ -242,10 +247,18 @@ impl AdoptedWorkload<'_> {
                 "timeoutSeconds": Some(probe.timeout.secs()).filter(|timeout| *timeout != 1),
                 "failureThreshold": Some(probe.failures.unwrap_or(failures)).filter(|failures| *failures != 3),
             });
-            Some(merge_fields(times, workload::probe_action(spec, Some(probe), json!(spec.port)).as_object()?))
+            Some(merge_fields(
+                times,
+                workload::probe_action(spec, Some(probe), json!(spec.port)).as_object()?,
+            ))
         };
         let waits = common::pre_stop(self.blueprint.spec.platform.kubernetes.minor(), spec.shutdown.drain);
-        let has_own_hook = self.rest.container.0.get("lifecycle").is_some_and(|hooks| hooks.get("preStop").is_some());
+        let has_own_hook = self
+            .rest
+            .container
+            .0
+            .get("lifecycle")
+            .is_some_and(|hooks| hooks.get("preStop").is_some());
         let derived = json!({
             "name": service.name,
             "image": spec.image.as_ref().map(ToString::to_string).or_else(|| self.rest.image.clone()),
@@ -278,7 +291,10 @@ impl AdoptedWorkload<'_> {
             })
         };
         let is_computed = |name: &str| settings.computed.iter().any(|(own, _)| own == name);
-        let data = settings.data.iter().filter(|(name, _)| !is_computed(name) && !settings.secrets.contains_key(*name));
+        let data = settings
+            .data
+            .iter()
+            .filter(|(name, _)| !is_computed(name) && !settings.secrets.contains_key(*name));
         let mut all: Vec<Value> = list_items(&self.rest.container.0, "env")
             .chain(data.map(plain))
             .chain(workload::env_vars(settings))
@@ -292,7 +308,11 @@ impl AdoptedWorkload<'_> {
             (
                 place.unwrap_or(usize::MAX),
                 is_computed(name),
-                if is_computed(name) { String::new() } else { name.to_owned() },
+                if is_computed(name) {
+                    String::new()
+                } else {
+                    name.to_owned()
+                },
             )
         });
         all
@@ -306,7 +326,10 @@ impl AdoptedWorkload<'_> {
         // The first port of the rest is the service's own.
         if target != 0 {
             let more = ports.first().and_then(Value::as_object).cloned().unwrap_or_default();
-            ports.splice(..ports.len().min(1), [merge_fields(json!({"port": port, "targetPort": target}), &more)]);
+            ports.splice(
+                ..ports.len().min(1),
+                [merge_fields(json!({"port": port, "targetPort": target}), &more)],
+            );
         }
         if !ports.is_empty() {
             spec["ports"] = Value::Array(ports);
@@ -316,12 +339,18 @@ impl AdoptedWorkload<'_> {
 
     fn autoscaler_spec(&self, kind: &str) -> Option<Value> {
         let service = self.service;
-        let wanted = service.spec.autoscale.as_ref().filter(|_| service.autoscaled(self.region))?;
+        let wanted = service
+            .spec
+            .autoscale
+            .as_ref()
+            .filter(|_| service.autoscaled(self.region))?;
         let (min, max) = service.replicas(self.region);
-        let metrics = [("cpu", wanted.cpu), ("memory", wanted.memory)].into_iter().filter_map(|(name, share)| {
-            let target = json!({"type": "Utilization", "averageUtilization": share?.floor().max(1)});
-            Some(json!({"type": "Resource", "resource": {"name": name, "target": target}}))
-        });
+        let metrics = [("cpu", wanted.cpu), ("memory", wanted.memory)]
+            .into_iter()
+            .filter_map(|(name, share)| {
+                let target = json!({"type": "Utilization", "averageUtilization": share?.floor().max(1)});
+                Some(json!({"type": "Resource", "resource": {"name": name, "target": target}}))
+            });
         let window =
             |seconds: u64, usual: u64| (seconds != usual).then(|| json!({"stabilizationWindowSeconds": seconds}));
         let mut behavior = json!({

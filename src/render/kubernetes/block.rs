@@ -18,8 +18,10 @@ use crate::render::manifest::{Manifest, split_documents};
 const CONTAINER_METRICS: u32 = 30;
 
 /// The annotations that list `key=value` pairs, which merge by key.
-pub(crate) const ALB_ATTRIBUTES: [&str; 2] =
-    ["alb.ingress.kubernetes.io/load-balancer-attributes", "alb.ingress.kubernetes.io/target-group-attributes"];
+pub(crate) const ALB_ATTRIBUTES: [&str; 2] = [
+    "alb.ingress.kubernetes.io/load-balancer-attributes",
+    "alb.ingress.kubernetes.io/target-group-attributes",
+];
 
 /// The file of a service with its block.
 pub(super) fn merge_service_file(merge: PodMerge<'_>, text: &str) -> String {
@@ -27,7 +29,11 @@ pub(super) fn merge_service_file(merge: PodMerge<'_>, text: &str) -> String {
     for mut object in split_documents(text) {
         if is_left_out(merge, &object) {
             // The comment at the top is about the whole file.
-            merged.push_str(if object.text().starts_with('#') { object.heading() } else { "" });
+            merged.push_str(if object.text().starts_with('#') {
+                object.heading()
+            } else {
+                ""
+            });
             continue;
         }
         match object.kind() {
@@ -63,12 +69,23 @@ fn merge_workload(merge: PodMerge<'_>, object: &mut Value) {
     let is_scheduled = object["kind"] == "CronJob";
     let name = merge.service.name.as_str();
     let has_own_name = object["metadata"]["name"] == name || object["metadata"]["labels"][names::NAME] == name;
-    let pointer = if is_scheduled { "/spec/jobTemplate/spec/template" } else { "/spec/template" };
-    let Some(template) = object.pointer_mut(pointer) else { return };
+    let pointer = if is_scheduled {
+        "/spec/jobTemplate/spec/template"
+    } else {
+        "/spec/template"
+    };
+    let Some(template) = object.pointer_mut(pointer) else {
+        return;
+    };
     let containers = array_or_empty(&template["spec"]["containers"]);
     // A replaced template may rename the container, or add workloads of its own.
-    let main = containers.iter().position(|it| it["name"] == name).or(has_own_name.then_some(0));
-    let Some(main) = main.filter(|main| containers.get(*main).is_some_and(Value::is_object)) else { return };
+    let main = containers
+        .iter()
+        .position(|it| it["name"] == name)
+        .or(has_own_name.then_some(0));
+    let Some(main) = main.filter(|main| containers.get(*main).is_some_and(Value::is_object)) else {
+        return;
+    };
     merge.merge_template(template, main);
     if is_scheduled {
         // A recovery finds unfinished Jobs by these labels. A Job inherits its pod's only if it has none itself.
@@ -85,17 +102,25 @@ fn merge_workload(merge: PodMerge<'_>, object: &mut Value) {
 fn merge_service(merge: PodMerge<'_>, object: &mut Value) {
     merge_part(object, "metadata", &merge.block.value["serviceMetadata"]);
     let mut spec = merge.block.value["service"].clone();
-    let written = spec.as_object_mut().and_then(|spec| spec.shift_remove("ports")).unwrap_or_default();
+    let written = spec
+        .as_object_mut()
+        .and_then(|spec| spec.shift_remove("ports"))
+        .unwrap_or_default();
     if spec["selector"].is_object() {
         object["spec"]["selector"] = json!({});
     }
     merge_part(object, "spec", &spec);
-    let Some(Value::Array(ports)) = object.pointer_mut("/spec/ports") else { return };
+    let Some(Value::Array(ports)) = object.pointer_mut("/spec/ports") else {
+        return;
+    };
     for target in ports.iter_mut().filter_map(|port| port.get_mut("targetPort")) {
         merge.resolve_port(target);
     }
     for port in array_or_empty(&written) {
-        match ports.iter_mut().find(|own| own["port"] == port["port"] && super::block_pod::is_tcp(port)) {
+        match ports
+            .iter_mut()
+            .find(|own| own["port"] == port["port"] && super::block_pod::is_tcp(port))
+        {
             Some(own) => {
                 *own = json!({"name": own["name"], "port": own["port"], "targetPort": own["targetPort"]});
                 drop_empty(own);
@@ -117,7 +142,9 @@ fn merge_service(merge: PodMerge<'_>, object: &mut Value) {
 }
 
 fn remove_scaling_policies(autoscaler: &mut Value) {
-    let Some(Value::Object(behavior)) = autoscaler.pointer_mut("/spec/behavior") else { return };
+    let Some(Value::Object(behavior)) = autoscaler.pointer_mut("/spec/behavior") else {
+        return;
+    };
     for rules in behavior.values_mut().filter_map(Value::as_object_mut) {
         rules.retain(|key, _| key == "stabilizationWindowSeconds");
     }
@@ -129,8 +156,15 @@ fn scale_on_main_container(merge: PodMerge<'_>, autoscaler: &mut Value) {
     {
         return;
     }
-    let Some(Value::Array(metrics)) = autoscaler.pointer_mut("/spec/metrics") else { return };
-    let container = merge.fields.container.field("name").as_str().unwrap_or(&merge.service.name);
+    let Some(Value::Array(metrics)) = autoscaler.pointer_mut("/spec/metrics") else {
+        return;
+    };
+    let container = merge
+        .fields
+        .container
+        .field("name")
+        .as_str()
+        .unwrap_or(&merge.service.name);
     for metric in metrics.iter_mut().filter(|metric| metric["type"] == "Resource") {
         let resource = &metric["resource"];
         let own = json!({"name": resource["name"], "container": container, "target": resource["target"]});
@@ -143,7 +177,9 @@ pub(super) fn merge_edge_file(blueprint: &Blueprint, region: &Region, text: &str
     let mut merged = String::new();
     for mut object in split_documents(text) {
         if matches!(object.kind(), "GRPCRoute" | "HTTPRoute" | "Ingress")
-            && let Some(block) = blueprint.service(object.name()).and_then(|it| it.block_in(Some(region)))
+            && let Some(block) = blueprint
+                .service(object.name())
+                .and_then(|it| it.block_in(Some(region)))
         {
             object.edit(|route| merge_route(route, &block.value["routeMetadata"]));
         }
@@ -153,14 +189,19 @@ pub(super) fn merge_edge_file(blueprint: &Blueprint, region: &Region, text: &str
 }
 
 pub(crate) fn parse_attributes(text: &str) -> BTreeMap<&str, &str> {
-    text.split(',').filter_map(|pair| pair.split_once('=')).map(|(key, value)| (key.trim(), value.trim())).collect()
+    text.split(',')
+        .filter_map(|pair| pair.split_once('='))
+        .map(|(key, value)| (key.trim(), value.trim()))
+        .collect()
 }
 
 fn merge_route(route: &mut Value, written: &Value) {
     let mut metadata = written.clone();
     for key in ALB_ATTRIBUTES {
         let own = route["metadata"]["annotations"][key].as_str();
-        let Some((own, added)) = own.zip(written["annotations"][key].as_str()) else { continue };
+        let Some((own, added)) = own.zip(written["annotations"][key].as_str()) else {
+            continue;
+        };
         let mut attributes = parse_attributes(own);
         attributes.extend(parse_attributes(added));
         let pairs: Vec<String> = attributes.iter().map(|(key, value)| format!("{key}={value}")).collect();

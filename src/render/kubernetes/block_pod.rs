@@ -29,7 +29,13 @@ pub(crate) fn is_tcp(port: &Value) -> bool {
 impl<'a> PodMerge<'a> {
     pub(crate) fn new(blueprint: &'a Blueprint, region: &'a Region, service: &'a Service) -> Option<Self> {
         let block = service.block_in(Some(region))?;
-        Some(Self { blueprint, region, service, block, fields: service.block_fields(Some(region))? })
+        Some(Self {
+            blueprint,
+            region,
+            service,
+            block,
+            fields: service.block_fields(Some(region))?,
+        })
     }
 
     /// `main` is the position of the service's own container, which must exist.
@@ -64,18 +70,44 @@ impl<'a> PodMerge<'a> {
         let container = format!("/containers/{main}");
         let requests = format!("{container}/resources/requests");
         let mut remove = |part, parent: &str, key: &str, is_default: bool| {
-            if let Some(Value::Object(fields)) =
-                pod.pointer_mut(parent).filter(|_| is_default && self.service.keeps(part))
+            if let Some(Value::Object(fields)) = pod
+                .pointer_mut(parent)
+                .filter(|_| is_default && self.service.keeps(part))
             {
                 fields.shift_remove(key);
             }
         };
         remove(KeptPart::Token, "", "automountServiceAccountToken", true);
-        remove(KeptPart::Probes, &container, "startupProbe", spec.probes.startup.is_none());
-        remove(KeptPart::Probes, &container, "livenessProbe", spec.probes.liveness.is_none());
-        remove(KeptPart::Probes, &container, "readinessProbe", spec.probes.readiness.is_none());
-        remove(KeptPart::Resources, &requests, "cpu", spec.resources.requests.cpu.is_none());
-        remove(KeptPart::Resources, &requests, "memory", spec.resources.requests.memory.is_none());
+        remove(
+            KeptPart::Probes,
+            &container,
+            "startupProbe",
+            spec.probes.startup.is_none(),
+        );
+        remove(
+            KeptPart::Probes,
+            &container,
+            "livenessProbe",
+            spec.probes.liveness.is_none(),
+        );
+        remove(
+            KeptPart::Probes,
+            &container,
+            "readinessProbe",
+            spec.probes.readiness.is_none(),
+        );
+        remove(
+            KeptPart::Resources,
+            &requests,
+            "cpu",
+            spec.resources.requests.cpu.is_none(),
+        );
+        remove(
+            KeptPart::Resources,
+            &requests,
+            "memory",
+            spec.resources.requests.memory.is_none(),
+        );
         drop_empty(&mut pod["containers"][main]["resources"]);
     }
 
@@ -109,7 +141,10 @@ impl<'a> PodMerge<'a> {
             }
         }
         let usual = raw::Resources::default();
-        for (key, amount) in [("cpu", usual.cpu().to_string()), ("memory", usual.memory().kubernetes())] {
+        for (key, amount) in [
+            ("cpu", usual.cpu().to_string()),
+            ("memory", usual.memory().kubernetes()),
+        ] {
             // Kubernetes takes a limit as the request.
             if added["resources"]["limits"][key].is_null() && !self.service.keeps(KeptPart::Resources) {
                 defaults["resources"]["requests"][key] = amount.into();
@@ -121,7 +156,10 @@ impl<'a> PodMerge<'a> {
 
     /// The ports that the block declares, in any container.
     fn written_ports(self) -> impl Iterator<Item = &'a Value> {
-        let of_sidecars = self.fields.sidecars().flat_map(|sidecar| array_or_empty(&sidecar["ports"]));
+        let of_sidecars = self
+            .fields
+            .sidecars()
+            .flat_map(|sidecar| array_or_empty(&sidecar["ports"]));
         self.fields.container.list("ports").iter().chain(of_sidecars)
     }
 
@@ -131,7 +169,11 @@ impl<'a> PodMerge<'a> {
             *own = json!({"containerPort": own["containerPort"], "protocol": "TCP"});
         }
         let is_same = |port: &Value| is_tcp(port) && port["containerPort"] == own["containerPort"];
-        let mut of_main = written.get_mut("ports").and_then(Value::as_array_mut).into_iter().flatten();
+        let mut of_main = written
+            .get_mut("ports")
+            .and_then(Value::as_array_mut)
+            .into_iter()
+            .flatten();
         if let Some(port) = of_main.find(|port| is_same(port) && port["name"].is_null() && own["name"].is_string()) {
             port["name"] = own["name"].clone();
         }
@@ -141,8 +183,13 @@ impl<'a> PodMerge<'a> {
     /// Replaces the name of one of hagen's ports by its number, if the block has taken over either.
     pub(super) fn resolve_port(self, reference: &mut Value) {
         let ports = self.service.named_ports();
-        let Some((name, number)) = ports.into_iter().find(|(name, _)| reference == name) else { return };
-        if self.written_ports().any(|port| port["name"] == name || port["containerPort"] == number) {
+        let Some((name, number)) = ports.into_iter().find(|(name, _)| reference == name) else {
+            return;
+        };
+        if self
+            .written_ports()
+            .any(|port| port["name"] == name || port["containerPort"] == number)
+        {
             *reference = number.into();
         }
     }
@@ -150,13 +197,23 @@ impl<'a> PodMerge<'a> {
 
 fn merge_container(container: &mut Value, written: &Value) {
     // The last source wins, and no Secret may hide an address that a failover changes.
-    let sources = array_or_empty(&written["envFrom"]).iter().chain(array_or_empty(&container["envFrom"]));
+    let sources = array_or_empty(&written["envFrom"])
+        .iter()
+        .chain(array_or_empty(&container["envFrom"]));
     let sources: Value = sources.cloned().collect();
     // Kubernetes expands only the variables that come earlier.
     let own = array_or_empty(&container["env"]);
-    let used: BTreeSet<&str> = own.iter().filter_map(|it| it["value"].as_str()).flat_map(referenced_names).collect();
+    let used: BTreeSet<&str> = own
+        .iter()
+        .filter_map(|it| it["value"].as_str())
+        .flat_map(referenced_names)
+        .collect();
     let is_used = |it: &&Value| it["name"].as_str().is_some_and(|name| used.contains(name));
-    let mut variables: Value = array_or_empty(&written["env"]).iter().filter(is_used).cloned().collect();
+    let mut variables: Value = array_or_empty(&written["env"])
+        .iter()
+        .filter(is_used)
+        .cloned()
+        .collect();
     merge_value(&mut variables, &own.into());
     container["env"] = variables;
     merge_value(container, written);

@@ -19,8 +19,14 @@ pub(crate) const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
 /// The value of the `managed-by` label.
 pub(crate) const MANAGER: &str = "hagen";
 /// The ranges that are not the Internet: private, shared, link-local, loopback.
-pub(crate) const PRIVATE_IPV4: [&str; 6] =
-    ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "169.254.0.0/16", "127.0.0.0/8"];
+pub(crate) const PRIVATE_IPV4: [&str; 6] = [
+    "10.0.0.0/8",
+    "172.16.0.0/12",
+    "192.168.0.0/16",
+    "100.64.0.0/10",
+    "169.254.0.0/16",
+    "127.0.0.0/8",
+];
 /// The IPv6 ranges that are not the Internet: unique local, link-local, loopback.
 pub(crate) const PRIVATE_IPV6: [&str; 3] = ["fc00::/7", "fe80::/10", "::1/128"];
 
@@ -55,12 +61,20 @@ pub(crate) struct ObjectIdentity<'a> {
 impl<'a> ObjectIdentity<'a> {
     /// A service.
     pub(crate) const fn service(name: &'a str) -> Self {
-        Self { component: "service", name, instance: None }
+        Self {
+            component: "service",
+            name,
+            instance: None,
+        }
     }
 
     /// A part of a data store.
     pub(crate) const fn store(component: &'a str, name: &'a str, instance: &'a str) -> Self {
-        Self { component, name, instance: Some(instance) }
+        Self {
+            component,
+            name,
+            instance: Some(instance),
+        }
     }
 }
 
@@ -84,16 +98,31 @@ pub(crate) fn base_labels(blueprint: &Blueprint, region: &Region) -> ObjectLabel
 
 /// Selectors are immutable, so this holds only labels that never change.
 pub(crate) fn pod_selector(blueprint: &Blueprint, identity: ObjectIdentity<'_>) -> ObjectLabels {
-    let service = (identity.component == "service").then(|| blueprint.service(identity.name)).flatten();
-    match service.map(|service| &service.spec.selector).filter(|written| !written.is_empty()) {
-        Some(written) => written.iter().map(|(key, value)| (key.to_string(), value.to_string())).collect(),
+    let service = (identity.component == "service")
+        .then(|| blueprint.service(identity.name))
+        .flatten();
+    match service
+        .map(|service| &service.spec.selector)
+        .filter(|written| !written.is_empty())
+    {
+        Some(written) => written
+            .iter()
+            .map(|(key, value)| (key.to_string(), value.to_string()))
+            .collect(),
         None => {
             // An imported job has no selector, and the labels that its pods already have win over hagen's.
-            let job = blueprint.jobs.binary_search_by(|job| job.name.as_str().cmp(identity.name)).ok();
-            let job = job.filter(|_| identity.component == "service").map(|at| &blueprint.jobs[at]);
+            let job = blueprint
+                .jobs
+                .binary_search_by(|job| job.name.as_str().cmp(identity.name))
+                .ok();
+            let job = job
+                .filter(|_| identity.component == "service")
+                .map(|at| &blueprint.jobs[at]);
             let kept = job.and_then(|job| job.pod_fields(None)?.pod_metadata.0.get("labels"));
             let label = |(key, own): (String, String)| {
-                let value = kept.and_then(|labels| labels.get(&key)?.as_str()).map_or(own, str::to_owned);
+                let value = kept
+                    .and_then(|labels| labels.get(&key)?.as_str())
+                    .map_or(own, str::to_owned);
                 (key, value)
             };
             default_selector(blueprint, identity).into_iter().map(label).collect()
@@ -108,22 +137,38 @@ fn default_selector(blueprint: &Blueprint, identity: ObjectIdentity<'_>) -> Obje
         (names::NAME.to_owned(), identity.name.to_owned()),
         (names::COMPONENT.to_owned(), identity.component.to_owned()),
     ]);
-    labels.extend(identity.instance.map(|instance| (names::INSTANCE.to_owned(), instance.to_owned())));
+    labels.extend(
+        identity
+            .instance
+            .map(|instance| (names::INSTANCE.to_owned(), instance.to_owned())),
+    );
     labels
 }
 
 /// The labels of ServiceMonitor, PodMonitor and PrometheusRule objects: Prometheus picks them up by those of the
 /// platform.
 pub(crate) fn monitor_labels(blueprint: &Blueprint, labels: &ObjectLabels) -> ObjectLabels {
-    let mut all: ObjectLabels =
-        blueprint.spec.platform.monitoring.labels.iter().map(|(k, v)| (k.to_string(), v.to_string())).collect();
+    let mut all: ObjectLabels = blueprint
+        .spec
+        .platform
+        .monitoring
+        .labels
+        .iter()
+        .map(|(k, v)| (k.to_string(), v.to_string()))
+        .collect();
     all.extend(labels.clone());
     all
 }
 
 /// `imagePullSecrets` of a pod; empty when there are none.
 pub(crate) fn pull_secrets(blueprint: &Blueprint) -> Vec<Value> {
-    blueprint.spec.platform.image_pull_secrets.iter().map(|name| json!({ "name": name.as_str() })).collect()
+    blueprint
+        .spec
+        .platform
+        .image_pull_secrets
+        .iter()
+        .map(|name| json!({ "name": name.as_str() }))
+        .collect()
 }
 
 /// `securityContext` of a pod under pod security `restricted`; its volumes belong to the group.
@@ -180,13 +225,25 @@ pub(crate) fn spread_constraints(
         }
         Some(constraint)
     };
-    [constraint(names::ZONE, zone), constraint(names::HOSTNAME, node)].into_iter().flatten().collect()
+    [constraint(names::ZONE, zone), constraint(names::HOSTNAME, node)]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 /// The spread of pools, routers and proxies: strictly over the widest domain that the scheduler can see.
 pub(crate) fn proxy_spread(blueprint: &Blueprint, region: &Region, selector: &ObjectLabels) -> Vec<Value> {
-    let node = if blueprint.has_zone_labels(region) { raw::SpreadMode::Soft } else { raw::SpreadMode::Hard };
-    spread_constraints(blueprint.zone_spread(region, raw::SpreadMode::Hard), node, selector, true)
+    let node = if blueprint.has_zone_labels(region) {
+        raw::SpreadMode::Soft
+    } else {
+        raw::SpreadMode::Hard
+    };
+    spread_constraints(
+        blueprint.zone_spread(region, raw::SpreadMode::Hard),
+        node,
+        selector,
+        true,
+    )
 }
 
 /// A network peer: the pods of this namespace with these labels.
@@ -216,7 +273,11 @@ pub(crate) fn address_peer(host: &str) -> Option<Value> {
 /// The private ranges look redundant, but EKS applies the exceptions of `internet_peers` to every rule of the pod that
 /// has the same CIDR (F-K8-20).
 pub(crate) fn any_address_peers() -> Vec<Value> {
-    ["0.0.0.0/0", "::/0"].into_iter().map(|cidr| json!({"ipBlock": {"cidr": cidr}})).chain(private_peers()).collect()
+    ["0.0.0.0/0", "::/0"]
+        .into_iter()
+        .map(|cidr| json!({"ipBlock": {"cidr": cidr}}))
+        .chain(private_peers())
+        .collect()
 }
 
 /// Network peers: one's own networks, from which other regions and load balancers come, and no pod of a public range.
@@ -232,7 +293,11 @@ const GKE_SERVICES: &str = "34.118.224.0/20";
 /// Service, whose range the blueprint does not know.
 pub(crate) fn resolver_peers(region: &Region) -> Vec<Value> {
     let services = (region.spec.provider == raw::Provider::Gcp).then_some(GKE_SERVICES);
-    let ranges = PRIVATE_IPV4[..5].iter().copied().chain(services).chain([PRIVATE_IPV6[0]]);
+    let ranges = PRIVATE_IPV4[..5]
+        .iter()
+        .copied()
+        .chain(services)
+        .chain([PRIVATE_IPV6[0]]);
     ranges.map(|cidr| json!({"ipBlock": {"cidr": cidr}})).collect()
 }
 
@@ -260,7 +325,10 @@ pub(crate) fn host_peers<'a>(hosts: impl IntoIterator<Item = &'a str>) -> Vec<Va
 /// TCP ports of a NetworkPolicy rule, each once.
 pub(crate) fn tcp_ports(ports: impl IntoIterator<Item = u16>) -> Vec<Value> {
     let ports: std::collections::BTreeSet<u16> = ports.into_iter().collect();
-    ports.into_iter().map(|port| json!({"protocol": "TCP", "port": port})).collect()
+    ports
+        .into_iter()
+        .map(|port| json!({"protocol": "TCP", "port": port}))
+        .collect()
 }
 
 /// A NetworkPolicy for these pods. Both directions are closed but for what is listed; DNS is open for the whole
@@ -301,8 +369,14 @@ pub(super) fn pre_stop(minor: u32, drain: Duration) -> Option<Value> {
 /// The first `bytes` bytes of a SHA-256, in hexadecimal. Each text is length-prefixed to keep boundaries unambiguous.
 pub(super) fn short_digest<'a>(texts: impl IntoIterator<Item = &'a str>, bytes: usize) -> String {
     let mut hash = Sha256::new();
-    texts.into_iter().for_each(|text| hash.update(format!("{}:{text}", text.len())));
-    hash.finalize().iter().take(bytes).map(|byte| format!("{byte:02x}")).collect()
+    texts
+        .into_iter()
+        .for_each(|text| hash.update(format!("{}:{text}", text.len())));
+    hash.finalize()
+        .iter()
+        .take(bytes)
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
 }
 
 /// Takes the fields without content out of a map. The API server drops them, so each apply would be a change.

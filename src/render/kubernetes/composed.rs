@@ -45,7 +45,13 @@ pub(super) fn add_variables(
         // A new text gets a new key. So new pods wait for the operator, and none starts with a former address.
         let template = operator_template(&pieces);
         let key = format!("{variable}.{}", common::short_digest([template.as_str()], 4));
-        secrets.insert(variable.to_owned(), raw::SecretRef { secret: raw::ObjectName::new(name), key: key.clone() });
+        secrets.insert(
+            variable.to_owned(),
+            raw::SecretRef {
+                secret: raw::ObjectName::new(name),
+                key: key.clone(),
+            },
+        );
         templates.insert(key, template);
         read.extend(pieces.into_iter().filter_map(|piece| match piece {
             EnvFragment::Secret(variable, reference) => Some((variable, reference)),
@@ -79,7 +85,11 @@ fn kubelet_template(pieces: &[EnvFragment], has_secret: bool) -> String {
 
 fn operator_template(pieces: &[EnvFragment]) -> String {
     // `urlquery` writes a blank as `+`, which only a query reads as one.
-    let escape = if is_url(pieces) { r#" | urlquery | replace "+" "%20""# } else { "" };
+    let escape = if is_url(pieces) {
+        r#" | urlquery | replace "+" "%20""#
+    } else {
+        ""
+    };
     let format_piece = |piece: &EnvFragment| match piece {
         EnvFragment::Text(text) => text.replace('{', r#"{{ "{" }}"#),
         EnvFragment::Secret(variable, _) => format!("{{{{ .{variable}{escape} }}}}"),

@@ -32,8 +32,14 @@ pub(super) struct ConnectionSettings {
 /// No two needs set the same variable (BP121).
 pub(super) fn build_settings(blueprint: &Blueprint, region: &Region, client: &ServiceClient<'_>) -> ConnectionSettings {
     let (data, computed, authorities, notes) = Default::default();
-    let mut settings =
-        ConnectionSettings { data, computed, authorities, notes, secrets: client.secret_variables(), composed: None };
+    let mut settings = ConnectionSettings {
+        data,
+        computed,
+        authorities,
+        notes,
+        secrets: client.secret_variables(),
+        composed: None,
+    };
     let own = &client.service.spec;
     let is_given = |name: &str| own.variables.contains_key(name) || own.secrets.contains_key(name);
     let mut urls = ObjectLabels::new();
@@ -50,8 +56,12 @@ pub(super) fn build_settings(blueprint: &Blueprint, region: &Region, client: &Se
         }
         if let Some(secret) = connection.authority.clone() {
             let directory = format!("{CERTIFICATES}/{}", need.name);
-            settings.data.insert(format!("{prefix}_CA_FILE"), format!("{directory}/ca.crt"));
-            settings.authorities.push((format!("ca-{}", need.name), secret, directory));
+            settings
+                .data
+                .insert(format!("{prefix}_CA_FILE"), format!("{directory}/ca.crt"));
+            settings
+                .authorities
+                .push((format!("ca-{}", need.name), secret, directory));
         }
         match connection.url_variable(client.service) {
             Some((_, Url::Secret(_))) => continue,
@@ -61,22 +71,39 @@ pub(super) fn build_settings(blueprint: &Blueprint, region: &Region, client: &Se
                 settings.notes.extend(need.spec.env.as_ref().map(why));
             }
         }
-        let unknown = connection.unknown.iter().map(|(key, why)| (format!("{prefix}_{key}"), why));
+        let unknown = connection
+            .unknown
+            .iter()
+            .map(|(key, why)| (format!("{prefix}_{key}"), why));
         let left = unknown.filter(|(name, _)| !is_given(name));
-        settings.notes.extend(left.map(|(name, why)| format!("{name} is not set: {why}; set it in env")));
+        settings
+            .notes
+            .extend(left.map(|(name, why)| format!("{name} is not set: {why}; set it in env")));
     }
     let filled: BTreeSet<&str> = client.composed_variables().map(|(variable, _)| variable).collect();
     for (variable, composed) in own.composed_variables() {
         if !filled.contains(variable.as_str()) {
-            settings.notes.push(format!("{variable} is not set: {} has no address", composed.from));
+            settings
+                .notes
+                .push(format!("{variable} is not set: {} has no address", composed.from));
         }
     }
-    let mut written: ObjectLabels =
-        own.env.iter().map(|(name, value)| (name.to_string(), value.0.clone())).chain(urls).collect();
+    let mut written: ObjectLabels = own
+        .env
+        .iter()
+        .map(|(name, value)| (name.to_string(), value.0.clone()))
+        .chain(urls)
+        .collect();
     settings.composed = composed::add_variables(blueprint, client, &mut written, &mut settings.secrets);
     let mut defined: BTreeSet<&str> = settings.secrets.keys().map(String::as_str).collect();
     if let Some(fields) = client.service.block_fields(Some(region)) {
-        defined.extend(fields.container.list("env").iter().filter_map(|variable| variable["name"].as_str()));
+        defined.extend(
+            fields
+                .container
+                .list("env")
+                .iter()
+                .filter_map(|variable| variable["name"].as_str()),
+        );
         // A whole Secret or ConfigMap may define any name.
         if !fields.container.list("envFrom").is_empty() {
             defined.extend(written.values().flat_map(|value| variables::referenced_names(value)));
@@ -103,10 +130,16 @@ pub(in crate::render) fn resilience_settings(need: &Need, mesh_retries: bool) ->
         ("TRY_TIMEOUT_MS", spec.per_try.filter(|_| !mesh_retries).map(millis)),
         ("RETRIES", spec.retries.filter(|_| !mesh_retries).map(|n| n.to_string())),
         ("POOL_SIZE", spec.pool_size.map(|n| n.to_string())),
-        ("BREAKER_FAILURES", spec.breaker.as_ref().map(|b| b.failures.to_string())),
+        (
+            "BREAKER_FAILURES",
+            spec.breaker.as_ref().map(|b| b.failures.to_string()),
+        ),
         ("BREAKER_OPEN_MS", spec.breaker.as_ref().map(|b| millis(b.open))),
         ("BULKHEAD", spec.bulkhead.map(|n| n.to_string())),
-        ("FALLBACK", spec.fallback.as_ref().map(|f| names::env_prefix(f.parts().1))),
+        (
+            "FALLBACK",
+            spec.fallback.as_ref().map(|f| names::env_prefix(f.parts().1)),
+        ),
     ];
     all.into_iter().filter_map(|(key, value)| Some((key, value?))).collect()
 }

@@ -30,7 +30,12 @@ const MAX_IDLE_SECONDS: u64 = 4000;
 const NLB_DEREGISTRATION_LAG: u64 = 120;
 
 /// Source ranges of Google's health checks and of its global load balancers (F-LB-10).
-const GOOGLE_LB_RANGES: [&str; 4] = ["35.191.0.0/16", "130.211.0.0/22", "2600:2d00:1:b029::/64", "2600:2d00:1:1::/64"];
+const GOOGLE_LB_RANGES: [&str; 4] = [
+    "35.191.0.0/16",
+    "130.211.0.0/22",
+    "2600:2d00:1:b029::/64",
+    "2600:2d00:1:1::/64",
+];
 
 /// Whether the proxies of the Gateway run in the namespace of the system.
 fn has_local_proxies(blueprint: &Blueprint) -> bool {
@@ -56,7 +61,11 @@ pub(super) fn needs_readiness_gate(blueprint: &Blueprint, region: &Region) -> bo
 
 /// The time for which a terminating Gateway proxy keeps accepting requests, until no balancer sends to it (R-K8-20).
 fn proxy_drain_time(region: &Region) -> Duration {
-    let lag = if region.spec.provider == raw::Provider::Aws { NLB_DEREGISTRATION_LAG } else { 0 };
+    let lag = if region.spec.provider == raw::Provider::Aws {
+        NLB_DEREGISTRATION_LAG
+    } else {
+        0
+    };
     Duration::from_secs(mesh::PROXY_DRAIN.secs() + lag)
 }
 
@@ -68,7 +77,12 @@ pub(super) fn ingress_peers(blueprint: &Blueprint) -> (&'static str, Vec<Value>)
     if let Some(namespace) = edge.namespace.as_ref().filter(|_| !by_google) {
         return ("the edge", vec![common::namespace_peer(namespace.as_str())]);
     }
-    let ranges = |ranges: &[&str]| ranges.iter().map(|cidr| serde_json::json!({"ipBlock": {"cidr": cidr}})).collect();
+    let ranges = |ranges: &[&str]| {
+        ranges
+            .iter()
+            .map(|cidr| serde_json::json!({"ipBlock": {"cidr": cidr}}))
+            .collect()
+    };
     match edge.ingress {
         raw::Ingress::GatewayApi if by_google => {
             let mut all = GOOGLE_LB_RANGES.to_vec();
@@ -76,12 +90,17 @@ pub(super) fn ingress_peers(blueprint: &Blueprint) -> (&'static str, Vec<Value>)
                 all.extend(&common::PRIVATE_IPV4[..4]);
             }
             let mut peers: Vec<Value> = ranges(&all);
-            peers.extend(edge.namespace.iter().map(|namespace| common::namespace_peer(namespace.as_str())));
+            peers.extend(
+                edge.namespace
+                    .iter()
+                    .map(|namespace| common::namespace_peer(namespace.as_str())),
+            );
             ("Google's load balancer and its health checks (F-LB-10)", peers)
         }
-        raw::Ingress::GatewayApi => {
-            ("the proxies of the Gateway", vec![common::pod_peer(&mesh::proxy_selector(edge.gateway.name.as_str()))])
-        }
+        raw::Ingress::GatewayApi => (
+            "the proxies of the Gateway",
+            vec![common::pod_peer(&mesh::proxy_selector(edge.gateway.name.as_str()))],
+        ),
         raw::Ingress::Nginx => ("the ingress controller", vec![common::namespace_peer(NGINX_NAMESPACE)]),
         // The balancer sends to the pods from its own addresses in the network of the cluster.
         raw::Ingress::Alb => ("the load balancer", ranges(&common::PRIVATE_IPV4[..4])),
@@ -91,7 +110,11 @@ pub(super) fn ingress_peers(blueprint: &Blueprint) -> (&'static str, Vec<Value>)
 
 /// The longest that a request from the outside may take.
 fn max_route_timeout(public: &[PublicService<'_>]) -> Duration {
-    public.iter().map(|p| p.route.timeout).max().unwrap_or(Duration::from_secs(0))
+    public
+        .iter()
+        .map(|p| p.route.timeout)
+        .max()
+        .unwrap_or(Duration::from_secs(0))
 }
 
 /// `20-edge.yaml`.
@@ -116,7 +139,11 @@ pub(super) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
         }
         raw::Ingress::Nginx if added.is_plain => {
             let edge = edge_context(blueprint, region, &public);
-            let context = IngressContext { namespace: edge.namespace.clone(), labels: edge.labels.clone(), edge };
+            let context = IngressContext {
+                namespace: edge.namespace.clone(),
+                labels: edge.labels.clone(),
+                edge,
+            };
             push_manifest(jobs, region, file("kubernetes/ingress.yaml.tera"), &context, origins);
         }
         raw::Ingress::GatewayApi => {
@@ -134,9 +161,16 @@ pub(super) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
         raw::Ingress::None | raw::Ingress::GoogleGlobal => {}
     }
     if let Some(class) = &added.ingress_class {
-        jobs.patch("Ingress", None, serde_json::json!({"spec": {"ingressClassName": class}}));
+        jobs.patch(
+            "Ingress",
+            None,
+            serde_json::json!({"spec": {"ingressClassName": class}}),
+        );
     }
-    let has_routes = !matches!(blueprint.spec.edge.ingress, raw::Ingress::None | raw::Ingress::GoogleGlobal);
+    let has_routes = !matches!(
+        blueprint.spec.edge.ingress,
+        raw::Ingress::None | raw::Ingress::GoogleGlobal
+    );
     if has_routes && public.iter().any(|p| p.service.block.is_some()) {
         jobs.edit_last(|text| super::block::merge_edge_file(blueprint, region, text));
     }
@@ -152,7 +186,12 @@ pub(crate) fn route_annotations(blueprint: &Blueprint, region: &Region) -> BTree
             return BTreeMap::new();
         }
     };
-    context.edge.routes.into_iter().map(|route| (route.name, route.annotations)).collect()
+    context
+        .edge
+        .routes
+        .into_iter()
+        .map(|route| (route.name, route.annotations))
+        .collect()
 }
 
 #[derive(Serialize)]
@@ -190,11 +229,23 @@ struct RouteHost {
 /// (F-DN-14). The aliases follow.
 fn route_hosts(blueprint: &Blueprint, region: &Region, public: &PublicService<'_>) -> Vec<RouteHost> {
     let host = public.host;
-    let aliases = blueprint.extensions().route_aliases(&public.service.name).iter().map(ToString::to_string);
+    let aliases = blueprint
+        .extensions()
+        .route_aliases(&public.service.name)
+        .iter()
+        .map(ToString::to_string);
     let records = dns::records(&blueprint.spec, &blueprint.regions);
-    let own = records.iter().any(|record| record.host == host).then(|| names::regional_host(host, &region.name));
+    let own = records
+        .iter()
+        .any(|record| record.host == host)
+        .then(|| names::regional_host(host, &region.name));
     let hosts = std::iter::once(host.to_owned()).chain(own).chain(aliases);
-    hosts.map(|host| RouteHost { listener: listener_name(&host), host }).collect()
+    hosts
+        .map(|host| RouteHost {
+            listener: listener_name(&host),
+            host,
+        })
+        .collect()
 }
 
 /// The route of one service.
@@ -227,13 +278,21 @@ fn edge_context(blueprint: &Blueprint, region: &Region, public: &[PublicService<
         name: blueprint.name.clone(),
         secret: certificate_secret(blueprint),
         issuer: settings.tls.issuer.as_ref().map(ToString::to_string),
-        hosts: public.iter().flat_map(|p| route_hosts(blueprint, region, p)).map(|served| served.host).collect(),
+        hosts: public
+            .iter()
+            .flat_map(|p| route_hosts(blueprint, region, p))
+            .map(|served| served.host)
+            .collect(),
         tls: match settings.tls.minimum {
             raw::TlsVersion::Tls12 => "TLS 1.2",
             raw::TlsVersion::Tls13 => "TLS 1.3",
         },
         routes: public.iter().map(route).collect(),
-        balancer: region.spec.load_balancer.as_ref().map(|balancer| balancer.dns_name.to_string()),
+        balancer: region
+            .spec
+            .load_balancer
+            .as_ref()
+            .map(|balancer| balancer.dns_name.to_string()),
     }
 }
 
@@ -288,21 +347,26 @@ fn gateway_context(blueprint: &Blueprint, region: &Region, public: &[PublicServi
     let istio = settings.is_istio();
     let is_local = has_local_proxies(blueprint);
     let labels = common::base_labels(blueprint, region);
-    let pods = public
+    let pods = public.iter().map(|p| {
+        common::pod_peer(&common::pod_selector(
+            blueprint,
+            ObjectIdentity::service(&p.service.name),
+        ))
+    });
+    let ports = public
         .iter()
-        .map(|p| common::pod_peer(&common::pod_selector(blueprint, ObjectIdentity::service(&p.service.name))));
-    let ports = public.iter().flat_map(|p| traffic::wire_ports(blueprint, p.service.spec.port));
+        .flat_map(|p| traffic::wire_ports(blueprint, p.service.spec.port));
     let backends = public.iter().map(|p| (p.service, vec![p.service.spec.port]));
-    let policy = NetworkRule::new("the public services", pods.collect(), ports).filter(|_| is_local).map(|targets| {
-        GatewayPolicy {
+    let policy = NetworkRule::new("the public services", pods.collect(), ports)
+        .filter(|_| is_local)
+        .map(|targets| GatewayPolicy {
             object: mesh::proxy_object(settings.name.as_str()),
             selector: mesh::proxy_selector(settings.name.as_str()),
             backends: traffic::backend_rules(blueprint, &targets.why, backends),
             targets,
             istio,
             monitoring: serde_json::json!([common::monitoring_peer(blueprint)]),
-        }
-    });
+        });
     let interval = blueprint.spec.prometheus().map(|m| m.interval.go()).unwrap_or_default();
     let rate_limits = rate_limits::envoy_patches(&blueprint.namespace, public);
     let is_limited = !rate_limits.is_empty();
@@ -311,7 +375,10 @@ fn gateway_context(blueprint: &Blueprint, region: &Region, public: &[PublicServi
         listeners: edge
             .hosts
             .iter()
-            .map(|host| GatewayListener { name: listener_name(host), host: host.clone() })
+            .map(|host| GatewayListener {
+                name: listener_name(host),
+                host: host.clone(),
+            })
             .collect(),
         gateway: settings.name.to_string(),
         class: settings.class.to_string(),
@@ -363,9 +430,16 @@ fn health_check_patch(region: &Region) -> Option<String> {
     ];
     let annotations: BTreeMap<String, &str> = checks
         .into_iter()
-        .map(|(key, value)| (format!("service.beta.kubernetes.io/aws-load-balancer-healthcheck-{key}"), value))
+        .map(|(key, value)| {
+            (
+                format!("service.beta.kubernetes.io/aws-load-balancer-healthcheck-{key}"),
+                value,
+            )
+        })
         .collect();
-    Some(crate::render::yaml::document(&serde_json::json!({"metadata": {"annotations": annotations}})))
+    Some(crate::render::yaml::document(
+        &serde_json::json!({"metadata": {"annotations": annotations}}),
+    ))
 }
 
 /// Annotations for the AWS load balancer controller, for a balancer that DNS can point to and that survives a zone
@@ -385,9 +459,21 @@ fn balancer_annotations(region: &Region, longest: Duration, is_limited: bool) ->
     // R-LB-03: as long as a terminating proxy serves, and not longer than it lives.
     let delay = (proxy_drain_time(region).secs() + longest.secs()).min(MAX_DEREGISTRATION_DELAY);
     // A limit for each client needs the client's address, which the balancer otherwise replaces by its own.
-    let addresses = if is_limited { ",preserve_client_ip.enabled=true" } else { "" };
-    set("target-group-attributes", format!("deregistration_delay.timeout_seconds={delay}{addresses}"));
-    if region.spec.load_balancer.as_ref().is_some_and(|balancer| balancer.dual_stack) {
+    let addresses = if is_limited {
+        ",preserve_client_ip.enabled=true"
+    } else {
+        ""
+    };
+    set(
+        "target-group-attributes",
+        format!("deregistration_delay.timeout_seconds={delay}{addresses}"),
+    );
+    if region
+        .spec
+        .load_balancer
+        .as_ref()
+        .is_some_and(|balancer| balancer.dual_stack)
+    {
         set("ip-address-type", "dualstack".to_owned());
     }
     annotations
@@ -409,7 +495,9 @@ fn nginx_context(blueprint: &Blueprint, region: &Region, public: &[PublicService
     let mut edge = edge_context(blueprint, region, public);
     for (route, p) in edge.routes.iter_mut().zip(public) {
         let mut set = |key: &str, value: String| {
-            route.annotations.insert(format!("nginx.ingress.kubernetes.io/{key}"), value);
+            route
+                .annotations
+                .insert(format!("nginx.ingress.kubernetes.io/{key}"), value);
         };
         if let Some(rate) = p.route.rate_limit {
             // Exact: in seconds where that is whole, else in minutes.
@@ -429,7 +517,11 @@ fn nginx_context(blueprint: &Blueprint, region: &Region, public: &[PublicService
         set("proxy-next-upstream-tries", "2".to_owned());
         set("ssl-redirect", "true".to_owned());
     }
-    IngressContext { namespace: blueprint.namespace.clone(), labels: common::base_labels(blueprint, region), edge }
+    IngressContext {
+        namespace: blueprint.namespace.clone(),
+        labels: common::base_labels(blueprint, region),
+        edge,
+    }
 }
 
 fn alb_context(blueprint: &Blueprint, region: &Region, public: &[PublicService<'_>]) -> IngressContext {
@@ -437,18 +529,33 @@ fn alb_context(blueprint: &Blueprint, region: &Region, public: &[PublicService<'
     // The balancer has one idle timeout for all routes: longer than the longest, so that it cuts none of them short and
     // a service answers its own timeout before the balancer hangs up.
     let idle = (max_route_timeout(public).secs() + 5).clamp(MIN_IDLE_SECONDS, MAX_IDLE_SECONDS);
-    let dual = region.spec.load_balancer.as_ref().is_some_and(|balancer| balancer.dual_stack);
+    let dual = region
+        .spec
+        .load_balancer
+        .as_ref()
+        .is_some_and(|balancer| balancer.dual_stack);
     let order = route_priorities(public);
     for (route, p) in edge.routes.iter_mut().zip(public) {
         let mut set = |key: &str, value: String| {
-            route.annotations.insert(format!("alb.ingress.kubernetes.io/{key}"), value);
+            route
+                .annotations
+                .insert(format!("alb.ingress.kubernetes.io/{key}"), value);
         };
-        let readiness = p.service.spec.probes.readiness.as_ref().and_then(|probe| probe.http.as_ref());
+        let readiness = p
+            .service
+            .spec
+            .probes
+            .readiness
+            .as_ref()
+            .and_then(|probe| probe.http.as_ref());
         // R-LB-03: not longer than the pod lives, and long enough for a request that came just before.
         let finish = p.service.spec.shutdown.drain.secs() + p.service.longest_request.secs();
         let delay = p.service.grace.secs().min(finish).clamp(1, MAX_DEREGISTRATION_DELAY);
         set("group.name", blueprint.namespace.clone());
-        set("group.order", order.get(p.service.name.as_str()).copied().unwrap_or(0).to_string());
+        set(
+            "group.order",
+            order.get(p.service.name.as_str()).copied().unwrap_or(0).to_string(),
+        );
         set("scheme", "internet-facing".to_owned());
         set("ip-address-type", if dual { "dualstack" } else { "ipv4" }.to_owned());
         set("target-type", "ip".to_owned());
@@ -460,14 +567,23 @@ fn alb_context(blueprint: &Blueprint, region: &Region, public: &[PublicService<'
         };
         set("ssl-policy", policy.to_owned());
         // A target is out after 10 to 25 s (X-LB-1, R-LB-02).
-        set("healthcheck-path", readiness.map_or_else(|| "/".to_owned(), ToString::to_string));
+        set(
+            "healthcheck-path",
+            readiness.map_or_else(|| "/".to_owned(), ToString::to_string),
+        );
         set("healthcheck-interval-seconds", "10".to_owned());
         set("healthcheck-timeout-seconds", "5".to_owned());
         set("healthy-threshold-count", "2".to_owned());
         set("unhealthy-threshold-count", "2".to_owned());
         // Without a path of its own whatever answers is alive, as it is for the TCP probe.
-        set("success-codes", if readiness.is_some() { "200-399" } else { "200-499" }.to_owned());
-        set("target-group-attributes", format!("deregistration_delay.timeout_seconds={delay}"));
+        set(
+            "success-codes",
+            if readiness.is_some() { "200-399" } else { "200-499" }.to_owned(),
+        );
+        set(
+            "target-group-attributes",
+            format!("deregistration_delay.timeout_seconds={delay}"),
+        );
         set(
             "load-balancer-attributes",
             format!(
@@ -475,15 +591,24 @@ fn alb_context(blueprint: &Blueprint, region: &Region, public: &[PublicService<'
             ),
         );
     }
-    IngressContext { namespace: blueprint.namespace.clone(), labels: common::base_labels(blueprint, region), edge }
+    IngressContext {
+        namespace: blueprint.namespace.clone(),
+        labels: common::base_labels(blueprint, region),
+        edge,
+    }
 }
 
 /// The places of the routes in a balancer that takes the first rule that matches: longer paths first.
 fn route_priorities<'a>(public: &[PublicService<'a>]) -> BTreeMap<&'a str, usize> {
-    let mut all: Vec<(std::cmp::Reverse<usize>, &str)> =
-        public.iter().map(|p| (std::cmp::Reverse(p.route.path.as_str().len()), p.service.name.as_str())).collect();
+    let mut all: Vec<(std::cmp::Reverse<usize>, &str)> = public
+        .iter()
+        .map(|p| (std::cmp::Reverse(p.route.path.as_str().len()), p.service.name.as_str()))
+        .collect();
     all.sort_unstable();
-    all.into_iter().enumerate().map(|(at, (_, name))| (name, at + 1)).collect()
+    all.into_iter()
+        .enumerate()
+        .map(|(at, (_, name))| (name, at + 1))
+        .collect()
 }
 
 #[cfg(test)]

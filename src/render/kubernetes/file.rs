@@ -16,5 +16,14 @@ pub(super) fn push_manifest(
 ) {
     let (name, template) = file;
     let path = format!("{}/kubernetes/{name}.yaml", region.name);
-    jobs.push(File { path, kind: ArtifactKind::Kubernetes, region: Some(region), template, origins }, context);
+    jobs.push(
+        File {
+            path,
+            kind: ArtifactKind::Kubernetes,
+            region: Some(region),
+            template,
+            origins,
+        },
+        context,
+    );
 }

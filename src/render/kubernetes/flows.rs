@@ -11,8 +11,16 @@ use crate::plan::{Flow, Kind, Peer};
 
 /// The `ingress` rules for these flows.
 pub(crate) fn ingress_rules(blueprint: &Blueprint, flows: &[Flow]) -> Vec<Value> {
-    let sources = |flow: &Flow| flow.peers.iter().flat_map(|peer| policy_peers(blueprint, peer)).collect();
-    flows.iter().filter_map(|flow| policy_rule("from", sources(flow), flow)).collect()
+    let sources = |flow: &Flow| {
+        flow.peers
+            .iter()
+            .flat_map(|peer| policy_peers(blueprint, peer))
+            .collect()
+    };
+    flows
+        .iter()
+        .filter_map(|flow| policy_rule("from", sources(flow), flow))
+        .collect()
 }
 
 /// The `egress` rules for these flows. Each has `to`, because templates read it; that of the API server is empty.
@@ -32,7 +40,9 @@ pub(crate) fn egress_rules(blueprint: &Blueprint, flows: &[Flow]) -> Vec<Value> 
 /// The `egress` rules for pods that an operator creates and labels as its own.
 pub(crate) fn operator_egress(blueprint: &Blueprint, region: &Region, flows: &[Flow]) -> Vec<Value> {
     let dns = dns::missing_rules(blueprint, region, &common::ObjectLabels::new());
-    let dns = dns.into_iter().map(|rule| json!({"to": rule.peers, "ports": rule.ports}));
+    let dns = dns
+        .into_iter()
+        .map(|rule| json!({"to": rule.peers, "ports": rule.ports}));
     egress_rules(blueprint, flows).into_iter().chain(dns).collect()
 }
 
@@ -51,9 +61,10 @@ pub(super) fn egress_peers(blueprint: &Blueprint, flow: &Flow) -> Vec<Value> {
             let no_pool = json!({"key": POOL_LABEL, "operator": "DoesNotExist"});
             vec![json!({"podSelector": {"matchLabels": {(CLUSTER_LABEL): object}, "matchExpressions": [no_pool]}})]
         }
-        Peer::Service(name) => {
-            policy_peers(blueprint, peer).into_iter().chain(adopted_service(blueprint, name)).collect()
-        }
+        Peer::Service(name) => policy_peers(blueprint, peer)
+            .into_iter()
+            .chain(adopted_service(blueprint, name))
+            .collect(),
         _ => policy_peers(blueprint, peer),
     };
     flow.peers.iter().flat_map(selectors).collect()
@@ -62,12 +73,18 @@ pub(super) fn egress_peers(blueprint: &Blueprint, flow: &Flow) -> Vec<Value> {
 /// The peer for an adopted Service that has a selector of its own.
 fn adopted_service(blueprint: &Blueprint, name: &str) -> Option<Value> {
     let service = blueprint.service(name)?.spec.adopted.as_ref()?.service.as_ref()?;
-    let selector = service.0.get("selector")?.as_object().filter(|labels| !labels.is_empty())?;
+    let selector = service
+        .0
+        .get("selector")?
+        .as_object()
+        .filter(|labels| !labels.is_empty())?;
     Some(json!({"podSelector": {"matchLabels": selector}}))
 }
 
 fn cnpg_cluster<'a>(blueprint: &'a Blueprint, object: &str) -> Option<&'a Postgres> {
-    blueprint.postgres(object.strip_prefix("postgres-")?).filter(|cluster| cluster.uses_cnpg())
+    blueprint
+        .postgres(object.strip_prefix("postgres-")?)
+        .filter(|cluster| cluster.uses_cnpg())
 }
 
 /// The other end of a connection, as a NetworkPolicy names it.

@@ -45,12 +45,20 @@ pub(super) fn job_context(
                 whole["job"] = merge.block.value["spec"].clone();
                 common::drop_empty(&mut whole);
             }
-            format!("{}-{}", service.name, common::short_digest([format!("{whole} {deadline} {retries}").as_str()], 4))
+            format!(
+                "{}-{}",
+                service.name,
+                common::short_digest([format!("{whole} {deadline} {retries}").as_str()], 4)
+            )
         }
     };
     JobContext {
         name,
-        schedule: service.spec.schedule.as_ref().map(|time| cron::job_schedule(time.as_str())),
+        schedule: service
+            .spec
+            .schedule
+            .as_ref()
+            .map(|time| cron::job_schedule(time.as_str())),
         suspended: !region.is_primary(),
         deadline,
         retries,

@@ -80,7 +80,12 @@ pub(super) fn is_ambient(blueprint: &Blueprint) -> bool {
 
 /// Whether pods join the mesh with a sidecar.
 pub(super) fn has_sidecars(blueprint: &Blueprint) -> bool {
-    blueprint.spec.edge.mesh.as_ref().is_some_and(|mesh| mesh.data_plane == raw::DataPlane::Cni)
+    blueprint
+        .spec
+        .edge
+        .mesh
+        .as_ref()
+        .is_some_and(|mesh| mesh.data_plane == raw::DataPlane::Cni)
 }
 
 /// The network peer that the waypoint is.
@@ -119,11 +124,19 @@ pub(super) fn mesh_objects(blueprint: &Blueprint, region: &Region, service: &Ser
     let callers = service_callers(blueprint, service);
     let (mtls, mtls_why, clear_port) = mtls_mode(blueprint, service);
     Some(MeshObjects {
-        host: format!("{}.{}.svc.{}", service.name, blueprint.namespace, blueprint.spec.platform.kubernetes.domain),
+        host: format!(
+            "{}.{}.svc.{}",
+            service.name, blueprint.namespace, blueprint.spec.platform.kubernetes.domain
+        ),
         waypoint: is_ambient(blueprint),
         connect_timeout: "2s".to_owned(),
         concurrent: None,
-        outliers: outlier_detection(region, service, &callers, service.is_public() && blueprint.spec.edge.in_mesh()),
+        outliers: outlier_detection(
+            region,
+            service,
+            &callers,
+            service.is_public() && blueprint.spec.edge.in_mesh(),
+        ),
         prefers_same_zone: zone_routing::prefers_same_zone(blueprint, region, service),
         route: mesh_route(service, &callers).filter(|_| service.spec.has_requests()),
         mtls,
@@ -148,13 +161,19 @@ fn outlier_detection(
     if pods < 2 {
         return None;
     }
-    let written = callers.iter().map(|(_, need)| need.spec.breaker.as_ref().map(|b| (b.failures, b.open)));
+    let written = callers
+        .iter()
+        .map(|(_, need)| need.spec.breaker.as_ref().map(|b| (b.failures, b.open)));
     let wanted: Vec<(u32, Duration)> = written
         .chain(outside.then_some(None))
         .map(|breaker| breaker.unwrap_or((EJECTION_ERRORS, EJECTION_TIME)))
         .collect();
     Some(Outliers {
-        errors: wanted.iter().map(|(errors, _)| *errors).max().unwrap_or(EJECTION_ERRORS),
+        errors: wanted
+            .iter()
+            .map(|(errors, _)| *errors)
+            .max()
+            .unwrap_or(EJECTION_ERRORS),
         ejection: wanted.iter().map(|(_, open)| *open).min().unwrap_or(EJECTION_TIME).go(),
         percent: EJECTION_SHARE.max(100u32.div_ceil(pods)),
     })
@@ -162,7 +181,9 @@ fn outlier_detection(
 
 /// The longest timeout of any caller. It defaults to the service's longest request.
 fn longest_wait(service: &Service, callers: &[(&Service, Need)]) -> Duration {
-    let waits = callers.iter().map(|(_, need)| need.spec.timeout.unwrap_or(service.longest_request));
+    let waits = callers
+        .iter()
+        .map(|(_, need)| need.spec.timeout.unwrap_or(service.longest_request));
     waits.max().unwrap_or(service.longest_request)
 }
 
@@ -201,7 +222,10 @@ fn mtls_mode(blueprint: &Blueprint, service: &Service) -> (&'static str, String,
         let why = "The ingress is outside the mesh and sends plaintext. The NetworkPolicy limits access.";
         return ("PERMISSIVE", why.to_owned(), None);
     }
-    if service_callers(blueprint, service).iter().any(|(caller, _)| caller.spec.adopted.is_some()) {
+    if service_callers(blueprint, service)
+        .iter()
+        .any(|(caller, _)| caller.spec.adopted.is_some())
+    {
         return (
             "PERMISSIVE",
             "An adopted caller may be outside the mesh. The NetworkPolicy limits access.".to_owned(),
@@ -313,22 +337,41 @@ pub(super) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
     if !has_waypoint(blueprint) {
         return;
     }
-    let reached: Vec<&Service> =
-        kubernetes_services(blueprint).filter(|service| !service_callers(blueprint, service).is_empty()).collect();
+    let reached: Vec<&Service> = kubernetes_services(blueprint)
+        .filter(|service| !service_callers(blueprint, service).is_empty())
+        .collect();
     let callers_of = |service: &Service| service_callers(blueprint, service);
-    let caller_names: std::collections::BTreeSet<&str> =
-        reached.iter().flat_map(|service| callers_of(service)).map(|(caller, _)| caller.name.as_str()).collect();
+    let caller_names: std::collections::BTreeSet<&str> = reached
+        .iter()
+        .flat_map(|service| callers_of(service))
+        .map(|(caller, _)| caller.name.as_str())
+        .collect();
     let pods = |names: &mut dyn Iterator<Item = &str>| -> Vec<Value> {
-        names.map(|name| common::pod_peer(&common::pod_selector(blueprint, ObjectIdentity::service(name)))).collect()
+        names
+            .map(|name| common::pod_peer(&common::pod_selector(blueprint, ObjectIdentity::service(name))))
+            .collect()
     };
-    let callers = NetworkRule::new("the services that call others", pods(&mut caller_names.iter().copied()), [HBONE]);
-    let ports = reached.iter().flat_map(|service| service.exposed_ports()).chain([HBONE]);
-    let targets =
-        NetworkRule::new("the services that are called", pods(&mut reached.iter().map(|s| s.name.as_str())), ports);
+    let callers = NetworkRule::new(
+        "the services that call others",
+        pods(&mut caller_names.iter().copied()),
+        [HBONE],
+    );
+    let ports = reached
+        .iter()
+        .flat_map(|service| service.exposed_ports())
+        .chain([HBONE]);
+    let targets = NetworkRule::new(
+        "the services that are called",
+        pods(&mut reached.iter().map(|s| s.name.as_str())),
+        ports,
+    );
     let Some(callers) = callers else { return };
     let Some(targets) = targets else { return };
-    let backends =
-        backend_rules(blueprint, &targets.why, reached.iter().map(|service| (*service, service.exposed_ports())));
+    let backends = backend_rules(
+        blueprint,
+        &targets.why,
+        reached.iter().map(|service| (*service, service.exposed_ports())),
+    );
     let labels = common::base_labels(blueprint, region);
     let read = platform::has_operator(blueprint) && reached.iter().any(|s| calls::counted_by_mesh(blueprint, s));
     let interval = blueprint.spec.prometheus().filter(|_| read).map(|m| m.interval);
@@ -346,7 +389,16 @@ pub(super) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
     let mut gateway_labels = labels.clone();
     gateway_labels.insert("istio.io/waypoint-for".to_owned(), "service".to_owned());
     let namespace = blueprint.namespace.clone();
-    let context = WaypointContext { namespace, labels, gateway_labels, proxy, callers, targets, backends, monitor };
+    let context = WaypointContext {
+        namespace,
+        labels,
+        gateway_labels,
+        proxy,
+        callers,
+        targets,
+        backends,
+        monitor,
+    };
     let file = ("30-mesh".to_owned(), "kubernetes/mesh.yaml.tera");
     push_manifest(jobs, region, file, &context, vec![path!["edge", "mesh"]]);
 }

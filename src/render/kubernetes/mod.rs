@@ -90,7 +90,10 @@ mod tests {
     }
 
     fn render_texts(blueprint: &Blueprint) -> std::collections::BTreeMap<String, String> {
-        let selection = Selection { only: vec![Family::Kubernetes], ..Selection::default() };
+        let selection = Selection {
+            only: vec![Family::Kubernetes],
+            ..Selection::default()
+        };
         let engine = Engine::embedded().unwrap();
         let set = crate::render::render(blueprint, &engine, &selection).unwrap();
         set.into_iter().map(|(path, artifact)| (path, artifact.text)).collect()
@@ -115,12 +118,23 @@ mod tests {
         ));
         let resources = |name: &str| {
             let text = &files[&format!("aa/kubernetes/{name}.yaml")];
-            let text = text.split("          resources:\n").nth(1).unwrap().split("          securityContext").next();
+            let text = text
+                .split("          resources:\n")
+                .nth(1)
+                .unwrap()
+                .split("          securityContext")
+                .next();
             text.unwrap().split_whitespace().collect::<Vec<_>>().join(" ")
         };
         assert_eq!(resources("free"), "requests: cpu: '100m' memory: '128Mi'");
-        assert_eq!(resources("asks"), "requests: cpu: '100m' memory: '512Mi' limits: memory: '512Mi'");
-        assert_eq!(resources("small"), "requests: cpu: '100m' memory: '64Mi' limits: memory: '64Mi'");
+        assert_eq!(
+            resources("asks"),
+            "requests: cpu: '100m' memory: '512Mi' limits: memory: '512Mi'"
+        );
+        assert_eq!(
+            resources("small"),
+            "requests: cpu: '100m' memory: '64Mi' limits: memory: '64Mi'"
+        );
     }
 
     #[test]
@@ -132,9 +146,15 @@ mod tests {
         // Ignore the YAML writer's quoting.
         let text = files["aa/kubernetes/api.yaml"].replace('\'', "");
         let (config, pod) = text.split_once("\nkind: Deployment").unwrap();
-        assert!(config.contains("  TEXT: $(USER)\n  USER: me\n") && !config.contains("URL:"), "{config}");
+        assert!(
+            config.contains("  TEXT: $(USER)\n  USER: me\n") && !config.contains("URL:"),
+            "{config}"
+        );
         let env = pod.split("          env:\n").nth(1).unwrap();
-        assert!(env.find("name: PASSWORD") < env.find("value: http://$(USER):$(PASSWORD)@x"), "{env}");
+        assert!(
+            env.find("name: PASSWORD") < env.find("value: http://$(USER):$(PASSWORD)@x"),
+            "{env}"
+        );
     }
 
     #[test]
@@ -145,7 +165,10 @@ mod tests {
                  {need}}}}}"
             );
             let files = render_texts(&with_edge("{mesh: {dataPlane: cni}}", &services));
-            (files["aa/kubernetes/api.yaml"].clone(), files["aa/kubernetes/web.yaml"].clone())
+            (
+                files["aa/kubernetes/api.yaml"].clone(),
+                files["aa/kubernetes/web.yaml"].clone(),
+            )
         };
         let safe = "retryOn: reset-before-request,connect-failure,refused-stream";
         let (unset, _) = needs("{timeout: 9s}");
@@ -182,7 +205,10 @@ mod tests {
             assert!(files["aa/kubernetes/web.yaml"].contains("API_BULKHEAD: '3'"));
             let api = &files["aa/kubernetes/api.yaml"];
             assert!(!api.contains("http2MaxRequests"));
-            (api.contains("consecutive5xxErrors: 1\n"), api.contains("consecutive5xxErrors: 5\n"))
+            (
+                api.contains("consecutive5xxErrors: 1\n"),
+                api.contains("consecutive5xxErrors: 5\n"),
+            )
         };
         let job = "\n  job: {image: IMAGE, port: 82, needs: {services.api: {}}}";
         for plane in ["cni", "ambient"] {
@@ -256,7 +282,11 @@ mod tests {
         );
         let plan = Plan::new(&blueprint);
         let policy = |name: &str| {
-            let client = plan.regions[0].clients.iter().find(|client| client.service.name == name).unwrap();
+            let client = plan.regions[0]
+                .clients
+                .iter()
+                .find(|client| client.service.name == name)
+                .unwrap();
             serde_json::to_value(network::service_policy(&blueprint, blueprint.primary(), client)).unwrap()
         };
         let api = policy("api");

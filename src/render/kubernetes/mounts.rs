@@ -26,7 +26,12 @@ fn config_map_key(path: &str) -> String {
 
 /// The content of that ConfigMap.
 pub(super) fn files_data(service: &Service) -> ObjectLabels {
-    service.spec.files.iter().map(|(path, text)| (config_map_key(path.as_str()), text.clone())).collect()
+    service
+        .spec
+        .files
+        .iter()
+        .map(|(path, text)| (config_map_key(path.as_str()), text.clone()))
+        .collect()
 }
 
 /// The mounts of the container, and the volumes of the pod.

@@ -56,12 +56,22 @@ pub(crate) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
     let mut namespace_labels = labels.clone();
     let shared = blueprint.spec.platform.shared_namespace;
     for mode in ["enforce", "audit", "warn"].into_iter().filter(|_| !shared) {
-        let level = if mode == "enforce" { blueprint.pod_security_level().name() } else { "restricted" };
+        let level = if mode == "enforce" {
+            blueprint.pod_security_level().name()
+        } else {
+            "restricted"
+        };
         namespace_labels.insert(format!("pod-security.kubernetes.io/{mode}"), level.to_owned());
-        namespace_labels.insert(format!("pod-security.kubernetes.io/{mode}-version"), "latest".to_owned());
+        namespace_labels.insert(
+            format!("pod-security.kubernetes.io/{mode}-version"),
+            "latest".to_owned(),
+        );
     }
     if edge::needs_readiness_gate(blueprint, region) {
-        namespace_labels.insert("elbv2.k8s.aws/pod-readiness-gate-inject".to_owned(), "enabled".to_owned());
+        namespace_labels.insert(
+            "elbv2.k8s.aws/pod-readiness-gate-inject".to_owned(),
+            "enabled".to_owned(),
+        );
     }
     let context = NamespaceContext {
         namespace: blueprint.namespace.clone(),
@@ -78,16 +88,31 @@ pub(crate) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
         shared,
         confines: calls::kubernetes_workloads(blueprint).any(|workload| workload.is_confined())
             || blueprint.postgres_on_kubernetes_in(region).next().is_some()
-            || blueprint.redis.iter().any(|store| store.on_kubernetes() && store.in_region(region)),
+            || blueprint
+                .redis
+                .iter()
+                .any(|store| store.on_kubernetes() && store.in_region(region)),
     };
-    push_manifest(jobs, region, ("00-namespace".to_owned(), "kubernetes/namespace.yaml.tera"), &context, origins);
+    push_manifest(
+        jobs,
+        region,
+        ("00-namespace".to_owned(), "kubernetes/namespace.yaml.tera"),
+        &context,
+        origins,
+    );
 }
 
 /// The PriorityClasses of the tiers that anything on Kubernetes belongs to in this region.
 fn priority_classes(blueprint: &Blueprint, region: &Region) -> Vec<Priority> {
     let services = calls::kubernetes_workloads(blueprint).map(|s| &s.spec.tier);
-    let postgres = blueprint.postgres.iter().filter(|p| p.on_kubernetes() && p.role(region).is_some());
-    let redis = blueprint.redis.iter().filter(|r| r.on_kubernetes() && r.in_region(region));
+    let postgres = blueprint
+        .postgres
+        .iter()
+        .filter(|p| p.on_kubernetes() && p.role(region).is_some());
+    let redis = blueprint
+        .redis
+        .iter()
+        .filter(|r| r.on_kubernetes() && r.in_region(region));
     let tiers: BTreeSet<&raw::Name> = services
         .chain(postgres.map(|p| &p.spec.tier))
         .chain(redis.map(|r| &r.spec.tier))
@@ -96,7 +121,9 @@ fn priority_classes(blueprint: &Blueprint, region: &Region) -> Vec<Priority> {
     let to_priority = |name: &raw::Name| {
         let tier = blueprint.spec.objectives.tiers.get(name)?;
         let value = workloads::tier_priority(tier);
-        let rto = tier.rto.map_or_else(|| "no RTO of its own".to_owned(), |rto| format!("RTO {rto}"));
+        let rto = tier
+            .rto
+            .map_or_else(|| "no RTO of its own".to_owned(), |rto| format!("RTO {rto}"));
         Some(Priority {
             name: names::priority_class(&blueprint.namespace, name.as_str()),
             tier: name.to_string(),
@@ -115,8 +142,12 @@ mod tests {
 
     /// Whether a range like `10.0.0.0/8` has this address.
     fn cidr_contains(range: &str, address: Ipv4Addr) -> bool {
-        let Some((first, bits)) = range.split_once('/') else { return false };
-        let Ok(first) = first.parse::<Ipv4Addr>() else { return false };
+        let Some((first, bits)) = range.split_once('/') else {
+            return false;
+        };
+        let Ok(first) = first.parse::<Ipv4Addr>() else {
+            return false;
+        };
         let rest = 32 - bits.parse::<u32>().unwrap();
         u32::from(first) >> rest == u32::from(address) >> rest
     }
@@ -127,7 +158,9 @@ mod tests {
         let mut allows = |provider, address: [u8; 4]| {
             region.spec.provider = provider;
             let peers = common::resolver_peers(&region);
-            peers.iter().any(|peer| cidr_contains(peer["ipBlock"]["cidr"].as_str().unwrap(), address.into()))
+            peers
+                .iter()
+                .any(|peer| cidr_contains(peer["ipBlock"]["cidr"].as_str().unwrap(), address.into()))
         };
         use raw::Provider::{Aws, Azure, Gcp, Other};
         // EKS Auto Mode; GKE with Cloud DNS, and with the cache of its nodes; AKS with LocalDNS; NodeLocal DNSCache

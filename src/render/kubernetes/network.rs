@@ -25,16 +25,30 @@ pub(super) fn service_policy(
     region: &Region,
     client: &ServiceClient<'_>,
 ) -> ServiceNetworkPolicy {
-    let ingress = client.inbound.iter().filter_map(|flow| ingress_rule(blueprint, flow)).collect();
+    let ingress = client
+        .inbound
+        .iter()
+        .filter_map(|flow| ingress_rule(blueprint, flow))
+        .collect();
     let mut labels = workload::pod_labels(blueprint, region, client.service);
     if let Some(fields) = client.service.block_fields(Some(region)) {
-        labels.retain(|key, own| fields.pod_metadata.field("labels").get(key).is_none_or(|written| written == own));
+        labels.retain(|key, own| {
+            fields
+                .pod_metadata
+                .field("labels")
+                .get(key)
+                .is_none_or(|written| written == own)
+        });
     }
     let mut egress = egress_rules(blueprint, client);
     if client.service.calls_api_server(region) {
         // Under Cilium no peer matches an API server that runs on nodes (F-K8-21).
         let why = "the API server, whose token is mounted: limited by port only".to_owned();
-        egress.push(NetworkRule { why, peers: Vec::new(), ports: common::tcp_ports(to_api_server().ports) });
+        egress.push(NetworkRule {
+            why,
+            peers: Vec::new(),
+            ports: common::tcp_ports(to_api_server().ports),
+        });
     }
     egress.extend(dns::missing_rules(blueprint, region, &labels));
     ServiceNetworkPolicy { ingress, egress }
@@ -42,7 +56,11 @@ pub(super) fn service_policy(
 
 /// The rule for an inbound flow, with the ports that the mesh adds.
 fn ingress_rule(blueprint: &Blueprint, flow: &Flow) -> Option<NetworkRule> {
-    let mut ports: Vec<u16> = flow.ports.iter().flat_map(|port| wire_ports(blueprint, *port)).collect();
+    let mut ports: Vec<u16> = flow
+        .ports
+        .iter()
+        .flat_map(|port| wire_ports(blueprint, *port))
+        .collect();
     let why = match flow.peers.first()? {
         Peer::Waypoint => "the waypoint, which calls on their behalf".to_owned(),
         Peer::Edge => edge::ingress_peers(blueprint).0.to_owned(),
@@ -60,7 +78,14 @@ fn ingress_rule(blueprint: &Blueprint, flow: &Flow) -> Option<NetworkRule> {
             format!("needs of {}", names.collect::<Vec<_>>().join(", "))
         }
     };
-    NetworkRule::new(why, flow.peers.iter().flat_map(|peer| policy_peers(blueprint, peer)).collect(), ports)
+    NetworkRule::new(
+        why,
+        flow.peers
+            .iter()
+            .flat_map(|peer| policy_peers(blueprint, peer))
+            .collect(),
+        ports,
+    )
 }
 
 fn is_udp(blueprint: &Blueprint, reference: &str) -> bool {
@@ -88,7 +113,11 @@ fn egress_rules(blueprint: &Blueprint, client: &ServiceClient<'_>) -> Vec<Networ
             reference.clone()
         };
         let rule = NetworkRule::new(why, peers, ports);
-        rules.push(if is_udp(blueprint, reference) { rule.map(NetworkRule::over_udp) } else { rule });
+        rules.push(if is_udp(blueprint, reference) {
+            rule.map(NetworkRule::over_udp)
+        } else {
+            rule
+        });
     }
     for source in CredentialSource::for_service(blueprint, client.service) {
         let why = match source {
@@ -103,7 +132,11 @@ fn egress_rules(blueprint: &Blueprint, client: &ServiceClient<'_>) -> Vec<Networ
         rules.push(NetworkRule::new(why, egress_peers(blueprint, &flow), flow.ports));
     }
     if meshed {
-        rules.push(NetworkRule::new("the waypoint, which applies timeouts", vec![mesh::waypoint_peer()], [HBONE]));
+        rules.push(NetworkRule::new(
+            "the waypoint, which applies timeouts",
+            vec![mesh::waypoint_peer()],
+            [HBONE],
+        ));
     }
     rules.into_iter().flatten().collect()
 }

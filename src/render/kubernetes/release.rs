@@ -63,24 +63,40 @@ fn readiness_query(blueprint: &Blueprint, order: &ReleaseOrder, part: &Component
     let mut object = part.id.name.clone();
     let (section, (kind, counts)) = match part.id.kind {
         Kind::Member => match blueprint.postgres(name)?.runtime() {
-            PostgresRuntime::Cnpg => {
-                ("postgres", ("clusters.postgresql.cnpg.io", "{.status.readyInstances}/{.spec.instances}"))
-            }
+            PostgresRuntime::Cnpg => (
+                "postgres",
+                (
+                    "clusters.postgresql.cnpg.io",
+                    "{.status.readyInstances}/{.spec.instances}",
+                ),
+            ),
             PostgresRuntime::Patroni | PostgresRuntime::External => ("postgres", STATEFUL_SET),
         },
         Kind::Router | Kind::Pool => ("postgres", DEPLOYMENT),
         // Ready nodes do not form a store until a bootstrap Job, of any release, has joined them.
         Kind::Bootstrap => {
-            object = format!("--selector={}={},{}", names::INSTANCE, names::redis(name), gitops::PHASE);
+            object = format!(
+                "--selector={}={},{}",
+                names::INSTANCE,
+                names::redis(name),
+                gitops::PHASE
+            );
             ("redis", ("job", "{range .items[*]}{.status.succeeded}{end}/1"))
         }
         Kind::Service if blueprint.service(name)?.unmanaged_object().is_some() => return None,
-        Kind::Service => match blueprint.service(name)?.spec.adopted.as_ref().map(|adopted| adopted.kind) {
+        Kind::Service => match blueprint
+            .service(name)?
+            .spec
+            .adopted
+            .as_ref()
+            .map(|adopted| adopted.kind)
+        {
             None | Some(WorkloadKind::Deployment) => ("services", DEPLOYMENT),
             Some(WorkloadKind::StatefulSet) => ("services", STATEFUL_SET),
-            Some(WorkloadKind::DaemonSet) => {
-                ("services", ("daemonset", "{.status.numberReady}/{.status.desiredNumberScheduled}"))
-            }
+            Some(WorkloadKind::DaemonSet) => (
+                "services",
+                ("daemonset", "{.status.numberReady}/{.status.desiredNumberScheduled}"),
+            ),
         },
         _ => return None,
     };
@@ -89,7 +105,9 @@ fn readiness_query(blueprint: &Blueprint, order: &ReleaseOrder, part: &Component
 
 pub(super) fn render_script<'a>(blueprint: &Blueprint, region_plan: &RegionPlan<'a>, jobs: &mut Jobs<'_>) {
     let region = region_plan.region;
-    let Some((path, order)) = script_path(region_plan).zip(ReleaseOrder::new(region_plan)) else { return };
+    let Some((path, order)) = script_path(region_plan).zip(ReleaseOrder::new(region_plan)) else {
+        return;
+    };
     let awaited = |client: &ServiceClient<'a>| {
         let service = client.service;
         let name = match service.spec.adopted {
@@ -105,9 +123,18 @@ pub(super) fn render_script<'a>(blueprint: &Blueprint, region_plan: &RegionPlan<
                 .name
             }
         };
-        AwaitedJob { service: &service.name, name, deadline: service.job_deadline().secs() }
+        AwaitedJob {
+            service: &service.name,
+            name,
+            deadline: service.job_deadline().secs(),
+        }
     };
-    let all: Vec<_> = region_plan.jobs.iter().filter(|client| is_awaited(client.service)).map(awaited).collect();
+    let all: Vec<_> = region_plan
+        .jobs
+        .iter()
+        .filter(|client| is_awaited(client.service))
+        .map(awaited)
+        .collect();
     let release_jobs = blueprint.jobs.iter().filter(|job| job.spec.schedule.is_none());
     let origins = release_jobs.map(|job| path!["services", &job.name, "job"]).collect();
     let context = ReleaseScript {
@@ -126,5 +153,14 @@ pub(super) fn render_script<'a>(blueprint: &Blueprint, region_plan: &RegionPlan<
         jobs: all,
     };
     let template = "kubernetes/release.sh.tera";
-    jobs.push(File { path, kind: ArtifactKind::Shell, region: Some(region), template, origins }, &context);
+    jobs.push(
+        File {
+            path,
+            kind: ArtifactKind::Shell,
+            region: Some(region),
+            template,
+            origins,
+        },
+        &context,
+    );
 }

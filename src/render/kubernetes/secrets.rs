@@ -43,7 +43,9 @@ pub(super) fn render_file(blueprint: &Blueprint, region_plan: &RegionPlan<'_>, j
     if secrets.is_empty() {
         return;
     }
-    let logins = blueprint.cnpg_clusters_in(region).flat_map(|cluster| blueprint.cnpg_logins(cluster));
+    let logins = blueprint
+        .cnpg_clusters_in(region)
+        .flat_map(|cluster| blueprint.cnpg_logins(cluster));
     let roles: BTreeMap<_, _> = logins.map(|(login, role)| (login.secret, role)).collect();
     let context = ExternalSecretsContext {
         namespace: blueprint.namespace.clone(),
@@ -65,7 +67,13 @@ pub(super) fn render_file(blueprint: &Blueprint, region_plan: &RegionPlan<'_>, j
             .collect(),
     };
     let origins = vec![path!["platform", "secrets"]];
-    push_manifest(jobs, region, ("10-secrets".to_owned(), "kubernetes/secrets.yaml.tera"), &context, origins);
+    push_manifest(
+        jobs,
+        region,
+        ("10-secrets".to_owned(), "kubernetes/secrets.yaml.tera"),
+        &context,
+        origins,
+    );
     for (name, entry) in blueprint.secret_entries() {
         let fields = entry.fields();
         let mut spec = json!(fields);

@@ -125,11 +125,22 @@ fn build_context(blueprint: &Blueprint, region: &Region, client: &ServiceClient<
     let labels = common::object_labels(blueprint, region, identity);
     let settings: ConnectionSettings = connections::build_settings(blueprint, region, client);
     let workload = workload::deployment_context(blueprint, region, client, &settings);
-    let release = Release { labels: labels.clone(), annotations: ObjectLabels::new() };
-    let kept =
-        spec.adopted.as_ref().map(|rest| AdoptedWorkload { blueprint, region, service, rest, settings: &settings });
+    let release = Release {
+        labels: labels.clone(),
+        annotations: ObjectLabels::new(),
+    };
+    let kept = spec.adopted.as_ref().map(|rest| AdoptedWorkload {
+        blueprint,
+        region,
+        service,
+        rest,
+        settings: &settings,
+    });
     let adopted = kept.map(|kept| kept.build_objects(&labels)).unwrap_or_default();
-    let config = ServiceConfigMap { data: settings.data, notes: settings.notes };
+    let config = ServiceConfigMap {
+        data: settings.data,
+        notes: settings.notes,
+    };
     let has_config = !config.data.is_empty() || !config.notes.is_empty();
     ServiceFileContext {
         name: service.name.clone(),
@@ -137,18 +148,25 @@ fn build_context(blueprint: &Blueprint, region: &Region, client: &ServiceClient<
         summary: header_summary(region, service),
         identity: (spec.workload_identity.iter())
             .filter_map(|principal| {
-                Some((crate::blueprint::identity::annotation_key(principal)?.to_owned(), principal.clone()))
+                Some((
+                    crate::blueprint::identity::annotation_key(principal)?.to_owned(),
+                    principal.clone(),
+                ))
             })
             .collect(),
         service_labels: mesh::service_labels(blueprint, service, &labels),
         selector: common::pod_selector(blueprint, identity),
         config: has_config.then_some(config),
-        job: spec.is_job().then(|| job::job_context(blueprint, region, service, &workload)),
+        job: spec
+            .is_job()
+            .then(|| job::job_context(blueprint, region, service, &workload)),
         workload,
         adopted,
         release,
-        files: (!spec.files.is_empty())
-            .then(|| FilesConfigMap { name: mounts::files_object(service), data: mounts::files_data(service) }),
+        files: (!spec.files.is_empty()).then(|| FilesConfigMap {
+            name: mounts::files_object(service),
+            data: mounts::files_data(service),
+        }),
         composed: settings.composed,
         port: service.service_address().1,
         protocol: spec.protocol.app_protocol(),
@@ -187,9 +205,21 @@ fn header_summary(region: &Region, service: &Service) -> String {
     } else if min == 0 {
         "no pods until this region is activated".to_owned()
     } else {
-        format!("{min} pod{}", if min == 1 && service.spec.adopted.is_some() { "" } else { "s" })
+        format!(
+            "{min} pod{}",
+            if min == 1 && service.spec.adopted.is_some() {
+                ""
+            } else {
+                "s"
+            }
+        )
     };
-    let tier = service.spec.tier.as_ref().map(|tier| format!(", tier {tier}")).unwrap_or_default();
+    let tier = service
+        .spec
+        .tier
+        .as_ref()
+        .map(|tier| format!(", tier {tier}"))
+        .unwrap_or_default();
     format!("{} in {}: {pods}{tier}.", service.name, region.name)
 }
 

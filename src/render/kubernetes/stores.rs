@@ -53,14 +53,20 @@ pub(crate) fn identity_annotations<'a>(
         raw::DestinationKind::AzureBlob => Some("azure.workload.identity/client-id"),
         raw::DestinationKind::Directory => None,
     };
-    stores.into_iter().filter_map(|d| Some((key(d.kind)?.to_owned(), d.workload_identity.clone()?))).collect()
+    stores
+        .into_iter()
+        .filter_map(|d| Some((key(d.kind)?.to_owned(), d.workload_identity.clone()?)))
+        .collect()
 }
 
 /// The labels of pods that get a token for Azure.
 pub(crate) fn identity_labels<'a>(stores: impl IntoIterator<Item = &'a raw::Destination>) -> ObjectLabels {
-    let azure =
-        stores.into_iter().filter(|d| d.kind == raw::DestinationKind::AzureBlob && d.workload_identity.is_some());
-    azure.map(|_| ("azure.workload.identity/use".to_owned(), "true".to_owned())).collect()
+    let azure = stores
+        .into_iter()
+        .filter(|d| d.kind == raw::DestinationKind::AzureBlob && d.workload_identity.is_some());
+    azure
+        .map(|_| ("azure.workload.identity/use".to_owned(), "true".to_owned()))
+        .collect()
 }
 
 /// A balancer inside the provider's network: a database has no business on the Internet.
@@ -70,7 +76,10 @@ pub(crate) fn balancer_annotations(region: &Region, endpoint: &str) -> BTreeMap<
             ("service.beta.kubernetes.io/aws-load-balancer-type", "external"),
             ("service.beta.kubernetes.io/aws-load-balancer-nlb-target-type", "ip"),
             ("service.beta.kubernetes.io/aws-load-balancer-scheme", "internal"),
-            ("service.beta.kubernetes.io/aws-load-balancer-attributes", super::NETWORK_BALANCER),
+            (
+                "service.beta.kubernetes.io/aws-load-balancer-attributes",
+                super::NETWORK_BALANCER,
+            ),
             // R-LB-03: the router's pods have a grace period of 30 s.
             (
                 "service.beta.kubernetes.io/aws-load-balancer-target-group-attributes",

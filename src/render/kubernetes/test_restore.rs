@@ -10,7 +10,9 @@ pub(crate) const JOB: (&str, &str) = (common::BACKUP.0, "test-restore");
 
 /// The labels of a peer's pods, if the peer is the job or the copy of a test restore.
 pub(super) fn peer_selector(blueprint: &Blueprint, kind: Kind, object: &str) -> Option<ObjectLabels> {
-    let cluster = blueprint.postgres(object.split_once('-')?.1).filter(|cluster| cluster.uses_cnpg())?;
+    let cluster = blueprint
+        .postgres(object.split_once('-')?.1)
+        .filter(|cluster| cluster.uses_cnpg())?;
     match kind {
         Kind::Job if object == cluster.object() => Some(job_selector(blueprint, cluster)),
         Kind::Member if object == verified_name(&cluster.name) => Some(copy_selector(cluster)),

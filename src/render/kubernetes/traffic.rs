@@ -23,7 +23,11 @@ impl NetworkRule {
     /// A rule; none without peers or ports, since an empty list would mean everybody.
     pub(super) fn new(why: impl Into<String>, peers: Vec<Value>, ports: impl IntoIterator<Item = u16>) -> Option<Self> {
         let ports = common::tcp_ports(ports);
-        (!peers.is_empty() && !ports.is_empty()).then(|| Self { why: why.into(), peers, ports })
+        (!peers.is_empty() && !ports.is_empty()).then(|| Self {
+            why: why.into(),
+            peers,
+            ports,
+        })
     }
 
     pub(super) fn over_udp(mut self) -> Self {
@@ -47,12 +51,19 @@ pub(super) fn backend_rules<'a>(
         let selector = common::pod_selector(blueprint, ObjectIdentity::service(&service.name));
         by_ports.entry(ports).or_default().push(common::pod_peer(&selector));
     }
-    by_ports.into_iter().filter_map(|(ports, peers)| NetworkRule::new(why, peers, ports)).collect()
+    by_ports
+        .into_iter()
+        .filter_map(|(ports, peers)| NetworkRule::new(why, peers, ports))
+        .collect()
 }
 
 /// The ports of a pod of the mesh as they are on the wire: in ambient mode everything comes through one tunnel.
 pub(super) fn wire_ports(blueprint: &Blueprint, port: u16) -> Vec<u16> {
-    if blueprint.spec.edge.is_ambient() { vec![port, HBONE] } else { vec![port] }
+    if blueprint.spec.edge.is_ambient() {
+        vec![port, HBONE]
+    } else {
+        vec![port]
+    }
 }
 
 #[cfg(test)]

@@ -40,16 +40,27 @@ pub(super) fn merge_variables(
     let computed = |value: &str| referenced_names(value).into_iter().any(is_defined);
     let (mut pending, plain): (ObjectLabels, ObjectLabels) =
         written.clone().into_iter().partition(|(_, value)| computed(value));
-    derived.extend(plain.into_iter().map(|(name, value)| (name, value.replace("$$(", "$("))));
+    derived.extend(
+        plain
+            .into_iter()
+            .map(|(name, value)| (name, value.replace("$$(", "$("))),
+    );
     let mut ordered = Vec::new();
     while !pending.is_empty() {
         let waits = |(own, value): &(&String, &String)| {
-            referenced_names(value).into_iter().any(|name| name != own.as_str() && pending.contains_key(name))
+            referenced_names(value)
+                .into_iter()
+                .any(|name| name != own.as_str() && pending.contains_key(name))
         };
         // Break a cycle at its first name.
-        let next =
-            pending.iter().find(|entry| !waits(entry)).or_else(|| pending.iter().next()).map(|(name, _)| name.clone());
-        let Some((name, value)) = next.and_then(|name| pending.remove_entry(&name)) else { break };
+        let next = pending
+            .iter()
+            .find(|entry| !waits(entry))
+            .or_else(|| pending.iter().next())
+            .map(|(name, _)| name.clone());
+        let Some((name, value)) = next.and_then(|name| pending.remove_entry(&name)) else {
+            break;
+        };
         // A self-reference extends the derived value, so keep that.
         if !referenced_names(&value).contains(&name.as_str()) {
             derived.remove(&name);
@@ -64,7 +75,10 @@ mod tests {
     use super::*;
 
     fn to_labels(pairs: &[(&str, &str)]) -> ObjectLabels {
-        pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
+        pairs
+            .iter()
+            .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
+            .collect()
     }
 
     #[test]
@@ -80,14 +94,28 @@ mod tests {
         let out = merge_variables(&mut data, &written, &BTreeSet::from(["MAIN_PASSWORD"]));
         let names: Vec<&str> = out.iter().map(|(name, _)| name.as_str()).collect();
         assert_eq!(names, ["Z_USER", "A_URL"]);
-        let left = [("MAIN_HOST", "main"), ("MAIN_USER", "shop"), ("PLAIN", "costs 5$"), ("TEXT", "$(MAIN_HOST)")];
-        assert_eq!(data, [to_labels(&left), to_labels(&[("UNKNOWN", "$(date)")])].into_iter().flatten().collect());
+        let left = [
+            ("MAIN_HOST", "main"),
+            ("MAIN_USER", "shop"),
+            ("PLAIN", "costs 5$"),
+            ("TEXT", "$(MAIN_HOST)"),
+        ];
+        assert_eq!(
+            data,
+            [to_labels(&left), to_labels(&[("UNKNOWN", "$(date)")])]
+                .into_iter()
+                .flatten()
+                .collect()
+        );
     }
 
     #[test]
     fn reference_cycles_terminate() {
         let written = to_labels(&[("A", "$(B)"), ("B", "$(A)"), ("C", "$(C)")]);
-        assert_eq!(merge_variables(&mut ObjectLabels::new(), &written, &BTreeSet::new()).len(), 3);
+        assert_eq!(
+            merge_variables(&mut ObjectLabels::new(), &written, &BTreeSet::new()).len(),
+            3
+        );
     }
 
     #[test]

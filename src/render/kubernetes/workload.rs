@@ -81,9 +81,18 @@ pub(super) fn deployment_context(
     let resources = &spec.resources;
     let mut limits = Map::new();
     let keeps_limits = service.block.is_some() && service.keeps(KeptPart::Resources);
-    let memory_limit = if keeps_limits { resources.limits.memory } else { resources.memory_limit() };
+    let memory_limit = if keeps_limits {
+        resources.limits.memory
+    } else {
+        resources.memory_limit()
+    };
     limits.extend(memory_limit.map(|memory| ("memory".to_owned(), json!(memory.kubernetes()))));
-    limits.extend(resources.limits.cpu.map(|cpu| ("cpu".to_owned(), json!(cpu.to_string()))));
+    limits.extend(
+        resources
+            .limits
+            .cpu
+            .map(|cpu| ("cpu".to_owned(), json!(cpu.to_string()))),
+    );
     let (pod_security, container_security) = security_contexts(service);
     let ignored = ObjectLabels::new();
     DeploymentContext {
@@ -94,7 +103,10 @@ pub(super) fn deployment_context(
         pod_labels: pod_labels(blueprint, region, service),
         pod_annotations: pod_annotations(blueprint, service, settings),
         grace: service.grace.secs(),
-        priority_class: spec.tier.as_ref().map(|tier| names::priority_class(&blueprint.namespace, tier.as_str())),
+        priority_class: spec
+            .tier
+            .as_ref()
+            .map(|tier| names::priority_class(&blueprint.namespace, tier.as_str())),
         pull_secrets: common::pull_secrets(blueprint),
         spread: common::spread_constraints(
             blueprint.zone_spread(region, spec.spread.zone),
@@ -109,7 +121,14 @@ pub(super) fn deployment_context(
         command: spec.command.clone(),
         args: spec.args.clone(),
         port: spec.port,
-        more_ports: spec.ports.iter().map(|(name, port)| NamedPort { name: name.to_string(), port: *port }).collect(),
+        more_ports: spec
+            .ports
+            .iter()
+            .map(|(name, port)| NamedPort {
+                name: name.to_string(),
+                port: *port,
+            })
+            .collect(),
         metrics_port: spec.metrics.port.filter(|port| *port != spec.port),
         has_config: settings.data != ignored,
         env: env_vars(settings),
@@ -126,9 +145,22 @@ pub(super) fn deployment_context(
 
 /// The `securityContext` of the pod, and that of its container.
 fn security_contexts(service: &Service) -> (Value, Value) {
-    match service.block.as_ref().map(|block| &block.security).filter(|security| security.follows_image()) {
-        Some(security) => (security.run_as_user.map_or(json!({}), |user| json!({"runAsUser": user})), json!({})),
-        None => (common::pod_security(service.spec.security.run_as_user), common::container_security()),
+    match service
+        .block
+        .as_ref()
+        .map(|block| &block.security)
+        .filter(|security| security.follows_image())
+    {
+        Some(security) => (
+            security
+                .run_as_user
+                .map_or(json!({}), |user| json!({"runAsUser": user})),
+            json!({}),
+        ),
+        None => (
+            common::pod_security(service.spec.security.run_as_user),
+            common::container_security(),
+        ),
     }
 }
 
@@ -144,17 +176,32 @@ pub(crate) struct DerivedPod {
 }
 
 impl DerivedPod {
-    pub(crate) fn new(PodMerge { blueprint, region, service, .. }: PodMerge<'_>) -> Self {
+    pub(crate) fn new(
+        PodMerge {
+            blueprint,
+            region,
+            service,
+            ..
+        }: PodMerge<'_>,
+    ) -> Self {
         // Nothing runs in a reserve, which will get the connections of the primary region.
-        let client =
-            ServiceClient::new(blueprint, blueprint.region(&region.name).unwrap_or(blueprint.primary()), service);
+        let client = ServiceClient::new(
+            blueprint,
+            blueprint.region(&region.name).unwrap_or(blueprint.primary()),
+            service,
+        );
         let settings = build_settings(blueprint, region, &client);
         let context = deployment_context(blueprint, region, &client, &settings);
         let mut template = context.job_pod(&service.name);
         let container = &mut template["spec"]["containers"][0];
         let ports = service.named_ports().into_iter();
-        container["ports"] = ports.map(|(name, number)| json!({"name": name, "containerPort": number})).collect();
-        for (key, probe) in PROBES.into_iter().zip([context.readiness, context.liveness, context.startup]) {
+        container["ports"] = ports
+            .map(|(name, number)| json!({"name": name, "containerPort": number}))
+            .collect();
+        for (key, probe) in PROBES
+            .into_iter()
+            .zip([context.readiness, context.liveness, context.startup])
+        {
             container[key] = probe.map(|probe| probe.action).into();
         }
         common::drop_empty(container);
@@ -162,7 +209,13 @@ impl DerivedPod {
         Self {
             template,
             selector: common::pod_selector(blueprint, ObjectIdentity::service(&service.name)),
-            variables: settings.data.keys().chain(settings.secrets.keys()).chain(computed).cloned().collect(),
+            variables: settings
+                .data
+                .keys()
+                .chain(settings.secrets.keys())
+                .chain(computed)
+                .cloned()
+                .collect(),
             config_keys: (context.has_config || !settings.notes.is_empty())
                 .then(|| settings.data.into_keys().collect()),
         }
@@ -236,7 +289,10 @@ fn pod_annotations(blueprint: &Blueprint, service: &Service, settings: &Connecti
     if service.spec.is_job() {
         // A node autoscaler would otherwise end a run halfway to save a node. The deadline bounds its wait.
         annotations.insert("karpenter.sh/do-not-disrupt".to_owned(), "true".to_owned());
-        annotations.insert("cluster-autoscaler.kubernetes.io/safe-to-evict".to_owned(), "false".to_owned());
+        annotations.insert(
+            "cluster-autoscaler.kubernetes.io/safe-to-evict".to_owned(),
+            "false".to_owned(),
+        );
     }
     if mesh::has_sidecars(blueprint) {
         // The sidecar is there before the container and serves as long as it does.
@@ -246,15 +302,24 @@ fn pod_annotations(blueprint: &Blueprint, service: &Service, settings: &Connecti
         });
         annotations.insert(mesh::PROXY_CONFIG.to_owned(), config.to_string());
         // Any other sidecar would keep a job's pod running for ever.
-        annotations
-            .extend(service.spec.is_job().then(|| ("sidecar.istio.io/nativeSidecar".to_owned(), "true".to_owned())));
+        annotations.extend(
+            service
+                .spec
+                .is_job()
+                .then(|| ("sidecar.istio.io/nativeSidecar".to_owned(), "true".to_owned())),
+        );
     }
     annotations
 }
 
 /// The same settings have the same checksum; other ones roll the pods.
 fn config_checksum<'a>(settings: impl IntoIterator<Item = (&'a String, &'a String)>) -> String {
-    common::short_digest(settings.into_iter().flat_map(|(key, value)| [key.as_str(), value.as_str()]), 16)
+    common::short_digest(
+        settings
+            .into_iter()
+            .flat_map(|(key, value)| [key.as_str(), value.as_str()]),
+        16,
+    )
 }
 
 /// The container's `env`: variables from Secrets, then those that may reference them.
@@ -265,7 +330,10 @@ pub(super) fn env_vars(settings: &ConnectionSettings) -> Vec<Value> {
             "valueFrom": {"secretKeyRef": {"name": secret.secret.as_str(), "key": &secret.key}}
         })
     };
-    let computed = settings.computed.iter().map(|(name, value)| json!({"name": name, "value": value}));
+    let computed = settings
+        .computed
+        .iter()
+        .map(|(name, value)| json!({"name": name, "value": value}));
     settings.secrets.iter().map(from_secret).chain(computed).collect()
 }
 

@@ -20,7 +20,10 @@ struct StoreFileIndex<'a>(BTreeMap<&'a str, Vec<(&'a str, ArtifactKind)>>);
 impl<'a> StoreFileIndex<'a> {
     fn new(stores: &[StoreSetup<'_>], rendered: &'a [Job]) -> Self {
         let mut tree = BTreeMap::<_, Vec<_>>::new();
-        for job in rendered.iter().filter(|job| stores.iter().any(|store| store.family == job.family)) {
+        for job in rendered
+            .iter()
+            .filter(|job| stores.iter().any(|store| store.family == job.family))
+        {
             if let Some((directory, name)) = job.path.rsplit_once('/') {
                 tree.entry(directory).or_default().push((name, job.kind));
             }
@@ -52,16 +55,21 @@ fn rendered_files(machine: &InventoryMachine<'_>, tree: &StoreFileIndex<'_>) -> 
     let mut all: Vec<MachineFile> = Vec::new();
     for (store, host) in &machine.hosts {
         let directory = format!("{}/{}", store.directory, host.name);
-        let is_host_unit =
-            |name: &str| host.actions.iter().any(|action| name.rsplit_once('.').unzip().0 == Some(&action.unit.name));
+        let is_host_unit = |name: &str| {
+            host.actions
+                .iter()
+                .any(|action| name.rsplit_once('.').unzip().0 == Some(&action.unit.name))
+        };
         let shared = tree.files_in(&store.directory).filter(|(_, name, kind)| match kind {
             // Passwords are made once, on another machine.
             ArtifactKind::Shell => host.takes_scripts && *name != "secrets.sh",
             ArtifactKind::Systemd => is_host_unit(name),
             _ => false,
         });
-        let sysctl =
-            host.sysctl.iter().map(|(source, name)| (source.clone(), join_path("/etc/sysctl.d", name), "0644"));
+        let sysctl = host
+            .sysctl
+            .iter()
+            .map(|(source, name)| (source.clone(), join_path("/etc/sysctl.d", name), "0644"));
         let own = tree.files_in(&directory).chain(shared);
         let own = own.filter(|(source, ..)| host.sysctl.as_ref().is_none_or(|(other, _)| other != source));
         let own = own.map(|(source, name, kind)| match kind {
@@ -72,7 +80,9 @@ fn rendered_files(machine: &InventoryMachine<'_>, tree: &StoreFileIndex<'_>) -> 
         for (source, mut destination, mode) in own.chain(sysctl) {
             if all.iter().any(|other| other.install.destination == destination) {
                 // Hosts that share a directory each have their own check. Any other file of one name has one content.
-                let Some(stem) = destination.strip_suffix("/first-boot.sh") else { continue };
+                let Some(stem) = destination.strip_suffix("/first-boot.sh") else {
+                    continue;
+                };
                 destination = format!("{stem}/first-boot-{}.sh", host.name);
             }
             all.push(MachineFile {
@@ -100,7 +110,11 @@ fn secret_files(machine: &InventoryMachine<'_>) -> Vec<MachineFile> {
         }
     };
     for file in machine.hosts.iter().flat_map(|(_, host)| &host.secrets) {
-        let keeps = if matches!(file.content, Content::Scripted { is_acl: true, .. }) { ACL_PASSWORD } else { LINE };
+        let keeps = if matches!(file.content, Content::Scripted { is_acl: true, .. }) {
+            ACL_PASSWORD
+        } else {
+            LINE
+        };
         add(&file.destination, (&file.owner, "root", "0600"), Some(keeps));
     }
     for key in &machine.keys {
@@ -130,7 +144,11 @@ fn install_target(
             files(action).iter().any(|file| file.replace("//", "/") == destination)
                 || is_unit && join_path(UNITS, unit) == destination
         });
-        reading.map(|(unit, _)| unit).collect::<BTreeSet<_>>().into_iter().collect()
+        reading
+            .map(|(unit, _)| unit)
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .collect()
     };
     Install {
         machine: machine.name.clone(),
@@ -158,8 +176,17 @@ struct InstallListEntry<'a> {
 pub(crate) fn install_list<'a>(store: &StoreSetup<'_>, machines: &'a [InventoryMachine<'a>]) -> InstallList<'a> {
     let prefix = format!("{}/", store.directory);
     let mut files = BTreeMap::<&str, Vec<_>>::new();
-    for file in machines.iter().flat_map(|machine| &machine.files).filter(|file| file.source.starts_with(&prefix)) {
+    for file in machines
+        .iter()
+        .flat_map(|machine| &machine.files)
+        .filter(|file| file.source.starts_with(&prefix))
+    {
         files.entry(&file.source).or_default().push(&file.install);
     }
-    InstallList { files: files.into_iter().map(|(path, installs)| InstallListEntry { path, installs }).collect() }
+    InstallList {
+        files: files
+            .into_iter()
+            .map(|(path, installs)| InstallListEntry { path, installs })
+            .collect(),
+    }
 }

@@ -74,7 +74,13 @@ impl InventoryMachine<'_> {
 
 /// The command-line name of a store's step.
 pub(crate) fn step_id(store: &StoreSetup<'_>, stage: InstallStage) -> String {
-    format!("{}/{}/{}/{}", store.region.name, store.section, store.name, stage.name_and_title().0)
+    format!(
+        "{}/{}/{}/{}",
+        store.region.name,
+        store.section,
+        store.name,
+        stage.name_and_title().0
+    )
 }
 
 /// The machines, in the order of their first host. They have no files yet.
@@ -110,9 +116,13 @@ pub(crate) fn collect_machines<'a>(stores: &'a [StoreSetup<'a>]) -> Vec<Inventor
     let keys = collect_certificates(&machines);
     for machine in &mut machines {
         let directories = machine.hosts.iter().filter_map(|(_, host)| host.certificate.as_ref());
-        let directories: BTreeSet<&str> =
-            directories.map(|certificate| certificate.directory.trim_end_matches('/')).collect();
-        let key = |directory: &str| keys.get(&(machine.filesystem_id().to_owned(), directory.to_owned())).cloned();
+        let directories: BTreeSet<&str> = directories
+            .map(|certificate| certificate.directory.trim_end_matches('/'))
+            .collect();
+        let key = |directory: &str| {
+            keys.get(&(machine.filesystem_id().to_owned(), directory.to_owned()))
+                .cloned()
+        };
         machine.keys = directories.into_iter().filter_map(key).collect();
     }
     machines
@@ -136,19 +146,25 @@ fn collect_certificates(machines: &[InventoryMachine<'_>]) -> BTreeMap<(String, 
             let directory = wanted.directory.trim_end_matches('/').to_owned();
             let group = groups.iter().find(|group| group.contains(&store_label(store)));
             let mut sharers: Vec<String> = group.into_iter().flatten().cloned().collect();
-            let authority = if sharers.is_empty() { store_label(store) } else { sharers.remove(0) };
-            let key = keys.entry((machine.filesystem_id().to_owned(), directory.clone())).or_insert_with(|| {
-                MachineCertificate {
-                    id: format!("{authority}/{}", machine.filesystem_id()),
-                    directory,
-                    authority: authority.clone(),
-                    sharers,
-                    common_name: None,
-                    // Between loopback addresses the kernel speaks as 127.0.0.1, and etcd checks the caller's address.
-                    names: machine.loopback.then(|| "127.0.0.1".to_owned()).into_iter().collect(),
-                    readers: BTreeSet::new(),
-                }
-            });
+            let authority = if sharers.is_empty() {
+                store_label(store)
+            } else {
+                sharers.remove(0)
+            };
+            let key = keys
+                .entry((machine.filesystem_id().to_owned(), directory.clone()))
+                .or_insert_with(|| {
+                    MachineCertificate {
+                        id: format!("{authority}/{}", machine.filesystem_id()),
+                        directory,
+                        authority: authority.clone(),
+                        sharers,
+                        common_name: None,
+                        // Between loopback addresses the kernel speaks as 127.0.0.1, and etcd checks the caller's address.
+                        names: machine.loopback.then(|| "127.0.0.1".to_owned()).into_iter().collect(),
+                        readers: BTreeSet::new(),
+                    }
+                });
             key.common_name = key.common_name.take().or_else(|| wanted.common_name.clone());
             key.names.extend(wanted.names.iter().cloned());
             key.readers.extend(wanted.readers.iter().cloned());

@@ -85,11 +85,25 @@ pub(crate) fn build_page<'a>(
         system: &blueprint.name,
         lost: blueprint.spec.lost_regions.keys().map(ToString::to_string).collect(),
         machines: machines.iter().map(machine_row).collect(),
-        unknown: machines.iter().filter(|item| item.unknown).map(|item| item.name.as_str()).collect(),
+        unknown: machines
+            .iter()
+            .filter(|item| item.unknown)
+            .map(|item| item.name.as_str())
+            .collect(),
         loopback: machines.iter().any(|machine| machine.loopback),
-        repository: packages.iter().any(|item| item.package.source == PackageSource::Postgresql),
-        optional: packages.iter().any(|item| matches!(item.package.source, PackageSource::Optional(_))),
-        names: words(packages.iter().flat_map(|item| &item.package.names).map(String::as_str).collect()),
+        repository: packages
+            .iter()
+            .any(|item| item.package.source == PackageSource::Postgresql),
+        optional: packages
+            .iter()
+            .any(|item| matches!(item.package.source, PackageSource::Optional(_))),
+        names: words(
+            packages
+                .iter()
+                .flat_map(|item| &item.package.names)
+                .map(String::as_str)
+                .collect(),
+        ),
         own_units: words(packages.iter().filter_map(|item| item.package.own_unit).collect()),
         packages,
         stores: stores.iter().map(store).collect(),
@@ -107,7 +121,10 @@ fn package_rows<'a>(machines: &'a [InventoryMachine<'a>]) -> Vec<PackageRow<'a>>
             match all.iter_mut().find(|known| known.package == package) {
                 Some(known) if known.machines.last() == Some(&machine.name.as_str()) => {}
                 Some(known) => known.machines.push(&machine.name),
-                None => all.push(PackageRow { package, machines: vec![&machine.name] }),
+                None => all.push(PackageRow {
+                    package,
+                    machines: vec![&machine.name],
+                }),
             }
         }
     }
@@ -124,11 +141,19 @@ fn machine_row<'a>(machine: &'a InventoryMachine<'a>) -> MachineRow<'a> {
     let mut runs: Vec<String> = Vec::new();
     for (store, host) in &machine.hosts {
         let mut seen = std::collections::BTreeSet::new();
-        let programs = host.actions.iter().filter_map(|action| display_name(action.unit.program));
+        let programs = host
+            .actions
+            .iter()
+            .filter_map(|action| display_name(action.unit.program));
         let programs: Vec<&str> = programs.filter(|program| seen.insert(*program)).collect();
         runs.push(format!("{} of {}", programs.join(", "), store.name));
     }
-    MachineRow { name: &machine.name, address: machine.address, region: machine.region, runs }
+    MachineRow {
+        name: &machine.name,
+        address: machine.address,
+        region: machine.region,
+        runs,
+    }
 }
 
 /// `None` for auxiliary programs.

@@ -11,7 +11,10 @@ use crate::render::setup::{InstallStage, PackageSource, SetupDirectory, UnitActi
 pub(crate) type ScriptCall = Vec<String>;
 
 pub(crate) fn script_call<T: Into<String>>(function: &str, arguments: impl IntoIterator<Item = T>) -> ScriptCall {
-    [function.to_owned()].into_iter().chain(arguments.into_iter().map(Into::into)).collect()
+    [function.to_owned()]
+        .into_iter()
+        .chain(arguments.into_iter().map(Into::into))
+        .collect()
 }
 
 #[derive(Serialize)]
@@ -37,16 +40,28 @@ struct InstallStep {
 
 pub(crate) fn install_script<'a>(system: &'a str, machines: &'a [InventoryMachine<'a>]) -> InstallScript<'a> {
     let steps = |machine: &'a InventoryMachine<'a>| {
-        let step = |id: &str, calls| InstallStep { id: id.to_owned(), calls };
+        let step = |id: &str, calls| InstallStep {
+            id: id.to_owned(),
+            calls,
+        };
         let mut steps = vec![
             step("prepare", prepare_calls(machine)),
             step("files", file_calls(machine)),
             step("check", check_calls(machine)),
         ];
         steps.extend(start_steps(machine));
-        MachineSteps { name: &machine.name, address: machine.address, steps }
+        MachineSteps {
+            name: &machine.name,
+            address: machine.address,
+            steps,
+        }
     };
-    let has = |section| machines.iter().flat_map(|item| &item.hosts).any(|(store, _)| store.section == section);
+    let has = |section| {
+        machines
+            .iter()
+            .flat_map(|item| &item.hosts)
+            .any(|(store, _)| store.section == section)
+    };
     InstallScript {
         system,
         postgres: has("postgres"),
@@ -64,10 +79,17 @@ fn prepare_calls(machine: &InventoryMachine<'_>) -> Vec<ScriptCall> {
     } else {
         "distribution"
     };
-    let mut calls: Vec<ScriptCall> =
-        machine.hosts.iter().flat_map(|(_, host)| &host.guards).map(|item| action_call(machine, item)).collect();
+    let mut calls: Vec<ScriptCall> = machine
+        .hosts
+        .iter()
+        .flat_map(|(_, host)| &host.guards)
+        .map(|item| action_call(machine, item))
+        .collect();
     calls.push(script_call("mask", own_units));
-    calls.push(script_call("packages", [source].into_iter().chain(names.iter().map(|item| item.as_str()))));
+    calls.push(script_call(
+        "packages",
+        [source].into_iter().chain(names.iter().map(|item| item.as_str())),
+    ));
     let accounts: BTreeSet<&str> = machine.hosts.iter().map(|(store, _)| store.account).collect();
     let shared_keys = machine.keys.iter().filter(|key| key.readers.len() > 1);
     let readers: BTreeSet<&str> = shared_keys.flat_map(|key| &key.readers).map(String::as_str).collect();
@@ -77,16 +99,34 @@ fn prepare_calls(machine: &InventoryMachine<'_>) -> Vec<ScriptCall> {
     if !readers.is_empty() {
         calls.push(script_call("group", [KEY_GROUP].into_iter().chain(readers)));
     }
-    let of_key =
-        |path: &String| SetupDirectory { path: path.clone(), owner: "root".to_owned(), mode: "0755", enforced: false };
-    let directories = machine.hosts.iter().flat_map(|(_, host)| host.directories.iter().cloned());
+    let of_key = |path: &String| SetupDirectory {
+        path: path.clone(),
+        owner: "root".to_owned(),
+        mode: "0755",
+        enforced: false,
+    };
+    let directories = machine
+        .hosts
+        .iter()
+        .flat_map(|(_, host)| host.directories.iter().cloned());
     // The first claim on a path wins. Parents come first, or a child would create them for root.
     let mut first = BTreeMap::new();
     for directory in directories.chain(machine.keys.iter().map(|key| of_key(&key.directory))) {
-        first.entry(directory.path.trim_end_matches('/').to_owned()).or_insert(directory);
+        first
+            .entry(directory.path.trim_end_matches('/').to_owned())
+            .or_insert(directory);
     }
-    for (path, SetupDirectory { owner, mode, enforced, .. }) in first {
-        calls.push(script_call(if enforced { "own_directory" } else { "directory" }, [path, owner, mode.to_owned()]));
+    for (
+        path,
+        SetupDirectory {
+            owner, mode, enforced, ..
+        },
+    ) in first
+    {
+        calls.push(script_call(
+            if enforced { "own_directory" } else { "directory" },
+            [path, owner, mode.to_owned()],
+        ));
     }
     calls
 }
@@ -98,7 +138,12 @@ fn file_calls(machine: &InventoryMachine<'_>) -> Vec<ScriptCall> {
     };
     let guard = |file: &MachineFile| Some(script_call("keeps", [file.install.destination.as_str(), file.keeps?]));
     let mut calls: Vec<ScriptCall> = machine.secrets.iter().filter_map(guard).collect();
-    calls.extend(machine.secrets.iter().map(|file| script_call("secret_file", rights(file))));
+    calls.extend(
+        machine
+            .secrets
+            .iter()
+            .map(|file| script_call("secret_file", rights(file))),
+    );
     let rendered =
         |file: &MachineFile| script_call("rendered_file", [file.source.clone()].into_iter().chain(rights(file)));
     calls.extend(machine.files.iter().map(rendered));
@@ -108,15 +153,31 @@ fn file_calls(machine: &InventoryMachine<'_>) -> Vec<ScriptCall> {
 fn check_calls(machine: &InventoryMachine<'_>) -> Vec<ScriptCall> {
     let mut calls = Vec::new();
     let settings = machine.files.iter().map(|file| &file.install.destination);
-    calls.extend(settings.filter(|path| path.starts_with("/etc/sysctl.d/")).map(|path| script_call("kernel", [path])));
+    calls.extend(
+        settings
+            .filter(|path| path.starts_with("/etc/sysctl.d/"))
+            .map(|path| script_call("kernel", [path])),
+    );
     for (store, host) in &machine.hosts {
         let source = format!("{}/{}/first-boot.sh", store.directory, host.name);
-        let Some(script) = machine.files.iter().find(|file| file.source == source) else { continue };
-        let serving = host.actions.iter().filter(|action| action.stage != InstallStage::Upkeep);
+        let Some(script) = machine.files.iter().find(|file| file.source == source) else {
+            continue;
+        };
+        let serving = host
+            .actions
+            .iter()
+            .filter(|action| action.stage != InstallStage::Upkeep);
         let units: BTreeSet<String> = serving.map(|action| machine.unit_name(&action.unit.file())).collect();
-        calls.push(script_call("first_boot", [script.install.destination.clone()].into_iter().chain(units)));
+        calls.push(script_call(
+            "first_boot",
+            [script.install.destination.clone()].into_iter().chain(units),
+        ));
     }
-    if calls.is_empty() { vec![script_call::<&str>(":", [])] } else { calls }
+    if calls.is_empty() {
+        vec![script_call::<&str>(":", [])]
+    } else {
+        calls
+    }
 }
 
 fn start_steps(machine: &InventoryMachine<'_>) -> Vec<InstallStep> {
@@ -127,8 +188,15 @@ fn start_steps(machine: &InventoryMachine<'_>) -> Vec<InstallStep> {
             stores.push(&store.directory);
         }
         for action in &host.actions {
-            let step = InstallStep { id: step_id(store, action.stage), calls: Vec::new() };
-            steps.entry((stores.len(), action.stage)).or_insert(step).calls.push(action_call(machine, action));
+            let step = InstallStep {
+                id: step_id(store, action.stage),
+                calls: Vec::new(),
+            };
+            steps
+                .entry((stores.len(), action.stage))
+                .or_insert(step)
+                .calls
+                .push(action_call(machine, action));
         }
     }
     steps.into_values().collect()
@@ -136,6 +204,13 @@ fn start_steps(machine: &InventoryMachine<'_>) -> Vec<InstallStep> {
 
 fn action_call(machine: &InventoryMachine<'_>, action: &UnitAction) -> ScriptCall {
     let list = |files: &[String]| files.join(" ").replace("//", "/");
-    let common = [machine.unit_name(&action.unit.file()), list(&action.reloads), list(&action.restarts)];
-    script_call(action.function, common.into_iter().chain(action.arguments.iter().cloned()))
+    let common = [
+        machine.unit_name(&action.unit.file()),
+        list(&action.reloads),
+        list(&action.restarts),
+    ];
+    script_call(
+        action.function,
+        common.into_iter().chain(action.arguments.iter().cloned()),
+    )
 }

@@ -43,14 +43,27 @@ pub(crate) fn secrets_script<'a>(
     stores: &[StoreSetup<'_>],
     machines: &[InventoryMachine<'_>],
 ) -> MachineSecretsScript<'a> {
-    let contents =
-        stores.iter().flat_map(|store| &store.hosts).flat_map(|host| &host.secrets).map(|item| &item.content);
+    let contents = stores
+        .iter()
+        .flat_map(|store| &store.hosts)
+        .flat_map(|host| &host.secrets)
+        .map(|item| &item.content);
     let lines: Vec<&SecretLine> = contents
-        .filter_map(|item| if let Content::Lines(lines) = item { Some(lines) } else { None })
+        .filter_map(|item| {
+            if let Content::Lines(lines) = item {
+                Some(lines)
+            } else {
+                None
+            }
+        })
         .flatten()
         .collect();
     let named = |wanted: fn(&SecretLine) -> bool| -> BTreeSet<String> {
-        lines.iter().filter(|line| wanted(line)).map(|line| secret_id(&line.reference)).collect()
+        lines
+            .iter()
+            .filter(|line| wanted(line))
+            .map(|line| secret_id(&line.reference))
+            .collect()
     };
     let given = named(|line| line.given);
     let mut made = named(|line| !line.given);
@@ -61,14 +74,22 @@ pub(crate) fn secrets_script<'a>(
     for store in stores.iter().filter(|store| !store.scripted.is_empty()) {
         let head = [store.name.to_owned(), format!("{}/secrets.sh", store.directory)];
         let words = head.into_iter().chain(store.scripted.iter().map(secret_id));
-        scripted.entry(store.name).or_insert_with(|| script_call("redis_files", words));
+        scripted
+            .entry(store.name)
+            .or_insert_with(|| script_call("redis_files", words));
     }
-    let keys: BTreeMap<&String, _> = machines.iter().flat_map(|item| &item.keys).map(|key| (&key.id, key)).collect();
+    let keys: BTreeMap<&String, _> = machines
+        .iter()
+        .flat_map(|item| &item.keys)
+        .map(|key| (&key.id, key))
+        .collect();
     let certificates = keys.values().map(|key| {
         let own = || key.id.rsplit('/').next().unwrap_or_default().to_owned();
         // A machine that is named like the members' common name must not get their rights.
-        let common_name =
-            key.common_name.clone().unwrap_or_else(|| format!("machine {}", own()).chars().take(64).collect());
+        let common_name = key
+            .common_name
+            .clone()
+            .unwrap_or_else(|| format!("machine {}", own()).chars().take(64).collect());
         let head = [key.id.clone(), key.authority.clone(), common_name];
         script_call("certificate", head.into_iter().chain(key.names.iter().cloned()))
     });
@@ -81,7 +102,12 @@ pub(crate) fn secrets_script<'a>(
         made: made.difference(&given).cloned().collect(),
         given: given.into_iter().collect(),
         passphrases: passphrases.into_iter().collect(),
-        authorities: keys.values().map(|key| key.authority.clone()).collect::<BTreeSet<_>>().into_iter().collect(),
+        authorities: keys
+            .values()
+            .map(|key| key.authority.clone())
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .collect(),
         certificates: authorities.into_iter().chain(certificates).collect(),
         scripted: scripted.into_values().collect(),
         contents,
@@ -106,7 +132,10 @@ fn distribute_files(machines: &[InventoryMachine<'_>]) -> (Vec<ComposedSecretFil
                     Content::Scripted { file, .. } => format!("made/redis/{}/{file}", store.name),
                     Content::Lines(lines) => {
                         let lines: Vec<ScriptCall> = lines.iter().map(line_call).collect();
-                        let known = contents.iter().find(|other| other.lines == lines).map(|item| item.id.clone());
+                        let known = contents
+                            .iter()
+                            .find(|other| other.lines == lines)
+                            .map(|item| item.id.clone());
                         known.unwrap_or_else(|| {
                             let base = file.destination.rsplit('/').next().unwrap_or_default();
                             let id = format!("made/{}-{base}", contents.len() + 1);

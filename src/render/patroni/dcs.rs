@@ -53,7 +53,10 @@ pub(crate) fn bootstrap_section(inputs: &DcsInputs<'_>) -> Value {
     dcs.insert("loop_wait".into(), failover.loop_wait.secs().into());
     dcs.insert("retry_timeout".into(), failover.retry_timeout.secs().into());
     dcs.insert("maximum_lag_on_failover".into(), failover.maximum_lag.get().into());
-    dcs.insert("primary_start_timeout".into(), failover.primary_start_timeout.secs().into());
+    dcs.insert(
+        "primary_start_timeout".into(),
+        failover.primary_start_timeout.secs().into(),
+    );
     dcs.insert("failsafe_mode".into(), failover.failsafe.into());
     // A member on another timeline is not a candidate.
     dcs.insert("check_timeline".into(), true.into());
@@ -62,7 +65,10 @@ pub(crate) fn bootstrap_section(inputs: &DcsInputs<'_>) -> Value {
         Replication::Synchronous | Replication::SynchronousStrict => dcs.insert("synchronous_mode".into(), true.into()),
         Replication::Quorum => dcs.insert("synchronous_mode".into(), "quorum".into()),
     };
-    dcs.insert("synchronous_mode_strict".into(), (spec.replication == Replication::SynchronousStrict).into());
+    dcs.insert(
+        "synchronous_mode_strict".into(),
+        (spec.replication == Replication::SynchronousStrict).into(),
+    );
     if spec.replication.is_synchronous() {
         dcs.insert("synchronous_node_count".into(), spec.synchronous_nodes.into());
     }
@@ -82,8 +88,15 @@ fn postgresql_section(inputs: &DcsInputs<'_>) -> Value {
     // A former primary rejoins by rewinding instead of a full copy (R-PG-18).
     section.insert("use_pg_rewind".into(), true.into());
     section.insert("use_slots".into(), true.into());
-    if let Some(command) = inputs.pgbackrest.as_deref().filter(|_| inputs.cluster.spec.backup.is_some()) {
-        section.insert("recovery_conf".into(), json!({ "restore_command": restore_command(command) }));
+    if let Some(command) = inputs
+        .pgbackrest
+        .as_deref()
+        .filter(|_| inputs.cluster.spec.backup.is_some())
+    {
+        section.insert(
+            "recovery_conf".into(),
+            json!({ "restore_command": restore_command(command) }),
+        );
     }
     section.insert("parameters".into(), server_parameters(inputs).into());
     section.insert("pg_hba".into(), pg_hba(inputs).into());
@@ -135,14 +148,22 @@ pub(crate) fn server_parameters(inputs: &DcsInputs<'_>) -> Map<String, Value> {
     let regions = spec.cross_region.as_ref().map_or(0, |c| c.to.len() + c.lost_copies);
     // A standby needs at least the senders of its primary, and the roles can be exchanged: so all take those of the
     // largest region.
-    let streaming = spec.cross_region.as_ref().filter(|c| c.mode == CrossRegionMode::StreamingStandby);
-    let members = cluster.member_count(inputs.region).max(streaming.map_or(0, |c| c.most_hosts));
+    let streaming = spec
+        .cross_region
+        .as_ref()
+        .filter(|c| c.mode == CrossRegionMode::StreamingStandby);
+    let members = cluster
+        .member_count(inputs.region)
+        .max(streaming.map_or(0, |c| c.most_hosts));
     // Each member may stream and be copied at once; backups and other regions come on top. Never below Patroni's
     // default.
     let senders = (2 * members + 2 * regions + 4).max(10);
     // A subscriber decodes nothing; WAL for others costs more, and a slot would have to be kept for them (R-PG-29).
     let logical = cluster.role(inputs.region) == Some(PostgresRole::Primary)
-        && spec.cross_region.as_ref().is_some_and(|c| c.mode == CrossRegionMode::Logical);
+        && spec
+            .cross_region
+            .as_ref()
+            .is_some_and(|c| c.mode == CrossRegionMode::Logical);
     let mut parameters = Map::new();
     let mut set = |name: &str, value: Value| {
         parameters.insert(name.to_owned(), value);
@@ -187,7 +208,10 @@ pub(crate) fn server_parameters(inputs: &DcsInputs<'_>) -> Map<String, Value> {
 
 /// A parameter as it was written: whole numbers stay numbers.
 fn parameter_value(text: &str) -> Value {
-    text.parse::<i64>().ok().filter(|n| n.to_string() == text).map_or_else(|| text.into(), Value::from)
+    text.parse::<i64>()
+        .ok()
+        .filter(|n| n.to_string() == text)
+        .map_or_else(|| text.into(), Value::from)
 }
 
 pub(crate) fn archive_command(pgbackrest: &str) -> String {
@@ -202,7 +226,11 @@ pub(crate) fn restore_command(pgbackrest: &str) -> String {
 /// A fifth of the volume size, or else of the data size, rounded down to MiB.
 fn fifth_of_storage(cluster: &Postgres) -> Option<u64> {
     let spec = &cluster.spec;
-    let size = spec.storage.as_ref().map(|s| s.size).or_else(|| spec.data.as_ref().and_then(|d| d.size))?;
+    let size = spec
+        .storage
+        .as_ref()
+        .map(|s| s.size)
+        .or_else(|| spec.data.as_ref().and_then(|d| d.size))?;
     Some((size.get() / 5) >> 20 << 20)
 }
 
@@ -219,7 +247,11 @@ fn wal_keep_size(cluster: &Postgres) -> Bytes {
 
 /// The lines of `pg_hba.conf`: a password for everybody, no superuser from outside, TLS where there are certificates.
 pub(crate) fn pg_hba(inputs: &DcsInputs<'_>) -> Vec<String> {
-    let host = if inputs.certificates.is_some() { "hostssl" } else { "host" };
+    let host = if inputs.certificates.is_some() {
+        "hostssl"
+    } else {
+        "host"
+    };
     let mut lines = vec!["local all all scram-sha-256".to_owned()];
     // Patroni needs this line to read its own server's timeline. Without it no member is ever a failover candidate.
     lines.push(format!("local replication {REPLICATION} scram-sha-256"));
@@ -229,13 +261,21 @@ pub(crate) fn pg_hba(inputs: &DcsInputs<'_>) -> Vec<String> {
         lines.push(format!("{host} {SUPERUSER} {REWIND} {from} scram-sha-256"));
         lines.push(format!("{host} all {MONITORING} {from} scram-sha-256"));
     }
-    let logical = inputs.cluster.spec.cross_region.as_ref().is_some_and(|c| c.mode == CrossRegionMode::Logical);
+    let logical = inputs
+        .cluster
+        .spec
+        .cross_region
+        .as_ref()
+        .is_some_and(|c| c.mode == CrossRegionMode::Logical);
     for from in &inputs.clients {
         // The endpoint that another region reads from is a router.
         lines.push(format!("{host} replication {REPLICATION} {from} scram-sha-256"));
         lines.push(format!("{host} {SUPERUSER} {REWIND} {from} scram-sha-256"));
         if logical {
-            lines.push(format!("{host} {} {REPLICATION} {from} scram-sha-256", inputs.cluster.database));
+            lines.push(format!(
+                "{host} {} {REPLICATION} {from} scram-sha-256",
+                inputs.cluster.database
+            ));
         }
         lines.push(format!("host all {REPLICATION},{REWIND} {from} reject"));
         lines.push(format!("{host} all all {from} scram-sha-256"));

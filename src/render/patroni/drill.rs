@@ -23,10 +23,23 @@ impl Drill {
     pub(crate) fn new(cluster: &Postgres) -> Self {
         let check = |(name, check): (&raw::Name, &raw::DataCheck)| DrillDataCheck {
             name: name.to_string(),
-            database: check.database.as_ref().map_or_else(|| cluster.database.clone(), ToString::to_string),
+            database: check
+                .database
+                .as_ref()
+                .map_or_else(|| cluster.database.clone(), ToString::to_string),
             sql: check.sql.clone(),
         };
-        let checks = cluster.spec.backup.iter().flat_map(|backup| &backup.checks).map(check).collect();
-        Self { checks, metric_drill: names::METRIC_DRILL, metric_duration: names::METRIC_DRILL_DURATION }
+        let checks = cluster
+            .spec
+            .backup
+            .iter()
+            .flat_map(|backup| &backup.checks)
+            .map(check)
+            .collect();
+        Self {
+            checks,
+            metric_drill: names::METRIC_DRILL,
+            metric_duration: names::METRIC_DRILL_DURATION,
+        }
     }
 }

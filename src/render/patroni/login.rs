@@ -7,7 +7,9 @@ use crate::blueprint::Postgres;
 
 /// The login that takes turns with another one: two passwords at once are two logins.
 pub(crate) fn alternate_login(user: &str) -> String {
-    user.strip_suffix("_b").filter(|first| !first.is_empty()).map_or_else(|| format!("{user}_b"), str::to_owned)
+    user.strip_suffix("_b")
+        .filter(|first| !first.is_empty())
+        .map_or_else(|| format!("{user}_b"), str::to_owned)
 }
 
 /// Template context of `login.sh`.

@@ -71,8 +71,13 @@ pub(crate) fn build_repositories(
             continue; // `resolve` has refused it.
         };
         let number = repositories.len() + 1;
-        let mut builder =
-            RepositoryBuilder { number, settings: Vec::new(), secrets: Vec::new(), key_file: None, version: None };
+        let mut builder = RepositoryBuilder {
+            number,
+            settings: Vec::new(),
+            secrets: Vec::new(),
+            key_file: None,
+            version: None,
+        };
         let path = cluster.repository(&blueprint.name, region, destination);
         let directory = (destination.kind == DestinationKind::Directory).then(|| path.clone());
         builder.set("path", path);
@@ -82,9 +87,19 @@ pub(crate) fn build_repositories(
         builder.set("bundle", "y".to_owned());
         if destination.encryption == Encryption::Aes256Cbc {
             builder.set("cipher-type", "aes-256-cbc".to_owned());
-            builder.add_secret("CIPHER_PASS", "the passphrase of the repository", destination.passphrase.as_ref());
+            builder.add_secret(
+                "CIPHER_PASS",
+                "the passphrase of the repository",
+                destination.passphrase.as_ref(),
+            );
         }
-        let RepositoryBuilder { settings, secrets, key_file, version, .. } = builder;
+        let RepositoryBuilder {
+            settings,
+            secrets,
+            key_file,
+            version,
+            ..
+        } = builder;
         let managed = destination.kind == DestinationKind::AzureBlob && destination.access_key.is_none();
         let needs = managed.then_some("pgBackRest 2.58 or newer, the first with Azure's managed identities");
         repositories.push(PgbackrestRepository {
@@ -103,7 +118,10 @@ pub(crate) fn build_repositories(
 
 /// The versions of pgBackRest that the settings of these repositories need.
 pub(crate) fn needed_versions(repositories: Vec<PgbackrestRepository>) -> Vec<MinVersion> {
-    repositories.into_iter().filter_map(|repository| repository.version).collect()
+    repositories
+        .into_iter()
+        .filter_map(|repository| repository.version)
+        .collect()
 }
 
 struct RepositoryBuilder {
@@ -116,7 +134,10 @@ struct RepositoryBuilder {
 
 impl RepositoryBuilder {
     fn set(&mut self, name: &str, value: String) {
-        self.settings.push(PgbackrestOption { name: format!("repo{}-{name}", self.number), value });
+        self.settings.push(PgbackrestOption {
+            name: format!("repo{}-{name}", self.number),
+            value,
+        });
     }
 
     fn add_secret(&mut self, name: &str, meaning: &str, reference: Option<&SecretRef>) {
@@ -139,7 +160,10 @@ impl RepositoryBuilder {
         let text = |value: &Option<String>| value.clone().unwrap_or_default();
         let endpoint = destination.url_authority();
         let keyed = destination.access_key.is_some();
-        self.version = endpoint.as_ref().filter(|address| address.contains(':')).map(|_| versions::ENDPOINT_PORT);
+        self.version = endpoint
+            .as_ref()
+            .filter(|address| address.contains(':'))
+            .map(|_| versions::ENDPOINT_PORT);
         match destination.kind {
             DestinationKind::Directory => self.set("type", "posix".to_owned()),
             DestinationKind::S3 => {
@@ -150,7 +174,10 @@ impl RepositoryBuilder {
                     // A store of one's own rarely has a name for each bucket, and Amazon's certificate covers no dots.
                     self.set("s3-uri-style", "path".to_owned());
                 }
-                self.set("s3-endpoint", endpoint.unwrap_or_else(|| archives::aws_host("s3", &region)));
+                self.set(
+                    "s3-endpoint",
+                    endpoint.unwrap_or_else(|| archives::aws_host("s3", &region)),
+                );
                 self.set("s3-region", region);
                 let key_type = match identity {
                     _ if keyed => "shared",
@@ -164,7 +191,11 @@ impl RepositoryBuilder {
                     self.version = Some(versions::REGIONAL_STS);
                 }
                 self.add_secret("S3_KEY", "the id of the access key", destination.access_key.as_ref());
-                self.add_secret("S3_KEY_SECRET", "the secret access key", destination.secret_key.as_ref());
+                self.add_secret(
+                    "S3_KEY_SECRET",
+                    "the secret access key",
+                    destination.secret_key.as_ref(),
+                );
             }
             DestinationKind::AzureBlob => {
                 self.set("type", "azure".to_owned());
@@ -177,7 +208,11 @@ impl RepositoryBuilder {
                 if !keyed {
                     self.version = Some(versions::AZURE_IDENTITY);
                 }
-                self.add_secret("AZURE_KEY", "the shared key of the storage account", destination.access_key.as_ref());
+                self.add_secret(
+                    "AZURE_KEY",
+                    "the shared key of the storage account",
+                    destination.access_key.as_ref(),
+                );
             }
             DestinationKind::Gcs => {
                 self.set("type", "gcs".to_owned());

@@ -84,7 +84,12 @@ pub(super) fn backup_script(site: &RedisSite<'_>, spec: &RedisBackup, script: Re
         pushgateway: pushgateway.is_some(),
         push_url: pushgateway
             .map(|address| {
-                names::push_url(address, "hagen-redis-snapshot", &site.blueprint.namespace, &site.redis.name)
+                names::push_url(
+                    address,
+                    "hagen-redis-snapshot",
+                    &site.blueprint.namespace,
+                    &site.redis.name,
+                )
             })
             .unwrap_or_default(),
         metric: names::METRIC_REDIS_SNAPSHOT,
@@ -100,7 +105,10 @@ pub(super) struct RedisRestoreScript {
 
 /// The context of the script that brings a snapshot back.
 pub(super) fn restore_script(redis: &Redis, script: RedisScript) -> RedisRestoreScript {
-    RedisRestoreScript { script, append: redis.spec.persistence.append_fsync != AppendFsync::Never }
+    RedisRestoreScript {
+        script,
+        append: redis.spec.persistence.append_fsync != AppendFsync::Never,
+    }
 }
 
 fn destination_context(
@@ -138,13 +146,19 @@ fn destination_context(
     let setup = match destination.kind {
         // Without a key the client logs in as the pod's or machine's identity.
         DestinationKind::AzureBlob if destination.access_key.is_none() => {
-            vec![ClientEnvVar { variable: "AZURE_STORAGE_AUTH_MODE", value: "login".to_owned() }]
+            vec![ClientEnvVar {
+                variable: "AZURE_STORAGE_AUTH_MODE",
+                value: "login".to_owned(),
+            }]
         }
         _ => Vec::new(),
     };
     let from_environment = client_variables(destination)
         .into_iter()
-        .map(|(variable, _)| ClientEnvVar { variable, value: job_variable(number, variable) })
+        .map(|(variable, _)| ClientEnvVar {
+            variable,
+            value: job_variable(number, variable),
+        })
         .collect();
     SnapshotDestination {
         name: name.to_owned(),
@@ -185,8 +199,12 @@ fn required_tools(destination: &Destination) -> Vec<&'static str> {
 
 /// The directories that the script writes to.
 pub(super) fn local_directories(site: &RedisSite<'_>, spec: &RedisBackup) -> Vec<String> {
-    let local = named_destinations(site, spec).into_iter().filter(|(_, to)| to.kind == DestinationKind::Directory);
-    local.map(|(_, to)| format!("/{}", site.redis.snapshots(&site.blueprint.name, site.region, to))).collect()
+    let local = named_destinations(site, spec)
+        .into_iter()
+        .filter(|(_, to)| to.kind == DestinationKind::Directory);
+    local
+        .map(|(_, to)| format!("/{}", site.redis.snapshots(&site.blueprint.name, site.region, to)))
+        .collect()
 }
 
 /// The environment variables of a destination's client, with their secrets.
@@ -200,10 +218,19 @@ fn client_variables(destination: &Destination) -> Vec<(&'static str, &SecretRef)
     let encrypted = destination.encryption == Encryption::Aes256Cbc;
     let pairs = [
         (access, destination.access_key.as_ref()),
-        ((destination.kind == DestinationKind::S3).then_some("AWS_SECRET_ACCESS_KEY"), destination.secret_key.as_ref()),
-        (encrypted.then_some("BACKUP_PASSPHRASE"), destination.passphrase.as_ref()),
+        (
+            (destination.kind == DestinationKind::S3).then_some("AWS_SECRET_ACCESS_KEY"),
+            destination.secret_key.as_ref(),
+        ),
+        (
+            encrypted.then_some("BACKUP_PASSPHRASE"),
+            destination.passphrase.as_ref(),
+        ),
     ];
-    pairs.into_iter().filter_map(|(variable, reference)| Some((variable?, reference?))).collect()
+    pairs
+        .into_iter()
+        .filter_map(|(variable, reference)| Some((variable?, reference?)))
+        .collect()
 }
 
 /// The variable of the job that holds what a destination's client calls `variable`: two destinations may differ.
@@ -216,10 +243,12 @@ pub(super) fn secret_variables(site: &RedisSite<'_>, spec: &RedisBackup) -> Vec<
     let numbered = named_destinations(site, spec).into_iter().enumerate();
     numbered
         .flat_map(|(at, (_, destination))| {
-            client_variables(destination).into_iter().map(move |(variable, reference)| RedisBackupSecret {
-                variable: job_variable(at + 1, variable),
-                reference: reference.clone(),
-            })
+            client_variables(destination)
+                .into_iter()
+                .map(move |(variable, reference)| RedisBackupSecret {
+                    variable: job_variable(at + 1, variable),
+                    reference: reference.clone(),
+                })
         })
         .collect()
 }

@@ -24,45 +24,113 @@ pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, jobs: &mu
     for node in &nodes {
         let files = secret_paths(redis, node);
         let conf = redis_conf(site.blueprint, redis, node, files);
-        site.push(jobs, &format!("{}/redis.conf", node.name), ArtifactKind::Redis, "redis/node.redis.tera", &conf);
+        site.push(
+            jobs,
+            &format!("{}/redis.conf", node.name),
+            ArtifactKind::Redis,
+            "redis/node.redis.tera",
+            &conf,
+        );
         let unit = format!("{}/{}.service", node.name, Program::Redis.unit(&redis.name));
-        site.push(jobs, &unit, ArtifactKind::Systemd, "redis/redis.service.tera", &node_unit(redis, node));
+        site.push(
+            jobs,
+            &unit,
+            ArtifactKind::Systemd,
+            "redis/redis.service.tera",
+            &node_unit(redis, node),
+        );
         let unit = format!("{}/{}.service", node.name, Program::RedisExporter.unit(&redis.name));
-        site.push(jobs, &unit, ArtifactKind::Systemd, "redis/exporter.service.tera", &exporter_unit(redis, node));
+        site.push(
+            jobs,
+            &unit,
+            ArtifactKind::Systemd,
+            "redis/exporter.service.tera",
+            &exporter_unit(redis, node),
+        );
     }
     let Some(first) = nodes.first() else { return };
     let password_file = format!("{}/{}", first.config, redis.operator.key);
-    let certificates = redis.spec.tls.as_ref().and_then(|t| t.certificates.as_ref()).map(ToString::to_string);
+    let certificates = redis
+        .spec
+        .tls
+        .as_ref()
+        .and_then(|t| t.certificates.as_ref())
+        .map(ToString::to_string);
     let tls = tls_files(redis, certificates.as_deref().unwrap_or_default());
     let script = scripts::script_context(redis, layout, tls, password_file);
     if redis.spec.is_sentinel() {
         sentinel::render_files(site, layout, &script, jobs);
     } else {
-        site.push(jobs, "bootstrap.sh", ArtifactKind::Shell, "redis/bootstrap.sh.tera", &script);
-        site.push(jobs, "failback.sh", ArtifactKind::Shell, "redis/failback.sh.tera", &script);
+        site.push(
+            jobs,
+            "bootstrap.sh",
+            ArtifactKind::Shell,
+            "redis/bootstrap.sh.tera",
+            &script,
+        );
+        site.push(
+            jobs,
+            "failback.sh",
+            ArtifactKind::Shell,
+            "redis/failback.sh.tera",
+            &script,
+        );
         if redis.spec.backup.is_some() {
             let context = backup::restore_script(redis, script.clone());
-            site.push(jobs, "restore.sh", ArtifactKind::Shell, "redis/restore.sh.tera", &context);
+            site.push(
+                jobs,
+                "restore.sh",
+                ArtifactKind::Shell,
+                "redis/restore.sh.tera",
+                &context,
+            );
         }
     }
     super::upkeep::render_restart_script(site, &script, jobs);
     if redis.spec.tls.is_some() {
-        site.push(jobs, "certificates.sh", ArtifactKind::Shell, "redis/certificates.sh.tera", &script);
+        site.push(
+            jobs,
+            "certificates.sh",
+            ArtifactKind::Shell,
+            "redis/certificates.sh.tera",
+            &script,
+        );
     }
     if let Some(spec) = &redis.spec.backup {
         render_backup(site, spec, script, jobs);
     }
     let readme = readme_context(site, layout, &nodes);
-    site.push(jobs, super::setup::SYSCTL, ArtifactKind::Text, "redis/sysctl.txt.tera", &readme);
+    site.push(
+        jobs,
+        super::setup::SYSCTL,
+        ArtifactKind::Text,
+        "redis/sysctl.txt.tera",
+        &readme,
+    );
     if redis.spec.auth.enabled {
-        site.push(jobs, "secrets.sh", ArtifactKind::Shell, "redis/secrets.sh.tera", &readme.secrets);
+        site.push(
+            jobs,
+            "secrets.sh",
+            ArtifactKind::Shell,
+            "redis/secrets.sh.tera",
+            &readme.secrets,
+        );
     }
-    let page = if redis.spec.is_sentinel() { "redis/sentinel/hosts.md.tera" } else { "redis/hosts.md.tera" };
+    let page = if redis.spec.is_sentinel() {
+        "redis/sentinel/hosts.md.tera"
+    } else {
+        "redis/hosts.md.tera"
+    };
     site.render_pages(jobs, page, &readme);
 }
 
 fn secret_paths(redis: &Redis, node: &Node) -> NodeSecretPaths {
-    let certificates = redis.spec.tls.as_ref().and_then(|t| t.certificates.as_ref()).map(ToString::to_string);
+    let certificates = redis
+        .spec
+        .tls
+        .as_ref()
+        .and_then(|t| t.certificates.as_ref())
+        .map(ToString::to_string);
     NodeSecretPaths {
         users: format!("{}/{}", node.config, redis.users.key),
         secrets: format!("{}/{SECRETS_FILE}", node.config),
@@ -142,7 +210,11 @@ struct BackupUnit {
 fn render_backup(site: &RedisSite<'_>, spec: &RedisBackup, script: scripts::RedisScript, jobs: &mut Jobs<'_>) {
     let redis = site.redis;
     let name = Program::RedisBackup.unit(&redis.name);
-    let config = redis.nodes(site.region).first().map(|node| node.config.clone()).unwrap_or_default();
+    let config = redis
+        .nodes(site.region)
+        .first()
+        .map(|node| node.config.clone())
+        .unwrap_or_default();
     let unit = BackupUnit {
         sentinel: redis.spec.is_sentinel(),
         cluster: redis.name.clone(),
@@ -159,8 +231,20 @@ fn render_backup(site: &RedisSite<'_>, spec: &RedisBackup, script: scripts::Redi
         "redis/backup.sh.tera",
         &backup::backup_script(site, spec, script),
     );
-    site.push(jobs, &format!("{name}.service"), ArtifactKind::Systemd, "redis/backup.service.tera", &unit);
-    site.push(jobs, &format!("{name}.timer"), ArtifactKind::Systemd, "redis/backup.timer.tera", &unit);
+    site.push(
+        jobs,
+        &format!("{name}.service"),
+        ArtifactKind::Systemd,
+        "redis/backup.service.tera",
+        &unit,
+    );
+    site.push(
+        jobs,
+        &format!("{name}.timer"),
+        ArtifactKind::Systemd,
+        "redis/backup.timer.tera",
+        &unit,
+    );
 }
 
 #[derive(Debug, Serialize)]
@@ -220,7 +304,13 @@ struct SentinelRow {
 
 fn sentinel_row(sentinel: Sentinel) -> SentinelRow {
     let address = sentinel.address.unwrap_or_default();
-    SentinelRow { name: sentinel.name, address, config: sentinel.config, data: sentinel.data, port: sentinel.port }
+    SentinelRow {
+        name: sentinel.name,
+        address,
+        config: sentinel.config,
+        data: sentinel.data,
+        port: sentinel.port,
+    }
 }
 
 fn readme_context(site: &RedisSite<'_>, layout: &RedisLayout, nodes: &[Node]) -> RedisHostReadme {
@@ -241,7 +331,12 @@ fn readme_context(site: &RedisSite<'_>, layout: &RedisLayout, nodes: &[Node]) ->
         account: redis.spec.account.clone(),
         auth: redis.spec.auth.enabled,
         secrets: acl_context(redis),
-        tls: redis.spec.tls.as_ref().and_then(|t| t.certificates.as_ref()).map(ToString::to_string),
+        tls: redis
+            .spec
+            .tls
+            .as_ref()
+            .and_then(|t| t.certificates.as_ref())
+            .map(ToString::to_string),
         nodes: nodes.iter().map(host).collect(),
         memory: redis.spec.memory.to_string(),
         machine: format!("{} MiB", redis.spec.memory.mebibytes() * 5 / 3),
@@ -251,7 +346,13 @@ fn readme_context(site: &RedisSite<'_>, layout: &RedisLayout, nodes: &[Node]) ->
         sentinels: redis.sentinels(site.region).into_iter().map(sentinel_row).collect(),
         sentinel_unit: format!("{}.service", Program::Sentinel.unit(&redis.name)),
         node_timeout: redis.spec.node_timeout.to_string(),
-        failover_timeout: redis.spec.sentinel.clone().unwrap_or_default().failover_timeout.to_string(),
+        failover_timeout: redis
+            .spec
+            .sentinel
+            .clone()
+            .unwrap_or_default()
+            .failover_timeout
+            .to_string(),
         state: sentinel::NODE_STATE.to_owned(),
         sentinel_state: sentinel::SENTINEL_STATE,
         backup: redis.spec.backup.as_ref().map(|spec| BackupNeeds {

@@ -179,7 +179,12 @@ pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, jobs: &mu
     let own = pod_script(site, script.clone());
     let configurations: Vec<(String, RedisConf)> = nodes
         .iter()
-        .map(|node| (node.name.clone(), redis_conf(site.blueprint, redis, node, secret_paths(redis, &certificates))))
+        .map(|node| {
+            (
+                node.name.clone(),
+                redis_conf(site.blueprint, redis, node, secret_paths(redis, &certificates)),
+            )
+        })
         .collect();
     let context = objects_context(site, &nodes, &configurations, &script);
     let path = format!("{}/kubernetes/{}.yaml", site.region.name, names::redis(&redis.name));
@@ -198,26 +203,48 @@ pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, jobs: &mu
         jobs.part(node, "redis/node.redis.tera", configuration);
     }
     if uses_sentinel {
-        nodes.iter().for_each(|node| sentinel::render_parts(site, layout, node, jobs));
+        nodes
+            .iter()
+            .for_each(|node| sentinel::render_parts(site, layout, node, jobs));
     } else {
         jobs.part("start.sh", START, &own);
     }
     let either = |cluster: &'static str, sentinel: &'static str| if uses_sentinel { sentinel } else { cluster };
     for (file, template) in [
         ("probe.sh", "redis/probe.sh.tera"),
-        ("handover.sh", either("redis/handover.sh.tera", "redis/sentinel/handover.sh.tera")),
+        (
+            "handover.sh",
+            either("redis/handover.sh.tera", "redis/sentinel/handover.sh.tera"),
+        ),
         ("bootstrap.sh", either(BOOTSTRAP, SENTINEL_BOOTSTRAP)),
-        ("failback.sh", either("redis/failback.sh.tera", "redis/sentinel/failback.sh.tera")),
+        (
+            "failback.sh",
+            either("redis/failback.sh.tera", "redis/sentinel/failback.sh.tera"),
+        ),
     ] {
         jobs.part(file, template, &own);
     }
     if let Some(spec) = &redis.spec.backup {
-        jobs.part("restore.sh", "redis/restore.sh.tera", &backup::restore_script(redis, script.clone()));
-        jobs.part("backup.sh", "redis/backup.sh.tera", &backup::backup_script(site, spec, script));
+        jobs.part(
+            "restore.sh",
+            "redis/restore.sh.tera",
+            &backup::restore_script(redis, script.clone()),
+        );
+        jobs.part(
+            "backup.sh",
+            "redis/backup.sh.tera",
+            &backup::backup_script(site, spec, script),
+        );
     }
     site.push(jobs, "roll.sh", ArtifactKind::Shell, "redis/roll.sh.tera", &own);
     if redis.spec.auth.enabled {
-        site.push(jobs, "secrets.sh", ArtifactKind::Shell, "redis/secrets.sh.tera", &secrets::acl_context(redis));
+        site.push(
+            jobs,
+            "secrets.sh",
+            ArtifactKind::Shell,
+            "redis/secrets.sh.tera",
+            &secrets::acl_context(redis),
+        );
     }
     let page = either("redis/kubernetes.md.tera", "redis/sentinel/kubernetes.md.tera");
     site.render_pages(jobs, page, &page::readme_context(site, layout));
@@ -254,9 +281,15 @@ fn pod_script(site: &RedisSite<'_>, script: RedisScript) -> PodScript {
 /// The port that nodes know each other by.
 fn peer_port(redis: &Redis, nodes: &[Node]) -> RedisPeerPort {
     if redis.spec.is_sentinel() {
-        return RedisPeerPort { name: "sentinel", port: redis.spec.ports.sentinel };
+        return RedisPeerPort {
+            name: "sentinel",
+            port: redis.spec.ports.sentinel,
+        };
     }
-    RedisPeerPort { name: "bus", port: nodes.first().map_or(0, Node::bus_port) }
+    RedisPeerPort {
+        name: "bus",
+        port: nodes.first().map_or(0, Node::bus_port),
+    }
 }
 
 fn objects_context(
@@ -287,7 +320,10 @@ fn objects_context(
         job_labels: common::object_labels(blueprint, region, job),
         image: site.blueprint.required_image_in(site.region, spec.image.as_ref()),
         pull_secrets: common::pull_secrets(blueprint),
-        priority_class: spec.tier.as_ref().map(|tier| names::priority_class(&blueprint.namespace, tier.as_str())),
+        priority_class: spec
+            .tier
+            .as_ref()
+            .map(|tier| names::priority_class(&blueprint.namespace, tier.as_str())),
         pod_security: common::pod_security(USER),
         container_security: common::container_security(),
         // A pod on a zonal volume has nowhere else to go (R-K8-27); its shard fails over without it. So it stays where
@@ -302,7 +338,11 @@ fn objects_context(
         memory,
         memory_why,
         storage: volume_size(redis),
-        storage_class: spec.storage.as_ref().and_then(|s| s.class.as_ref()).map(ToString::to_string),
+        storage_class: spec
+            .storage
+            .as_ref()
+            .and_then(|s| s.class.as_ref())
+            .map(ToString::to_string),
         auth: spec.auth.enabled,
         tls_secret: spec.tls.is_some(),
         scripts_name: scripts_name(redis),
@@ -317,7 +357,10 @@ fn objects_context(
         job_egress: flows::egress_rules(blueprint, &traffic(Kind::Job).outbound),
         exporter: exporter_sidecar(site),
         monitors: pod_monitors(site),
-        bootstrap: format!("{instance}-bootstrap-{}", bootstrap_digest(&bootstrap_pod, &job_selector, script)),
+        bootstrap: format!(
+            "{instance}-bootstrap-{}",
+            bootstrap_digest(&bootstrap_pod, &job_selector, script)
+        ),
         bootstrap_pod,
         failback: names::redis_failback(&redis.name),
         failback_pod: job_pod(site, &RedisJobSpec::for_nodes(redis, "failback.sh", "Never")),
@@ -330,18 +373,32 @@ fn objects_context(
 /// A Job cannot be changed, so another content is another name, and applying the same again does nothing.
 fn bootstrap_digest(pod: &Value, labels: &ObjectLabels, script: &RedisScript) -> String {
     let read = if script.is_sentinel() {
-        [SENTINEL_BOOTSTRAP, "redis/sentinel/common.sh.tera", "redis/common.sh.tera"].as_slice()
+        [
+            SENTINEL_BOOTSTRAP,
+            "redis/sentinel/common.sh.tera",
+            "redis/common.sh.tera",
+        ]
+        .as_slice()
     } else {
         [BOOTSTRAP, "redis/common.sh.tera"].as_slice()
     };
     let own = |(path, _): &(&str, &str)| read.contains(path) || path.starts_with("shell/");
-    short_digest(&(pod, labels, script, engine::embedded_templates().filter(own).collect::<Vec<_>>()))
+    short_digest(&(
+        pod,
+        labels,
+        script,
+        engine::embedded_templates().filter(own).collect::<Vec<_>>(),
+    ))
 }
 
 /// Ten digits of the hash of something.
 fn short_digest(value: &impl Serialize) -> String {
     let text = serde_json::to_string(value).unwrap_or_default();
-    Sha256::digest(text.as_bytes()).iter().take(5).map(|byte| format!("{byte:02x}")).collect()
+    Sha256::digest(text.as_bytes())
+        .iter()
+        .take(5)
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
 }
 
 fn shard_selector(selector: &ObjectLabels, shard: u32) -> ObjectLabels {
@@ -359,18 +416,29 @@ fn node_contexts(
     let redis = site.redis;
     // The templates that a pod starts from. A change to them makes the pod outdated.
     let read = if redis.spec.is_sentinel() {
-        ["redis/node.redis.tera", sentinel::POD_START, sentinel::CONFIGURATION, sentinel::START].as_slice()
+        [
+            "redis/node.redis.tera",
+            sentinel::POD_START,
+            sentinel::CONFIGURATION,
+            sentinel::START,
+        ]
+        .as_slice()
     } else if redis.spec.tls.is_some() {
         // The start script reloads renewed certificates.
         ["redis/node.redis.tera", START].as_slice()
     } else {
         ["redis/node.redis.tera"].as_slice()
     };
-    let starts: Vec<(&str, &str)> = engine::embedded_templates().filter(|(path, _)| read.contains(path)).collect();
+    let starts: Vec<(&str, &str)> = engine::embedded_templates()
+        .filter(|(path, _)| read.contains(path))
+        .collect();
     let all = |node: &Node| {
         let instance = instance_name(redis);
-        let mut labels =
-            common::object_labels(site.blueprint, site.region, ObjectIdentity::store("cache", "redis", &instance));
+        let mut labels = common::object_labels(
+            site.blueprint,
+            site.region,
+            ObjectIdentity::store("cache", "redis", &instance),
+        );
         labels.insert(names::SHARD.to_owned(), node.shard.to_string());
         labels.insert(names::ZONE.to_owned(), node.zone.clone());
         labels.insert(NODE.to_owned(), node.name.clone());
@@ -404,17 +472,28 @@ fn node_contexts(
 /// CPU and memory of a node: `maxmemory` is at most 0.6 of the limit (R-RD-15).
 fn node_resources(redis: &Redis) -> (String, String, String) {
     if let Some(own) = &redis.spec.resources {
-        return (own.cpu.to_string(), own.memory.to_string(), "set in the blueprint".to_owned());
+        return (
+            own.cpu.to_string(),
+            own.memory.to_string(),
+            "set in the blueprint".to_owned(),
+        );
     }
     let memory = format!("{}Mi", Redis::node_memory(&redis.spec).mebibytes());
-    let why = format!("maxmemory {} / 0.6: headroom for copy-on-write during a fork (R-RD-15)", redis.spec.memory);
+    let why = format!(
+        "maxmemory {} / 0.6: headroom for copy-on-write during a fork (R-RD-15)",
+        redis.spec.memory
+    );
     (Cpu::from_millis(Redis::CPU).to_string(), memory, why)
 }
 
 /// The size of a volume.
 fn volume_size(redis: &Redis) -> String {
     let size = Redis::volume_size(&redis.spec);
-    if redis.spec.storage.is_some() { size.to_string() } else { format!("{}Mi", size.mebibytes()) }
+    if redis.spec.storage.is_some() {
+        size.to_string()
+    } else {
+        format!("{}Mi", size.mebibytes())
+    }
 }
 
 fn exporter_sidecar(site: &RedisSite<'_>) -> Option<RedisExporterSidecar> {
@@ -461,7 +540,11 @@ fn pod_monitors(site: &RedisSite<'_>) -> Vec<RedisPodMonitor> {
         return Vec::new();
     }
     let instance = instance_name(site.redis);
-    let labels = common::object_labels(site.blueprint, site.region, ObjectIdentity::store("cache", "redis", &instance));
+    let labels = common::object_labels(
+        site.blueprint,
+        site.region,
+        ObjectIdentity::store("cache", "redis", &instance),
+    );
     let monitor = |name: String, target: Option<String>| RedisPodMonitor {
         name,
         target,
@@ -494,10 +577,15 @@ fn backup_context(site: &RedisSite<'_>, spec: &raw::RedisBackup) -> BackupContex
         .collect();
     let mut annotations = BTreeMap::new();
     let instance = instance_name(redis);
-    let mut pod_labels =
-        common::object_labels(site.blueprint, site.region, ObjectIdentity::store("job", "redis", &instance));
+    let mut pod_labels = common::object_labels(
+        site.blueprint,
+        site.region,
+        ObjectIdentity::store("job", "redis", &instance),
+    );
     for (_, destination) in backup::named_destinations(site, spec) {
-        let Some(identity) = &destination.workload_identity else { continue };
+        let Some(identity) = &destination.workload_identity else {
+            continue;
+        };
         let key = match destination.kind {
             DestinationKind::S3 => "eks.amazonaws.com/role-arn",
             DestinationKind::Gcs => "iam.gke.io/gcp-service-account",
@@ -517,10 +605,15 @@ fn backup_context(site: &RedisSite<'_>, spec: &raw::RedisBackup) -> BackupContex
         account: Some(name.clone()),
         env,
         // Every shard at once, and one of them encrypted beside it.
-        scratch: format!("{}Mi", redis.spec.memory.mebibytes() * u64::from(redis.spec.shards() + 1)),
+        scratch: format!(
+            "{}Mi",
+            redis.spec.memory.mebibytes() * u64::from(redis.spec.shards() + 1)
+        ),
     };
     // In time for the next run.
-    let gap = Schedule::parse(spec.snapshot.as_str()).ok().and_then(|schedule| schedule.longest_gap());
+    let gap = Schedule::parse(spec.snapshot.as_str())
+        .ok()
+        .and_then(|schedule| schedule.longest_gap());
     BackupContext {
         pod: job_pod(site, &run),
         name,

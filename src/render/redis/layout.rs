@@ -92,18 +92,38 @@ pub(super) fn build_layout(blueprint: &Blueprint, redis: &Redis, region: &Region
     let shards = redis.spec.shards();
     let losses = zone_losses(&nodes, &region.spec.zones);
     let names = |shard: u32, primary: bool| {
-        nodes.iter().filter(move |n| n.shard == shard && n.is_primary() == primary).map(|n| n.name.clone())
+        nodes
+            .iter()
+            .filter(move |n| n.shard == shard && n.is_primary() == primary)
+            .map(|n| n.name.clone())
     };
     let shard = |number: u32| {
-        let (first, last) = nodes.iter().find(|n| n.shard == number).map_or((0, 0), |n| n.slots(shards));
+        let (first, last) = nodes
+            .iter()
+            .find(|n| n.shard == number)
+            .map_or((0, 0), |n| n.slots(shards));
         let primary = names(number, true).next().unwrap_or_default();
-        LayoutShard { shard: number, first, last, primary, replicas: names(number, false).collect() }
+        LayoutShard {
+            shard: number,
+            first,
+            last,
+            primary,
+            replicas: names(number, false).collect(),
+        }
     };
     let sentinels = redis.sentinels(region);
     if redis.spec.is_sentinel() {
-        let losses: Vec<ZoneLossRow> =
-            region.spec.zones.iter().map(|zone| sentinel_zone_loss(zone, &nodes, &sentinels)).collect();
-        let bad: Vec<&str> = losses.iter().filter(|loss| !loss.survives).map(|loss| loss.zone.as_str()).collect();
+        let losses: Vec<ZoneLossRow> = region
+            .spec
+            .zones
+            .iter()
+            .map(|zone| sentinel_zone_loss(zone, &nodes, &sentinels))
+            .collect();
+        let bad: Vec<&str> = losses
+            .iter()
+            .filter(|loss| !loss.survives)
+            .map(|loss| loss.zone.as_str())
+            .collect();
         return RedisLayout {
             cluster: redis.name.clone(),
             region: region.name.clone(),
@@ -118,7 +138,10 @@ pub(super) fn build_layout(blueprint: &Blueprint, redis: &Redis, region: &Region
             }),
             losses,
             zones: region.spec.zones.len(),
-            sentinels: sentinels.iter().map(|sentinel| layout_sentinel(blueprint, redis, sentinel)).collect(),
+            sentinels: sentinels
+                .iter()
+                .map(|sentinel| layout_sentinel(blueprint, redis, sentinel))
+                .collect(),
         };
     }
     RedisLayout {
@@ -186,7 +209,10 @@ fn layout_node(blueprint: &Blueprint, redis: &Redis, node: &Node) -> LayoutNode 
     let (first, last) = node.slots(redis.spec.shards());
     let port = node.ports.redis;
     let bus = node.bus_port();
-    let row = format!("{} {host} {port} {bus} {} {} {first} {last} {}", node.name, node.shard, node.rank, node.zone);
+    let row = format!(
+        "{} {host} {port} {bus} {} {} {first} {last} {}",
+        node.name, node.shard, node.rank, node.zone
+    );
     LayoutNode {
         name: node.name.clone(),
         host,
@@ -238,7 +264,11 @@ fn describe_weakness(losses: &[ZoneLoss], zones: usize, shards: u32) -> Option<S
         }
         _ => format!(
             "{shards} primaries in {zones} zones leave no majority when the fullest zone fails. Use {} or add a zone",
-            if shards == 4 { "3, 5 or 6 primaries," } else { "more primaries, evenly spread," }
+            if shards == 4 {
+                "3, 5 or 6 primaries,"
+            } else {
+                "more primaries, evenly spread,"
+            }
         ),
     };
     Some(format!("The cluster does NOT survive the loss of {which}: {why}."))

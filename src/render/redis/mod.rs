@@ -42,15 +42,30 @@ pub(crate) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
 
 /// The installation requirements of the stores on hosts.
 pub(crate) fn store_setups<'a>(plan: &'a Plan<'a>) -> Vec<StoreSetup<'a>> {
-    redis_sites(plan).filter(|site| !site.redis.on_kubernetes()).map(|site| setup::store_setup(&site)).collect()
+    redis_sites(plan)
+        .filter(|site| !site.redis.on_kubernetes())
+        .map(|site| setup::store_setup(&site))
+        .collect()
 }
 
 fn redis_sites<'a>(plan: &'a Plan<'a>) -> impl Iterator<Item = RedisSite<'a>> {
     let blueprint = plan.blueprint;
-    blueprint.redis.iter().filter(|redis| redis.is_self_hosted()).flat_map(move |redis| {
-        let regions = plan.regions.iter().filter(|region_plan| redis.in_region(region_plan.region));
-        regions.map(move |region_plan| RedisSite { blueprint, redis, region: region_plan.region, plan: region_plan })
-    })
+    blueprint
+        .redis
+        .iter()
+        .filter(|redis| redis.is_self_hosted())
+        .flat_map(move |redis| {
+            let regions = plan
+                .regions
+                .iter()
+                .filter(|region_plan| redis.in_region(region_plan.region));
+            regions.map(move |region_plan| RedisSite {
+                blueprint,
+                redis,
+                region: region_plan.region,
+                plan: region_plan,
+            })
+        })
 }
 
 /// A shell command that succeeds only in the container of a primary.
@@ -82,12 +97,29 @@ fn render_roles(site: &RedisSite<'_>, layout: &RedisLayout, jobs: &mut Jobs<'_>)
     // On Kubernetes the scripts are in a ConfigMap, and jobs run them.
     let (bootstrap, failback) = if site.redis.on_kubernetes() {
         let failback = crate::blueprint::names::redis_failback(&site.redis.name);
-        ("the bootstrap Job".to_owned(), format!("a Job of the CronJob {failback} (runbooks/primary-lost.md)"))
+        (
+            "the bootstrap Job".to_owned(),
+            format!("a Job of the CronJob {failback} (runbooks/primary-lost.md)"),
+        )
     } else {
         ("bootstrap.sh".to_owned(), "failback.sh".to_owned())
     };
-    let context = RolesContext { layout, failback, bootstrap };
-    let page = if site.redis.spec.is_sentinel() { "redis/sentinel/roles.md.tera" } else { "redis/roles.md.tera" };
+    let context = RolesContext {
+        layout,
+        failback,
+        bootstrap,
+    };
+    let page = if site.redis.spec.is_sentinel() {
+        "redis/sentinel/roles.md.tera"
+    } else {
+        "redis/roles.md.tera"
+    };
     site.push(jobs, "roles.md", ArtifactKind::Markdown, page, &context);
-    site.push(jobs, "roles.json", ArtifactKind::Json, "redis/roles.json.tera", &context);
+    site.push(
+        jobs,
+        "roles.json",
+        ArtifactKind::Json,
+        "redis/roles.json.tera",
+        &context,
+    );
 }

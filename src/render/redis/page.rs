@@ -54,14 +54,20 @@ pub(super) fn readme_context(site: &RedisSite<'_>, layout: &RedisLayout) -> Redi
     let mut secrets = vec![
         secret(&redis.users, "the users (ACL) with the hashes of their passwords"),
         secret(&redis.password, "the password of app, for the services"),
-        secret(&redis.replication, "the password of replica, for replicas that connect to their primary"),
+        secret(
+            &redis.replication,
+            "the password of replica, for replicas that connect to their primary",
+        ),
         secret(&redis.operator, "the password of operator, for jobs and administrators"),
         secret(&redis.monitoring, "the password of monitor, for redis_exporter"),
     ];
     if redis.spec.is_sentinel() {
         secrets.extend([
             secret(&redis.sentinel_users, "the users of the sentinels, with hashes"),
-            secret(&redis.sentinel, "the password of sentinel, for sentinels that connect to nodes and each other"),
+            secret(
+                &redis.sentinel,
+                "the password of sentinel, for sentinels that connect to nodes and each other",
+            ),
         ]);
     }
     RedisPodsReadme {
@@ -71,7 +77,12 @@ pub(super) fn readme_context(site: &RedisSite<'_>, layout: &RedisLayout) -> Redi
         auth: redis.spec.auth.enabled,
         port: redis.spec.ports.redis,
         secrets,
-        tls: redis.spec.tls.as_ref().and_then(|t| t.secret.as_ref()).map(ToString::to_string),
+        tls: redis
+            .spec
+            .tls
+            .as_ref()
+            .and_then(|t| t.secret.as_ref())
+            .map(ToString::to_string),
         failback: names::redis_failback(&redis.name),
         nodes_service: names::redis_nodes(&redis.name),
         domain: site.blueprint.spec.platform.kubernetes.domain.to_string(),
@@ -80,10 +91,20 @@ pub(super) fn readme_context(site: &RedisSite<'_>, layout: &RedisLayout) -> Redi
         // Any node will do: the script queries all of them.
         first: layout.nodes.first().map(|node| node.name.clone()).unwrap_or_default(),
         scripts: SCRIPTS_DIR,
-        data: redis.nodes(site.region).first().map(|node| node.data.clone()).unwrap_or_default(),
+        data: redis
+            .nodes(site.region)
+            .first()
+            .map(|node| node.data.clone())
+            .unwrap_or_default(),
         backup: redis.spec.backup.is_some(),
         node_timeout: redis.spec.node_timeout.to_string(),
-        failover_timeout: redis.spec.sentinel.clone().unwrap_or_default().failover_timeout.to_string(),
+        failover_timeout: redis
+            .spec
+            .sentinel
+            .clone()
+            .unwrap_or_default()
+            .failover_timeout
+            .to_string(),
         majority: majority(layout.sentinels.len()),
         sentinel_port: redis.spec.ports.sentinel,
         persisted: restart_delay(redis).is_none(),

@@ -35,7 +35,14 @@ impl RedisJobSpec<'_> {
     /// A script that talks to the nodes only.
     pub(super) fn for_nodes<'a>(redis: &Redis, script: &'a str, restart: &'static str) -> RedisJobSpec<'a> {
         let image = redis.spec.image.as_ref().map(ToString::to_string).unwrap_or_default();
-        RedisJobSpec { script, restart, image, account: None, env: Vec::new(), scratch: "16Mi".to_owned() }
+        RedisJobSpec {
+            script,
+            restart,
+            image,
+            account: None,
+            env: Vec::new(),
+            scratch: "16Mi".to_owned(),
+        }
     }
 }
 
@@ -124,7 +131,10 @@ pub(super) fn node_volumes(redis: &Redis, node: &Node) -> Vec<Value> {
 fn secret_volume(references: &[&raw::SecretRef]) -> Value {
     let mut by_name: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for reference in references {
-        by_name.entry(reference.secret.as_str()).or_default().push(&reference.key);
+        by_name
+            .entry(reference.secret.as_str())
+            .or_default()
+            .push(&reference.key);
     }
     let source = |(name, keys): (&str, Vec<&str>)| {
         let items: Vec<Value> = keys.iter().map(|key| json!({"key": key, "path": key})).collect();

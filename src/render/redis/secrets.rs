@@ -57,8 +57,12 @@ struct AclUser {
 
 /// The roles of a cluster.
 pub(super) fn acl_context(redis: &Redis) -> RedisAclContext {
-    let login =
-        |user, reference: &SecretRef, rules, purpose| AclUser { user, file: reference.key.clone(), rules, purpose };
+    let login = |user, reference: &SecretRef, rules, purpose| AclUser {
+        user,
+        file: reference.key.clone(),
+        rules,
+        purpose,
+    };
     let mut secrets = RedisAclContext {
         cluster: redis.name.clone(),
         users: redis.users.key.clone(),
@@ -129,8 +133,18 @@ pub(super) fn acl_context(redis: &Redis) -> RedisAclContext {
                      +sentinel|master +sentinel|masters +sentinel|replicas +sentinel|slaves +sentinel|sentinels",
                     "the services",
                 ),
-                login(REPLICATION_USER, &redis.replication, "+ping +sentinel|master", "start.sh of the nodes"),
-                login(OPERATOR_USER, &redis.operator, "&* +@all", "bootstrap.sh, failback.sh, people"),
+                login(
+                    REPLICATION_USER,
+                    &redis.replication,
+                    "+ping +sentinel|master",
+                    "start.sh of the nodes",
+                ),
+                login(
+                    OPERATOR_USER,
+                    &redis.operator,
+                    "&* +@all",
+                    "bootstrap.sh, failback.sh, people",
+                ),
                 login(
                     MONITOR_USER,
                     &redis.monitoring,

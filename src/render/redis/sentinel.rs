@@ -40,9 +40,19 @@ struct SentinelSecretPaths {
 
 impl SentinelSecretPaths {
     fn for_host(redis: &Redis, config: &str) -> Self {
-        let directory = redis.spec.tls.as_ref().and_then(|t| t.certificates.as_ref()).map(ToString::to_string);
+        let directory = redis
+            .spec
+            .tls
+            .as_ref()
+            .and_then(|t| t.certificates.as_ref())
+            .map(ToString::to_string);
         let tls = tls_files(redis, &directory.unwrap_or_default());
-        Self { provided: config.to_owned(), generated: config.to_owned(), tls, pod: false }
+        Self {
+            provided: config.to_owned(),
+            generated: config.to_owned(),
+            tls,
+            pod: false,
+        }
     }
 
     fn for_pod(redis: &Redis) -> Self {
@@ -138,7 +148,12 @@ pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, script: &
     let nodes = redis.nodes(site.region);
     let sentinels = redis.sentinels(site.region);
     for node in &nodes {
-        let start = start_context(site, node, &sentinels, SentinelSecretPaths::for_host(redis, &node.config));
+        let start = start_context(
+            site,
+            node,
+            &sentinels,
+            SentinelSecretPaths::for_host(redis, &node.config),
+        );
         let file = format!("{}/start.sh", node.name);
         site.push(jobs, &file, ArtifactKind::Shell, "redis/sentinel/start.sh.tera", &start);
     }
@@ -154,15 +169,37 @@ pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, script: &
         for (file, kind, template) in [
             ("sentinel.conf", ArtifactKind::Redis, CONFIGURATION),
             ("sentinel-start.sh", ArtifactKind::Shell, START),
-            (unit.as_str(), ArtifactKind::Systemd, "redis/sentinel/sentinel.service.tera"),
+            (
+                unit.as_str(),
+                ArtifactKind::Systemd,
+                "redis/sentinel/sentinel.service.tera",
+            ),
         ] {
             site.push(jobs, &format!("{}/{file}", sentinel.name), kind, template, &context);
         }
     }
-    site.push(jobs, "bootstrap.sh", ArtifactKind::Shell, "redis/sentinel/bootstrap.sh.tera", script);
-    site.push(jobs, "failback.sh", ArtifactKind::Shell, "redis/sentinel/failback.sh.tera", script);
+    site.push(
+        jobs,
+        "bootstrap.sh",
+        ArtifactKind::Shell,
+        "redis/sentinel/bootstrap.sh.tera",
+        script,
+    );
+    site.push(
+        jobs,
+        "failback.sh",
+        ArtifactKind::Shell,
+        "redis/sentinel/failback.sh.tera",
+        script,
+    );
     if redis.spec.backup.is_some() {
-        let directories = nodes.into_iter().map(|node| NodeDataDir { name: node.name, data: node.data }).collect();
+        let directories = nodes
+            .into_iter()
+            .map(|node| NodeDataDir {
+                name: node.name,
+                data: node.data,
+            })
+            .collect();
         let restore = SentinelRestoreScript {
             script,
             account: &redis.spec.account,
@@ -170,7 +207,13 @@ pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, script: &
             state_name: NODE_STATE,
             append: super::settings::restart_delay(redis).is_none(),
         };
-        site.push(jobs, "restore.sh", ArtifactKind::Shell, "redis/sentinel/restore.sh.tera", &restore);
+        site.push(
+            jobs,
+            "restore.sh",
+            ArtifactKind::Shell,
+            "redis/sentinel/restore.sh.tera",
+            &restore,
+        );
     }
 }
 
@@ -180,7 +223,9 @@ pub(super) fn render_parts(site: &RedisSite<'_>, layout: &RedisLayout, node: &No
     let sentinels = redis.sentinels(site.region);
     let start = start_context(site, node, &sentinels, SentinelSecretPaths::for_pod(redis));
     jobs.part(part_name(&node.name, "start.sh"), POD_START, &start);
-    let Some(sentinel) = sentinels.iter().find(|sentinel| sentinel.name == node.name) else { return };
+    let Some(sentinel) = sentinels.iter().find(|sentinel| sentinel.name == node.name) else {
+        return;
+    };
     let context = sentinel_context(site, layout, sentinel, &sentinels, SentinelSecretPaths::for_pod(redis));
     jobs.part(part_name(&node.name, "sentinel.conf"), CONFIGURATION, &context);
     jobs.part(part_name(&node.name, "sentinel-start.sh"), START, &context);
@@ -188,7 +233,12 @@ pub(super) fn render_parts(site: &RedisSite<'_>, layout: &RedisLayout, node: &No
 
 /// The settings that affect the start scripts and sentinel files but not redis.conf. A change makes the pod outdated.
 pub(super) fn digest_inputs(redis: &Redis) -> impl Serialize {
-    (redis.spec.ports.sentinel, &redis.sentinel.key, &redis.sentinel_users.key, redis.spec.replicas_per_shard)
+    (
+        redis.spec.ports.sentinel,
+        &redis.sentinel.key,
+        &redis.sentinel_users.key,
+        redis.spec.replicas_per_shard,
+    )
 }
 
 fn part_name(node: &str, file: &str) -> String {
@@ -245,7 +295,11 @@ fn sentinel_context(
         name: sentinel.name.clone(),
         cluster: redis.name.clone(),
         zone: sentinel.zone.clone(),
-        bind: if paths.pod { "* -::*".to_owned() } else { address.clone() },
+        bind: if paths.pod {
+            "* -::*".to_owned()
+        } else {
+            address.clone()
+        },
         // One name among the addresses is enough for all to have to look names up.
         hostnames: layout.nodes.iter().any(|node| named(&node.host)) || layout.sentinels.iter().any(|s| named(&s.host)),
         announce: address,
@@ -272,13 +326,23 @@ fn sentinel_context(
         others: sentinel_addresses(site, all.iter().filter(|other| other.name != sentinel.name)),
         pod: paths.pod,
         // With ten seconds between two of them.
-        slot: 2 * all.iter().position(|other| other.name == sentinel.name).unwrap_or_default(),
+        slot: 2 * all
+            .iter()
+            .position(|other| other.name == sentinel.name)
+            .unwrap_or_default(),
         slots: 2 * all.len(),
     }
 }
 
 /// Forty hexadecimal digits that are this sentinel's alone, and the same whenever they are rendered.
 fn sentinel_id(site: &RedisSite<'_>, sentinel: &Sentinel) -> String {
-    let text = format!("{}/{}/{}/{}", site.blueprint.namespace, site.region.name, site.redis.name, sentinel.name);
-    Sha256::digest(text.as_bytes()).iter().take(20).map(|byte| format!("{byte:02x}")).collect()
+    let text = format!(
+        "{}/{}/{}/{}",
+        site.blueprint.namespace, site.region.name, site.redis.name, sentinel.name
+    );
+    Sha256::digest(text.as_bytes())
+        .iter()
+        .take(20)
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
 }

@@ -80,7 +80,12 @@ pub(super) fn tls_files(redis: &Redis, directory: &str) -> Option<RedisTlsFiles>
     redis.spec.tls.as_ref()?;
     let clients = if redis.spec.auth.enabled { "optional" } else { "yes" };
     let file = |name: &str| format!("{directory}/{name}");
-    Some(RedisTlsFiles { cert: file("tls.crt"), key: file("tls.key"), ca: file("ca.crt"), clients })
+    Some(RedisTlsFiles {
+        cert: file("tls.crt"),
+        key: file("tls.key"),
+        ca: file("ca.crt"),
+        clients,
+    })
 }
 
 pub(super) struct NodeSecretPaths {
@@ -100,7 +105,10 @@ pub(super) fn redis_conf(blueprint: &Blueprint, redis: &Redis, node: &Node, file
     let host = AnnouncedHost::new(blueprint, redis, node);
     let snapshot = |text: &String| {
         let (seconds, changes) = text.split_once(' ').unwrap_or((text, "1"));
-        Snapshot { seconds: seconds.to_owned(), changes: changes.to_owned() }
+        Snapshot {
+            seconds: seconds.to_owned(),
+            changes: changes.to_owned(),
+        }
     };
     RedisConf {
         node: node.name.clone(),
@@ -157,11 +165,18 @@ struct AnnouncedHost {
 impl AnnouncedHost {
     fn new(blueprint: &Blueprint, redis: &Redis, node: &Node) -> Self {
         match &node.address {
-            None => Self { ip: None, name: Some(redis.pod_host(blueprint, &node.name)) },
-            Some(address) if address.parse::<std::net::IpAddr>().is_ok() => {
-                Self { ip: Some(address.clone()), name: None }
-            }
-            Some(address) => Self { ip: None, name: Some(address.clone()) },
+            None => Self {
+                ip: None,
+                name: Some(redis.pod_host(blueprint, &node.name)),
+            },
+            Some(address) if address.parse::<std::net::IpAddr>().is_ok() => Self {
+                ip: Some(address.clone()),
+                name: None,
+            },
+            Some(address) => Self {
+                ip: None,
+                name: Some(address.clone()),
+            },
         }
     }
 }

@@ -24,7 +24,9 @@ pub(super) fn store_setup<'a>(site: &RedisSite<'a>) -> StoreSetup<'a> {
     let nodes = redis.nodes(site.region);
     let mut hosts: Vec<HostSetup> = nodes.iter().map(|node| node_setup(site, node)).collect();
     for sentinel in redis.sentinels(site.region) {
-        let at = hosts.iter().position(|host| host.name == sentinel.name && host.config == sentinel.config);
+        let at = hosts
+            .iter()
+            .position(|host| host.name == sentinel.name && host.config == sentinel.config);
         let at = at.unwrap_or_else(|| {
             hosts.push(base_host_setup(
                 site,
@@ -40,7 +42,11 @@ pub(super) fn store_setup<'a>(site: &RedisSite<'a>) -> StoreSetup<'a> {
     // One host does what concerns the whole store. The plan and the backup's unit name the first.
     if let Some(first) = hosts.first_mut() {
         let layout = UnitAction::new(InstallStage::Layout, "redis_layout", &unit_for(site, Program::Redis));
-        first.actions.push(layout.reload_on(certificate_paths(site)).with_args(script_arguments(site, &first.config)));
+        first.actions.push(
+            layout
+                .reload_on(certificate_paths(site))
+                .with_args(script_arguments(site, &first.config)),
+        );
         redis.spec.backup.iter().for_each(|spec| add_backup(site, spec, first));
     }
     let mut scripted = vec![&redis.password, &redis.replication, &redis.operator, &redis.monitoring];
@@ -55,27 +61,47 @@ pub(super) fn store_setup<'a>(site: &RedisSite<'a>) -> StoreSetup<'a> {
         hosts,
         subscribes: false,
         shares: Vec::new(),
-        scripted: scripted.into_iter().filter(|_| redis.spec.auth.enabled).cloned().collect(),
+        scripted: scripted
+            .into_iter()
+            .filter(|_| redis.spec.auth.enabled)
+            .cloned()
+            .collect(),
     }
 }
 
 fn unit_for(site: &RedisSite<'_>, program: Program) -> Unit {
-    Unit { name: program.unit(&site.redis.name), program }
+    Unit {
+        name: program.unit(&site.redis.name),
+        program,
+    }
 }
 
 fn certificate_directory(site: &RedisSite<'_>) -> Option<String> {
-    site.redis.spec.tls.as_ref()?.certificates.as_ref().map(ToString::to_string)
+    site.redis
+        .spec
+        .tls
+        .as_ref()?
+        .certificates
+        .as_ref()
+        .map(ToString::to_string)
 }
 
 fn certificate_paths(site: &RedisSite<'_>) -> Vec<String> {
-    certificate_directory(site).iter().flat_map(|directory| certificate_files(directory)).collect()
+    certificate_directory(site)
+        .iter()
+        .flat_map(|directory| certificate_files(directory))
+        .collect()
 }
 
 /// The arguments with which `install.sh` calls the store's scripts: their directory, the operator's password file and
 /// the account.
 fn script_arguments(site: &RedisSite<'_>, config: &str) -> [String; 3] {
     let redis = site.redis;
-    [config.trim_end_matches('/').to_owned(), join_path(config, &redis.operator.key), redis.spec.account.clone()]
+    [
+        config.trim_end_matches('/').to_owned(),
+        join_path(config, &redis.operator.key),
+        redis.spec.account.clone(),
+    ]
 }
 
 /// Adds a file of the store's `secrets.sh`, and returns where it goes.
@@ -83,9 +109,20 @@ fn add_secret(site: &RedisSite<'_>, host: &mut HostSetup, file: &str) -> Option<
     let redis = site.redis;
     let destination = redis.spec.auth.enabled.then(|| join_path(&host.config, file))?;
     let is_acl = file == redis.users.key || file == redis.sentinel_users.key;
-    let owner = if file == EXPORTER_FILE { "root".to_owned() } else { redis.spec.account.clone() };
-    let content = Content::Scripted { file: file.to_owned(), is_acl };
-    host.secrets.push(SecretFile { destination: destination.clone(), owner, content });
+    let owner = if file == EXPORTER_FILE {
+        "root".to_owned()
+    } else {
+        redis.spec.account.clone()
+    };
+    let content = Content::Scripted {
+        file: file.to_owned(),
+        is_acl,
+    };
+    host.secrets.push(SecretFile {
+        destination: destination.clone(),
+        owner,
+        content,
+    });
     Some(destination)
 }
 
@@ -100,7 +137,12 @@ fn base_host_setup(site: &RedisSite<'_>, name: &str, address: Option<&str>, conf
         enforced: true,
     };
     let versions = OutsideProgram::Redis.versions().requirement();
-    let redis = HostPackage::new("Redis", &["redis-server", "redis-tools"], PackageSource::Distribution, versions);
+    let redis = HostPackage::new(
+        "Redis",
+        &["redis-server", "redis-tools"],
+        PackageSource::Distribution,
+        versions,
+    );
     let mut host = HostSetup {
         name: name.to_owned(),
         config: config.to_owned(),
@@ -128,22 +170,34 @@ fn node_setup(site: &RedisSite<'_>, node: &Node) -> HostSetup {
     host.packages
         .push(HostPackage::new("redis_exporter", &[EXPORTER], PackageSource::Distribution, "any").with_unit(EXPORTER));
     let mut read = vec![join_path(&node.config, "redis.conf")];
-    read.extend([&redis.users.key, SECRETS_FILE].into_iter().filter_map(|file| add_secret(site, &mut host, file)));
+    read.extend(
+        [&redis.users.key, SECRETS_FILE]
+            .into_iter()
+            .filter_map(|file| add_secret(site, &mut host, file)),
+    );
     if redis.spec.is_sentinel() {
         add_secret(site, &mut host, &redis.replication.key);
     }
     let environment = add_secret(site, &mut host, EXPORTER_FILE);
     // Without a replica, a restart is an outage.
-    let function = if redis.spec.replicas_per_shard == 0 { "serving" } else { "redis_member" };
+    let function = if redis.spec.replicas_per_shard == 0 {
+        "serving"
+    } else {
+        "redis_member"
+    };
     host.actions = vec![
         UnitAction::new(InstallStage::Nodes, function, &unit_for(site, Program::Redis))
             .restart_on(read)
             .with_args(script_arguments(site, &node.config))
             .with_args([&node.name]),
-        UnitAction::new(InstallStage::Upkeep, "exporter", &unit_for(site, Program::RedisExporter))
-            .restart_on(environment)
-            .restart_on(certificate_paths(site))
-            .with_args([EXPORTER]),
+        UnitAction::new(
+            InstallStage::Upkeep,
+            "exporter",
+            &unit_for(site, Program::RedisExporter),
+        )
+        .restart_on(environment)
+        .restart_on(certificate_paths(site))
+        .with_args([EXPORTER]),
     ];
     host
 }
@@ -154,16 +208,29 @@ fn add_sentinel(site: &RedisSite<'_>, sentinel: &Sentinel, host: &mut HostSetup)
     let files = [&redis.sentinel_users.key, SENTINEL_SECRETS];
     read.extend(files.into_iter().filter_map(|file| add_secret(site, host, file)));
     add_secret(site, host, &redis.sentinel.key);
-    let action =
-        UnitAction::new(InstallStage::Sentinels, "redis_member", &unit_for(site, Program::Sentinel)).restart_on(read);
-    host.actions
-        .push(action.with_args(script_arguments(site, &sentinel.config)).with_args(["--sentinel", &sentinel.name]));
+    let action = UnitAction::new(
+        InstallStage::Sentinels,
+        "redis_member",
+        &unit_for(site, Program::Sentinel),
+    )
+    .restart_on(read);
+    host.actions.push(
+        action
+            .with_args(script_arguments(site, &sentinel.config))
+            .with_args(["--sentinel", &sentinel.name]),
+    );
 }
 
 fn add_backup(site: &RedisSite<'_>, spec: &RedisBackup, host: &mut HostSetup) {
     let redis = site.redis;
-    host.packages.push(HostPackage::new("curl", &["curl"], PackageSource::Distribution, "any"));
-    host.packages.push(HostPackage::new("OpenSSL", &["openssl"], PackageSource::Distribution, "any"));
+    host.packages
+        .push(HostPackage::new("curl", &["curl"], PackageSource::Distribution, "any"));
+    host.packages.push(HostPackage::new(
+        "OpenSSL",
+        &["openssl"],
+        PackageSource::Distribution,
+        "any",
+    ));
     for (_, destination) in backup::named_destinations(site, spec) {
         match destination.kind {
             DestinationKind::Directory => host.directories.push(SetupDirectory {
@@ -172,11 +239,19 @@ fn add_backup(site: &RedisSite<'_>, spec: &RedisBackup, host: &mut HostSetup) {
                 mode: "0700",
                 enforced: false,
             }),
-            DestinationKind::S3 => {
-                host.packages.push(HostPackage::new("AWS CLI", &["awscli"], PackageSource::Distribution, "any"))
-            }
+            DestinationKind::S3 => host.packages.push(HostPackage::new(
+                "AWS CLI",
+                &["awscli"],
+                PackageSource::Distribution,
+                "any",
+            )),
             DestinationKind::AzureBlob => {
-                host.packages.push(HostPackage::new("Azure CLI", &["azure-cli"], PackageSource::Distribution, "any"));
+                host.packages.push(HostPackage::new(
+                    "Azure CLI",
+                    &["azure-cli"],
+                    PackageSource::Distribution,
+                    "any",
+                ));
             }
             DestinationKind::Gcs => {
                 host.packages.push(HostPackage::new(
@@ -197,7 +272,15 @@ fn add_backup(site: &RedisSite<'_>, spec: &RedisBackup, host: &mut HostSetup) {
     let lines: Vec<SecretLine> = backup::secret_variables(site, spec).into_iter().map(line).collect();
     if !lines.is_empty() {
         let destination = join_path(&host.config, "backup.env");
-        host.secrets.push(SecretFile { destination, owner: "root".to_owned(), content: Content::Lines(lines) });
+        host.secrets.push(SecretFile {
+            destination,
+            owner: "root".to_owned(),
+            content: Content::Lines(lines),
+        });
     }
-    host.actions.push(UnitAction::new(InstallStage::Upkeep, "backup_timer", &unit_for(site, Program::RedisBackup)));
+    host.actions.push(UnitAction::new(
+        InstallStage::Upkeep,
+        "backup_timer",
+        &unit_for(site, Program::RedisBackup),
+    ));
 }

@@ -43,7 +43,13 @@ impl RedisSite<'_> {
         context: &impl Serialize,
     ) {
         jobs.push(
-            File { path: self.file_path(file), kind, region: Some(self.region), template, origins: self.origins() },
+            File {
+                path: self.file_path(file),
+                kind,
+                region: Some(self.region),
+                template,
+                origins: self.origins(),
+            },
             context,
         );
     }

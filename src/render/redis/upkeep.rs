@@ -22,12 +22,22 @@ struct RedisRestartScript<'a> {
 
 fn restart_context<'a>(redis: &Redis, script: &'a RedisScript) -> RedisRestartScript<'a> {
     let unit = |program: Program| format!("{}.service", program.unit(&redis.name));
-    RedisRestartScript { script, unit: unit(Program::Redis), sentinel_unit: unit(Program::Sentinel) }
+    RedisRestartScript {
+        script,
+        unit: unit(Program::Redis),
+        sentinel_unit: unit(Program::Sentinel),
+    }
 }
 
 /// The script beside the README.
 pub(super) fn render_restart_script(site: &RedisSite<'_>, script: &RedisScript, jobs: &mut Jobs<'_>) {
-    site.push(jobs, "restart.sh", ArtifactKind::Shell, "redis/restart.sh.tera", &restart_context(site.redis, script));
+    site.push(
+        jobs,
+        "restart.sh",
+        ArtifactKind::Shell,
+        "redis/restart.sh.tera",
+        &restart_context(site.redis, script),
+    );
 }
 
 /// Template context of `upgrades.md` and `failover-trial.md`.
@@ -56,18 +66,41 @@ struct MaintenanceNode<'a> {
 pub(in crate::render) fn render_pages(assessed: &Assessed<'_>, jobs: &mut Jobs<'_>) {
     let plan = &assessed.plan;
     let blueprint = plan.blueprint;
-    for redis in blueprint.redis.iter().filter(|redis| redis.is_self_hosted() && !redis.on_kubernetes()) {
-        for region_plan in plan.regions.iter().filter(|region_plan| redis.in_region(region_plan.region)) {
+    for redis in blueprint
+        .redis
+        .iter()
+        .filter(|redis| redis.is_self_hosted() && !redis.on_kubernetes())
+    {
+        for region_plan in plan
+            .regions
+            .iter()
+            .filter(|region_plan| redis.in_region(region_plan.region))
+        {
             let spec = &redis.spec;
             let nodes = redis.nodes(region_plan.region);
             let Some(first) = nodes.first() else { continue };
-            let certificates = spec.tls.as_ref().and_then(|t| t.certificates.as_ref()).map(ToString::to_string);
+            let certificates = spec
+                .tls
+                .as_ref()
+                .and_then(|t| t.certificates.as_ref())
+                .map(ToString::to_string);
             let tls = tls_files(redis, certificates.as_deref().unwrap_or_default());
             let password_file = format!("{}/{}", first.config, redis.operator.key);
-            let script = script_context(redis, &build_layout(blueprint, redis, region_plan.region), tls, password_file);
+            let script = script_context(
+                redis,
+                &build_layout(blueprint, redis, region_plan.region),
+                tls,
+                password_file,
+            );
             let page = RedisMaintenancePage {
                 context: restart_context(redis, &script),
-                nodes: nodes.iter().map(|node| MaintenanceNode { name: &node.name, data: &node.data }).collect(),
+                nodes: nodes
+                    .iter()
+                    .map(|node| MaintenanceNode {
+                        name: &node.name,
+                        data: &node.data,
+                    })
+                    .collect(),
                 replicated: spec.replicas_per_shard > 0,
                 needs_every_replica: spec.min_replicas_to_write >= spec.replicas_per_shard.max(1),
                 needs_replicas: spec.min_replicas_to_write > 0,
@@ -79,9 +112,26 @@ pub(in crate::render) fn render_pages(assessed: &Assessed<'_>, jobs: &mut Jobs<'
                     &ItemRef::Redis(&redis.name).to_string(),
                 ),
             };
-            let site = RedisSite { blueprint, redis, region: region_plan.region, plan: region_plan };
-            site.push(jobs, "upgrades.md", ArtifactKind::Markdown, "redis/upgrades.md.tera", &page);
-            site.push(jobs, "failover-trial.md", ArtifactKind::Markdown, "redis/failover-trial.md.tera", &page);
+            let site = RedisSite {
+                blueprint,
+                redis,
+                region: region_plan.region,
+                plan: region_plan,
+            };
+            site.push(
+                jobs,
+                "upgrades.md",
+                ArtifactKind::Markdown,
+                "redis/upgrades.md.tera",
+                &page,
+            );
+            site.push(
+                jobs,
+                "failover-trial.md",
+                ArtifactKind::Markdown,
+                "redis/failover-trial.md.tera",
+                &page,
+            );
         }
     }
 }

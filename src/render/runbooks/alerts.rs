@@ -42,10 +42,17 @@ impl Notes {
                 stores: BTreeSet::new(),
             });
             note.varies |= note.annotations != annotations;
-            let redis =
-                alert.labels.get("component").is_some_and(|part| ["redis", "sentinel"].contains(&part.as_str()));
+            let redis = alert
+                .labels
+                .get("component")
+                .is_some_and(|part| ["redis", "sentinel"].contains(&part.as_str()));
             let section = if redis { "redis" } else { "postgres" };
-            note.stores.extend(alert.labels.get(names::CLUSTER_LABEL).map(|name| (section, name.clone())));
+            note.stores.extend(
+                alert
+                    .labels
+                    .get(names::CLUSTER_LABEL)
+                    .map(|name| (section, name.clone())),
+            );
         }
         Self(notes)
     }
@@ -135,21 +142,30 @@ pub(in crate::render) fn alert_pages<'a>(
         for (alert, notes) in by_name {
             let Some(first) = notes.first() else { continue };
             let scenario = alert_scenario(alert, first.topic).filter(|scenario| rendered.contains(scenario));
-            let with_page =
-                stores.iter().filter(|store| scenario.and_then(|scenario| store.template_for(scenario)).is_some());
+            let with_page = stores
+                .iter()
+                .filter(|store| scenario.and_then(|scenario| store.template_for(scenario)).is_some());
             let lost = blueprint.regions.iter().filter(|region| may_be_lost(alert, region));
             let context = AlertRunbook {
                 alert,
                 summary: &first.annotations.0,
                 description: &first.annotations.1,
-                varies: notes.iter().any(|note| note.varies || note.annotations != first.annotations),
+                varies: notes
+                    .iter()
+                    .any(|note| note.varies || note.annotations != first.annotations),
                 lost: lost.map(|region| region.name.as_str()).collect(),
                 title: scenario.map_or("Runbooks", |scenario| scenario.title),
                 scenario: scenario.map_or("README", |scenario| scenario.name),
-                stores: with_page.filter(|store| notes.iter().any(|note| note.watches_store(store))).collect(),
+                stores: with_page
+                    .filter(|store| notes.iter().any(|note| note.watches_store(store)))
+                    .collect(),
             };
             jobs.push(
-                runbook_file(&format!("{alert}/README"), "runbooks/alert.md.tera", vec![path!["monitoring"]]),
+                runbook_file(
+                    &format!("{alert}/README"),
+                    "runbooks/alert.md.tera",
+                    vec![path!["monitoring"]],
+                ),
                 &context,
             );
         }

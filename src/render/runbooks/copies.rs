@@ -25,7 +25,10 @@ pub(super) fn guide_link(blueprint: &Blueprint) -> Option<Guide> {
         link: "copies.md".to_owned(),
         title: "The copies and their alerts".to_owned(),
         symptom: Some("A replica, a mirror or a backup may be behind, with or without an alert.".to_owned()),
-        scenarios: storage::replicated_buckets(&blueprint.spec).take(1).map(|_| scenario::BACKUPS).collect(),
+        scenarios: storage::replicated_buckets(&blueprint.spec)
+            .take(1)
+            .map(|_| scenario::BACKUPS)
+            .collect(),
     })
 }
 
@@ -37,8 +40,15 @@ pub(super) fn render_pages(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
     let context = CopiesPage {
         rows: &rows,
         mechanisms: rows.iter().map(|row| row.mechanism).collect(),
-        unwatched: rows.iter().filter(|row| row.alert.is_none()).map(|row| row.mechanism).collect(),
+        unwatched: rows
+            .iter()
+            .filter(|row| row.alert.is_none())
+            .map(|row| row.mechanism)
+            .collect(),
         has_prometheus: blueprint.spec.prometheus().is_some(),
     };
-    jobs.push(runbook_file("copies", "runbooks/copies.md.tera", vec![path!["metadata"]]), &context);
+    jobs.push(
+        runbook_file("copies", "runbooks/copies.md.tera", vec![path!["metadata"]]),
+        &context,
+    );
 }

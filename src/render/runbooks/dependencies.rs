@@ -73,7 +73,10 @@ fn copy_rows(store: &DeclaredStore) -> Vec<CopyRow> {
         name: format!("backup {name}"),
         place: backup.describe_place(),
         age: show(backup.max_age),
-        time: backup.unusable.as_ref().map_or_else(|| show(backup.restore_time), |why| format!("unusable: {why}")),
+        time: backup
+            .unusable
+            .as_ref()
+            .map_or_else(|| show(backup.restore_time), |why| format!("unusable: {why}")),
     });
     standbys.chain(backups).collect()
 }
@@ -84,7 +87,12 @@ pub(super) fn external_dependencies(blueprint: &Blueprint) -> Vec<Dependency<'_>
         section: "external",
         name: name.as_str(),
         page: format!("external-{name}"),
-        url: external.url.as_str().split('?').next().map(|url| shell_word(url).into_owned()),
+        url: external
+            .url
+            .as_str()
+            .split('?')
+            .next()
+            .map(|url| shell_word(url).into_owned()),
         socket: (!external.url.as_str().starts_with("http")).then(|| {
             let (host, port) = crate::blueprint::names::host_and_port(external.url.as_str());
             format!("{host} {port}")
@@ -125,15 +133,30 @@ pub(super) fn external_dependencies(blueprint: &Blueprint) -> Vec<Dependency<'_>
 pub(super) fn render_pages(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
     for dependency in &external_dependencies(blueprint) {
         let reference = format!("{}.{}", dependency.section, dependency.name);
-        let commands = blueprint.managed_store(&reference).and_then(|store| store.runbook_name());
+        let commands = blueprint
+            .managed_store(&reference)
+            .and_then(|store| store.runbook_name());
         let declared = ItemRef::store_name(&reference).and_then(|name| blueprint.declared_store(name));
         let members = declared.map_or(&[][..], |store| &store.services);
         let is_member = |name: &str| members.iter().any(|member| member.as_str() == name);
         let is_called = |called: &str| called == reference || ItemRef::service_name(called).is_some_and(is_member);
         let copies = declared.map(copy_rows).unwrap_or_default();
-        let mut context = DependencyPage { dependency, callers: Vec::new(), pods: false, commands, copies };
-        for service in blueprint.services.iter().chain(&blueprint.jobs).filter(|it| !is_member(&it.name)) {
-            let Some(need) = service.needs.iter().find(|need| is_called(&need.reference)) else { continue };
+        let mut context = DependencyPage {
+            dependency,
+            callers: Vec::new(),
+            pods: false,
+            commands,
+            copies,
+        };
+        for service in blueprint
+            .services
+            .iter()
+            .chain(&blueprint.jobs)
+            .filter(|it| !is_member(&it.name))
+        {
+            let Some(need) = service.needs.iter().find(|need| is_called(&need.reference)) else {
+                continue;
+            };
             context.pods |= service.on_kubernetes();
             context.callers.push(Caller {
                 name: &service.name,
@@ -144,6 +167,9 @@ pub(super) fn render_pages(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
             });
         }
         let origins = vec![path![dependency.section, dependency.name]];
-        jobs.push(runbook_file(&dependency.page, "runbooks/dependency.md.tera", origins), &context);
+        jobs.push(
+            runbook_file(&dependency.page, "runbooks/dependency.md.tera", origins),
+            &context,
+        );
     }
 }

@@ -31,7 +31,12 @@ const PAGES: [HostedPage; 6] = [
         template: "runbooks/hosted/vercel.md.tera",
         title: "Vercel: roll back, change a variable, or sit out an outage",
         symptom: Some("The site on Vercel fails."),
-        scenarios: &[scenario::DEPLOYMENT, scenario::SERVICE, scenario::CERTIFICATE, scenario::CORRUPTION],
+        scenarios: &[
+            scenario::DEPLOYMENT,
+            scenario::SERVICE,
+            scenario::CERTIFICATE,
+            scenario::CORRUPTION,
+        ],
         applies: |blueprint| blueprint.on_vercel().is_some(),
     },
     HostedPage {
@@ -175,14 +180,21 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
     let mut context = page_context(blueprint);
     for entry in wanted {
         context.title = entry.title;
-        jobs.push(runbook_file(entry.name, entry.template, vec![path!["platform"]]), &context);
+        jobs.push(
+            runbook_file(entry.name, entry.template, vec![path!["platform"]]),
+            &context,
+        );
     }
     for region in blueprint.regions.iter().filter(|_| blueprint.is_all_hosted()) {
         context.region = &region.name;
         context.recovery = Some(outline_loss(plan, &region.name));
         let origins = vec![path!["regions", &region.name]];
         jobs.push(
-            runbook_file(&format!("region-{}", region.name), "runbooks/hosted/region.md.tera", origins),
+            runbook_file(
+                &format!("region-{}", region.name),
+                "runbooks/hosted/region.md.tera",
+                origins,
+            ),
             &context,
         );
     }
@@ -198,7 +210,11 @@ fn page_context(blueprint: &Blueprint) -> HostedPageContext<'_> {
         title: export.title(),
         script: export.script_path(),
         restore: restore_lines(export, "REGION"),
-        jobs: export.scheduled_jobs(blueprint).into_iter().map(|run| run.name).collect(),
+        jobs: export
+            .scheduled_jobs(blueprint)
+            .into_iter()
+            .map(|run| run.name)
+            .collect(),
     };
     HostedPageContext {
         title: "",
@@ -216,8 +232,13 @@ fn page_context(blueprint: &Blueprint) -> HostedPageContext<'_> {
             create: creation_line(blueprint, "REGION"),
             root: hosted::home_region(blueprint, spec),
         }),
-        database: blueprint.supabase_database().map(|cluster| database_view(blueprint, cluster, &all)),
-        functions: blueprint.edge_functions().map(|service| function_view(blueprint, service)).collect(),
+        database: blueprint
+            .supabase_database()
+            .map(|cluster| database_view(blueprint, cluster, &all)),
+        functions: blueprint
+            .edge_functions()
+            .map(|service| function_view(blueprint, service))
+            .collect(),
         vercel: vercel_view(blueprint),
         exports: all.iter().map(copy).collect(),
         checks: spec
@@ -238,36 +259,61 @@ fn database_view<'a>(
     let dump = all
         .iter()
         .find(|export| matches!(export.subject, ExportSubject::Database(item, _) if item.name == cluster.name));
-    let during =
-        blueprint.spec.switches.iter().filter(|(_, item)| item.during.iter().any(|item| item.as_str() == reference));
+    let during = blueprint
+        .spec
+        .switches
+        .iter()
+        .filter(|(_, item)| item.during.iter().any(|item| item.as_str() == reference));
     let mut secrets = std::collections::BTreeSet::new();
     for service in &blueprint.services {
-        let Some(need) = service.needs.iter().find(|need| need.reference == reference) else { continue };
+        let Some(need) = service.needs.iter().find(|need| need.reference == reference) else {
+            continue;
+        };
         let secret = match hosted::need_value(blueprint, need).filter(|_| need.spec.env.is_some()) {
             _ if service.on_kubernetes() => cluster.credentials.application.clone(),
             Some(HostedEnvValue::Secret(url)) => url,
             _ => continue,
         };
-        let at_vercel = blueprint.on_vercel().filter(|(_, item)| item.name == service.name).and(need.spec.env.as_ref());
+        let at_vercel = blueprint
+            .on_vercel()
+            .filter(|(_, item)| item.name == service.name)
+            .and(need.spec.env.as_ref());
         let in_pods = service.on_kubernetes();
         let at_vercel = at_vercel.map(ToString::to_string);
-        secrets.insert(DatabaseSecret { secret: secret.secret.to_string(), key: secret.key, in_pods, at_vercel });
+        secrets.insert(DatabaseSecret {
+            secret: secret.secret.to_string(),
+            key: secret.key,
+            in_pods,
+            at_vercel,
+        });
     }
     SupabaseDatabaseView {
         point_in_time: cluster.spec.point_in_time.map(|time| time.to_string()),
         script: dump.map(ScheduledExport::script_path),
         restore: dump.map(|export| restore_lines(export, "REGION")).unwrap_or_default(),
-        dump_variable: dump.and_then(|export| export.reads.first()).map(|(secret, _)| hosted::secret_variable(secret)),
+        dump_variable: dump
+            .and_then(|export| export.reads.first())
+            .map(|(secret, _)| hosted::secret_variable(secret)),
         switches: during.map(|(name, _)| name.as_str()).collect(),
         secrets: secrets.into_iter().collect(),
     }
 }
 
 fn function_view<'a>(blueprint: &Blueprint, service: &'a Service) -> EdgeFunctionView<'a> {
-    let origins = service.needs.iter().filter(|need| need.target == NeedTarget::Service).filter_map(|need| {
-        Some((need.spec.env.as_ref()?.as_str(), hosted::service_url(blueprint, blueprint.service(&need.name)?)?))
-    });
-    EdgeFunctionView { name: &service.name, origins: origins.collect() }
+    let origins = service
+        .needs
+        .iter()
+        .filter(|need| need.target == NeedTarget::Service)
+        .filter_map(|need| {
+            Some((
+                need.spec.env.as_ref()?.as_str(),
+                hosted::service_url(blueprint, blueprint.service(&need.name)?)?,
+            ))
+        });
+    EdgeFunctionView {
+        name: &service.name,
+        origins: origins.collect(),
+    }
 }
 
 fn vercel_view(blueprint: &Blueprint) -> Option<VercelSiteView<'_>> {

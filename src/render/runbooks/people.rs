@@ -44,7 +44,11 @@ struct Audience<'a> {
 pub(super) fn people_context<'a>(operations: &'a Operations) -> People<'a> {
     let person = |(name, contact): (&'a Name, &'a Contact)| Person {
         name: name.as_str(),
-        place: operations.escalation.iter().position(|called| called == name).map(|at| at + 1),
+        place: operations
+            .escalation
+            .iter()
+            .position(|called| called == name)
+            .map(|at| at + 1),
         number: contact.number.as_deref(),
         phone: contact.phone.as_ref(),
         email: contact.email.as_deref(),
@@ -62,7 +66,11 @@ pub(super) fn people_context<'a>(operations: &'a Operations) -> People<'a> {
         every: update.every.to_string(),
     });
     People {
-        coordinators: contacts.iter().filter(|person| person.coordinates).map(|person| person.name).collect(),
+        coordinators: contacts
+            .iter()
+            .filter(|person| person.coordinates)
+            .map(|person| person.name)
+            .collect(),
         contacts,
         audiences: audiences.collect(),
         chat: operations.channels.incidents.as_deref(),

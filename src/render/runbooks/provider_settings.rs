@@ -76,16 +76,26 @@ fn buckets_set_up_by_hand(blueprint: &Blueprint) -> Vec<(Path, BucketProtection)
         replica_region: replica.clone(),
     };
     let backups = spec.backup.iter();
-    let backups =
-        backups.map(|(name, it)| (path!["backup", name], protection(it.retention, it.immutable, &it.replicate_to)));
-    let data =
-        spec.storage.iter().map(|(name, it)| (path!["storage", name], protection(it.versions, None, &it.replicate_to)));
+    let backups = backups.map(|(name, it)| {
+        (
+            path!["backup", name],
+            protection(it.retention, it.immutable, &it.replicate_to),
+        )
+    });
+    let data = spec
+        .storage
+        .iter()
+        .map(|(name, it)| (path!["storage", name], protection(it.versions, None, &it.replicate_to)));
     let mut in_terraform: BTreeSet<String> = s3_stores(blueprint).into_keys().collect();
     if spec.platform.google.is_some() {
         in_terraform.extend(gcs_buckets(blueprint).iter().map(|bucket| bucket.origin.to_string()));
     }
-    let protected = backups.chain(data).filter(|(_, protection)| *protection != BucketProtection::default());
-    protected.filter(|(origin, _)| !in_terraform.contains(&origin.to_string())).collect()
+    let protected = backups
+        .chain(data)
+        .filter(|(_, protection)| *protection != BucketProtection::default());
+    protected
+        .filter(|(origin, _)| !in_terraform.contains(&origin.to_string()))
+        .collect()
 }
 
 pub(super) fn render_file(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
@@ -103,24 +113,39 @@ pub(super) fn render_file(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
                 takes_writes: store.writes_in(region),
                 standbys: store.standby_count(),
                 retention_hours: store.retention().map(whole_hours),
-                replica_region: store.backups_to().filter(|_| store.writes_in(region)).map(str::to_owned),
+                replica_region: store
+                    .backups_to()
+                    .filter(|_| store.writes_in(region))
+                    .map(str::to_owned),
                 version: match store.engine {
                     StoreSpec::Postgres(own) => Some(own.version.to_string()),
                     StoreSpec::Redis(_) => None,
                 },
             };
             let settings = ProviderSettings::Store(settings);
-            stores.push(ProviderSettingsRow { name: format!("{}/{}", region.name, store.item_ref()), settings });
+            stores.push(ProviderSettingsRow {
+                name: format!("{}/{}", region.name, store.item_ref()),
+                settings,
+            });
         }
     }
     for (origin, protection) in buckets_set_up_by_hand(blueprint) {
-        stores.push(ProviderSettingsRow { name: origin.to_string(), settings: ProviderSettings::Bucket(protection) });
+        stores.push(ProviderSettingsRow {
+            name: origin.to_string(),
+            settings: ProviderSettings::Bucket(protection),
+        });
         origins.push(origin);
     }
     if !stores.is_empty() {
         let path = PROVIDER_SETTINGS.to_owned();
         let template = "runbooks/providers/settings.json.tera";
-        let file = File { path, kind: ArtifactKind::Json, region: None, template, origins };
+        let file = File {
+            path,
+            kind: ArtifactKind::Json,
+            region: None,
+            template,
+            origins,
+        };
         jobs.push(file, &ProviderSettingsFile { stores });
     }
 }

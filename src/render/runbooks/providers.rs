@@ -93,7 +93,11 @@ pub(super) fn guide_links(blueprint: &Blueprint) -> Vec<Guide> {
             scenarios: scenarios.to_vec(),
         };
         guides.extend([
-            guide("look", "find its state, or fail it over", &[scenario::PRIMARY, scenario::ZONE]),
+            guide(
+                "look",
+                "find its state, or fail it over",
+                &[scenario::PRIMARY, scenario::ZONE],
+            ),
             guide("restore", "restore its data", &[scenario::CORRUPTION]),
             guide("overload", "give it more capacity", &[scenario::OVERLOAD]),
         ]);
@@ -101,13 +105,19 @@ pub(super) fn guide_links(blueprint: &Blueprint) -> Vec<Guide> {
             guides.push(guide("full-storage", "make room", &[scenario::DISK]));
         }
         if !store.replica_regions().is_empty() {
-            guides.push(guide("a-copy-is-behind", "a copy is behind", &[scenario::REPLICA, scenario::PARTITION]));
+            guides.push(guide(
+                "a-copy-is-behind",
+                "a copy is behind",
+                &[scenario::REPLICA, scenario::PARTITION],
+            ));
         }
     }
     guides.extend(blueprint.spec.brokers.keys().map(|name| Guide {
         link: format!("broker-{name}.md"),
         title: format!("The broker {name} is lost"),
-        symptom: Some(format!("Services cannot send to brokers.{name}, or get no messages from it.")),
+        symptom: Some(format!(
+            "Services cannot send to brokers.{name}, or get no messages from it."
+        )),
         scenarios: Vec::new(),
     }));
     guides
@@ -116,9 +126,17 @@ pub(super) fn guide_links(blueprint: &Blueprint) -> Vec<Guide> {
 fn region_row<'a>(store: &ManagedStore<'_>, region: &'a Region) -> ManagedRegionRow<'a> {
     ManagedRegionRow {
         name: &region.name,
-        region: if region.has_aws_name() { region.aws_region() } else { "REGION" },
+        region: if region.has_aws_name() {
+            region.aws_region()
+        } else {
+            "REGION"
+        },
         id: store.id_in(region),
-        role: if store.writes_in(region) { "takes writes" } else { "copy" },
+        role: if store.writes_in(region) {
+            "takes writes"
+        } else {
+            "copy"
+        },
         field: store.address_field(region).to_string(),
     }
 }
@@ -146,21 +164,29 @@ fn promotion_view<'a>(
 
 pub(super) fn render_pages(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
     for store in vendor::managed_stores(&blueprint.spec) {
-        let Some((name, template)) = store.runbook_name().zip(store.vendor.offer().runbook) else { continue };
+        let Some((name, template)) = store.runbook_name().zip(store.vendor.offer().runbook) else {
+            continue;
+        };
         let regions = || blueprint.regions.iter().filter(|region| store.in_region(region));
-        let cluster = blueprint.postgres(store.name).filter(|_| matches!(store.engine, StoreSpec::Postgres(_)));
+        let cluster = blueprint
+            .postgres(store.name)
+            .filter(|_| matches!(store.engine, StoreSpec::Postgres(_)));
         let context = ManagedStorePage {
             item: store.item_ref(),
             vendor: store.vendor.offer().name,
             callers: format!("managed-{}-{}", store.section(), store.name),
             places: regions().map(|region| region_row(&store, region)).collect(),
-            copies: regions().filter_map(|region| promotion_view(blueprint, &store, region)).collect(),
+            copies: regions()
+                .filter_map(|region| promotion_view(blueprint, &store, region))
+                .collect(),
             backup_replica: BackupReplica::find(blueprint, &store.item_ref()).map(|replica| BackupReplicaView {
                 region: replica.region.aws_region().to_owned(),
                 days: store.retention_days(),
                 commands: commands::replica_restore(blueprint, &replica),
             }),
-            project: commands::project_flag(blueprint).map(|flag| format!(" {flag}")).unwrap_or_default(),
+            project: commands::project_flag(blueprint)
+                .map(|flag| format!(" {flag}"))
+                .unwrap_or_default(),
             retention: store.retention().map(|time| time.to_string()),
             retention_field: store.retention_field().to_string(),
             has_standby: store.standby_count() > 0,
@@ -179,9 +205,16 @@ pub(super) fn render_pages(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
             primary: &blueprint.primary().name,
             endpoints: broker.endpoints.iter().collect(),
             mirror: broker.mirror.as_ref().map(|mirror| mirror.by.as_str()),
-            lag: broker.mirror.as_ref().and_then(|mirror| mirror.lag).map(|lag| lag.to_string()),
+            lag: broker
+                .mirror
+                .as_ref()
+                .and_then(|mirror| mirror.lag)
+                .map(|lag| lag.to_string()),
         };
         let origins = vec![path!["brokers", name]];
-        jobs.push(runbook_file(&format!("broker-{name}"), "runbooks/providers/broker.md.tera", origins), &context);
+        jobs.push(
+            runbook_file(&format!("broker-{name}"), "runbooks/providers/broker.md.tera", origins),
+            &context,
+        );
     }
 }

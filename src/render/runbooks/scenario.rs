@@ -64,5 +64,11 @@ scenarios! {
 
 /// The page `runbooks/NAME.md`.
 pub(in crate::render) fn runbook_file<'a>(name: &str, template: &'static str, origins: Vec<Path>) -> File<'a> {
-    File { path: format!("runbooks/{name}.md"), kind: ArtifactKind::Markdown, region: None, template, origins }
+    File {
+        path: format!("runbooks/{name}.md"),
+        kind: ArtifactKind::Markdown,
+        region: None,
+        template,
+        origins,
+    }
 }

@@ -77,14 +77,24 @@ pub(super) fn render_pages(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
             region: bucket.home_region(blueprint),
             days: bucket.versions.map(|time| time.secs() / 86_400),
             replica: bucket.replica_bucket.as_deref(),
-            replica_region: bucket.replicate_to.as_deref().map(|to| storage::provider_region(blueprint, to)),
+            replica_region: bucket
+                .replicate_to
+                .as_deref()
+                .map(|to| storage::provider_region(blueprint, to)),
             within: bucket.replicate_within.map(|time| time.to_string()),
         };
         let file = |template| runbook_file(&format!("bucket-{name}"), template, vec![path!["storage", name]]);
         jobs.push(file("runbooks/bucket.md.tera"), &context);
         if context.s3 && context.days.is_some() {
             let path = format!("runbooks/bucket-{name}.sh");
-            jobs.push(File { path, kind: ArtifactKind::Shell, ..file("runbooks/bucket.sh.tera") }, &context);
+            jobs.push(
+                File {
+                    path,
+                    kind: ArtifactKind::Shell,
+                    ..file("runbooks/bucket.sh.tera")
+                },
+                &context,
+            );
         }
     }
     if !blueprint.spec.sources.is_empty() {
@@ -97,10 +107,20 @@ pub(super) fn render_pages(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
 
 /// A destination as people look for it.
 fn describe_destination(blueprint: &Blueprint, name: &str) -> String {
-    let Some(target) = blueprint.spec.backup.get(name) else { return name.to_owned() };
+    let Some(target) = blueprint.spec.backup.get(name) else {
+        return name.to_owned();
+    };
     let path = target.path.as_ref().map_or("", |path| path.as_str());
-    let own = target.bucket.as_deref().or(target.container.as_deref()).unwrap_or_default();
-    let replica = target.replica_bucket.as_ref().map(|bucket| format!(", replica {bucket}{path}")).unwrap_or_default();
+    let own = target
+        .bucket
+        .as_deref()
+        .or(target.container.as_deref())
+        .unwrap_or_default();
+    let replica = target
+        .replica_bucket
+        .as_ref()
+        .map(|bucket| format!(", replica {bucket}{path}"))
+        .unwrap_or_default();
     format!("backup.{name} ({own}{path}{replica})")
 }
 
@@ -108,7 +128,9 @@ fn sources_context(blueprint: &Blueprint) -> Sources<'_> {
     use SourceContent as C;
     let spec = &blueprint.spec;
     let sources = spec.sources.iter().map(|(name, source)| {
-        let kept = source.destination_name().and_then(|name| spec.backup.get(name)?.retention);
+        let kept = source
+            .destination_name()
+            .and_then(|name| spec.backup.get(name)?.retention);
         let places = storage::source_locations(spec, name.as_str(), source);
         SourceRow {
             name: name.as_str(),
@@ -116,8 +138,15 @@ fn sources_context(blueprint: &Blueprint) -> Sources<'_> {
             at: source
                 .destination_name()
                 .map_or_else(|| source.at.clone(), |name| describe_destination(blueprint, name)),
-            regions: places.into_iter().map(|CopyLocation { region, .. }| region.unwrap_or("unknown")).collect(),
-            copies: source.to.iter().map(|to| describe_destination(blueprint, to.parts().1)).collect(),
+            regions: places
+                .into_iter()
+                .map(|CopyLocation { region, .. }| region.unwrap_or("unknown"))
+                .collect(),
+            copies: source
+                .to
+                .iter()
+                .map(|to| describe_destination(blueprint, to.parts().1))
+                .collect(),
             copy: source.copy.as_ref().map(|schedule| schedule.as_str()),
             retention: source.retention.or(kept).map(|time| time.to_string()),
             restore: source.restore.as_deref(),
@@ -125,7 +154,12 @@ fn sources_context(blueprint: &Blueprint) -> Sources<'_> {
     });
     let has = |content: C| spec.sources.values().any(|source| source.holds == content);
     let needed = [C::Code, C::Configuration, C::Secrets].into_iter();
-    let needed = needed.chain(spec.services.values().any(|service| service.image.is_some()).then_some(C::Images));
+    let needed = needed.chain(
+        spec.services
+            .values()
+            .any(|service| service.image.is_some())
+            .then_some(C::Images),
+    );
     Sources {
         sources: sources.collect(),
         undeclared: needed.filter(|content| !has(*content)).map(C::display_name).collect(),

@@ -61,7 +61,11 @@ impl<'a> RunbookStore<'a> {
         let name = &cluster.name;
         let pods = cluster.on_kubernetes();
         let backup = cluster.spec.backup.is_some();
-        let copied = cluster.spec.cross_region.as_ref().filter(|_| cluster.primary_region == region.name);
+        let copied = cluster
+            .spec
+            .cross_region
+            .as_ref()
+            .filter(|_| cluster.primary_region == region.name);
         let hosts = cluster.members(region).into_iter().map(|member| MemberPaths {
             name: member.name,
             address: member.address,
@@ -85,7 +89,11 @@ impl<'a> RunbookStore<'a> {
             pods,
             backup,
             // Backup jobs in pods always reach the members over TLS, and the operator always has certificates.
-            tls: cluster.spec.tls.as_ref().is_some_and(|tls| pods || tls.certificates.is_some())
+            tls: cluster
+                .spec
+                .tls
+                .as_ref()
+                .is_some_and(|tls| pods || tls.certificates.is_some())
                 || (pods && backup)
                 || cluster.uses_cnpg(),
             stanza: Some(names::stanza(name)),
@@ -110,7 +118,13 @@ impl<'a> RunbookStore<'a> {
             uses_cnpg: false,
             pods,
             backup: redis.spec.backup.is_some(),
-            tls: tls.is_some_and(|tls| if pods { tls.secret.is_some() } else { tls.certificates.is_some() }),
+            tls: tls.is_some_and(|tls| {
+                if pods {
+                    tls.secret.is_some()
+                } else {
+                    tls.certificates.is_some()
+                }
+            }),
             stanza: None,
             hosts: Vec::new(),
             followers: &[],
@@ -122,9 +136,15 @@ impl<'a> RunbookStore<'a> {
     pub(super) fn all(blueprint: &'a Blueprint) -> Vec<Self> {
         let mut all = Vec::new();
         for region in &blueprint.regions {
-            let postgres = blueprint.postgres.iter().filter(|p| p.is_self_hosted() && p.role(region).is_some());
+            let postgres = blueprint
+                .postgres
+                .iter()
+                .filter(|p| p.is_self_hosted() && p.role(region).is_some());
             all.extend(postgres.map(|cluster| Self::for_postgres(cluster, region)));
-            let redis = blueprint.redis.iter().filter(|r| r.is_self_hosted() && r.in_region(region));
+            let redis = blueprint
+                .redis
+                .iter()
+                .filter(|r| r.is_self_hosted() && r.in_region(region));
             all.extend(redis.map(|redis| Self::for_redis(redis, region)));
         }
         all
@@ -146,15 +166,27 @@ impl<'a> RunbookStore<'a> {
     pub(in crate::render) fn render_runbooks(&self, reference: &impl Serialize, jobs: &mut Jobs<'_>) {
         jobs.in_family(Family::Docs, |jobs| {
             for scenario in scenario::ALL {
-                let Some(template) = self.template_for(*scenario) else { continue };
+                let Some(template) = self.template_for(*scenario) else {
+                    continue;
+                };
                 let file = runbook_file(
                     &format!("{}/{}", self.pages, scenario.name),
                     template,
                     vec![path![self.section, self.name]],
                 );
-                let context =
-                    StoreRunbookContext { reference, store: self, title: scenario.title, scenario: scenario.name };
-                jobs.push(File { region: Some(self.region), ..file }, &context);
+                let context = StoreRunbookContext {
+                    reference,
+                    store: self,
+                    title: scenario.title,
+                    scenario: scenario.name,
+                };
+                jobs.push(
+                    File {
+                        region: Some(self.region),
+                        ..file
+                    },
+                    &context,
+                );
             }
         });
     }

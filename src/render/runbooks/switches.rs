@@ -29,7 +29,11 @@ pub(super) fn guide_links(blueprint: &Blueprint) -> impl Iterator<Item = Guide> 
         symptom: None,
         scenarios: vec![
             scenario::DEGRADED,
-            if switch.during.is_empty() { scenario::OVERLOAD } else { scenario::CORRUPTION },
+            if switch.during.is_empty() {
+                scenario::OVERLOAD
+            } else {
+                scenario::CORRUPTION
+            },
         ],
     })
 }
@@ -37,8 +41,15 @@ pub(super) fn guide_links(blueprint: &Blueprint) -> impl Iterator<Item = Guide> 
 pub(super) fn render_pages(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
     let mut relieved: BTreeMap<&str, Vec<(&str, &str)>> = BTreeMap::new();
     for service in &blueprint.services {
-        for (need, switch) in service.needs.iter().filter_map(|need| Some((need, need.spec.without.as_ref()?))) {
-            relieved.entry(switch.parts().1).or_default().push((&service.name, &need.reference));
+        for (need, switch) in service
+            .needs
+            .iter()
+            .filter_map(|need| Some((need, need.spec.without.as_ref()?)))
+        {
+            relieved
+                .entry(switch.parts().1)
+                .or_default()
+                .push((&service.name, &need.reference));
         }
     }
     for (name, switch) in &blueprint.spec.switches {
@@ -52,7 +63,11 @@ pub(super) fn render_pages(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
             on_google: blueprint.spec.prometheus().is_none(),
         };
         jobs.push(
-            runbook_file(&format!("switch-{name}"), "runbooks/switch.md.tera", vec![path!["switches", name]]),
+            runbook_file(
+                &format!("switch-{name}"),
+                "runbooks/switch.md.tera",
+                vec![path!["switches", name]],
+            ),
             &context,
         );
     }

@@ -93,12 +93,20 @@ pub(super) fn applicable_scenarios(blueprint: &Blueprint, stores: &[RunbookStore
     let general = with_general_steps(blueprint, stores);
     let guides = guides::all_guides(blueprint);
     let guided = |scenario| guides.iter().any(|guide| guide.scenarios.contains(&scenario));
-    scenario::ALL.iter().copied().filter(|scenario| general.contains(scenario) || guided(*scenario)).collect()
+    scenario::ALL
+        .iter()
+        .copied()
+        .filter(|scenario| general.contains(scenario) || guided(*scenario))
+        .collect()
 }
 
 /// The scenarios whose page has steps of its own. The page of any other only lists guides.
 fn with_general_steps(blueprint: &Blueprint, stores: &[RunbookStore<'_>]) -> Vec<RunbookScenario> {
-    let services = blueprint.services.iter().chain(&blueprint.jobs).any(Service::on_kubernetes);
+    let services = blueprint
+        .services
+        .iter()
+        .chain(&blueprint.jobs)
+        .any(Service::on_kubernetes);
     let is_guided =
         blueprint.spec.is_serverless() && blueprint.memorystore_instances().count() == blueprint.redis.len();
     let applies = |scenario: &RunbookScenario| {
@@ -113,7 +121,10 @@ fn with_general_steps(blueprint: &Blueprint, stores: &[RunbookStore<'_>]) -> Vec
             scenario::SERVICE => services,
             scenario::DEGRADED => {
                 !blueprint.spec.switches.is_empty()
-                    || blueprint.services.iter().any(|service| service.spec.metrics.fallbacks.is_some())
+                    || blueprint
+                        .services
+                        .iter()
+                        .any(|service| service.spec.metrics.fallbacks.is_some())
             }
             scenario::CERTIFICATE => of_store || blueprint.services.iter().any(Service::is_public),
             scenario::CORRUPTION => !(blueprint.postgres.is_empty() && blueprint.redis.is_empty()),
@@ -132,8 +143,11 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
     let scenarios = applicable_scenarios(blueprint, &stores);
     let general = with_general_steps(blueprint, &stores);
     let guides = guides::all_guides(blueprint);
-    let regions: Vec<RunbookRegion<'_>> =
-        plan.regions.iter().map(|region_plan| region_context(blueprint, region_plan)).collect();
+    let regions: Vec<RunbookRegion<'_>> = plan
+        .regions
+        .iter()
+        .map(|region_plan| region_context(blueprint, region_plan))
+        .collect();
     let mut context = SystemRunbookContext {
         title: "Runbooks",
         scenario: "README",
@@ -143,11 +157,19 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
         environment: blueprint.environment.as_deref(),
         scenarios: scenarios
             .iter()
-            .map(|entry| ScenarioIndexRow { name: entry.name, title: entry.title, symptom: entry.symptom })
+            .map(|entry| ScenarioIndexRow {
+                name: entry.name,
+                title: entry.title,
+                symptom: entry.symptom,
+            })
             .collect(),
         dependencies: dependencies::external_dependencies(blueprint),
         people: people_context(operations),
-        drills: operations.drills.iter().map(|(name, interval)| (name.as_str(), interval.0.as_str())).collect(),
+        drills: operations
+            .drills
+            .iter()
+            .map(|(name, interval)| (name.as_str(), interval.0.as_str()))
+            .collect(),
         record_drill: record_drill(blueprint),
         has: BlueprintFeatures {
             kubernetes: regions.iter().any(|region| region.kubectl.is_some()),
@@ -158,7 +180,10 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
             stores: !stores.is_empty(),
             backups: scenarios.contains(&scenario::BACKUPS),
             shared_gateway: blueprint.shares_gateway(),
-            unlabelled_nodes: blueprint.regions.iter().any(|region| !blueprint.has_zone_labels(region)),
+            unlabelled_nodes: blueprint
+                .regions
+                .iter()
+                .any(|region| !blueprint.has_zone_labels(region)),
             cert_manager: platform::has_cert_manager(blueprint),
             monitoring: blueprint.spec.prometheus().is_some(),
             dashboards: blueprint.spec.prometheus().is_some_and(|m| m.dashboards),
@@ -168,7 +193,10 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
         },
         regions,
     };
-    jobs.push(runbook_file("README", "runbooks/README.md.tera", vec![path!["metadata"]]), &context);
+    jobs.push(
+        runbook_file("README", "runbooks/README.md.tera", vec![path!["metadata"]]),
+        &context,
+    );
     for scenario in scenarios {
         context.title = scenario.title;
         context.scenario = scenario.name;
@@ -176,9 +204,19 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
             .iter()
             .filter(|store| scenario.store_templates.is_none() || store.template_for(scenario).is_some())
             .collect();
-        context.guides = guides.iter().filter(|guide| guide.scenarios.contains(&scenario)).collect();
-        let template = if general.contains(&scenario) { scenario.template } else { "runbooks/guided.md.tera" };
-        jobs.push(runbook_file(scenario.name, template, vec![path!["operations"], path!["regions"]]), &context);
+        context.guides = guides
+            .iter()
+            .filter(|guide| guide.scenarios.contains(&scenario))
+            .collect();
+        let template = if general.contains(&scenario) {
+            scenario.template
+        } else {
+            "runbooks/guided.md.tera"
+        };
+        jobs.push(
+            runbook_file(scenario.name, template, vec![path!["operations"], path!["regions"]]),
+            &context,
+        );
     }
 }
 
@@ -195,10 +233,20 @@ fn region_context<'a>(blueprint: &Blueprint, region_plan: &'a RegionPlan<'_>) ->
     RunbookRegion {
         name: &region.name,
         primary: region.is_primary(),
-        kubectl: region_plan.on_kubernetes.then(|| platform::namespaced_kubectl(blueprint, region)),
+        kubectl: region_plan
+            .on_kubernetes
+            .then(|| platform::namespaced_kubectl(blueprint, region)),
         no_context: region.spec.kube_context.is_none(),
-        zones: hosts.into_iter().map(|(name, hosts)| ZoneHosts { name, hosts }).collect(),
-        gitops: blueprint.spec.operations.gitops.as_ref().map(|gitops| gitops_commands(gitops, region)),
+        zones: hosts
+            .into_iter()
+            .map(|(name, hosts)| ZoneHosts { name, hosts })
+            .collect(),
+        gitops: blueprint
+            .spec
+            .operations
+            .gitops
+            .as_ref()
+            .map(|gitops| gitops_commands(gitops, region)),
     }
 }
 
@@ -208,19 +256,36 @@ fn gitops_commands(gitops: &GitOps, region: &Region) -> GitOpsCommands {
     match gitops.tool {
         GitOpsTool::ArgoCd => {
             let set = format!("argocd app set {}/{name} --sync-policy", namespace.unwrap_or("argocd"));
-            GitOpsCommands { suspend: format!("{set} none"), resume: format!("{set} automated") }
+            GitOpsCommands {
+                suspend: format!("{set} none"),
+                resume: format!("{set} automated"),
+            }
         }
         GitOpsTool::Flux => {
             let context = gitops.kube_context.as_deref().or(region.spec.kube_context.as_deref());
-            let context = context.map(|name| format!(" --context {}", shell_word(name))).unwrap_or_default();
-            let object = format!("kustomization {name} --namespace {}{context}", namespace.unwrap_or("flux-system"));
-            GitOpsCommands { suspend: format!("flux suspend {object}"), resume: format!("flux resume {object}") }
+            let context = context
+                .map(|name| format!(" --context {}", shell_word(name)))
+                .unwrap_or_default();
+            let object = format!(
+                "kustomization {name} --namespace {}{context}",
+                namespace.unwrap_or("flux-system")
+            );
+            GitOpsCommands {
+                suspend: format!("flux suspend {object}"),
+                resume: format!("flux resume {object}"),
+            }
         }
     }
 }
 
 fn record_drill(blueprint: &Blueprint) -> Option<String> {
     let gateway = blueprint.spec.prometheus()?.exporters.pushgateway.as_ref()?;
-    let url = format!("http://{gateway}/metrics/job/hagen_drill/namespace/{}/drill/NAME", blueprint.namespace);
-    Some(format!("echo \"{} $(date +%s)\" | curl --fail --data-binary @- {url}", names::METRIC_DRILL))
+    let url = format!(
+        "http://{gateway}/metrics/job/hagen_drill/namespace/{}/drill/NAME",
+        blueprint.namespace
+    );
+    Some(format!(
+        "echo \"{} $(date +%s)\" | curl --fail --data-binary @- {url}",
+        names::METRIC_DRILL
+    ))
 }

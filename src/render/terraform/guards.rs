@@ -53,7 +53,9 @@ fn holds_data(block: &HclBlock) -> bool {
 
 /// Takes a resource out of the state, if it is there, and leaves it running.
 pub(super) fn removed_block(resource: &HclBlock) -> HclBlock {
-    HclBlock::new("removed").set("from", resource.reference()).nest(HclBlock::new("lifecycle").set("destroy", false))
+    HclBlock::new("removed")
+        .set("from", resource.reference())
+        .nest(HclBlock::new("lifecycle").set("destroy", false))
 }
 
 pub(super) fn settings_block(settings: BTreeMap<&'static str, Expr>) -> Option<HclBlock> {

@@ -28,10 +28,13 @@ pub(super) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
 
 /// The root module of a region that is given up. `plan` is from before that, so an apply deletes no store.
 pub(super) fn render_stopped_root(plan: &Plan<'_>, region: &str, jobs: &mut Jobs<'_>) {
-    let Some(mut root) = build_roots(plan).finish().find(|root| root.place == region) else { return };
+    let Some(mut root) = build_roots(plan).finish().find(|root| root.place == region) else {
+        return;
+    };
     for file in root.files.values_mut() {
         // A stale object must not overwrite the one in the bucket that has taken over.
-        file.blocks.retain(|block| block.labels.first().is_none_or(|kind| kind != REPLICATION));
+        file.blocks
+            .retain(|block| block.labels.first().is_none_or(|kind| kind != REPLICATION));
     }
     let note = "**This region is given up.** These files keep what it had, because its stores may hold writes that \
         never left it. An apply ends the replication of its S3 buckets. The notes below are from before the loss.";

@@ -49,24 +49,55 @@ pub(super) fn render_files(blueprint: &Blueprint, root: &Root, jobs: &mut Jobs<'
         origins,
     };
     for (name, part) in &root.files {
-        let target =
-            file(&format!("{name}.tf"), ArtifactKind::Terraform, "terraform/file.tf.tera", part.origins.clone());
-        jobs.push(target, &Configuration { title: &part.title, blocks: &part.blocks });
+        let target = file(
+            &format!("{name}.tf"),
+            ArtifactKind::Terraform,
+            "terraform/file.tf.tera",
+            part.origins.clone(),
+        );
+        jobs.push(
+            target,
+            &Configuration {
+                title: &part.title,
+                blocks: &part.blocks,
+            },
+        );
     }
     let readme = RootModuleReadme {
         place: &root.place,
         global: root.place == GLOBAL,
         providers: root.providers().map(|(name, ..)| name).collect(),
-        files: root.files.iter().map(|(name, part)| TerraformFileRow { name, title: &part.title }).collect(),
-        variables: root.blocks().filter(|block| block.kind == "variable").filter_map(variable_row).collect(),
+        files: root
+            .files
+            .iter()
+            .map(|(name, part)| TerraformFileRow {
+                name,
+                title: &part.title,
+            })
+            .collect(),
+        variables: root
+            .blocks()
+            .filter(|block| block.kind == "variable")
+            .filter_map(variable_row)
+            .collect(),
         notes: &root.notes,
         stored_secrets: root.stored_secrets.iter().copied().collect(),
     };
-    jobs.push(file("README.md", ArtifactKind::Markdown, "terraform/README.md.tera", vec![path!["metadata"]]), &readme);
+    jobs.push(
+        file(
+            "README.md",
+            ArtifactKind::Markdown,
+            "terraform/README.md.tera",
+            vec![path!["metadata"]],
+        ),
+        &readme,
+    );
 }
 
 fn variable_row(block: &HclBlock) -> Option<TerraformVariableRow<'_>> {
-    let Expr::Text(description) = block.argument("description")? else { return None };
+    let Expr::Text(description) = block.argument("description")? else {
+        return None;
+    };
     Some(TerraformVariableRow {
         name: block.labels.first()?,
         description,

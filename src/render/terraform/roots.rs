@@ -55,19 +55,30 @@ pub(crate) struct TerraformFile {
 impl Roots {
     /// The root module of a region, or the global one.
     pub(crate) fn root_mut(&mut self, place: &str) -> &mut Root {
-        self.0.entry(place.to_owned()).or_insert_with(|| Root { place: place.to_owned(), ..Root::default() })
+        self.0.entry(place.to_owned()).or_insert_with(|| Root {
+            place: place.to_owned(),
+            ..Root::default()
+        })
     }
 
     /// Records a setting in each root module that uses a provider.
     pub(super) fn record_setting(&mut self, provider: &str, name: &'static str, value: &str) {
-        for root in self.0.values_mut().filter(|root| root.providers().any(|(own, ..)| own == provider)) {
+        for root in self
+            .0
+            .values_mut()
+            .filter(|root| root.providers().any(|(own, ..)| own == provider))
+        {
             root.settings.insert(name, value.into());
         }
     }
 
     /// The root modules that have files, each with its `versions.tf`.
     pub(super) fn finish(self) -> impl Iterator<Item = Root> {
-        self.0.into_values().filter(|root| !root.files.is_empty()).map(Root::with_guards).map(Root::with_versions)
+        self.0
+            .into_values()
+            .filter(|root| !root.files.is_empty())
+            .map(Root::with_guards)
+            .map(Root::with_versions)
     }
 }
 
@@ -83,9 +94,10 @@ impl Root {
     ) {
         for block in blocks {
             let (name, title) = match block.kind.as_str() {
-                "variable" => {
-                    ("variables", "What the blueprint does not say. Pass secrets as TF_VAR_NAME, never in a file.")
-                }
+                "variable" => (
+                    "variables",
+                    "What the blueprint does not say. Pass secrets as TF_VAR_NAME, never in a file.",
+                ),
                 "output" => ("outputs", "What people and other root modules need from this one."),
                 _ => (name, title),
             };
@@ -128,7 +140,9 @@ impl Root {
     /// Records a secret that no write-only argument keeps out of the state. The README then saves no plan.
     pub(super) fn stores_secret(&mut self, description: &'static str) {
         self.stored_secrets.insert(description);
-        self.add_note(format!("The state holds {description}. Encrypt it, and let only operators read it."));
+        self.add_note(format!(
+            "The state holds {description}. Encrypt it, and let only operators read it."
+        ));
     }
 
     /// All its blocks.
@@ -138,7 +152,10 @@ impl Root {
 
     /// The name, source and versions of each provider that it uses.
     pub(super) fn providers(&self) -> impl Iterator<Item = (&'static str, &'static str, String)> {
-        let typed = self.blocks().chain(&self.released).filter(|block| block.labels.len() == 2);
+        let typed = self
+            .blocks()
+            .chain(&self.released)
+            .filter(|block| block.labels.len() == 2);
         let used: BTreeSet<&str> = typed.filter_map(|block| block.labels[0].split('_').next()).collect();
         PROVIDERS
             .into_iter()
@@ -157,11 +174,15 @@ impl Root {
     }
 
     fn with_versions(mut self) -> Self {
-        let providers = self.providers().fold(HclBlock::new("required_providers"), |block, (name, source, version)| {
-            block.set(name, Expr::object([("source", source), ("version", version.as_str())]))
-        });
+        let providers = self
+            .providers()
+            .fold(HclBlock::new("required_providers"), |block, (name, source, version)| {
+                block.set(name, Expr::object([("source", source), ("version", version.as_str())]))
+            });
         let required = format!(">= {}", OutsideProgram::Terraform.versions().oldest);
-        let settings = HclBlock::new("terraform").set("required_version", required.as_str()).nest(providers);
+        let settings = HclBlock::new("terraform")
+            .set("required_version", required.as_str())
+            .nest(providers);
         let title = "The versions that these files fit. Add your backend and provider settings in a file of your own.";
         self.add_blocks("versions", title, &crate::path!["metadata"], [settings]);
         self

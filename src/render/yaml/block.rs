@@ -51,7 +51,11 @@ pub(crate) struct BlockSerializer<'o> {
 
 impl<'o> BlockSerializer<'o> {
     pub(crate) const fn top_level(out: &'o mut String, indent: usize) -> Self {
-        Self { out, indent, position: YamlPosition::Top }
+        Self {
+            out,
+            indent,
+            position: YamlPosition::Top,
+        }
     }
 
     fn write_scalar(self, value: impl Display) -> Result<(), Error> {
@@ -129,13 +133,17 @@ impl<'o> Serializer for BlockSerializer<'o> {
     }
 
     fn serialize_i128(self, value: i128) -> Result<(), Error> {
-        i64::try_from(value)
-            .map_or_else(|_| unsupported("a number of more than 64 bits"), |value| self.write_scalar(value))
+        i64::try_from(value).map_or_else(
+            |_| unsupported("a number of more than 64 bits"),
+            |value| self.write_scalar(value),
+        )
     }
 
     fn serialize_u128(self, value: u128) -> Result<(), Error> {
-        u64::try_from(value)
-            .map_or_else(|_| unsupported("a number of more than 64 bits"), |value| self.write_scalar(value))
+        u64::try_from(value).map_or_else(
+            |_| unsupported("a number of more than 64 bits"),
+            |value| self.write_scalar(value),
+        )
     }
 
     fn serialize_f32(self, value: f32) -> Result<(), Error> {
@@ -204,7 +212,11 @@ impl<'o> Serializer for BlockSerializer<'o> {
     fn serialize_seq(self, _: Option<usize>) -> Result<BlockSeqSerializer<'o>, Error> {
         match self.position {
             YamlPosition::Key => unsupported("a list as a key"),
-            _ => Ok(BlockSeqSerializer { out: self.out, indent: self.indent, empty: true }),
+            _ => Ok(BlockSeqSerializer {
+                out: self.out,
+                indent: self.indent,
+                empty: true,
+            }),
         }
     }
 
@@ -258,7 +270,11 @@ impl BlockSeqSerializer<'_> {
         self.out.push('\n');
         push_blanks(self.out, self.indent);
         self.out.push('-');
-        value.serialize(BlockSerializer { out: self.out, indent: self.indent + 2, position: YamlPosition::Item })
+        value.serialize(BlockSerializer {
+            out: self.out,
+            indent: self.indent + 2,
+            position: YamlPosition::Item,
+        })
     }
 
     fn close(self) {
@@ -339,13 +355,21 @@ impl ser::SerializeMap for BlockMapSerializer<'_> {
             push_blanks(self.out, self.indent);
         }
         self.empty = false;
-        key.serialize(BlockSerializer { out: self.out, indent: 0, position: YamlPosition::Key })?;
+        key.serialize(BlockSerializer {
+            out: self.out,
+            indent: 0,
+            position: YamlPosition::Key,
+        })?;
         self.out.push(':');
         Ok(())
     }
 
     fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Error> {
-        value.serialize(BlockSerializer { out: self.out, indent: self.indent + 2, position: YamlPosition::Entry })
+        value.serialize(BlockSerializer {
+            out: self.out,
+            indent: self.indent + 2,
+            position: YamlPosition::Entry,
+        })
     }
 
     fn end(self) -> Result<(), Error> {

@@ -31,12 +31,21 @@ pub(crate) enum ReportBlock {
 
 impl ReportBlock {
     pub(crate) fn table(head: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> Self {
-        Self::Table([head.iter().map(ToString::to_string).collect()].into_iter().chain(rows).collect())
+        Self::Table(
+            [head.iter().map(ToString::to_string).collect()]
+                .into_iter()
+                .chain(rows)
+                .collect(),
+        )
     }
 
     /// The block below a heading, or nothing if it is empty.
     pub(super) fn with_heading(self, heading: &str) -> Vec<Self> {
-        if self.is_empty() { Vec::new() } else { vec![Self::Heading(heading.to_owned()), self] }
+        if self.is_empty() {
+            Vec::new()
+        } else {
+            vec![Self::Heading(heading.to_owned()), self]
+        }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -57,14 +66,20 @@ fn point_text((number, point): (usize, &ReportPoint)) -> Vec<String> {
     let blank = format!("{indent}  ");
     let lines = point.details.iter().flat_map(|entry| entry.iter().enumerate());
     let details = lines.flat_map(|(at, line)| wrap_text(line, if at == 0 { &bullet } else { &blank }, &blank));
-    wrap_text(head.trim_end(), &marker, &indent).into_iter().chain(details).collect()
+    wrap_text(head.trim_end(), &marker, &indent)
+        .into_iter()
+        .chain(details)
+        .collect()
 }
 
 fn point_markdown((number, point): (usize, &ReportPoint)) -> Vec<String> {
     let [title, text] = [&capitalize(&point.title), &point.text].map(|text| markdown::escape_text(text));
     let lines = point.details.iter().flat_map(|entry| entry.iter().enumerate());
     let details = lines.map(|(at, line)| format!("{}- {}", "    ".repeat(1 + at.min(1)), markdown::escape_text(line)));
-    [format!("{number}. **{}** {title}. {text}", point.label)].into_iter().chain(details).collect()
+    [format!("{number}. **{}** {title}. {text}", point.label)]
+        .into_iter()
+        .chain(details)
+        .collect()
 }
 
 fn join_blocks(blocks: &[ReportBlock], lines: impl Fn(&ReportBlock) -> Vec<String>) -> String {
@@ -78,9 +93,11 @@ fn join_blocks(blocks: &[ReportBlock], lines: impl Fn(&ReportBlock) -> Vec<Strin
 
 pub(crate) fn render_text(blocks: &[ReportBlock]) -> String {
     join_blocks(blocks, |block| match block {
-        ReportBlock::Heading(text) => {
-            [wrap_text(text, "", ""), vec!["─".repeat(text.chars().count().min(COLUMNS))]].concat()
-        }
+        ReportBlock::Heading(text) => [
+            wrap_text(text, "", ""),
+            vec!["─".repeat(text.chars().count().min(COLUMNS))],
+        ]
+        .concat(),
         ReportBlock::Text(text) => wrap_text(text, "", ""),
         ReportBlock::List(items) => items.iter().flat_map(|item| wrap_text(item, "- ", "  ")).collect(),
         ReportBlock::Points(points) => (1..).zip(points).flat_map(point_text).collect(),
@@ -93,12 +110,21 @@ pub(crate) fn render_markdown(blocks: &[ReportBlock]) -> String {
     join_blocks(blocks, |block| match block {
         ReportBlock::Heading(text) => vec![format!("### {}", markdown::escape_text(text))],
         ReportBlock::Text(text) => vec![markdown::escape_text(text)],
-        ReportBlock::List(items) => items.iter().map(|item| format!("- {}", markdown::escape_text(item))).collect(),
+        ReportBlock::List(items) => items
+            .iter()
+            .map(|item| format!("- {}", markdown::escape_text(item)))
+            .collect(),
         ReportBlock::Points(points) => (1..).zip(points).flat_map(point_markdown).collect(),
         ReportBlock::Yaml(lines) => vec![format!("```yaml\n{}\n```", lines.join("\n"))],
         ReportBlock::Table(rows) => {
             let line = |row: &Vec<String>| {
-                format!("| {} |", row.iter().map(|cell| markdown::escape_text(cell)).collect::<Vec<_>>().join(" | "))
+                format!(
+                    "| {} |",
+                    row.iter()
+                        .map(|cell| markdown::escape_text(cell))
+                        .collect::<Vec<_>>()
+                        .join(" | ")
+                )
             };
             let mut lines: Vec<String> = rows.iter().map(line).collect();
             lines.insert(1, format!("|{}", "---|".repeat(rows[0].len())));

@@ -115,7 +115,12 @@ fn scenario_concerns(scenario: &Scenario) -> Vec<Concern<'_>> {
         for (name, figure) in row.figures() {
             let loses_data = !std::ptr::eq(figure, &row.outage) && row.loses_data_for_good();
             if let Some(kind) = ConcernKind::new(scenario, figure, loses_data) {
-                kinds.entry(kind).or_default().push(RowFigure { row, name, figure, loses_data });
+                kinds.entry(kind).or_default().push(RowFigure {
+                    row,
+                    name,
+                    figure,
+                    loses_data,
+                });
             }
         }
     }
@@ -127,9 +132,19 @@ fn scenario_concerns(scenario: &Scenario) -> Vec<Concern<'_>> {
         }
         figures.sort_by_key(RowFigure::rank);
         let targeted = figures.iter().filter(|it| it.figure.target.is_some());
-        let missing = targeted.flat_map(|it| reasons::missing_inputs(it.figure)).map(|(_, field)| field).collect();
+        let missing = targeted
+            .flat_map(|it| reasons::missing_inputs(it.figure))
+            .map(|(_, field)| field)
+            .collect();
         let reasons = collect_reasons(&figures);
-        concerns.push(Concern { kind, scenario, figures, reasons, missing, also_in: Vec::new() });
+        concerns.push(Concern {
+            kind,
+            scenario,
+            figures,
+            reasons,
+            missing,
+            also_in: Vec::new(),
+        });
     }
     concerns
 }
@@ -145,15 +160,27 @@ impl Concern<'_> {
     }
 
     fn covers(&self, other: &Self) -> bool {
-        let own: BTreeMap<_, _> = self.reasons.iter().map(|(reason, items)| (&reason.text, items)).collect();
+        let own: BTreeMap<_, _> = self
+            .reasons
+            .iter()
+            .map(|(reason, items)| (&reason.text, items))
+            .collect();
         self.kind == other.kind
             && other.missing.is_subset(&self.missing)
-            && other.reasons.iter().all(|(it, items)| own.get(&it.text).is_some_and(|own| items.is_subset(own)))
+            && other
+                .reasons
+                .iter()
+                .all(|(it, items)| own.get(&it.text).is_some_and(|own| items.is_subset(own)))
     }
 
     /// The most urgent figure in a sentence.
     fn statement(&self, all: &[String]) -> String {
-        let RowFigure { name, figure, loses_data, .. } = self.figures[0];
+        let RowFigure {
+            name,
+            figure,
+            loses_data,
+            ..
+        } = self.figures[0];
         let likeness = |it: &RowFigure<'_>| {
             let time = (!it.loses_data).then(|| words::worst_case(it.figure));
             (it.name, time, it.figure.target.as_ref().map(|target| target.seconds))
@@ -161,23 +188,45 @@ impl Concern<'_> {
         let first = likeness(&self.figures[0]);
         let alike = self.figures.iter().filter(|it| likeness(it) == first);
         let items = words::unique(alike.flat_map(|it| it.row.items.iter().cloned()));
-        let items = if items.len() <= 2 { items.join(" and ") } else { words::summarize_items(&items, all) };
-        let target = figure.target.as_ref().map(|it| format!("; the target is {}", it.seconds)).unwrap_or_default();
+        let items = if items.len() <= 2 {
+            items.join(" and ")
+        } else {
+            words::summarize_items(&items, all)
+        };
+        let target = figure
+            .target
+            .as_ref()
+            .map(|it| format!("; the target is {}", it.seconds))
+            .unwrap_or_default();
         if loses_data && figure.target.is_some() {
             format!("The data of {items} can be lost for good{target} of lost writes.")
         } else if loses_data {
             format!("The data of {items} can be lost for good.")
         } else if figure.standing() == Standing::HoldsIf {
-            format!("The target for the {} of {items} {}.", figure_noun(name), words::qualified_verdict(&[figure]))
+            format!(
+                "The target for the {} of {items} {}.",
+                figure_noun(name),
+                words::qualified_verdict(&[figure])
+            )
         } else if figure.condition.is_some() {
-            format!("The {} for {items} depends on the replication lag{target}.", figure_noun(name))
+            format!(
+                "The {} for {items} depends on the replication lag{target}.",
+                figure_noun(name)
+            )
         } else {
-            format!("The {} for {items} is {}{target}.", figure_noun(name), words::worst_case(figure))
+            format!(
+                "The {} for {items} is {}{target}.",
+                figure_noun(name),
+                words::worst_case(figure)
+            )
         }
     }
 
     fn to_point(&self, all: &[String], document: Option<&Document>, is_verbose: bool) -> ReportPoint {
-        let shown = self.reasons.iter().take(if is_verbose { usize::MAX } else { MAX_REASONS });
+        let shown = self
+            .reasons
+            .iter()
+            .take(if is_verbose { usize::MAX } else { MAX_REASONS });
         let mut details: Vec<String> = shown
             .map(|(reason, items)| reason.describe(&words::list_items(&Vec::from_iter(items)), document))
             .collect();
@@ -190,7 +239,14 @@ impl Concern<'_> {
         }
         let details = details.into_iter().map(|line| vec![line]).collect();
         let (label, tone) = self.kind.label_and_tone();
-        ReportPoint { label, tone, anchor: self.scenario.id, title: self.title(), text: self.statement(all), details }
+        ReportPoint {
+            label,
+            tone,
+            anchor: self.scenario.id,
+            title: self.title(),
+            text: self.statement(all),
+            details,
+        }
     }
 }
 
@@ -209,9 +265,12 @@ pub(super) fn rank_concerns(
             None => merged.push(concern),
         }
     }
-    let budgets = [(ConcernKind::Fails, Verdict::Fails), (ConcernKind::Unknown, Verdict::Unknown)]
-        .into_iter()
-        .filter_map(|(kind, verdict)| Some((kind, availability::budget_point(assessment, verdict)?)));
+    let budgets = [
+        (ConcernKind::Fails, Verdict::Fails),
+        (ConcernKind::Unknown, Verdict::Unknown),
+    ]
+    .into_iter()
+    .filter_map(|(kind, verdict)| Some((kind, availability::budget_point(assessment, verdict)?)));
     let mut points: Vec<_> = merged
         .iter()
         .map(|it| (it.kind, it.to_point(&assessment.items, document, is_verbose)))

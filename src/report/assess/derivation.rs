@@ -15,13 +15,19 @@ use crate::verdict::model::{Assessment, Figure, Range, Row, Scenario, figure_nou
 /// The cells best, typical and worst.
 fn time_cells(time: Time) -> Vec<String> {
     match time.bound {
-        Bound::Known => [time.best, time.typical, time.worst].map(|time| time.to_string()).to_vec(),
+        Bound::Known => [time.best, time.typical, time.worst]
+            .map(|time| time.to_string())
+            .to_vec(),
         _ => vec![String::new(), String::new(), time.to_string()],
     }
 }
 
 fn row_heading(scenario: &Scenario, row: &Row) -> [ReportBlock; 2] {
-    let subject = row.of.as_ref().map(|subject| format!(", {subject}")).unwrap_or_default();
+    let subject = row
+        .of
+        .as_ref()
+        .map(|subject| format!(", {subject}"))
+        .unwrap_or_default();
     let items = words::list_items(&row.items);
     [
         ReportBlock::Heading(format!("{}{subject}: {}", scenario.id, row.fault)),
@@ -30,11 +36,17 @@ fn row_heading(scenario: &Scenario, row: &Row) -> [ReportBlock; 2] {
 }
 
 fn verdict_block(name: &str, figure: &Figure) -> ReportBlock {
-    let target =
-        figure.target.as_ref().map(|target| format!(", and the target is {} (`{}`)", target.seconds, target.source));
+    let target = figure
+        .target
+        .as_ref()
+        .map(|target| format!(", and the target is {} (`{}`)", target.seconds, target.source));
     let time = words::figure_time(figure);
     let verdict = words::qualified_verdict(&[figure]);
-    ReportBlock::Text(format!("The {} is {time}{}: {verdict}.", figure_noun(name), target.unwrap_or_default()))
+    ReportBlock::Text(format!(
+        "The {} is {time}{}: {verdict}.",
+        figure_noun(name),
+        target.unwrap_or_default()
+    ))
 }
 
 fn step_blocks(figure: &Figure, item: &str) -> [ReportBlock; 2] {
@@ -45,7 +57,11 @@ fn step_blocks(figure: &Figure, item: &str) -> [ReportBlock; 2] {
             Role::Beside => "meanwhile: ",
             Role::Afterwards => "not counted: ",
         };
-        let owner = if step.item == item { String::new() } else { format!(" ({})", step.item) };
+        let owner = if step.item == item {
+            String::new()
+        } else {
+            format!(" ({})", step.item)
+        };
         let actor = if step.by == Actor::People { "people" } else { "" };
         [
             vec![number.to_string(), step.start.to_string()],
@@ -54,8 +70,12 @@ fn step_blocks(figure: &Figure, item: &str) -> [ReportBlock; 2] {
         ]
         .concat()
     };
-    let total =
-        [vec![String::new(); 2], time_cells(figure.derivation.time), vec![String::new(), "total".to_owned()]].concat();
+    let total = [
+        vec![String::new(); 2],
+        time_cells(figure.derivation.time),
+        vec![String::new(), "total".to_owned()],
+    ]
+    .concat();
     let source = |(number, step): (usize, &Term)| {
         let inputs = step
             .inputs
@@ -63,7 +83,14 @@ fn step_blocks(figure: &Figure, item: &str) -> [ReportBlock; 2] {
             .map(words::describe_input)
             .chain(step.missing.iter().map(|field| format!("`{field}` is missing")))
             .chain(step.needs.iter().map(reasons::label_need));
-        format!("{number}: {}", [step.source.clone()].into_iter().chain(inputs).collect::<Vec<_>>().join(" · "))
+        format!(
+            "{number}: {}",
+            [step.source.clone()]
+                .into_iter()
+                .chain(inputs)
+                .collect::<Vec<_>>()
+                .join(" · ")
+        )
     };
     [
         ReportBlock::table(
@@ -88,12 +115,20 @@ pub(crate) fn explain_blocks(assessment: &Assessment, document: Option<&Document
                     ReportBlock::List(reasons::explain_figure(figure, document)),
                 ]);
                 if is_repeated && name == "outage" {
-                    blocks.push(ReportBlock::Text("The steps are the same as for the outage above.".to_owned()))
+                    blocks.push(ReportBlock::Text(
+                        "The steps are the same as for the outage above.".to_owned(),
+                    ))
                 } else {
                     blocks.extend(step_blocks(figure, &row.items[0]))
                 }
             }
-            blocks.extend(row.notes.iter().filter(|_| !is_repeated).cloned().map(ReportBlock::Text));
+            blocks.extend(
+                row.notes
+                    .iter()
+                    .filter(|_| !is_repeated)
+                    .cloned()
+                    .map(ReportBlock::Text),
+            );
         }
         blocks.push(table::second_failures(from_ref(scenario), &assessment.items));
     }
@@ -107,11 +142,18 @@ pub(crate) fn solve_blocks(assessment: &Assessment, summary: summary::Assessment
     for scenario in &assessment.scenarios {
         let mut narrowest: BTreeMap<&str, (&Range, String)> = BTreeMap::new();
         for row in &scenario.rows {
-            for (name, range) in
-                row.figures().flat_map(|(name, figure)| figure.ranges.iter().map(move |range| (name, range)))
+            for (name, range) in row
+                .figures()
+                .flat_map(|(name, figure)| figure.ranges.iter().map(move |range| (name, range)))
             {
-                if narrowest.get(range.field.as_str()).is_none_or(|(known, _)| range.position < known.position) {
-                    narrowest.insert(&range.field, (range, format!("the {} of {}", figure_noun(name), row.items[0])));
+                if narrowest
+                    .get(range.field.as_str())
+                    .is_none_or(|(known, _)| range.position < known.position)
+                {
+                    narrowest.insert(
+                        &range.field,
+                        (range, format!("the {} of {}", figure_noun(name), row.items[0])),
+                    );
                 }
             }
         }
@@ -137,11 +179,26 @@ pub(crate) fn solve_blocks(assessment: &Assessment, summary: summary::Assessment
 /// The built-in constants.
 pub(crate) fn constants_table() -> Vec<ReportBlock> {
     let row = |constant: &constants::Constant| {
-        let basis = if constant.time.bound == Bound::Known { constant.basis.word() } else { "" };
-        let versions =
-            if constant.versions.is_empty() { String::new() } else { format!("; for {}", constant.versions) };
+        let basis = if constant.time.bound == Bound::Known {
+            constant.basis.word()
+        } else {
+            ""
+        };
+        let versions = if constant.versions.is_empty() {
+            String::new()
+        } else {
+            format!("; for {}", constant.versions)
+        };
         let description = format!("{} ({}{versions})", constant.what, constant.source);
-        [vec![constant.name.to_owned()], time_cells(constant.time), vec![basis.to_owned(), description]].concat()
+        [
+            vec![constant.name.to_owned()],
+            time_cells(constant.time),
+            vec![basis.to_owned(), description],
+        ]
+        .concat()
     };
-    vec![ReportBlock::table(&["constant", "best", "typical", "worst", "basis", "step"], constants::ALL.iter().map(row))]
+    vec![ReportBlock::table(
+        &["constant", "best", "typical", "worst", "basis", "step"],
+        constants::ALL.iter().map(row),
+    )]
 }

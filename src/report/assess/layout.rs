@@ -16,8 +16,19 @@ fn split_words(text: &str, room: usize) -> Vec<String> {
         is_code ^= c == '`';
         c == ' ' && !is_code
     });
-    let words = pieces.flat_map(|piece| if width(piece) > room { piece.split(' ').collect() } else { vec![piece] });
-    let cut = |word: &str| Vec::from_iter(word.chars()).chunks(room).map(String::from_iter).collect::<Vec<_>>();
+    let words = pieces.flat_map(|piece| {
+        if width(piece) > room {
+            piece.split(' ').collect()
+        } else {
+            vec![piece]
+        }
+    });
+    let cut = |word: &str| {
+        Vec::from_iter(word.chars())
+            .chunks(room)
+            .map(String::from_iter)
+            .collect::<Vec<_>>()
+    };
     words.flat_map(cut).collect()
 }
 
@@ -39,7 +50,9 @@ fn wrap_lines(text: &str, room: usize) -> Vec<String> {
 /// Wraps a text behind two prefixes of equal width: one for its first line, and one for the rest.
 pub(crate) fn wrap_text(text: &str, first: &str, rest: &str) -> Vec<String> {
     let lines = wrap_lines(text, COLUMNS - width(first)).into_iter().enumerate();
-    lines.map(|(at, line)| format!("{}{line}", if at == 0 { first } else { rest })).collect()
+    lines
+        .map(|(at, line)| format!("{}{line}", if at == 0 { first } else { rest }))
+        .collect()
 }
 
 /// Whether no cell of a table needs a second line.
@@ -52,7 +65,13 @@ fn column_widths(rows: &[Vec<String>]) -> Vec<usize> {
     /// Times and verdicts up to this width stay on one line, unless a word would be cut.
     const SHORT_CELL: usize = 16;
     let widest = |measure: fn(&str) -> usize| -> Vec<usize> {
-        let column = |at: usize| rows.iter().map(|row| measure(&row[at])).max().unwrap_or_default().min(COLUMNS);
+        let column = |at: usize| {
+            rows.iter()
+                .map(|row| measure(&row[at]))
+                .max()
+                .unwrap_or_default()
+                .min(COLUMNS)
+        };
         (0..rows[0].len()).map(column).collect()
     };
     let mut widths = widest(width);
@@ -72,7 +91,11 @@ pub(super) fn align_columns(rows: &[Vec<String>]) -> Vec<String> {
     let widths = column_widths(rows);
     let mut lines = Vec::new();
     for row in rows {
-        let cells: Vec<_> = row.iter().zip(&widths).map(|(cell, room)| (wrap_lines(cell, *room), room + GAP)).collect();
+        let cells: Vec<_> = row
+            .iter()
+            .zip(&widths)
+            .map(|(cell, room)| (wrap_lines(cell, *room), room + GAP))
+            .collect();
         for at in 0..cells.iter().map(|(cell, _)| cell.len()).max().unwrap_or_default() {
             let pad =
                 |(cell, room): &(Vec<String>, usize)| format!("{:room$}", cell.get(at).map_or("", String::as_str));

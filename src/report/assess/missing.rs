@@ -13,7 +13,9 @@ pub(super) const BLANK: &str = "{worst: TIME, basis: BASIS, date: DATE}";
 
 fn entry_lines(key: &str, step: &Term, scenarios: &[&str]) -> Vec<String> {
     // A step of a recovery may contain the constant as only one of its parts.
-    let part = constants::ALL.iter().find(|it| it.name == constants::split_key(key).0 && it.name != step.id);
+    let part = constants::ALL
+        .iter()
+        .find(|it| it.name == constants::split_key(key).0 && it.name != step.id);
     let what = words::capitalize(part.map_or(step.what.as_str(), |constant| constant.what));
     let comment = format!("{what}: how long at most? Needed for {}.", words::list_items(scenarios));
     let mut lines = wrap_text(&comment, "    # ", "    # ");
@@ -29,15 +31,23 @@ fn entry_lines(key: &str, step: &Term, scenarios: &[&str]) -> Vec<String> {
 /// The constants that figures with a target lack, and with `includes_untargeted` those of the other figures too.
 pub(super) fn missing_blocks(assessment: &Assessment, includes_untargeted: bool) -> Vec<ReportBlock> {
     let uses = assessment.scenarios.iter().flat_map(|scenario| {
-        let figures = scenario.figures().filter(move |figure| includes_untargeted || figure.target.is_some());
+        let figures = scenario
+            .figures()
+            .filter(move |figure| includes_untargeted || figure.target.is_some());
         let fields = figures.flat_map(reasons::missing_inputs);
         fields.map(|(step, field)| (field, step, scenario.id))
     });
     let mut lines = Vec::new();
     for alike in words::group_by(uses, |(field, ..)| *field) {
         let (field, step, _) = alike[0];
-        let Some(key) = constants::override_key(field) else { continue };
-        lines.extend(entry_lines(&key, step, &words::unique(alike.iter().map(|(.., scenario)| *scenario))));
+        let Some(key) = constants::override_key(field) else {
+            continue;
+        };
+        lines.extend(entry_lines(
+            &key,
+            step,
+            &words::unique(alike.iter().map(|(.., scenario)| *scenario)),
+        ));
     }
     if lines.is_empty() {
         return Vec::new();

@@ -26,9 +26,17 @@ fn locate_field(document: &Document, at: &Path) -> Option<String> {
 }
 
 fn describe_need(need: &Requirement, document: Option<&Document>) -> String {
-    let place = document.and_then(|document| locate_field(document, &need.at)).map(|place| format!(", {place}"));
+    let place = document
+        .and_then(|document| locate_field(document, &need.at))
+        .map(|place| format!(", {place}"));
     let fix = need.fix.as_ref().map(|fix| format!(". Fix: {fix}"));
-    format!("{} (`{}`{}){}", need.reason, need.field, place.unwrap_or_default(), fix.unwrap_or_default())
+    format!(
+        "{} (`{}`{}){}",
+        need.reason,
+        need.field,
+        place.unwrap_or_default(),
+        fix.unwrap_or_default()
+    )
 }
 
 /// A need with its status, as the working of a step lists it.
@@ -74,7 +82,9 @@ pub(super) fn describe_missing<'a>(fields: impl Iterator<Item = &'a str>) -> Opt
 }
 
 fn describe_remediations(figure: &Figure) -> String {
-    let Some(remediations) = &figure.remediations else { return "`--solve` searches for a fix.".to_owned() };
+    let Some(remediations) = &figure.remediations else {
+        return "`--solve` searches for a fix.".to_owned();
+    };
     let describe = |change: &Change, effect: &str| {
         let result = match change.time.bound {
             Bound::Unknown => ", but another step still has no known duration".to_owned(),
@@ -86,7 +96,11 @@ fn describe_remediations(figure: &Figure) -> String {
         || "hagen found no single change that is enough.".to_owned(),
         |change| describe(change, "meets the target"),
     );
-    match remediations.gains_most.as_ref().filter(|change| remediations.smallest.as_ref() != Some(*change)) {
+    match remediations
+        .gains_most
+        .as_ref()
+        .filter(|change| remediations.smallest.as_ref() != Some(*change))
+    {
         Some(change) => format!("{smallest} {}", describe(change, "helps most")),
         None => smallest,
     }
@@ -99,49 +113,78 @@ pub(super) fn time_reason(figure: &Figure) -> Option<FigureReason<'_>> {
     let (step, mut text) = if time.bound == Bound::Unbounded {
         let is_open = |step: &&Term| step.time.bound == Bound::Unbounded && !step.has_lost_need();
         let step = figure.derivation.counted_steps().find(is_open)?;
-        let constant = step.inputs.iter().find(|input| constants::override_key(&input.field).is_some());
-        let own =
-            constant.map(|it| format!(" This step has no time limit; if you know one, write it in `{}`.", it.field));
+        let constant = step
+            .inputs
+            .iter()
+            .find(|input| constants::override_key(&input.field).is_some());
+        let own = constant.map(|it| {
+            format!(
+                " This step has no time limit; if you know one, write it in `{}`.",
+                it.field
+            )
+        });
         (step, format!("{}.{}", step.what, own.unwrap_or_default()))
     } else {
         let step = figure.main_cause().filter(|_| fails)?;
         if step.is_never_zero {
-            (step, format!("{}, and the target leaves no time for this step.", step.what))
+            (
+                step,
+                format!("{}, and the target leaves no time for this step.", step.what),
+            )
         } else {
-            (step, format!("the longest step takes up to {}: {}.", step.time.worst, step.what))
+            (
+                step,
+                format!("the longest step takes up to {}: {}.", step.time.worst, step.what),
+            )
         }
     };
     if fails && !figure.derivation.counted_steps().any(Term::has_lost_need) {
         text = format!("{text} {}", describe_remediations(figure));
     }
-    Some(FigureReason { item: &step.item, text, need: None })
+    Some(FigureReason {
+        item: &step.item,
+        text,
+        need: None,
+    })
 }
 
 /// The needs with one status.
 pub(super) fn need_reasons(figure: &Figure, status: RequirementStatus) -> impl Iterator<Item = FigureReason<'_>> {
     figure.derivation.counted_steps().flat_map(move |step| {
         let needs = step.needs.iter().filter(move |need| need.status == status);
-        needs.map(|need| FigureReason { item: &step.item, text: need.reason.clone(), need: Some(need) })
+        needs.map(|need| FigureReason {
+            item: &step.item,
+            text: need.reason.clone(),
+            need: Some(need),
+        })
     })
 }
 
 /// The condition and the vendors' typical times on which a target holds.
 pub(super) fn caveat_reasons(figure: &Figure) -> impl Iterator<Item = FigureReason<'_>> {
-    figure.derivation.counted_steps().filter(|_| figure.verdict == Verdict::Holds).filter_map(|step| {
-        let text = match &figure.condition {
-            Some(condition) if step.missing.contains(&condition.field) => format!(
-                "the target is met only {condition}. The alert {} pages before the lag gets that high, but nothing \
+    figure
+        .derivation
+        .counted_steps()
+        .filter(|_| figure.verdict == Verdict::Holds)
+        .filter_map(|step| {
+            let text = match &figure.condition {
+                Some(condition) if step.missing.contains(&condition.field) => format!(
+                    "the target is met only {condition}. The alert {} pages before the lag gets that high, but nothing \
                  limits the lag. Measure it and write `{}`.",
-                condition.alert, condition.field
-            ),
-            _ if step.is_vendor_typical => format!(
-                "{} is only the vendor's typical time (step: {}). An incident may last much longer.",
-                step.time.worst, step.what
-            ),
-            _ => return None,
-        };
-        Some(FigureReason { item: &step.item, text, need: None })
-    })
+                    condition.alert, condition.field
+                ),
+                _ if step.is_vendor_typical => format!(
+                    "{} is only the vendor's typical time (step: {}). An incident may last much longer.",
+                    step.time.worst, step.what
+                ),
+                _ => return None,
+            };
+            Some(FigureReason {
+                item: &step.item,
+                text,
+                need: None,
+            })
+        })
 }
 
 /// All reasons of one figure, the gravest first.
@@ -151,5 +194,9 @@ pub(super) fn explain_figure(figure: &Figure, document: Option<&Document>) -> Ve
         .chain(need_reasons(figure, RequirementStatus::Unknown))
         .chain(caveat_reasons(figure));
     let missing = describe_missing(missing_inputs(figure).map(|(_, field)| field));
-    words::unique(reasons.map(|reason| reason.describe(reason.item, document)).chain(missing))
+    words::unique(
+        reasons
+            .map(|reason| reason.describe(reason.item, document))
+            .chain(missing),
+    )
 }

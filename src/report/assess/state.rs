@@ -10,17 +10,28 @@ const MAX_NAMED: usize = 3;
 
 /// The counts in the regions that the losses reach, and the limits.
 pub(super) fn detail_blocks(state: &State, is_verbose: bool) -> Vec<ReportBlock> {
-    let shown = state.regions.iter().filter(|region| !region.parts.is_empty() && (is_verbose || region.damaged));
+    let shown = state
+        .regions
+        .iter()
+        .filter(|region| !region.parts.is_empty() && (is_verbose || region.damaged));
     let mut all: Vec<_> = shown.flat_map(|region| region_blocks(state, region)).collect();
     // Without any figure, the section would only ask every service for its load.
-    if state.limits.iter().any(|limit| is_verbose || state.load.is_some() || limit.needed.least.is_some()) {
+    if state
+        .limits
+        .iter()
+        .any(|limit| is_verbose || state.load.is_some() || limit.needed.least.is_some())
+    {
         all.extend(limit_blocks(state, is_verbose));
     }
     all
 }
 
 fn format_range(least: String, most: &str) -> String {
-    if least == most { least } else { format!("{least} … {most}") }
+    if least == most {
+        least
+    } else {
+        format!("{least} … {most}")
+    }
 }
 
 fn format_count(count: &Count) -> String {
@@ -46,28 +57,53 @@ pub(super) fn outcome_label(outcome: Survival, [holds, may_fail, fails]: [&str; 
 }
 
 fn region_blocks(state: &State, region: &RegionState) -> Vec<ReportBlock> {
-    let heading = if state.lost.is_empty() { region.name.clone() } else { format!("{} after the loss", region.name) };
+    let heading = if state.lost.is_empty() {
+        region.name.clone()
+    } else {
+        format!("{} after the loss", region.name)
+    };
     let parts = region.parts.iter().map(|part| {
         let pod_counts = [(&part.unplaced, ""), (&part.headroom, ""), (&part.capacity, "%")];
-        let mut row =
-            vec![part.name.clone(), format_count(&part.before), format_count(&part.left), format_count(&part.running)];
-        row.extend(
-            pod_counts
-                .map(|(count, unit)| count.as_ref().map_or_else(|| "-".into(), |entry| entry.format_scaled(1, unit))),
-        );
+        let mut row = vec![
+            part.name.clone(),
+            format_count(&part.before),
+            format_count(&part.left),
+            format_count(&part.running),
+        ];
+        row.extend(pod_counts.map(|(count, unit)| {
+            count
+                .as_ref()
+                .map_or_else(|| "-".into(), |entry| entry.format_scaled(1, unit))
+        }));
         row
     });
-    let unplaced = region
-        .unplaced
+    let unplaced = region.unplaced.iter().map(|entry| {
+        format!(
+            "Pods that cannot be scheduled: {}; {}.",
+            format_count(entry),
+            entry.source
+        )
+    });
+    let mut notes: Vec<String> = unplaced
+        .chain(region.items.iter().filter_map(describe_quorum))
+        .collect();
+    let unsure = region
+        .parts
         .iter()
-        .map(|entry| format!("Pods that cannot be scheduled: {}; {}.", format_count(entry), entry.source));
-    let mut notes: Vec<String> = unplaced.chain(region.items.iter().filter_map(describe_quorum)).collect();
-    let unsure = region.parts.iter().filter(|part| part.object.is_none() && part.left.least != part.left.most);
+        .filter(|part| part.object.is_none() && part.left.least != part.left.most);
     notes.extend(unsure.map(|part| format!("{} is shown as a range, which counts {}.", part.name, part.left.source)));
     vec![
         ReportBlock::Heading(heading),
         ReportBlock::table(
-            &["part", "before", "left", "after rescheduling", "pending", "evictable", "capacity left"],
+            &[
+                "part",
+                "before",
+                "left",
+                "after rescheduling",
+                "pending",
+                "evictable",
+                "capacity left",
+            ],
             parts,
         ),
         ReportBlock::List(notes),
@@ -87,16 +123,24 @@ fn describe_quorum(item: &Serving) -> Option<String> {
             quorum.needed
         ),
     };
-    let zones: Vec<_> =
-        item.primaries.iter().map(|entry| format!("{} in {}", format_count(&entry.count), entry.zone)).collect();
-    let primaries =
-        if zones.is_empty() { String::new() } else { format!(" Primaries after the failover: {}.", zones.join(", ")) };
+    let zones: Vec<_> = item
+        .primaries
+        .iter()
+        .map(|entry| format!("{} in {}", format_count(&entry.count), entry.zone))
+        .collect();
+    let primaries = if zones.is_empty() {
+        String::new()
+    } else {
+        format!(" Primaries after the failover: {}.", zones.join(", "))
+    };
     Some(format!("{} {state}.{primaries}", item.name))
 }
 
 /// Adds the region to a name if there are several.
 pub(super) fn with_region(state: &State, name: &str, region: Option<&String>) -> String {
-    region.filter(|_| state.regions.len() > 1).map_or_else(|| name.to_owned(), |region| format!("{name} in {region}"))
+    region
+        .filter(|_| state.regions.len() > 1)
+        .map_or_else(|| name.to_owned(), |region| format!("{name} in {region}"))
 }
 
 pub(super) fn format_factor(limit: &Limit) -> String {
@@ -109,8 +153,12 @@ pub(super) fn format_factor(limit: &Limit) -> String {
 }
 
 fn limit_blocks(state: &State, is_verbose: bool) -> Vec<ReportBlock> {
-    let shown =
-        || state.limits.iter().filter(|entry| is_verbose || state.load.is_some() || entry.needed.least.is_some());
+    let shown = || {
+        state
+            .limits
+            .iter()
+            .filter(|entry| is_verbose || state.load.is_some() || entry.needed.least.is_some())
+    };
     let name = |limit: &Limit| with_region(state, &limit.name, limit.region.as_ref());
     let row = |limit: &Limit| {
         let [needed, available] = [&limit.needed, &limit.available].map(|count| limit.unit.format(count));
@@ -123,13 +171,25 @@ fn limit_blocks(state: &State, is_verbose: bool) -> Vec<ReportBlock> {
         ]
     };
     let is_explained = |limit: &&Limit| is_verbose || limit.outcome >= Survival::MayFail;
-    let known = shown().filter(is_explained).filter(|entry| entry.factor.least.is_some() || entry.missing.is_empty());
+    let known = shown()
+        .filter(is_explained)
+        .filter(|entry| entry.factor.least.is_some() || entry.missing.is_empty());
     let mut seen = BTreeSet::new();
     let formulas = known.map(|limit| format!("`{}`: {}", limit.field, limit.factor.source));
-    let missing = shown().flat_map(|limit| &limit.missing).map(|field| format!("`{field}` is not set"));
+    let missing = shown()
+        .flat_map(|limit| &limit.missing)
+        .map(|field| format!("`{field}` is not set"));
     vec![
-        ReportBlock::Heading(format!("Limits at {} the declared load", state.load.as_deref().unwrap_or("1x"))),
+        ReportBlock::Heading(format!(
+            "Limits at {} the declared load",
+            state.load.as_deref().unwrap_or("1x")
+        )),
         ReportBlock::table(&["limit", "breaks above", "needs", "has", "state"], shown().map(row)),
-        ReportBlock::List(formulas.chain(missing).filter(|line| seen.insert(line.clone())).collect()),
+        ReportBlock::List(
+            formulas
+                .chain(missing)
+                .filter(|line| seen.insert(line.clone()))
+                .collect(),
+        ),
     ]
 }

@@ -26,8 +26,13 @@ pub(crate) struct AssessmentSummary {
 fn describe_counts(assessment: &Assessment) -> String {
     let verdicts: Vec<_> = assessment.scenarios.iter().map(Scenario::standing).collect();
     let resting_on = |what: &str, applies: fn(&Figure) -> bool| {
-        let holding = assessment.scenarios.iter().filter(|scenario| scenario.standing() == Standing::Holds);
-        let count = holding.filter(|it| it.figures().any(|figure| figure.target.is_some() && applies(figure))).count();
+        let holding = assessment
+            .scenarios
+            .iter()
+            .filter(|scenario| scenario.standing() == Standing::Holds);
+        let count = holding
+            .filter(|it| it.figures().any(|figure| figure.target.is_some() && applies(figure)))
+            .count();
         (count > 0).then(|| format!("{count} based on {what}"))
     };
     let caveats = [
@@ -53,22 +58,44 @@ fn describe_counts(assessment: &Assessment) -> String {
 /// Names the items of some rows with their scenarios.
 fn describe_data(assessment: &Assessment, label: &str, applies: fn(&Row) -> bool) -> ReportBlock {
     let found = assessment.scenarios.iter().filter_map(|scenario| {
-        let items = words::unique(scenario.rows.iter().filter(|row| applies(row)).flat_map(|row| &row.items));
+        let items = words::unique(
+            scenario
+                .rows
+                .iter()
+                .filter(|row| applies(row))
+                .flat_map(|row| &row.items),
+        );
         (!items.is_empty()).then(|| (words::list_items(&items), scenario.title))
     });
     let parts: Vec<_> = (words::group_by(found, |(items, _)| items.clone()).iter())
-        .map(|alike| format!("{} ({})", alike[0].0, Vec::from_iter(alike.iter().map(|(_, title)| *title)).join(", ")))
+        .map(|alike| {
+            format!(
+                "{} ({})",
+                alike[0].0,
+                Vec::from_iter(alike.iter().map(|(_, title)| *title)).join(", ")
+            )
+        })
         .collect();
-    ReportBlock::Text(if parts.is_empty() { String::new() } else { format!("{label}: {}.", parts.join("; ")) })
+    ReportBlock::Text(if parts.is_empty() {
+        String::new()
+    } else {
+        format!("{label}: {}.", parts.join("; "))
+    })
 }
 
 pub(super) fn list_unjudged(assessment: &Assessment) -> Vec<String> {
     let groups = words::group_by(&assessment.unjudged, |&target| &target.reason).into_iter();
     let lines = groups.map(|alike| {
-        let fields: Vec<_> = alike.iter().map(|target| format!("`{}: {}`", target.source, target.value)).collect();
+        let fields: Vec<_> = alike
+            .iter()
+            .map(|target| format!("`{}: {}`", target.source, target.value))
+            .collect();
         format!("{}: {}.", words::list_items(&fields), alike[0].reason)
     });
-    lines.chain(assessment.unread.iter().cloned()).chain(list_references(assessment)).collect()
+    lines
+        .chain(assessment.unread.iter().cloned())
+        .chain(list_references(assessment))
+        .collect()
 }
 
 /// An open figure without a target promises nothing, so only a verbose report lists its assumptions.
@@ -77,7 +104,10 @@ fn list_assumptions(assessment: &Assessment, is_verbose: bool) -> Vec<&Requireme
     figures.retain(|it| is_verbose || it.target.is_some() || it.derivation.time.bound == Bound::Known);
     figures.sort_by_key(|figure| figure.target.is_none());
     let needs = figures.into_iter().flat_map(|figure| figure.derivation.requirements());
-    let groups = words::group_by(needs.filter(|need| need.status == RequirementStatus::Assumed), |&need| &need.reason);
+    let groups = words::group_by(
+        needs.filter(|need| need.status == RequirementStatus::Assumed),
+        |&need| &need.reason,
+    );
     groups.iter().map(|alike| alike[0]).collect()
 }
 
@@ -96,7 +126,10 @@ pub(crate) fn screen_ending(assessment: &Assessment, document: &Document) -> Scr
     ScreenEnding {
         fixes: urgent.take(MAX_FIXES).map(|(_, point)| point).collect(),
         unjudged: list_unjudged(assessment),
-        assumed: list_assumptions(assessment, false).into_iter().map(|need| need.reason.clone()).collect(),
+        assumed: list_assumptions(assessment, false)
+            .into_iter()
+            .map(|need| need.reason.clone())
+            .collect(),
     }
 }
 
@@ -108,18 +141,31 @@ impl AssessmentSummary {
             ReportBlock::Text(describe_counts(assessment)),
             describe_data(assessment, "Can be lost for good", Row::loses_data_for_good),
             describe_data(assessment, "May have no copy", Row::may_lose_data_for_good),
-            ReportBlock::Points(concerns.by_ref().take(LEADING_CONCERNS).map(|(_, point)| point).collect()),
+            ReportBlock::Points(
+                concerns
+                    .by_ref()
+                    .take(LEADING_CONCERNS)
+                    .map(|(_, point)| point)
+                    .collect(),
+            ),
         ];
-        let others = concerns.filter(|(kind, _)| is_verbose || *kind < ConcernKind::Open).map(|(_, point)| point);
+        let others = concerns
+            .filter(|(kind, _)| is_verbose || *kind < ConcernKind::Open)
+            .map(|(_, point)| point);
         let assumed = list_assumptions(assessment, is_verbose).into_iter();
-        let assumed = assumed.map(|need| format!("{} (`{}`)", need.reason, need.field)).collect();
+        let assumed = assumed
+            .map(|need| format!("{} (`{}`)", need.reason, need.field))
+            .collect();
         let details = [
             ReportBlock::Points(others.collect()).with_heading("Other concerns"),
             shortened_list(list_unjudged(assessment), is_verbose).with_heading("Not judged"),
             shortened_list(assumed, is_verbose).with_heading("Assumptions"),
             missing::missing_blocks(assessment, is_verbose),
         ];
-        Self { lead, details: details.into_iter().flatten().collect() }
+        Self {
+            lead,
+            details: details.into_iter().flatten().collect(),
+        }
     }
 }
 

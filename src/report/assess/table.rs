@@ -19,9 +19,11 @@ pub(super) fn deciding_figures<'a>(rows: &[&'a Row]) -> [Option<&'a Figure>; 2] 
     [
         rows.iter().map(|row| &row.outage).max_by_key(|figure| figure.urgency()),
         // Lost data must not hide behind the target of another store that holds.
-        (rows.iter().filter_map(|row| Some((row.loses_data_for_good(), row.loss.as_ref()?))))
-            .max_by_key(|(is_lost, loss)| (loss.verdict.max(Verdict::Holds), *is_lost, loss.urgency()))
-            .map(|(_, loss)| loss),
+        (rows
+            .iter()
+            .filter_map(|row| Some((row.loses_data_for_good(), row.loss.as_ref()?))))
+        .max_by_key(|(is_lost, loss)| (loss.verdict.max(Verdict::Holds), *is_lost, loss.urgency()))
+        .map(|(_, loss)| loss),
     ]
 }
 
@@ -32,15 +34,33 @@ fn or_dash(value: Option<impl ToString>) -> String {
 /// The cells from the outage to the verdict.
 fn figure_cells(rows: &[&Row]) -> Vec<String> {
     let cells = deciding_figures(rows).map(|figure| {
-        [or_dash(figure.map(words::worst_case)), or_dash(figure.and_then(|it| Some(it.target.as_ref()?.seconds)))]
+        [
+            or_dash(figure.map(words::worst_case)),
+            or_dash(figure.and_then(|it| Some(it.target.as_ref()?.seconds))),
+        ]
     });
-    let figures: Vec<_> = rows.iter().flat_map(|row| row.figures()).map(|(_, figure)| figure).collect();
-    let degraded = if rows.iter().all(|row| row.degraded) { ", degraded" } else { "" };
-    cells.into_iter().flatten().chain([words::qualified_verdict(&figures) + degraded]).collect()
+    let figures: Vec<_> = rows
+        .iter()
+        .flat_map(|row| row.figures())
+        .map(|(_, figure)| figure)
+        .collect();
+    let degraded = if rows.iter().all(|row| row.degraded) {
+        ", degraded"
+    } else {
+        ""
+    };
+    cells
+        .into_iter()
+        .flatten()
+        .chain([words::qualified_verdict(&figures) + degraded])
+        .collect()
 }
 
 fn name_items(rows: &[&Row], all: &[String]) -> String {
-    words::summarize_items(&words::unique(rows.iter().flat_map(|row| row.items.iter().cloned())), all)
+    words::summarize_items(
+        &words::unique(rows.iter().flat_map(|row| row.items.iter().cloned())),
+        all,
+    )
 }
 
 pub(super) fn scenario_table(assessment: &Assessment, detail: TableDetail) -> ReportBlock {
@@ -58,7 +78,10 @@ pub(super) fn fault_table(scenarios: &[Scenario], all: &[String], detail: TableD
             }
         }
     }
-    ReportBlock::table(&["scenario", "outage", "target", "data loss", "target", "verdict"], lines)
+    ReportBlock::table(
+        &["scenario", "outage", "target", "data loss", "target", "verdict"],
+        lines,
+    )
 }
 
 /// The reason why a row has a figure without a limit.
@@ -78,7 +101,12 @@ pub(super) fn second_failures(scenarios: &[Scenario], all: &[String]) -> ReportB
             for rows in words::group_by(fault, |&row| (row.outage.derivation.time.bound, open_cause(row))) {
                 let [outage, loss] = deciding_figures(&rows).map(|figure| or_dash(figure.map(words::worst_case)));
                 let why = open_cause(rows[0]).map(|why| format!(": {why}")).unwrap_or_default();
-                lines.push(vec![std::mem::take(&mut title), outage, loss, name_items(&rows, all) + &why]);
+                lines.push(vec![
+                    std::mem::take(&mut title),
+                    outage,
+                    loss,
+                    name_items(&rows, all) + &why,
+                ]);
             }
         }
     }

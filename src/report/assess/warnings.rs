@@ -19,7 +19,10 @@ const FAR_FACTOR: u64 = 2;
 const FAR_MILLIS: u64 = 30_000;
 
 fn all_rows(assessment: &Assessment) -> impl Iterator<Item = &Row> {
-    assessment.scenarios.iter().flat_map(|scenario| scenario.rows.iter().chain(&scenario.second))
+    assessment
+        .scenarios
+        .iter()
+        .flat_map(|scenario| scenario.rows.iter().chain(&scenario.second))
 }
 
 fn row_steps(row: &Row) -> impl Iterator<Item = &Term> {
@@ -28,22 +31,44 @@ fn row_steps(row: &Row) -> impl Iterator<Item = &Term> {
 
 /// The constants of the blueprint that a row uses, by key.
 fn own_inputs(row: &Row) -> impl Iterator<Item = (String, &Input)> {
-    let own = row_steps(row).flat_map(|step| &step.inputs).filter(|input| input.basis.is_some() && !input.is_built_in);
+    let own = row_steps(row)
+        .flat_map(|step| &step.inputs)
+        .filter(|input| input.basis.is_some() && !input.is_built_in);
     own.filter_map(|input| Some((constants::override_key(&input.field)?, input)))
 }
 
 pub(crate) fn old_measurements(blueprint: &Blueprint, today: &str) -> Vec<String> {
-    let Some(own) = &blueprint.spec.assessment else { return Vec::new() };
+    let Some(own) = &blueprint.spec.assessment else {
+        return Vec::new();
+    };
     let at = path!["assessment"];
-    let figures = (own.constants.iter().map(|(key, it)| (constants::override_path(key), it.basis, &it.date)))
-        .chain(own.frequency.iter().map(|(key, it)| (at.key("frequency").key(key), it.basis, &it.date)))
-        .chain(own.service_levels.iter().map(|(key, it)| (at.key("serviceLevels").key(key), it.basis, &it.date)))
-        .chain(own.common_cause.iter().map(|it| (at.key("commonCause"), it.basis, &it.date)));
+    let figures = (own
+        .constants
+        .iter()
+        .map(|(key, it)| (constants::override_path(key), it.basis, &it.date)))
+    .chain(
+        own.frequency
+            .iter()
+            .map(|(key, it)| (at.key("frequency").key(key), it.basis, &it.date)),
+    )
+    .chain(
+        own.service_levels
+            .iter()
+            .map(|(key, it)| (at.key("serviceLevels").key(key), it.basis, &it.date)),
+    )
+    .chain(
+        own.common_cause
+            .iter()
+            .map(|it| (at.key("commonCause"), it.basis, &it.date)),
+    );
     let old =
         figures.filter(|(_, basis, date)| *basis == Basis::Measured && days_between(date, today) > Some(MAX_AGE_DAYS));
     let warnings = words::group_by(old, |(.., date)| *date).into_iter().map(|alike| {
         let fields = words::list_items(&Vec::from_iter(alike.iter().map(|(at, ..)| format!("`{at}`"))));
-        format!("the measurement of {fields} on {} is more than a year old; measure again", alike[0].2)
+        format!(
+            "the measurement of {fields} on {} is more than a year old; measure again",
+            alike[0].2
+        )
     });
     warnings.collect()
 }
@@ -58,7 +83,11 @@ pub(crate) fn implausible_constants(blueprint: &Blueprint, assessment: &Assessme
     words::unique(all_rows(assessment).flat_map(own_inputs).filter_map(|(key, input)| {
         let derived = input.replaces?;
         let own = constants::find_override(blueprint, &key)?.0.worst;
-        let shown = if derived.bound == Bound::Known { derived.to_string() } else { format!("≥ {}", derived.best) };
+        let shown = if derived.bound == Bound::Known {
+            derived.to_string()
+        } else {
+            format!("≥ {}", derived.best)
+        };
         is_far(own, derived).then(|| {
             format!(
                 "`{}` is {own}, far from the {shown} that hagen derives; hagen uses your value, so check that it \
@@ -81,18 +110,22 @@ pub(crate) fn unused_constants(blueprint: &Blueprint, assessment: &Assessment) -
         .collect();
     let unused = constants::all_overrides(blueprint).filter(|(key, _)| !used.contains(*key));
     let warnings =
-        unused.filter_map(|(key, own)| match (key.strip_prefix(constants::STEP), constants::split_key(key)) {
-            (Some(id), _) => {
-                Some(format!("no outage includes the step `{id}`, so its time is used only by `hagen recover`"))
-            }
-            (None, (_, Some(item))) if ItemRef::service_name(item).is_some_and(|name| untraced.contains(name)) => None,
-            (None, (_, Some(_))) => {
-                Some(format!("no figure uses the constant `{key}`; `--explain all` names those in use"))
-            }
-            (None, (_, None)) => (own.basis != Basis::Guess).then(|| {
-                format!("no figure uses the constant `{key}`; only `{key}/ITEM` can replace a vendor's figure")
-            }),
-        });
+        unused.filter_map(
+            |(key, own)| match (key.strip_prefix(constants::STEP), constants::split_key(key)) {
+                (Some(id), _) => Some(format!(
+                    "no outage includes the step `{id}`, so its time is used only by `hagen recover`"
+                )),
+                (None, (_, Some(item))) if ItemRef::service_name(item).is_some_and(|name| untraced.contains(name)) => {
+                    None
+                }
+                (None, (_, Some(_))) => Some(format!(
+                    "no figure uses the constant `{key}`; `--explain all` names those in use"
+                )),
+                (None, (_, None)) => (own.basis != Basis::Guess).then(|| {
+                    format!("no figure uses the constant `{key}`; only `{key}/ITEM` can replace a vendor's figure")
+                }),
+            },
+        );
     warnings.collect()
 }
 
@@ -101,10 +134,19 @@ pub(crate) fn idle_risks(blueprint: &Blueprint, assessment: &Assessment, today: 
     let accepted = assessment.figures().filter_map(|figure| figure.accepted.as_ref());
     let used = BTreeSet::from_iter(accepted.flat_map(|acceptance| &acceptance.risks));
     let mut warnings = Vec::new();
-    for risk in blueprint.extensions().policy.accept.iter().filter(|risk| !used.contains(risk)) {
+    for risk in blueprint
+        .extensions()
+        .policy
+        .accept
+        .iter()
+        .filter(|risk| !used.contains(risk))
+    {
         let subject = format!("the accepted risk of {} in {}", risk.at, risk.scenario);
         warnings.push(if risk.has_expired(today) {
-            format!("{subject} expired on {}; fix its cause, or have {} extend it", risk.until, risk.owner)
+            format!(
+                "{subject} expired on {}; fix its cause, or have {} extend it",
+                risk.until, risk.owner
+            )
         } else if blueprint.environment.is_some() {
             // An environment inherits the risks of what it drops.
             continue;

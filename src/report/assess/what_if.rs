@@ -27,11 +27,17 @@ impl ItemAnswer<'_> {
     }
 
     fn outage(&self) -> Option<&Figure> {
-        self.rows.iter().map(|row| &row.outage).max_by_key(|figure| figure.derivation.time)
+        self.rows
+            .iter()
+            .map(|row| &row.outage)
+            .max_by_key(|figure| figure.derivation.time)
     }
 
     fn loss(&self) -> Option<&Figure> {
-        self.rows.iter().filter_map(|row| row.loss.as_ref()).max_by_key(|figure| figure.derivation.time)
+        self.rows
+            .iter()
+            .filter_map(|row| row.loss.as_ref())
+            .max_by_key(|figure| figure.derivation.time)
     }
 
     fn figures(&self) -> impl Iterator<Item = &Figure> {
@@ -42,10 +48,18 @@ impl ItemAnswer<'_> {
 /// The items that the question reaches, the worst first.
 fn item_answers(answer: &WhatIf) -> Vec<ItemAnswer<'_>> {
     let mut all: BTreeMap<&String, ItemAnswer<'_>> = BTreeMap::new();
-    let new =
-        |name: &&String| ItemAnswer { label: (*name).clone(), serving: None, rows: Vec::new(), is_interrupted: false };
+    let new = |name: &&String| ItemAnswer {
+        label: (*name).clone(),
+        serving: None,
+        rows: Vec::new(),
+        is_interrupted: false,
+    };
     for (index, region) in answer.state.regions.iter().enumerate() {
-        for item in region.items.iter().filter(|item| region.damaged || item.outcome > Survival::Holds) {
+        for item in region
+            .items
+            .iter()
+            .filter(|item| region.damaged || item.outcome > Survival::Holds)
+        {
             let known = all.entry(&item.name).or_insert_with_key(new);
             known.is_interrupted |= item.interruption == Interruption::Certain;
             if item.outcome > known.outcome() {
@@ -55,7 +69,9 @@ fn item_answers(answer: &WhatIf) -> Vec<ItemAnswer<'_>> {
         }
     }
     for row in &answer.rows {
-        row.items.iter().for_each(|item| all.entry(item).or_insert_with_key(new).rows.push(row));
+        row.items
+            .iter()
+            .for_each(|item| all.entry(item).or_insert_with_key(new).rows.push(row));
     }
     let mut all: Vec<_> = all.into_values().collect();
     all.sort_by_key(|item| Reverse(item.outcome()));
@@ -64,7 +80,11 @@ fn item_answers(answer: &WhatIf) -> Vec<ItemAnswer<'_>> {
 
 /// `is_verbose` adds the regions that the losses do not reach, and the formulas of all limits.
 pub(crate) fn what_if_blocks(answer: &WhatIf, assessment: &Assessment, is_verbose: bool) -> Vec<ReportBlock> {
-    let gaps = assessment.unread.iter().cloned().chain(describe_uncalled_stores(assessment));
+    let gaps = assessment
+        .unread
+        .iter()
+        .cloned()
+        .chain(describe_uncalled_stores(assessment));
     let unread = Vec::from_iter(gaps.map(|part| format!("Not judged: {part}")));
     let items = item_answers(answer);
     let line = |item: &ItemAnswer<'_>| {
@@ -73,7 +93,12 @@ pub(crate) fn what_if_blocks(answer: &WhatIf, assessment: &Assessment, is_verbos
             Survival::Holds if item.is_interrupted => "recovers".to_owned(),
             outcome => outcome_label(outcome, ["survives", "MAY STOP", "STOPS"]),
         };
-        vec![item.label.clone(), state, format_figure(item.outage()), format_figure(item.loss())]
+        vec![
+            item.label.clone(),
+            state,
+            format_figure(item.outage()),
+            format_figure(item.loss()),
+        ]
     };
     let mut blocks = vec![
         ReportBlock::Text(verdict_text(answer, &items)),
@@ -100,10 +125,16 @@ fn verdict_text(answer: &WhatIf, items: &[ItemAnswer<'_>]) -> String {
     let findings = [
         list("Stops", &|item| item.outcome() == Survival::Fails),
         list("May stop", &|item| item.outcome() == Survival::MayFail),
-        list("Interrupted, recovers by itself", &|item| item.outcome() == Survival::Holds && item.is_interrupted),
+        list("Interrupted, recovers by itself", &|item| {
+            item.outcome() == Survival::Holds && item.is_interrupted
+        }),
         describe_limits(&answer.state),
-        list("Does not recover", &|item| item.outcome() == Survival::Holds && item.outage().is_some_and(is_endless)),
-        list("May lose any amount of data", &|item| item.loss().is_some_and(is_endless)),
+        list("Does not recover", &|item| {
+            item.outcome() == Survival::Holds && item.outage().is_some_and(is_endless)
+        }),
+        list("May lose any amount of data", &|item| {
+            item.loss().is_some_and(is_endless)
+        }),
         list("Misses a target", &|item| item.figures().any(misses)),
         list("Unknown", &|item| {
             let is_open = match item.outcome() {
@@ -115,7 +146,12 @@ fn verdict_text(answer: &WhatIf, items: &[ItemAnswer<'_>]) -> String {
     ];
     let mut sentences: Vec<String> = findings.into_iter().flatten().collect();
     if !answer.state.lost.is_empty() && answer.passes() {
-        let longest = answer.rows.iter().map(|row| row.outage.derivation.time).max().filter(|time| !time.is_none());
+        let longest = answer
+            .rows
+            .iter()
+            .map(|row| row.outage.derivation.time)
+            .max()
+            .filter(|time| !time.is_none());
         let verdict = if items.iter().any(|item| item.is_interrupted) {
             "Nothing stays down after the loss."
         } else {
@@ -140,13 +176,20 @@ fn describe_limits(state: &State) -> Option<String> {
     }
     let load = state.load.as_ref()?;
     let all = state.limits.len();
-    Some(match state.limits.iter().filter(|limit| limit.outcome == Survival::Unknown).count() {
-        0 if all == 0 => "Unknown: hagen knows no capacity limits for these platforms.".to_owned(),
-        0 => format!("No known limit breaks at {load}."),
-        unknown => format!(
-            "It is unknown whether the system can carry {load} the declared load. Unknown limits: {unknown} of {all}."
-        ),
-    })
+    Some(
+        match state
+            .limits
+            .iter()
+            .filter(|limit| limit.outcome == Survival::Unknown)
+            .count()
+        {
+            0 if all == 0 => "Unknown: hagen knows no capacity limits for these platforms.".to_owned(),
+            0 => format!("No known limit breaks at {load}."),
+            unknown => format!(
+                "It is unknown whether the system can carry {load} the declared load. Unknown limits: {unknown} of {all}."
+            ),
+        },
+    )
 }
 
 /// One item's problem, with its fix.
@@ -156,15 +199,34 @@ fn item_reasons(item: &ItemAnswer<'_>) -> Vec<String> {
     let mut reasons =
         Vec::from_iter(because.filter(|because| needs.iter().all(|need| !because.starts_with(&need.reason))));
     for need in &needs {
-        reasons.push(format!("{}. Fix (`{}`): {}", need.reason, need.field, need.fix.as_deref().unwrap_or_default()));
+        reasons.push(format!(
+            "{}. Fix (`{}`): {}",
+            need.reason,
+            need.field,
+            need.fix.as_deref().unwrap_or_default()
+        ));
     }
-    let endless = item.loss().and_then(Figure::main_cause).filter(|step| step.time.bound == Bound::Unbounded);
-    reasons.extend(endless.filter(|step| !step.has_lost_need()).map(|step| step.what.clone()));
+    let endless = item
+        .loss()
+        .and_then(Figure::main_cause)
+        .filter(|step| step.time.bound == Bound::Unbounded);
+    reasons.extend(
+        endless
+            .filter(|step| !step.has_lost_need())
+            .map(|step| step.what.clone()),
+    );
     for (target_name, figure) in [("RTO", item.outage()), ("RPO", item.loss())] {
-        let Some(figure) = figure.filter(|figure| figure.derivation.time.bound != Bound::Unbounded) else { continue };
+        let Some(figure) = figure.filter(|figure| figure.derivation.time.bound != Bound::Unbounded) else {
+            continue;
+        };
         let missed = figure.target.as_ref().filter(|_| figure.verdict == Verdict::Fails);
         reasons.extend(missed.map(|it| format!("the {target_name} of {} is missed (`{}`)", it.seconds, it.source)));
-        reasons.extend(figure.condition.as_ref().map(|condition| format!("the RPO holds only {condition}")));
+        reasons.extend(
+            figure
+                .condition
+                .as_ref()
+                .map(|condition| format!("the RPO holds only {condition}")),
+        );
         let mut missing = figure.missing_fields();
         missing.retain(|field| figure.is_open() && needs.iter().all(|need| need.field != *field));
         reasons.extend(missing.iter().map(|field| format!("`{field}` is not set")));
@@ -178,27 +240,44 @@ fn describe_reasons(items: &[ItemAnswer<'_>]) -> Vec<String> {
     for item in items {
         for reason in item_reasons(item) {
             let position = groups.len();
-            groups.entry(reason).or_insert((position, BTreeSet::new())).1.insert(item.label.clone());
+            groups
+                .entry(reason)
+                .or_insert((position, BTreeSet::new()))
+                .1
+                .insert(item.label.clone());
         }
     }
     let mut groups = Vec::from_iter(groups);
     groups.sort_by_key(|(_, (position, _))| *position);
-    groups.into_iter().map(|(reason, (_, names))| format!("{}: {reason}.", join_truncated(names))).collect()
+    groups
+        .into_iter()
+        .map(|(reason, (_, names))| format!("{}: {reason}.", join_truncated(names)))
+        .collect()
 }
 
 fn describe_caveats(answer: &WhatIf) -> Vec<String> {
     let figures = || answer.rows.iter().flat_map(Row::figures).map(|(_, figure)| figure);
     let needs = figures().flat_map(|figure| figure.derivation.requirements());
-    let assumed: BTreeSet<_> =
-        needs.filter(|need| need.status == RequirementStatus::Assumed).map(|need| &need.reason).collect();
+    let assumed: BTreeSet<_> = needs
+        .filter(|need| need.status == RequirementStatus::Assumed)
+        .map(|need| &need.reason)
+        .collect();
     let faults: BTreeSet<_> = answer.rows.iter().map(|row| (&row.of, &row.fault)).collect();
     let notes = [
-        (faults.len() > 1, "Each figure assumes only one of the losses. Together, the losses can do more harm."),
+        (
+            faults.len() > 1,
+            "Each figure assumes only one of the losses. Together, the losses can do more harm.",
+        ),
         (
             figures().any(|figure| !figure.guesses.is_empty() || !figure.vendor_typical.is_empty()),
             "Some figures are based on guesses or on typical times. `--explain SCENARIO` shows them.",
         ),
     ];
-    let notes = notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned());
-    notes.chain(assumed.into_iter().map(|reason| format!("Assumed: {reason}."))).collect()
+    let notes = notes
+        .into_iter()
+        .filter(|(applies, _)| *applies)
+        .map(|(_, note)| note.to_owned());
+    notes
+        .chain(assumed.into_iter().map(|reason| format!("Assumed: {reason}.")))
+        .collect()
 }

@@ -18,11 +18,21 @@ pub(crate) fn summarize_items(subset: &[String], all: &[String]) -> String {
         return "everything".to_owned();
     }
     match subset.len() - count {
-        0 | 1 => names.extend(subset.iter().find(|item| ItemRef::service_name(item).is_none()).cloned()),
+        0 | 1 => names.extend(
+            subset
+                .iter()
+                .find(|item| ItemRef::service_name(item).is_none())
+                .cloned(),
+        ),
         stores => names.push(format!("{stores} stores")),
     }
     match count {
-        0 | 1 => names.extend(subset.iter().find_map(|item| ItemRef::service_name(item)).map(str::to_owned)),
+        0 | 1 => names.extend(
+            subset
+                .iter()
+                .find_map(|item| ItemRef::service_name(item))
+                .map(str::to_owned),
+        ),
         _ if count == services(all) => names.push("all services".to_owned()),
         _ if names.is_empty() => {
             names.extend(ItemRef::service_name(&subset[0]).map(|first| format!("{first} and {} more", count - 1)))
@@ -40,7 +50,11 @@ pub(crate) fn scenario_title(scenario: &Scenario, row: &Row) -> String {
         .filter(|_| scenario.id == "dependency-loss" || scenario.rows.iter().any(|other| other.of != row.of))
     {
         Some(subject) => {
-            format!("{}: {}", scenario.title, subject.trim_start_matches("external.").trim_start_matches("backup."))
+            format!(
+                "{}: {}",
+                scenario.title,
+                subject.trim_start_matches("external.").trim_start_matches("backup.")
+            )
         }
         None => scenario.title.to_owned(),
     }
@@ -65,9 +79,21 @@ pub(crate) fn is_guessed(figure: &Figure) -> bool {
 }
 
 pub(crate) fn describe_input(input: &Input) -> String {
-    let origin = input.basis.zip(input.source.as_ref()).map(|(how, source)| format!(" ({}: {source})", how.word()));
-    let replaced = input.replaces.filter(|time| time.bound == Bound::Known).map(|time| format!(" instead of {time}"));
-    format!("`{}`: {}{}{}", input.field, input.value, origin.unwrap_or_default(), replaced.unwrap_or_default())
+    let origin = input
+        .basis
+        .zip(input.source.as_ref())
+        .map(|(how, source)| format!(" ({}: {source})", how.word()));
+    let replaced = input
+        .replaces
+        .filter(|time| time.bound == Bound::Known)
+        .map(|time| format!(" instead of {time}"));
+    format!(
+        "`{}`: {}{}{}",
+        input.field,
+        input.value,
+        origin.unwrap_or_default(),
+        replaced.unwrap_or_default()
+    )
 }
 
 /// The first few items by name.
@@ -81,14 +107,22 @@ pub(crate) fn list_items(items: &[impl AsRef<str>]) -> String {
 
 /// The interval of a figure, or what its target depends on instead.
 pub(super) fn figure_time(figure: &Figure) -> String {
-    if figure.condition.is_some() { "the lag".to_owned() } else { figure.derivation.time.to_string() }
+    if figure.condition.is_some() {
+        "the lag".to_owned()
+    } else {
+        figure.derivation.time.to_string()
+    }
 }
 
 /// The end of a figure that is compared with its target.
 pub(super) fn worst_case(figure: &Figure) -> String {
     let time = figure.derivation.time;
     match time.bound {
-        Bound::Known => Time { best: Millis(0), ..time }.to_string(),
+        Bound::Known => Time {
+            best: Millis(0),
+            ..time
+        }
+        .to_string(),
         Bound::Unknown if figure.verdict == Verdict::Fails => format!("> {}", time.worst),
         Bound::Unknown | Bound::Unbounded => figure_time(figure),
     }
@@ -99,10 +133,18 @@ pub(super) fn tightest_conditions<'a>(figures: impl Iterator<Item = &'a Figure>)
     let mut all = Vec::new();
     for figure in figures {
         let Some(target) = &figure.target else { continue };
-        all.extend(figure.open_conditions().iter().map(|condition| (target.seconds, condition)));
+        all.extend(
+            figure
+                .open_conditions()
+                .iter()
+                .map(|condition| (target.seconds, condition)),
+        );
     }
     let groups = group_by(all, |&(target, condition)| (target, &condition.times));
-    groups.into_iter().filter_map(|alike| alike.into_iter().min_by_key(|(_, condition)| condition.under)).collect()
+    groups
+        .into_iter()
+        .filter_map(|alike| alike.into_iter().min_by_key(|(_, condition)| condition.under))
+        .collect()
 }
 
 /// The worst verdict of some figures, with all that it rests on.
@@ -110,16 +152,23 @@ pub(super) fn qualified_verdict(figures: &[&Figure]) -> String {
     let verdict = figures.iter().map(|figure| figure.standing()).max().unwrap_or_default();
     let deciding = || figures.iter().copied().filter(|figure| figure.standing() == verdict);
     if verdict == Standing::HoldsIf {
-        let clauses = tightest_conditions(deciding()).into_iter().map(|(_, condition)| condition.to_string());
+        let clauses = tightest_conditions(deciding())
+            .into_iter()
+            .map(|(_, condition)| condition.to_string());
         return format!("holds if {}", Vec::from_iter(clauses).join(", and if "));
     }
     if verdict != Standing::Holds {
         // One sure failure is enough to fail.
         return verdict_label(verdict, deciding().all(is_guessed)).to_owned();
     }
-    let lag = deciding().filter_map(|figure| Some(figure.condition.as_ref()?.lag_under)).min();
+    let lag = deciding()
+        .filter_map(|figure| Some(figure.condition.as_ref()?.lag_under))
+        .min();
     let holds = lag.map_or_else(|| "holds".to_owned(), |lag| format!("holds if lag < {lag}"));
-    let marks = match (deciding().any(|figure| !figure.vendor_typical.is_empty()), deciding().any(is_guessed)) {
+    let marks = match (
+        deciding().any(|figure| !figure.vendor_typical.is_empty()),
+        deciding().any(is_guessed),
+    ) {
         (true, true) => " (typical, guess)",
         (true, false) => " (typical)",
         (false, true) => " (guess)",
@@ -151,11 +200,19 @@ pub(super) fn count_noun(count: usize, noun: &str) -> String {
 
 /// Such as "2 of 14 scenarios". `--solve` and `--explain` assess only one.
 pub(super) fn scenario_share(count: usize, all: usize) -> String {
-    if all == 1 { "this scenario".to_owned() } else { format!("{count} of {all} scenarios") }
+    if all == 1 {
+        "this scenario".to_owned()
+    } else {
+        format!("{count} of {all} scenarios")
+    }
 }
 
 pub(super) fn capitalize(text: &str) -> String {
-    text.chars().take(1).flat_map(char::to_uppercase).chain(text.chars().skip(1)).collect()
+    text.chars()
+        .take(1)
+        .flat_map(char::to_uppercase)
+        .chain(text.chars().skip(1))
+        .collect()
 }
 
 /// Each value once, in the order of first appearance.

@@ -16,7 +16,8 @@ pub(super) struct ValueEdit {
 }
 
 fn split_words(text: &str) -> Vec<&str> {
-    text.split_inclusive(|c: char| !c.is_alphanumeric() && !matches!(c, '-' | '_' | '.')).collect()
+    text.split_inclusive(|c: char| !c.is_alphanumeric() && !matches!(c, '-' | '_' | '.'))
+        .collect()
 }
 
 impl ValueEdit {
@@ -27,7 +28,10 @@ impl ValueEdit {
         let start = old.iter().zip(&new).take_while(|(old, new)| old == new).count();
         let ends = old[start..].iter().rev().zip(new[start..].iter().rev());
         let end = ends.take_while(|(old, new)| old == new).count();
-        let name = old[..start].iter().rfind(|word| word.starts_with(char::is_alphanumeric)).unwrap_or(&name);
+        let name = old[..start]
+            .iter()
+            .rfind(|word| word.starts_with(char::is_alphanumeric))
+            .unwrap_or(&name);
         Self {
             name: (*name).to_owned(),
             before: old[start..old.len() - end].concat(),
@@ -53,16 +57,28 @@ fn text_edits(name: &str, before: &str, after: &str, region: Option<&str>) -> BT
 }
 
 fn value_text(value: Option<&Value>) -> String {
-    value.map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned)).unwrap_or_default()
+    value
+        .map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned))
+        .unwrap_or_default()
 }
 
 fn change_edits(change: &Change, region: Option<&str>) -> BTreeSet<ValueEdit> {
-    let name = change.at.trim_end_matches(".value").rsplit('.').next().unwrap_or_default();
+    let name = change
+        .at
+        .trim_end_matches(".value")
+        .rsplit('.')
+        .next()
+        .unwrap_or_default();
     // A checksum only follows another change, and the content of a whole object is not shown.
     if change.at.contains("checksum") || change.at.is_empty() {
         return BTreeSet::from([ValueEdit::new(name, "", "")]);
     }
-    text_edits(name, &value_text(change.before.as_ref()), &value_text(change.after.as_ref()), region)
+    text_edits(
+        name,
+        &value_text(change.before.as_ref()),
+        &value_text(change.after.as_ref()),
+        region,
+    )
 }
 
 fn hunk_edits(hunk: &Hunk, region: Option<&str>) -> BTreeSet<ValueEdit> {
@@ -72,9 +88,17 @@ fn hunk_edits(hunk: &Hunk, region: Option<&str>) -> BTreeSet<ValueEdit> {
 pub(super) fn all_edits(difference: &Difference) -> BTreeSet<ValueEdit> {
     let region = difference.region.as_deref();
     if difference.hunks.is_empty() {
-        return difference.changes.iter().flat_map(|change| change_edits(change, region)).collect();
+        return difference
+            .changes
+            .iter()
+            .flat_map(|change| change_edits(change, region))
+            .collect();
     }
-    difference.hunks.iter().flat_map(|hunk| hunk_edits(hunk, region)).collect()
+    difference
+        .hunks
+        .iter()
+        .flat_map(|hunk| hunk_edits(hunk, region))
+        .collect()
 }
 
 /// Returns the difference without the places that repeat an edit, and their number.
@@ -82,9 +106,13 @@ pub(super) fn without_repeats(difference: &Difference) -> (Difference, usize) {
     let mut short = difference.clone();
     let mut seen = BTreeSet::new();
     if short.hunks.is_empty() {
-        short.changes.retain(|change| seen.insert((change_edits(change, None), change.graded.why.clone())));
+        short
+            .changes
+            .retain(|change| seen.insert((change_edits(change, None), change.graded.why.clone())));
     }
-    short.hunks.retain(|hunk| seen.insert((hunk_edits(hunk, None), "".into())));
+    short
+        .hunks
+        .retain(|hunk| seen.insert((hunk_edits(hunk, None), "".into())));
     let repeats = difference.changes.len() + difference.hunks.len() - short.changes.len() - short.hunks.len();
     (short, repeats)
 }

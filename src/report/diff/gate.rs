@@ -27,11 +27,23 @@ impl GateResults<'_> {
         let doubts = [
             (!report.unread.is_empty(), "not everything could be compared"),
             (comparison.is_nothing(), "nothing was compared"),
-            (comparison.is_elsewhere(), "the sources show none of the rendered objects"),
+            (
+                comparison.is_elsewhere(),
+                "the sources show none of the rendered objects",
+            ),
             (!comparison.over_budget.is_empty(), "too many DNS records change"),
         ];
-        let mut all = Vec::from_iter(doubts.iter().filter(|(applies, _)| *applies).map(|(_, why)| (*why).to_owned()));
-        all.extend(self.regressions.and_then(<[_]>::first).map(|first| describe_regression(first, 1)));
+        let mut all = Vec::from_iter(
+            doubts
+                .iter()
+                .filter(|(applies, _)| *applies)
+                .map(|(_, why)| (*why).to_owned()),
+        );
+        all.extend(
+            self.regressions
+                .and_then(<[_]>::first)
+                .map(|first| describe_regression(first, 1)),
+        );
         all.extend(describe_excess(report));
         all.extend(self.obstacles.and_then(<[_]>::first).cloned());
         all
@@ -51,24 +63,42 @@ impl GateResults<'_> {
             return Some("may merge: everything is new, so no change to a deployed system was judged".to_owned());
         }
         let mut reasons = Vec::from_iter(report.max.map(|max| format!("no risk is above {}", max.name())));
-        if report.comparison.differences.iter().any(|difference| difference.is_accepted()) {
+        if report
+            .comparison
+            .differences
+            .iter()
+            .any(|difference| difference.is_accepted())
+        {
             reasons.push("the unrated changes are accepted".to_owned());
         }
-        let targets = if self.regressions.is_some() { "no target regresses" } else { "targets are not gated" };
+        let targets = if self.regressions.is_some() {
+            "no target regresses"
+        } else {
+            "targets are not gated"
+        };
         reasons.push(targets.to_owned());
         reasons.extend(report.max.is_none().then(|| "risks are not gated".to_owned()));
         Some(format!("may merge: {}", reasons.join("; ")))
     }
 
     pub(crate) fn describe_regressions(&self) -> impl Iterator<Item = String> {
-        self.regressions.into_iter().flatten().map(|regression| describe_regression(regression, 4))
+        self.regressions
+            .into_iter()
+            .flatten()
+            .map(|regression| describe_regression(regression, 4))
     }
 }
 
 fn describe_excess(report: &DiffReport<'_>) -> Option<String> {
     let max = report.max?;
-    let above = report.comparison.differences.iter().filter(|difference| difference.exceeds(max));
-    let worst = above.rev().max_by_key(|difference| difference.rated_risk().filter(|risk| *risk > max))?;
+    let above = report
+        .comparison
+        .differences
+        .iter()
+        .filter(|difference| difference.exceeds(max));
+    let worst = above
+        .rev()
+        .max_by_key(|difference| difference.rated_risk().filter(|risk| *risk > max))?;
     let ratings = worst.changes.iter().rev().map(|change| &change.graded);
     let ratings = ratings.filter(|rating| rating.risk > max && !rating.is_accepted());
     let rating = ratings.max_by_key(|rating| (rating.is_rated(), rating.risk))?;
@@ -77,7 +107,11 @@ fn describe_excess(report: &DiffReport<'_>) -> Option<String> {
 
 fn first_names(names: &BTreeSet<String>, count: usize) -> String {
     let shown = Vec::from_iter(names.iter().take(count).map(|name| format!("`{name}`"))).join(", ");
-    if names.len() > count { format!("{shown} and {} more", names.len() - count) } else { shown }
+    if names.len() > count {
+        format!("{shown} and {} more", names.len() - count)
+    } else {
+        shown
+    }
 }
 
 fn format_target(objective: RecordedObjective, target: Option<f64>) -> String {
@@ -90,7 +124,13 @@ fn format_target(objective: RecordedObjective, target: Option<f64>) -> String {
 }
 
 fn describe_regression(regression: &Regression, names: usize) -> String {
-    let Regression { what, objective, before, after, .. } = *regression;
+    let Regression {
+        what,
+        objective,
+        before,
+        after,
+        ..
+    } = *regression;
     let noun = match objective {
         RecordedObjective::Rto => "RTO",
         RecordedObjective::Rpo => "RPO",

@@ -18,7 +18,11 @@ pub(super) struct Paint(pub bool);
 
 impl Paint {
     fn styled(self, style: Style, text: &str) -> String {
-        if self.0 { format!("{style}{text}{style:#}") } else { text.to_owned() }
+        if self.0 {
+            format!("{style}{text}{style:#}")
+        } else {
+            text.to_owned()
+        }
     }
 
     fn by_marker(self, marker: char, text: &str) -> String {
@@ -78,19 +82,33 @@ pub fn human(report: &DiffReport<'_>, unified: bool, color: bool) -> String {
                 moved_from_suffix(difference),
                 paint.by_risk(difference.risk(), &risk_label(difference))
             );
-            let from =
-                report.locate_origin(difference).map(|(path, file, line)| format!(", from {path} ({file}:{line})"));
-            let _ = writeln!(out, "      {}{}", one_line(&difference.artifact), one_line(&from.unwrap_or_default()));
+            let from = report
+                .locate_origin(difference)
+                .map(|(path, file, line)| format!(", from {path} ({file}:{line})"));
+            let _ = writeln!(
+                out,
+                "      {}{}",
+                one_line(&difference.artifact),
+                one_line(&from.unwrap_or_default())
+            );
             write_changes(difference, unified, paint, &mut out);
         }
         out.push('\n');
     }
     if !report.comparison.times.is_empty() {
-        let _ = writeln!(out, "{}", paint.styled(Style::new().bold(), "recovery times, in the worst case"));
+        let _ = writeln!(
+            out,
+            "{}",
+            paint.styled(Style::new().bold(), "recovery times, in the worst case")
+        );
         for change in &report.comparison.times {
             let [scenario, time, subject, verdict] =
                 times::change_cells(change).map(|cell| one_line(&cell).to_string());
-            let verdict = if change.changes_verdict() { paint.styled(Style::new().bold(), &verdict) } else { verdict };
+            let verdict = if change.changes_verdict() {
+                paint.styled(Style::new().bold(), &verdict)
+            } else {
+                verdict
+            };
             let _ = writeln!(out, "  {scenario}: {subject}: {time}; {verdict}");
         }
         out.push('\n');
@@ -116,13 +134,22 @@ fn write_change(change: &Change, unified: bool, paint: Paint, out: &mut String) 
         // The risk explanation covers what happens to a whole object.
         (ChangeKind::Left, _) if change.at.is_empty() => String::new(),
         (ChangeKind::Left, Some(name)) if name != CLIENT_SIDE => {
-            format!("  (no longer rendered; {} set this and removes it at its next sync)", one_line(name))
+            format!(
+                "  (no longer rendered; {} set this and removes it at its next sync)",
+                one_line(name)
+            )
         }
         (ChangeKind::Left, Some(name)) => {
-            format!("  ({} owns this field; the first apply with kubectl takes it over and removes it)", one_line(name))
+            format!(
+                "  ({} owns this field; the first apply with kubectl takes it over and removes it)",
+                one_line(name)
+            )
         }
         (ChangeKind::Left, None) => "  (no longer rendered; hagen set this, so an apply removes it)".to_owned(),
-        (_, Some(name)) => format!("  ({} owns this field, so the apply needs --force-conflicts)", one_line(name)),
+        (_, Some(name)) => format!(
+            "  ({} owns this field, so the apply needs --force-conflicts)",
+            one_line(name)
+        ),
         _ => String::new(),
     };
     let lines = |value: &Option<Value>| match value {
@@ -158,7 +185,11 @@ fn write_change(change: &Change, unified: bool, paint: Paint, out: &mut String) 
         (None, None) => String::new(),
     };
     let marker = change_marker(&change.what);
-    let _ = writeln!(out, "      {} {at}{values}{owner}", paint.by_marker(marker, &marker.to_string()));
+    let _ = writeln!(
+        out,
+        "      {} {at}{values}{owner}",
+        paint.by_marker(marker, &marker.to_string())
+    );
 }
 
 /// Writes a line diff with `around` lines of context. It has no line numbers, because a value is not a file.
@@ -202,13 +233,23 @@ fn elide_common_ends(before: &Value, after: &Value) -> (String, String) {
     }
     let first = a.iter().zip(&b).take_while(|(a, b)| a == b).count();
     let rest = a.len().min(b.len()) - first;
-    let last = a.iter().rev().zip(b.iter().rev()).take(rest).take_while(|(a, b)| a == b).count();
+    let last = a
+        .iter()
+        .rev()
+        .zip(b.iter().rev())
+        .take(rest)
+        .take_while(|(a, b)| a == b)
+        .count();
     let part = |all: &[char]| {
         let from = first.saturating_sub(AROUND);
         let to = (all.len() - last + AROUND).min(all.len());
         let inside: String = all[from..to].iter().take(2 * MAX_VALUE_CHARS).collect();
         let cut = to - from > 2 * MAX_VALUE_CHARS;
-        format!("{}{inside}{}", if from > 0 { "… " } else { "" }, if to < all.len() || cut { " …" } else { "" })
+        format!(
+            "{}{inside}{}",
+            if from > 0 { "… " } else { "" },
+            if to < all.len() || cut { " …" } else { "" }
+        )
     };
     (part(&a), part(&b))
 }
@@ -220,22 +261,41 @@ pub(super) fn write_changes(difference: &Difference, unified: bool, paint: Paint
         write_text_diff(&hunk.before, &hunk.after, hunk.before.len(), paint, out);
     }
     let changes: Vec<&Change> = difference.changes.iter().collect();
-    let mut groups = group_by_key(&changes, |change| (change.graded.risk, &change.graded.why, &change.graded.how));
+    let mut groups = group_by_key(&changes, |change| {
+        (change.graded.risk, &change.graded.why, &change.graded.how)
+    });
     groups.sort_by_key(|group| Reverse(group[0].graded.risk));
     for group in &groups {
         let rating = &group[0].graded;
         let mut labels = Vec::new();
         if groups.len() > 1 {
-            labels.push(if rating.is_rated() { rating.risk.name() } else { "not rated" }.to_owned());
+            labels.push(
+                if rating.is_rated() {
+                    rating.risk.name()
+                } else {
+                    "not rated"
+                }
+                .to_owned(),
+            );
         }
         if difference.hunks.is_empty() {
-            group.iter().for_each(|change| write_change(change, unified, paint, out));
+            group
+                .iter()
+                .for_each(|change| write_change(change, unified, paint, out));
         } else {
             // The hunks show the values, but not which setting a reason is about.
-            let settings: Vec<&str> = group.iter().map(|change| &*change.at).filter(|at| !at.is_empty()).collect();
+            let settings: Vec<&str> = group
+                .iter()
+                .map(|change| &*change.at)
+                .filter(|at| !at.is_empty())
+                .collect();
             labels.extend((!settings.is_empty()).then(|| one_line(&settings.join(", "))));
         }
-        let suffix = if labels.is_empty() { String::new() } else { format!("  [{}]", labels.join(": ")) };
+        let suffix = if labels.is_empty() {
+            String::new()
+        } else {
+            format!("  [{}]", labels.join(": "))
+        };
         let _ = writeln!(out, "      = {}{suffix}", one_line(&rating.why));
         if let Some(how) = &rating.how {
             let _ = writeln!(out, "      = how: {}", one_line(how));
@@ -251,8 +311,14 @@ mod tests {
     fn of_long_values_what_differs_is_shown() {
         let long = |number: &str| Value::from(format!("{}<= {number}) or {}", "a".repeat(300), "b".repeat(300)));
         let (before, after) = elide_common_ends(&long("2700"), &long("77777"));
-        assert!(before.contains("<= 2700)") && after.contains("<= 77777)") && before.len() < 120, "{before}");
-        assert_eq!(elide_common_ends(&Value::from(1), &Value::from(2)), ("1".to_owned(), "2".to_owned()));
+        assert!(
+            before.contains("<= 2700)") && after.contains("<= 77777)") && before.len() < 120,
+            "{before}"
+        );
+        assert_eq!(
+            elide_common_ends(&Value::from(1), &Value::from(2)),
+            ("1".to_owned(), "2".to_owned())
+        );
         let (before, after) = elide_common_ends(&Value::from("x".repeat(500)), &Value::from("x".repeat(499)));
         assert_ne!(before, after);
     }

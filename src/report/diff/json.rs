@@ -110,7 +110,11 @@ struct OriginJson {
 
 /// The JSON Schema of what [`json`] prints.
 pub fn schema() -> Value {
-    SchemaSettings::draft2020_12().for_serialize().into_generator().into_root_schema_for::<DiffJson<'_>>().to_value()
+    SchemaSettings::draft2020_12()
+        .for_serialize()
+        .into_generator()
+        .into_root_schema_for::<DiffJson<'_>>()
+        .to_value()
 }
 
 /// For programs.
@@ -122,7 +126,11 @@ pub(crate) fn gated_json(diff: &DiffReport<'_>, gates: GateResults<'_>) -> Strin
     let comparison = diff.comparison;
     let report = DiffJson {
         schema: "hagen.dev/diff/v1",
-        differences: comparison.differences.iter().map(|difference| difference_json(diff, difference)).collect(),
+        differences: comparison
+            .differences
+            .iter()
+            .map(|difference| difference_json(diff, difference))
+            .collect(),
         same: comparison.same,
         risk: comparison.risk().map(crate::diff::Risk::name),
         rated: comparison.differences.iter().all(Difference::is_rated),
@@ -147,7 +155,9 @@ fn difference_json<'a>(diff: &DiffReport<'a>, difference: &'a Difference) -> Dif
         rated: difference.is_rated(),
         changes: difference.changes.iter().map(change_json).collect(),
         moved_from: difference.moved_from.as_deref(),
-        from: diff.locate_origin(difference).map(|(path, file, line)| OriginJson { path, file, line }),
+        from: diff
+            .locate_origin(difference)
+            .map(|(path, file, line)| OriginJson { path, file, line }),
     }
 }
 

@@ -34,20 +34,39 @@ pub(crate) fn gated_markdown(report: &DiffReport<'_>, gates: GateResults<'_>, li
         out += "\n\n";
     }
     out += &(report.summary_line() + "\n");
-    let regressions = Vec::from_iter(gates.describe_regressions().map(|text| format!("\n- {}\n", escape_text(&text))));
-    out += &fit::take_fitting(&regressions, limit / 10, |at| format!("\n- and {} more\n", regressions.len() - at));
-    let notes: Vec<String> = report.notes().map(|note| format!("\n> {}\n", escape_text(note))).collect();
-    out +=
-        &fit::take_fitting(&notes, limit / 4, |at| format!("\n> More notes are in the log ({}).\n", notes.len() - at));
+    let regressions = Vec::from_iter(
+        gates
+            .describe_regressions()
+            .map(|text| format!("\n- {}\n", escape_text(&text))),
+    );
+    out += &fit::take_fitting(&regressions, limit / 10, |at| {
+        format!("\n- and {} more\n", regressions.len() - at)
+    });
+    let notes: Vec<String> = report
+        .notes()
+        .map(|note| format!("\n> {}\n", escape_text(note)))
+        .collect();
+    out += &fit::take_fitting(&notes, limit / 4, |at| {
+        format!("\n> More notes are in the log ({}).\n", notes.len() - at)
+    });
     out += &recovery_times(&report.comparison.times, limit / 5);
     let mut all: Vec<&Difference> = report.comparison.differences.iter().collect();
     if all.is_empty() {
         return out;
     }
-    let nearest = all.iter().copied().map(ChangeLayer::of).min().unwrap_or(ChangeLayer::System);
+    let nearest = all
+        .iter()
+        .copied()
+        .map(ChangeLayer::of)
+        .min()
+        .unwrap_or(ChangeLayer::System);
     all.sort_by_key(|difference| Reverse((difference.risk(), difference.rated_risk())));
     let groups = group_by_key(&all, |difference| GroupingKey::new(difference, nearest));
-    out += &render_table(report, &groups, limit.saturating_sub(out.len() + omitted_note(all.len()).len()));
+    out += &render_table(
+        report,
+        &groups,
+        limit.saturating_sub(out.len() + omitted_note(all.len()).len()),
+    );
     out += &render_details(&groups, nearest, limit.saturating_sub(out.len()));
     out
 }
@@ -64,13 +83,19 @@ fn recovery_times(changes: &[TimeChange], room: usize) -> String {
     let rows: Vec<String> = changes.iter().enumerate().map(row).collect();
     let room = room.min(fit::total_size(&rows[..rows.len().min(MAX_TIME_ROWS)]));
     fit::take_fitting(&rows, room, |at| {
-        format!("\n`hagen diff` prints {} more of the recovery times.\n", rows.len() - at)
+        format!(
+            "\n`hagen diff` prints {} more of the recovery times.\n",
+            rows.len() - at
+        )
     })
 }
 
 /// Removes the region directory, so that a file has the same name in every region.
 fn strip_region<'a>(difference: &Difference, subject: &'a str) -> &'a str {
-    subject.strip_prefix(region_name(difference)).and_then(|rest| rest.strip_prefix('/')).unwrap_or(subject)
+    subject
+        .strip_prefix(region_name(difference))
+        .and_then(|rest| rest.strip_prefix('/'))
+        .unwrap_or(subject)
 }
 
 fn region_name(difference: &Difference) -> &str {
@@ -78,15 +103,28 @@ fn region_name(difference: &Difference) -> &str {
 }
 
 fn region_list(group: &[&Difference]) -> String {
-    Vec::from_iter(group.iter().map(|difference| region_name(difference)).collect::<BTreeSet<_>>()).join(", ")
+    Vec::from_iter(
+        group
+            .iter()
+            .map(|difference| region_name(difference))
+            .collect::<BTreeSet<_>>(),
+    )
+    .join(", ")
 }
 
 /// The objects and files of a group. Those beyond `most` are counted.
 fn list_subjects(group: &[&Difference], most: usize, quote: fn(&str) -> String) -> String {
     let mut names = BTreeSet::new();
     for difference in group {
-        let former = difference.moved_from.as_ref().map(|from| format!(" (was {})", strip_region(difference, from)));
-        names.insert(format!("{}{}", strip_region(difference, &difference.subject), former.unwrap_or_default()));
+        let former = difference
+            .moved_from
+            .as_ref()
+            .map(|from| format!(" (was {})", strip_region(difference, from)));
+        names.insert(format!(
+            "{}{}",
+            strip_region(difference, &difference.subject),
+            former.unwrap_or_default()
+        ));
     }
     let mut named = Vec::from_iter(names.iter().take(most).map(|name| quote(name)));
     named.extend((names.len() > most).then(|| format!("and {} more", names.len() - most)));
@@ -95,9 +133,15 @@ fn list_subjects(group: &[&Difference], most: usize, quote: fn(&str) -> String) 
 
 fn table_row(report: &DiffReport<'_>, group: &[&Difference]) -> String {
     let first = group[0];
-    let origin = report.locate_origin(first).filter(|_| group.iter().all(|other| other.origin == first.origin));
+    let origin = report
+        .locate_origin(first)
+        .filter(|_| group.iter().all(|other| other.origin == first.origin));
     let from = origin.map(|(path, file, line)| format!("{} {}:{line}", code_span(&path), escape_text(&file)));
-    let most = if first.risk() > Risk::RollingRestart { 4 * NAMED } else { NAMED };
+    let most = if first.risk() > Risk::RollingRestart {
+        4 * NAMED
+    } else {
+        NAMED
+    };
     format!(
         "| {} | {} | {} | {} | {} |\n",
         difference_marker(first),
@@ -117,7 +161,11 @@ fn render_table(report: &DiffReport<'_>, groups: &[Vec<&Difference>], room: usiz
         for group in &groups[at..] {
             *counts.entry((group[0].risk(), risk_label(group[0]))).or_default() += group.len();
         }
-        counts.iter().rev().map(|((_, label), count)| format!("| … | {count} more | {label} | | |\n")).collect()
+        counts
+            .iter()
+            .rev()
+            .map(|((_, label), count)| format!("| … | {count} more | {label} | | |\n"))
+            .collect()
     };
     HEAD.to_owned() + &fit::take_fitting(&rows, room.saturating_sub(HEAD.len()), counted)
 }
@@ -127,10 +175,15 @@ fn render_details(groups: &[Vec<&Difference>], nearest: ChangeLayer, room: usize
     /// A block that is cut keeps at least so much, to be worth its click.
     const LEAST: usize = 1200;
     let groups = Vec::from_iter(groups.iter().filter(|group| ChangeLayer::of(group[0]) == nearest));
-    let sizes = groups.iter().map(|group| details_block(group, usize::MAX).len()).collect();
+    let sizes = groups
+        .iter()
+        .map(|group| details_block(group, usize::MAX).len())
+        .collect();
     let share = fit::max_part_size(sizes, room).max(LEAST);
     let blocks: Vec<String> = groups.iter().map(|group| details_block(group, share)).collect();
-    fit::take_fitting(&blocks, room, |at| omitted_note(groups[at..].iter().map(|group| group.len()).sum()))
+    fit::take_fitting(&blocks, room, |at| {
+        omitted_note(groups[at..].iter().map(|group| group.len()).sum())
+    })
 }
 
 /// Alerts follow from the system, and pages from both. Only the first layer that changes has details.
@@ -167,12 +220,23 @@ struct GroupingKey<'a> {
 
 impl<'a> GroupingKey<'a> {
     fn new(difference: &'a Difference, nearest: ChangeLayer) -> Self {
-        let key = Self { marker: difference_marker(difference), risk: risk_label(difference), ..Self::default() };
+        let key = Self {
+            marker: difference_marker(difference),
+            risk: risk_label(difference),
+            ..Self::default()
+        };
         if ChangeLayer::of(difference) > nearest {
             return key;
         }
-        let reasons = difference.changes.iter().map(|change| (&*change.graded.why, change.graded.how.as_deref()));
-        Self { reasons: reasons.collect(), edits: all_edits(difference), ..key }
+        let reasons = difference
+            .changes
+            .iter()
+            .map(|change| (&*change.graded.why, change.graded.how.as_deref()));
+        Self {
+            reasons: reasons.collect(),
+            edits: all_edits(difference),
+            ..key
+        }
     }
 }
 
@@ -189,7 +253,9 @@ fn body_lines(difference: &Difference) -> Vec<String> {
         body += &format!("= further places with the same change: {repeats}\n");
     }
     // No line of a value ends the block.
-    body.lines().map(|line| line.strip_prefix("      ").unwrap_or(line).replace("```", "'''") + "\n").collect()
+    body.lines()
+        .map(|line| line.strip_prefix("      ").unwrap_or(line).replace("```", "'''") + "\n")
+        .collect()
 }
 
 /// One collapsible block for a group of equal differences.
@@ -201,9 +267,15 @@ fn details_block(group: &[&Difference], room: usize) -> String {
     if group[1..].iter().any(|other| body_lines(other) != lines) {
         place += " (shown for the first)";
     }
-    let start = format!("\n<details><summary>{named} in {}</summary>\n\n```text\n", escape_html(&place));
+    let start = format!(
+        "\n<details><summary>{named} in {}</summary>\n\n```text\n",
+        escape_html(&place)
+    );
     // The reasons come last, but values are cut before them.
-    let values = lines.iter().rposition(|line| !line.starts_with("= ")).map_or(0, |at| at + 1);
+    let values = lines
+        .iter()
+        .rposition(|line| !line.starts_with("= "))
+        .map_or(0, |at| at + 1);
     let (values, reasons) = lines.split_at(values);
     let mut room = room.saturating_sub(start.len() + fit::total_size(reasons) + END.len());
     if group[0].risk() <= Risk::RollingRestart {

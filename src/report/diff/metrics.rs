@@ -16,7 +16,10 @@ pub fn metrics(report: &DiffReport<'_>, blueprint: &str, error_count: usize, now
     let label = |text: &str| one_line(text).replace('\\', "\\\\").replace('"', "\\\"");
     let mut out = String::new();
     let mut family = |name: &str, help: &str, series: Vec<(String, u64)>| {
-        let series: Vec<_> = series.into_iter().filter(|(_, number)| error_count == 0 || *number > 0).collect();
+        let series: Vec<_> = series
+            .into_iter()
+            .filter(|(_, number)| error_count == 0 || *number > 0)
+            .collect();
         if error_count > 0 && series.is_empty() {
             return;
         }
@@ -30,9 +33,17 @@ pub fn metrics(report: &DiffReport<'_>, blueprint: &str, error_count: usize, now
         let count = all.iter().filter(|difference| difference.risk() == *risk).count();
         (format!(",risk=\"{}\"", risk.name()), count as u64)
     });
-    family("hagen_diff_differences", "Objects and files that are not deployed as rendered.", by_risk.collect());
+    family(
+        "hagen_diff_differences",
+        "Objects and files that are not deployed as rendered.",
+        by_risk.collect(),
+    );
     let unrated = all.iter().filter(|difference| !difference.is_rated()).count() as u64;
-    family("hagen_diff_unrated", "Differences with a change that no rule rates.", vec![(String::new(), unrated)]);
+    family(
+        "hagen_diff_unrated",
+        "Differences with a change that no rule rates.",
+        vec![(String::new(), unrated)],
+    );
     let mut artifacts: BTreeMap<String, u64> = BTreeMap::new();
     for difference in all {
         let labels = format!(
@@ -58,6 +69,10 @@ pub fn metrics(report: &DiffReport<'_>, blueprint: &str, error_count: usize, now
         "Sources that could not be read or compared.",
         vec![(String::new(), error_count as u64)],
     );
-    family("hagen_diff_last_run_timestamp_seconds", "When the comparison was made.", vec![(String::new(), now)]);
+    family(
+        "hagen_diff_last_run_timestamp_seconds",
+        "When the comparison was made.",
+        vec![(String::new(), now)],
+    );
     out
 }

@@ -48,7 +48,10 @@ impl DiffReport<'_> {
     fn by_region(&self) -> BTreeMap<&str, Vec<&Difference>> {
         let mut regions: BTreeMap<&str, Vec<&Difference>> = BTreeMap::new();
         for difference in &self.comparison.differences {
-            regions.entry(difference.region.as_deref().unwrap_or("global")).or_default().push(difference);
+            regions
+                .entry(difference.region.as_deref().unwrap_or("global"))
+                .or_default()
+                .push(difference);
         }
         regions
     }
@@ -56,7 +59,11 @@ impl DiffReport<'_> {
     /// All messages besides the differences: source errors, budget violations and notes.
     fn notes(&self) -> impl Iterator<Item = &String> {
         let comparison = self.comparison;
-        let notes = comparison.adopted.iter().chain(&comparison.notes).chain(&comparison.unknown);
+        let notes = comparison
+            .adopted
+            .iter()
+            .chain(&comparison.notes)
+            .chain(&comparison.unknown);
         self.unread.iter().chain(&comparison.over_budget).chain(notes)
     }
 
@@ -82,8 +89,12 @@ impl DiffReport<'_> {
             all.iter().filter(is).count()
         };
         let moved = all.iter().filter(|difference| difference.moved_from.is_some()).count();
-        let parts =
-            [("missing", "to be added"), ("changed", "changed"), ("left", "left over"), ("foreign", "added by others")];
+        let parts = [
+            ("missing", "to be added"),
+            ("changed", "changed"),
+            ("left", "left over"),
+            ("foreign", "added by others"),
+        ];
         let parts: Vec<String> = parts
             .iter()
             .map(|(name, words)| (count(name), words))
@@ -91,7 +102,12 @@ impl DiffReport<'_> {
             .filter(|(n, _)| *n > 0)
             .map(|(n, words)| format!("{n} {words}"))
             .collect();
-        format!("{}; {} unchanged; {}", parts.join(", "), self.comparison.same, self.format_risks())
+        format!(
+            "{}; {} unchanged; {}",
+            parts.join(", "),
+            self.comparison.same,
+            self.format_risks()
+        )
     }
 
     fn format_risks(&self) -> String {
@@ -99,17 +115,26 @@ impl DiffReport<'_> {
         let highest = all.iter().filter_map(Difference::rated_risk).max();
         let unrated = all.iter().filter(|difference| !difference.is_rated()).count();
         let mut parts = Vec::new();
-        match (unrated, all.iter().filter(|difference| difference.is_accepted()).count()) {
+        match (
+            unrated,
+            all.iter().filter(|difference| difference.is_accepted()).count(),
+        ) {
             (0, _) => {}
             (_, 0) => parts.push(format!("{unrated} not rated")),
             (_, accepted) => parts.push(format!("{unrated} not rated ({accepted} accepted)")),
         }
-        let label = if unrated == 0 { "highest risk" } else { "highest known risk" };
+        let label = if unrated == 0 {
+            "highest risk"
+        } else {
+            "highest known risk"
+        };
         parts.extend(highest.map(|risk| format!("{label} {}", risk.name())));
-        parts.extend(self.max.map(|max| match all.iter().filter(|difference| difference.exceeds(max)).count() {
-            0 => format!("none above {}", max.name()),
-            above => format!("{above} above {}", max.name()),
-        }));
+        parts.extend(self.max.map(
+            |max| match all.iter().filter(|difference| difference.exceeds(max)).count() {
+                0 => format!("none above {}", max.name()),
+                above => format!("{above} above {}", max.name()),
+            },
+        ));
         parts.join(", ")
     }
 }
@@ -119,8 +144,14 @@ fn risk_label(difference: &Difference) -> String {
     if difference.is_rated() {
         return difference.risk().name().to_owned();
     }
-    let known = difference.rated_risk().map(|risk| format!("{}, partly ", risk.name())).unwrap_or_default();
-    format!("{known}not rated{}", if difference.is_accepted() { ", accepted" } else { "" })
+    let known = difference
+        .rated_risk()
+        .map(|risk| format!("{}, partly ", risk.name()))
+        .unwrap_or_default();
+    format!(
+        "{known}not rated{}",
+        if difference.is_accepted() { ", accepted" } else { "" }
+    )
 }
 
 /// Groups items with equal keys, in order of first appearance. No group is empty.
@@ -148,11 +179,19 @@ const fn change_marker(kind: &ChangeKind) -> char {
 
 /// A moved item has its own marker.
 const fn difference_marker(difference: &Difference) -> char {
-    if difference.moved_from.is_some() { '>' } else { change_marker(&difference.what) }
+    if difference.moved_from.is_some() {
+        '>'
+    } else {
+        change_marker(&difference.what)
+    }
 }
 
 fn moved_from_suffix(difference: &Difference) -> String {
-    difference.moved_from.as_ref().map(|from| format!(" (was {})", one_line(from))).unwrap_or_default()
+    difference
+        .moved_from
+        .as_ref()
+        .map(|from| format!(" (was {})", one_line(from)))
+        .unwrap_or_default()
 }
 
 // The released name.

@@ -34,14 +34,28 @@ pub(crate) fn change_cells(change: &TimeChange) -> [String; 4] {
     let title = failure.map_or(change.scenario.as_str(), |failure| failure.title);
     let mut verdict = before_and_after(change, |worst| words::verdict_label(worst.verdict, false).to_owned());
     if change.changes_verdict() && change.after.target.is_some() {
-        let target =
-            |worst: Worst| worst.target.map_or_else(|| "none".to_owned(), |target| to_millis(target).to_string());
+        let target = |worst: Worst| {
+            worst
+                .target
+                .map_or_else(|| "none".to_owned(), |target| to_millis(target).to_string())
+        };
         verdict = format!("{verdict} (target {})", before_and_after(change, target));
     }
     [
-        change.of.as_ref().map_or_else(|| title.to_owned(), |subject| format!("{title} ({subject})")),
+        change
+            .of
+            .as_ref()
+            .map_or_else(|| title.to_owned(), |subject| format!("{title} ({subject})")),
         before_and_after(change, format_worst) + if change.before.is_none() { " (new)" } else { "" },
-        format!("{} of {}", if change.figure == "loss" { "lost writes" } else { "outage" }, change.hits.join(", ")),
+        format!(
+            "{} of {}",
+            if change.figure == "loss" {
+                "lost writes"
+            } else {
+                "outage"
+            },
+            change.hits.join(", ")
+        ),
         verdict,
     ]
 }

@@ -12,15 +12,26 @@ impl SystemDiagram {
     pub(super) fn add_backups(&mut self, blueprint: &Blueprint) {
         for (name, destination) in &blueprint.spec.backup {
             let reference = ItemRef::Backup(name.as_str()).to_string();
-            self.add_node(reference.clone(), GraphNodeRole::Backup, &reference, destination_lines(destination));
+            self.add_node(
+                reference.clone(),
+                GraphNodeRole::Backup,
+                &reference,
+                destination_lines(destination),
+            );
         }
         for set in all_backups(blueprint) {
-            let Some(Step::Key(section)) = set.origin.steps().first() else { continue };
+            let Some(Step::Key(section)) = set.origin.steps().first() else {
+                continue;
+            };
             let owner = format!("{section}.{}", set.name);
-            set.to.iter().for_each(|to| self.add_edge(&owner, to.as_str(), ArrowKind::Backup));
+            set.to
+                .iter()
+                .for_each(|to| self.add_edge(&owner, to.as_str(), ArrowKind::Backup));
         }
         for store in managed_stores(&blueprint.spec) {
-            let Some(retention) = store.retention().filter(|time| time.millis() > 0) else { continue };
+            let Some(retention) = store.retention().filter(|time| time.millis() > 0) else {
+                continue;
+            };
             let mut lines = vec![format!("kept for {retention:#}")];
             lines.extend(store.backups_to().map(|region| format!("{region}: replica")));
             let owner = store.item_ref();
@@ -30,18 +41,30 @@ impl SystemDiagram {
         for (name, store) in blueprint.declared_stores() {
             let owner = ItemRef::Store(name).to_string();
             for (name, backup) in &store.backups {
-                self.add_backup(&owner, format!("{owner}.backups.{name}"), name.as_str(), backup_lines(backup));
+                self.add_backup(
+                    &owner,
+                    format!("{owner}.backups.{name}"),
+                    name.as_str(),
+                    backup_lines(backup),
+                );
             }
         }
         for service in blueprint.services.iter().chain(&blueprint.jobs) {
             for volume in pod_volumes(blueprint, service) {
                 let Some(backup) = &volume.claim.backup else { continue };
                 let region = backup.region.as_ref().unwrap_or(&blueprint.primary().name);
-                let age = backup.max_age.map_or_else(|| "age unknown".to_owned(), |age| format!("up to {age:#} old"));
+                let age = backup
+                    .max_age
+                    .map_or_else(|| "age unknown".to_owned(), |age| format!("up to {age:#} old"));
                 let lines = vec![format!("in {region}"), age];
                 let owner = ItemRef::Service(&service.name);
                 let title = format!("backup of {}", volume.name);
-                self.add_backup(&owner.to_string(), volume.field_path("backup").to_string(), &title, lines);
+                self.add_backup(
+                    &owner.to_string(),
+                    volume.field_path("backup").to_string(),
+                    &title,
+                    lines,
+                );
             }
         }
     }
@@ -58,7 +81,12 @@ impl SystemDiagram {
 fn destination_lines(destination: &raw::Destination) -> Vec<String> {
     let mut lines = vec![serialized_name(&destination.kind)];
     lines.extend(destination.region.iter().map(|region| format!("{region}: bucket")));
-    lines.extend(destination.replicate_to.iter().map(|region| format!("{region}: replica")));
+    lines.extend(
+        destination
+            .replicate_to
+            .iter()
+            .map(|region| format!("{region}: replica")),
+    );
     lines.extend(destination.immutable.map(|time| format!("immutable for {time:#}")));
     lines
 }

@@ -14,15 +14,33 @@ impl SystemDiagram {
         for (name, store) in blueprint.declared_stores() {
             let reference = ItemRef::Store(name).to_string();
             let index = self.nodes.len();
-            self.add_node(reference.clone(), GraphNodeRole::Store, &reference, store_lines(blueprint, store));
-            self.indexes.extend(store.services.iter().map(|it| (ItemRef::Service(it.as_str()).to_string(), index)));
+            self.add_node(
+                reference.clone(),
+                GraphNodeRole::Store,
+                &reference,
+                store_lines(blueprint, store),
+            );
+            self.indexes.extend(
+                store
+                    .services
+                    .iter()
+                    .map(|it| (ItemRef::Service(it.as_str()).to_string(), index)),
+            );
         }
     }
 }
 
 fn store_lines(blueprint: &Blueprint, store: &DeclaredStore) -> Vec<String> {
-    let services: Vec<&Service> = store.services.iter().filter_map(|name| blueprint.service(name.as_str())).collect();
-    let kind = store.engine.iter().cloned().chain(store.run_by.iter().map(serialized_name));
+    let services: Vec<&Service> = store
+        .services
+        .iter()
+        .filter_map(|name| blueprint.service(name.as_str()))
+        .collect();
+    let kind = store
+        .engine
+        .iter()
+        .cloned()
+        .chain(store.run_by.iter().map(serialized_name));
     let mut lines = Vec::from_iter(kind.reduce(|engine, runner| format!("{engine}, {runner}")));
     let pods: usize = services.iter().map(|service| service.spec.replicas.min as usize).sum();
     let size = match (store.members, store.shards, pods.max(store.places.len())) {
@@ -33,8 +51,16 @@ fn store_lines(blueprint: &Blueprint, store: &DeclaredStore) -> Vec<String> {
         (None, _, 0) => "primary".to_owned(),
         (None, _, counted) => pluralize(counted, "member"),
     };
-    lines.push(format!("{}: {size}", store.region.as_ref().unwrap_or(&blueprint.primary().name)));
-    lines.extend(zone_lines(store.places.iter().chain(services.iter().flat_map(|service| pod_places(service)))));
+    lines.push(format!(
+        "{}: {size}",
+        store.region.as_ref().unwrap_or(&blueprint.primary().name)
+    ));
+    lines.extend(zone_lines(
+        store
+            .places
+            .iter()
+            .chain(services.iter().flat_map(|service| pod_places(service))),
+    ));
     lines.extend(store.standbys.keys().map(|region| format!("{region}: standby")));
     lines.extend(services.iter().map(|service| format!("pods of {}", service.name)));
     lines.extend(store.stopped.then(|| "STOPPED".to_owned()));
@@ -42,23 +68,44 @@ fn store_lines(blueprint: &Blueprint, store: &DeclaredStore) -> Vec<String> {
     if store.cache {
         lines.push("cache".to_owned());
     } else if store.backups.is_empty() && volumes.all(|volume| volume.claim.backup.is_none()) {
-        lines.push(if store.no_other_backups { "no backup" } else { "no backup found" }.to_owned());
+        lines.push(
+            if store.no_other_backups {
+                "no backup"
+            } else {
+                "no backup found"
+            }
+            .to_owned(),
+        );
     }
     lines
 }
 
 /// The zones of a service's pods, and the volumes that keep its data.
 pub(super) fn pod_lines(blueprint: &Blueprint, service: &Service) -> Vec<String> {
-    let volumes = pod_volumes(blueprint, service).into_iter().filter(|volume| !volume.claim.scratch);
-    zone_lines(pod_places(service)).into_iter().chain(volumes.map(|it| format!("volume {}", it.name))).collect()
+    let volumes = pod_volumes(blueprint, service)
+        .into_iter()
+        .filter(|volume| !volume.claim.scratch);
+    zone_lines(pod_places(service))
+        .into_iter()
+        .chain(volumes.map(|it| format!("volume {}", it.name)))
+        .collect()
 }
 
 fn pod_places(service: &Service) -> impl Iterator<Item = &PodPlace> {
-    service.spec.adopted.iter().flat_map(|adopted| adopted.places.iter().flatten())
+    service
+        .spec
+        .adopted
+        .iter()
+        .flat_map(|adopted| adopted.places.iter().flatten())
 }
 
 fn zone_lines<'a>(places: impl Iterator<Item = &'a PodPlace>) -> Vec<String> {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    places.filter_map(|place| place.zone.as_deref()).for_each(|zone| *counts.entry(zone).or_default() += 1);
-    counts.into_iter().map(|(zone, count)| format!("{count} in {zone}")).collect()
+    places
+        .filter_map(|place| place.zone.as_deref())
+        .for_each(|zone| *counts.entry(zone).or_default() += 1);
+    counts
+        .into_iter()
+        .map(|(zone, count)| format!("{count} in {zone}"))
+        .collect()
 }

@@ -18,7 +18,11 @@ fn topological_order(next: &[Vec<usize>]) -> Vec<usize> {
     let mut seen = vec![false; next.len()];
     let mut order = Vec::new();
     for root in 0..next.len() {
-        let mut open = if std::mem::replace(&mut seen[root], true) { Vec::new() } else { vec![(root, 0)] };
+        let mut open = if std::mem::replace(&mut seen[root], true) {
+            Vec::new()
+        } else {
+            vec![(root, 0)]
+        };
         while let Some((node, at)) = open.pop() {
             let Some(&to) = next[node].get(at) else {
                 order.push(node);
@@ -37,8 +41,11 @@ fn assign_ranks(graph: &SystemDiagram) -> Vec<usize> {
     let mut next = vec![Vec::new(); graph.nodes.len()];
     graph.edges.iter().for_each(|edge| next[edge.from].push(edge.to));
     let has_entry = graph.nodes.iter().any(|node| node.role == GraphNodeRole::Entry);
-    let mut rank: Vec<usize> =
-        graph.nodes.iter().map(|node| usize::from(has_entry && node.role != GraphNodeRole::Entry)).collect();
+    let mut rank: Vec<usize> = graph
+        .nodes
+        .iter()
+        .map(|node| usize::from(has_entry && node.role != GraphNodeRole::Entry))
+        .collect();
     let mut done = vec![false; rank.len()];
     let order = topological_order(&next);
     for &node in &order {
@@ -48,16 +55,31 @@ fn assign_ranks(graph: &SystemDiagram) -> Vec<usize> {
         }
     }
     let is_end = |at: usize| {
-        matches!(graph.nodes[at].role, GraphNodeRole::Store | GraphNodeRole::External | GraphNodeRole::Backup)
+        matches!(
+            graph.nodes[at].role,
+            GraphNodeRole::Store | GraphNodeRole::External | GraphNodeRole::Backup
+        )
     };
-    let last = (0..rank.len()).filter(|at| !is_end(*at)).map(|at| rank[at] + 1).max().unwrap_or(0);
+    let last = (0..rank.len())
+        .filter(|at| !is_end(*at))
+        .map(|at| rank[at] + 1)
+        .max()
+        .unwrap_or(0);
     let mut is_called = vec![false; rank.len()];
     graph.edges.iter().for_each(|edge| is_called[edge.to] = true);
     for &node in order.iter().rev() {
         // Put a node without callers next to its dependencies, to keep its arrows short.
-        let near = next[node].iter().map(|to| rank[*to].saturating_sub(1)).min().filter(|_| !is_called[node]);
+        let near = next[node]
+            .iter()
+            .map(|to| rank[*to].saturating_sub(1))
+            .min()
+            .filter(|_| !is_called[node]);
         let is_backup = graph.nodes[node].role == GraphNodeRole::Backup;
-        rank[node] = if is_end(node) { last + usize::from(is_backup) } else { near.unwrap_or(0).max(rank[node]) };
+        rank[node] = if is_end(node) {
+            last + usize::from(is_backup)
+        } else {
+            near.unwrap_or(0).max(rank[node])
+        };
     }
     rank
 }
@@ -65,12 +87,18 @@ fn assign_ranks(graph: &SystemDiagram) -> Vec<usize> {
 pub(super) fn compute_layout(graph: &SystemDiagram) -> GraphLayout {
     let rank = assign_ranks(graph);
     let mut columns = vec![Vec::new(); rank.iter().max().map_or(0, |last| last + 1)];
-    rank.iter().enumerate().for_each(|(node, column)| columns[*column].push(node));
+    rank.iter()
+        .enumerate()
+        .for_each(|(node, column)| columns[*column].push(node));
     let mut slots = rank.len();
     let mut paths = Vec::new();
     for edge in &graph.edges {
         let is_back = rank[edge.to] < rank[edge.from];
-        let (left, right) = if is_back { (edge.to, edge.from) } else { (edge.from, edge.to) };
+        let (left, right) = if is_back {
+            (edge.to, edge.from)
+        } else {
+            (edge.from, edge.to)
+        };
         let mut path = vec![left];
         for column in columns.iter_mut().take(rank[right]).skip(rank[left] + 1) {
             column.push(slots);

@@ -95,7 +95,10 @@ struct SystemDiagram {
 
 /// A value of the language, as it is written.
 fn serialized_name(value: &impl serde::Serialize) -> String {
-    serde_json::to_value(value).ok().and_then(|value| value.as_str().map(str::to_owned)).unwrap_or_default()
+    serde_json::to_value(value)
+        .ok()
+        .and_then(|value| value.as_str().map(str::to_owned))
+        .unwrap_or_default()
 }
 
 fn pluralize(number: usize, thing: &str) -> String {
@@ -114,34 +117,62 @@ impl SystemDiagram {
             }
         };
         let running = blueprint.regions.iter().map(|item| region(&item.name, &item.spec));
-        let regions = running.chain(spec.reserve_regions.iter().map(|(name, own)| region(name, own))).collect();
+        let regions = running
+            .chain(spec.reserve_regions.iter().map(|(name, own)| region(name, own)))
+            .collect();
         let title = blueprint
             .environment
             .as_ref()
             .map_or_else(|| blueprint.name.clone(), |item| format!("{} ({item})", blueprint.name));
-        let mut graph = Self { title, regions, nodes: Vec::new(), edges: Vec::new(), indexes: BTreeMap::new() };
-        for host in blueprint.services.iter().filter_map(|service| service.host.as_ref()).collect::<BTreeSet<_>>() {
+        let mut graph = Self {
+            title,
+            regions,
+            nodes: Vec::new(),
+            edges: Vec::new(),
+            indexes: BTreeMap::new(),
+        };
+        for host in blueprint
+            .services
+            .iter()
+            .filter_map(|service| service.host.as_ref())
+            .collect::<BTreeSet<_>>()
+        {
             graph.add_node(host.clone(), GraphNodeRole::Entry, host, Vec::new());
         }
         let has_own_box = |service: &&Service| blueprint.store_of_service(&service.name).is_none();
         for service in blueprint.services.iter().chain(&blueprint.jobs).filter(has_own_box) {
-            let role = if service.spec.is_job() { GraphNodeRole::Job } else { GraphNodeRole::Service };
+            let role = if service.spec.is_job() {
+                GraphNodeRole::Job
+            } else {
+                GraphNodeRole::Service
+            };
             graph.add_node(
                 ItemRef::Service(&service.name).to_string(),
                 role,
                 &service.name,
-                [service_lines(blueprint, service), declared::pod_lines(blueprint, service)].concat(),
+                [
+                    service_lines(blueprint, service),
+                    declared::pod_lines(blueprint, service),
+                ]
+                .concat(),
             );
         }
         graph.add_stores(blueprint);
         graph.add_declared_stores(blueprint);
         for service in blueprint.services.iter().chain(&blueprint.jobs) {
             let own = ItemRef::Service(&service.name).to_string();
-            service.host.iter().for_each(|host| graph.add_edge(host, &own, ArrowKind::Need));
+            service
+                .host
+                .iter()
+                .for_each(|host| graph.add_edge(host, &own, ArrowKind::Need));
             for need in calls::needs_with_fallbacks(service) {
                 let is_fallback = service.needs.iter().all(|item| item.reference != need.reference);
                 let is_soft = is_fallback || blueprint.is_optional(&need) || !need.spec.is_hard();
-                graph.add_edge(&own, &need.reference, if is_soft { ArrowKind::SoftNeed } else { ArrowKind::Need });
+                graph.add_edge(
+                    &own,
+                    &need.reference,
+                    if is_soft { ArrowKind::SoftNeed } else { ArrowKind::Need },
+                );
             }
         }
         graph.add_backups(blueprint);
@@ -153,11 +184,20 @@ impl SystemDiagram {
 
     fn add_node(&mut self, reference: String, role: GraphNodeRole, title: &str, lines: Vec<String>) {
         self.indexes.insert(reference, self.nodes.len());
-        self.nodes.push(DiagramNode { role, title: title.to_owned(), lines });
+        self.nodes.push(DiagramNode {
+            role,
+            title: title.to_owned(),
+            lines,
+        });
     }
 
     fn add_edge(&mut self, from: &str, to: &str, kind: ArrowKind) {
-        if let Some((&from, &to)) = self.indexes.get(from).zip(self.indexes.get(to)).filter(|(from, to)| from != to) {
+        if let Some((&from, &to)) = self
+            .indexes
+            .get(from)
+            .zip(self.indexes.get(to))
+            .filter(|(from, to)| from != to)
+        {
             self.edges.push(DiagramEdge { from, to, kind });
         }
     }
@@ -166,7 +206,12 @@ impl SystemDiagram {
         let spec = &blueprint.spec;
         let mut add = |section: &str, name: &str, role: GraphNodeRole, kind: String, places: Vec<String>| {
             let reference = format!("{section}.{name}");
-            self.add_node(reference.clone(), role, &reference, std::iter::once(kind).chain(places).collect());
+            self.add_node(
+                reference.clone(),
+                role,
+                &reference,
+                std::iter::once(kind).chain(places).collect(),
+            );
         };
         for cluster in &blueprint.postgres {
             let role = |region: &Region| {
@@ -192,17 +237,31 @@ impl SystemDiagram {
                 serialized_name(&store.spec.topology)
             };
             let role = |region: &Region| match managed.filter(ManagedStore::is_replicated) {
-                Some(own) => {
-                    own.in_region(region).then(|| if own.writes_in(region) { "primary" } else { "copy" }.to_owned())
-                }
+                Some(own) => own
+                    .in_region(region)
+                    .then(|| if own.writes_in(region) { "primary" } else { "copy" }.to_owned()),
                 None => store.in_region(region).then(|| "its own data".to_owned()),
             };
-            add("redis", &store.name, GraphNodeRole::Store, kind, region_lines(blueprint, role));
+            add(
+                "redis",
+                &store.name,
+                GraphNodeRole::Store,
+                kind,
+                region_lines(blueprint, role),
+            );
         }
         for (name, bucket) in &spec.storage {
             let replica = bucket.replicate_to.iter().map(|to| format!("{to}: replica"));
-            let places = std::iter::once(format!("{}: bucket", bucket.home_region(blueprint))).chain(replica).collect();
-            add("storage", name.as_str(), GraphNodeRole::Store, serialized_name(&bucket.kind), places);
+            let places = std::iter::once(format!("{}: bucket", bucket.home_region(blueprint)))
+                .chain(replica)
+                .collect();
+            add(
+                "storage",
+                name.as_str(),
+                GraphNodeRole::Store,
+                serialized_name(&bucket.kind),
+                places,
+            );
         }
         for (name, broker) in &spec.brokers {
             let role = |region: &Region| {
@@ -260,7 +319,12 @@ fn service_lines(blueprint: &Blueprint, service: &Service) -> Vec<String> {
             let is_deployed =
                 blueprint.spec.creates_cloud_run(spec) && google::is_deployed_in(&blueprint.spec, service, region);
             is_deployed.then(|| {
-                if google::serves_in(&blueprint.spec, service, region) { "serves" } else { "standby" }.to_owned()
+                if google::serves_in(&blueprint.spec, service, region) {
+                    "serves"
+                } else {
+                    "standby"
+                }
+                .to_owned()
             })
         };
         return [vec![serialized_name(&spec.platform)], region_lines(blueprint, runs)].concat();
@@ -269,5 +333,9 @@ fn service_lines(blueprint: &Blueprint, service: &Service) -> Vec<String> {
         (min, max) if service.autoscaled(region) => Some(format!("{min} to {max} pods")),
         (min, _) => Some(pluralize(min as usize, "pod")),
     };
-    spec.has_no_port().then(|| "worker".to_owned()).into_iter().chain(region_lines(blueprint, pods)).collect()
+    spec.has_no_port()
+        .then(|| "worker".to_owned())
+        .into_iter()
+        .chain(region_lines(blueprint, pods))
+        .collect()
 }

@@ -22,13 +22,25 @@ struct SvgRect {
 
 /// The width and the height of a box. The font is the reader's, so the width of a letter is a generous guess.
 fn node_size(node: &DiagramNode) -> (usize, usize) {
-    let widest = node.lines.iter().map(|line| line.chars().count() * 7).max().unwrap_or(0);
-    (widest.max(node.title.chars().count() * 9) + 24, LINE * (node.lines.len() + 1) + 14)
+    let widest = node
+        .lines
+        .iter()
+        .map(|line| line.chars().count() * 7)
+        .max()
+        .unwrap_or(0);
+    (
+        widest.max(node.title.chars().count() * 9) + 24,
+        LINE * (node.lines.len() + 1) + 14,
+    )
 }
 
 fn draw_node(out: &mut String, node: &DiagramNode, SvgRect { x, y, width, height }: SvgRect) {
     let (_, fill, border) = node.role.style();
-    let round = if matches!(node.role, GraphNodeRole::Store | GraphNodeRole::Entry) { 14 } else { 3 };
+    let round = if matches!(node.role, GraphNodeRole::Store | GraphNodeRole::Entry) {
+        14
+    } else {
+        3
+    };
     let middle = x + width / 2;
     let _ = writeln!(
         out,
@@ -41,7 +53,12 @@ fn draw_node(out: &mut String, node: &DiagramNode, SvgRect { x, y, width, height
         escaped(&node.title)
     );
     for (at, line) in node.lines.iter().enumerate() {
-        let _ = writeln!(out, r#"<text x="{middle}" y="{}">{}</text>"#, y + 19 + LINE * (at + 1), escaped(line));
+        let _ = writeln!(
+            out,
+            r#"<text x="{middle}" y="{}">{}</text>"#,
+            y + 19 + LINE * (at + 1),
+            escaped(line)
+        );
     }
 }
 
@@ -53,8 +70,18 @@ fn draw_arrow(frames: &[SvgRect], is_back: bool, kind: ArrowKind) -> String {
         let right = pair[0].x + pair[0].width;
         let bend = GAPS.0 / 2;
         // Two boxes of one column are joined on their right side.
-        let (end, turn) = if pair[1].x > pair[0].x { (pair[1].x, pair[1].x - bend) } else { (right, right + bend) };
-        let _ = write!(path, " C{} {} {turn} {2} {end} {2}", right + bend, level(&pair[0]), level(&pair[1]));
+        let (end, turn) = if pair[1].x > pair[0].x {
+            (pair[1].x, pair[1].x - bend)
+        } else {
+            (right, right + bend)
+        };
+        let _ = write!(
+            path,
+            " C{} {} {turn} {2} {end} {2}",
+            right + bend,
+            level(&pair[0]),
+            level(&pair[1])
+        );
         if at + 2 < frames.len() {
             let _ = write!(path, " h{}", pair[1].width);
         }
@@ -73,7 +100,16 @@ pub(super) fn render_svg(graph: &SystemDiagram) -> String {
     let mut x = MARGIN;
     for region in &graph.regions {
         let (width, height) = node_size(region);
-        draw_node(&mut boxes, region, SvgRect { x, y: 44, width, height });
+        draw_node(
+            &mut boxes,
+            region,
+            SvgRect {
+                x,
+                y: 44,
+                width,
+                height,
+            },
+        );
         x += width + GAPS.1;
     }
     let top = 116;
@@ -89,7 +125,12 @@ pub(super) fn render_svg(graph: &SystemDiagram) -> String {
         let spare = (tallest - height(column)) / (column.len() + 1);
         let mut y = top + spare;
         for &slot in column {
-            let frame = SvgRect { x, y, width, height: slot_size(slot).1 };
+            let frame = SvgRect {
+                x,
+                y,
+                width,
+                height: slot_size(slot).1,
+            };
             graph.nodes.get(slot).inspect(|node| draw_node(&mut boxes, node, frame));
             frames.insert(slot, frame);
             y += frame.height + GAPS.1 + spare;
@@ -97,7 +138,11 @@ pub(super) fn render_svg(graph: &SystemDiagram) -> String {
         x += width + GAPS.0;
     }
     let arrows = layout.paths.iter().zip(&graph.edges).map(|((path, is_back), edge)| {
-        draw_arrow(&path.iter().map(|slot| frames[slot]).collect::<Vec<_>>(), *is_back, edge.kind)
+        draw_arrow(
+            &path.iter().map(|slot| frames[slot]).collect::<Vec<_>>(),
+            *is_back,
+            edge.kind,
+        )
     });
     let width = (x + MARGIN).saturating_sub(GAPS.0).max(regions_end).max(760);
     let height = top + tallest + 34;

@@ -16,21 +16,41 @@ fn escape_mermaid(text: &str) -> String {
 
 pub(super) fn render_mermaid(graph: &SystemDiagram) -> String {
     let node = |id: String, node: &DiagramNode| {
-        let lines: String = node.lines.iter().map(|line| format!("<br>{}", escape_mermaid(line))).collect();
+        let lines: String = node
+            .lines
+            .iter()
+            .map(|line| format!("<br>{}", escape_mermaid(line)))
+            .collect();
         let (open, close) = match node.role {
             GraphNodeRole::Store => ("[(", ")]"),
             GraphNodeRole::Entry => ("([", "])"),
             _ => ("[", "]"),
         };
-        format!("{id}{open}\"<b>{}</b>{lines}\"{close}:::{}\n", escape_mermaid(&node.title), node.role.style().0)
+        format!(
+            "{id}{open}\"<b>{}</b>{lines}\"{close}:::{}\n",
+            escape_mermaid(&node.title),
+            node.role.style().0
+        )
     };
     let mut out = format!(
         "flowchart LR\n  subgraph regions [\"Regions of {}\"]\n    direction TB\n",
         escape_mermaid(&graph.title)
     );
-    out.extend(graph.regions.iter().enumerate().map(|(at, item)| format!("    {}", node(format!("r{at}"), item))));
+    out.extend(
+        graph
+            .regions
+            .iter()
+            .enumerate()
+            .map(|(at, item)| format!("    {}", node(format!("r{at}"), item))),
+    );
     out.push_str("  end\n");
-    out.extend(graph.nodes.iter().enumerate().map(|(at, item)| format!("  {}", node(format!("n{at}"), item))));
+    out.extend(
+        graph
+            .nodes
+            .iter()
+            .enumerate()
+            .map(|(at, item)| format!("  {}", node(format!("n{at}"), item))),
+    );
     for edge in &graph.edges {
         let arrow = match edge.kind {
             ArrowKind::Need => "-->",
@@ -39,7 +59,13 @@ pub(super) fn render_mermaid(graph: &SystemDiagram) -> String {
         };
         let _ = writeln!(out, "  n{} {arrow} n{}", edge.from, edge.to);
     }
-    for role in graph.regions.iter().chain(&graph.nodes).map(|node| node.role).collect::<BTreeSet<_>>() {
+    for role in graph
+        .regions
+        .iter()
+        .chain(&graph.nodes)
+        .map(|node| node.role)
+        .collect::<BTreeSet<_>>()
+    {
         let (name, fill, border) = role.style();
         let _ = writeln!(out, "  classDef {name} fill:{fill},stroke:{border},color:#111827");
     }
@@ -52,10 +78,20 @@ fn escape_dot(text: &str) -> String {
 
 pub(super) fn render_dot(graph: &SystemDiagram) -> String {
     let node = |id: String, node: &DiagramNode| {
-        let lines: Vec<String> = std::iter::once(&node.title).chain(&node.lines).map(|line| escape_dot(line)).collect();
+        let lines: Vec<String> = std::iter::once(&node.title)
+            .chain(&node.lines)
+            .map(|line| escape_dot(line))
+            .collect();
         let (_, fill, border) = node.role.style();
-        let shape = if node.role == GraphNodeRole::Store { "cylinder" } else { "box" };
-        format!("{id} [label=\"{}\", shape={shape}, fillcolor=\"{fill}\", color=\"{border}\"];\n", lines.join("\\n"))
+        let shape = if node.role == GraphNodeRole::Store {
+            "cylinder"
+        } else {
+            "box"
+        };
+        format!(
+            "{id} [label=\"{}\", shape={shape}, fillcolor=\"{fill}\", color=\"{border}\"];\n",
+            lines.join("\\n")
+        )
     };
     let title = escape_dot(&graph.title);
     let mut out = format!(
@@ -63,9 +99,21 @@ pub(super) fn render_dot(graph: &SystemDiagram) -> String {
          node [style=\"filled,rounded\", fontname=\"sans-serif\", fontsize=11];\n  subgraph cluster_regions {{\n    \
          label=\"Regions of {title}\";\n"
     );
-    out.extend(graph.regions.iter().enumerate().map(|(at, item)| format!("    {}", node(format!("r{at}"), item))));
+    out.extend(
+        graph
+            .regions
+            .iter()
+            .enumerate()
+            .map(|(at, item)| format!("    {}", node(format!("r{at}"), item))),
+    );
     out.push_str("  }\n");
-    out.extend(graph.nodes.iter().enumerate().map(|(at, item)| format!("  {}", node(format!("n{at}"), item))));
+    out.extend(
+        graph
+            .nodes
+            .iter()
+            .enumerate()
+            .map(|(at, item)| format!("  {}", node(format!("n{at}"), item))),
+    );
     for edge in &graph.edges {
         let style = match edge.kind {
             ArrowKind::Need => String::new(),

@@ -31,12 +31,18 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Alerts,
     level: Level::Warning,
     security: false,
-    fields: &["monitoring.prometheus.endpoints", "monitoring.exporters.alertmanagers", "operations.deadMan"],
+    fields: &[
+        "monitoring.prometheus.endpoints",
+        "monitoring.exporters.alertmanagers",
+        "operations.deadMan",
+    ],
     check: Check::Blueprint(find_unmonitored_region_loss),
 };
 
 fn find_unmonitored_region_loss(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let Some(monitoring) = blueprint.spec.prometheus().filter(|_| blueprint.regions.len() > 1) else { return };
+    let Some(monitoring) = blueprint.spec.prometheus().filter(|_| blueprint.regions.len() > 1) else {
+        return;
+    };
     let endpoints = &monitoring.prometheus.endpoints;
     if blueprint.spec.operations.dead_man.is_none() {
         let unscraped = blueprint.regions.iter().map(|region| region.name.as_str());

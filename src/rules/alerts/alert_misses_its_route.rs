@@ -39,17 +39,25 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 /// Alerts of these severities are commonly left to the default receiver.
-const MINOR_SEVERITIES: [&str; 9] = ["debug", "info", "low", "medium", "minor", "none", "notice", "ticket", "warning"];
+const MINOR_SEVERITIES: [&str; 9] = [
+    "debug", "info", "low", "medium", "minor", "none", "notice", "ticket", "warning",
+];
 
 fn find_unrouted_alerts(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // In a blueprint, BP221 reports alerts that reach nobody.
-    let Some(first) = view.alerts().first().filter(|_| view.is_hand_written()) else { return };
-    view.routings().iter().for_each(|routing| check_severities(view, routing, findings));
+    let Some(first) = view.alerts().first().filter(|_| view.is_hand_written()) else {
+        return;
+    };
+    view.routings()
+        .iter()
+        .for_each(|routing| check_severities(view, routing, findings));
     let loading = Scraping::of(view).servers.iter().filter(|server| server.loads_rules);
     let plain = (loading.map(|server| server.has_alertmanager).max() == Some(false)).then(|| first.place());
     let servers = || objects_of_kind(view, "Prometheus");
     let sends = servers().any(|server| {
-        list_at(server.node, &["spec", "alerting", "alertmanagers"]).next().is_some()
+        list_at(server.node, &["spec", "alerting", "alertmanagers"])
+            .next()
+            .is_some()
             || node_at(server.node, &["spec", "additionalAlertManagerConfigs"]).is_some()
     });
     let operated = servers().filter(|server| !sends && node_at(server.node, &["spec", "ruleSelector"]).is_some());
@@ -65,13 +73,17 @@ fn find_unrouted_alerts(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 
 fn check_severities<'a>(view: &View<'a>, routing: &AlertRouting<'a>, findings: &mut Vec<Diagnostic>) {
     let mut seen = BTreeSet::new();
-    let matchers: Vec<_> =
-        routing.matchers().filter(|own| own.label == "severity" && seen.insert((own.operator, own.value))).collect();
+    let matchers: Vec<_> = routing
+        .matchers()
+        .filter(|own| own.label == "severity" && seen.insert((own.operator, own.value)))
+        .collect();
     let mut reported = BTreeSet::new();
     for alert in view.alerts().iter().filter(|alert| !alert.is_heartbeat()) {
         let labels = routing.alert_labels(alert);
         // AL018 follows the critical alerts.
-        let Some(&severity) = labels.get("severity").filter(|own| !PAGING_SEVERITIES.contains(own)) else { continue };
+        let Some(&severity) = labels.get("severity").filter(|own| !PAGING_SEVERITIES.contains(own)) else {
+            continue;
+        };
         let ends = routing.deliver(&labels);
         let is_dropped = matches!(ends[..], [end] if end.parent.is_none() && end.loudness == Loudness::Silent);
         let is_unknown = !MINOR_SEVERITIES.contains(&severity)
@@ -85,17 +97,26 @@ fn check_severities<'a>(view: &View<'a>, routing: &AlertRouting<'a>, findings: &
             "warning" if is_dropped => "warnings match no route, and the default receiver sends nothing".to_owned(),
             _ => continue,
         };
-        let Some(receiver) = ends.first().and_then(|end| end.receiver).filter(|_| reported.insert(severity)) else {
+        let Some(receiver) = ends
+            .first()
+            .and_then(|end| end.receiver)
+            .filter(|_| reported.insert(severity))
+        else {
             continue;
         };
-        let written = node_at(alert.node, &["labels", "severity"]).or(alert.node.get("alert")).unwrap_or(alert.at);
+        let written = node_at(alert.node, &["labels", "severity"])
+            .or(alert.node.get("alert"))
+            .unwrap_or(alert.at);
         let known: BTreeSet<&str> = matchers.iter().flat_map(|matcher| matcher.named_values()).collect();
         let mut found = RULE
             .finding(Place::Span(written.span), title)
             .label("the first such alert")
             .also(Place::Span(receiver.span), "gets it instead")
             .because("a route takes an alert only if its labels match exactly")
-            .fix(format!("add a route, or use a severity that has one: {}", Vec::from_iter(known).join(", ")));
+            .fix(format!(
+                "add a route, or use a severity that has one: {}",
+                Vec::from_iter(known).join(", ")
+            ));
         if view.objects("AlertmanagerConfig").next().is_some() {
             view.mark_doubted(&mut found, "an AlertmanagerConfig may add a route");
         }

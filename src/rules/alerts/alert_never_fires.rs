@@ -60,7 +60,11 @@ struct ResultAnalysis<'a> {
 }
 
 fn find_alerts_without_results(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let mut analysis = ResultAnalysis { files: view, recorded: BTreeMap::new(), shortest_interval: OnceCell::new() };
+    let mut analysis = ResultAnalysis {
+        files: view,
+        recorded: BTreeMap::new(),
+        shortest_interval: OnceCell::new(),
+    };
     for (name, _, expression) in &view.prometheus_rules().records {
         let (least, most) = value_bounds(expression, &BTreeMap::new());
         let known = analysis.recorded.entry(name).or_insert((least, most));
@@ -69,26 +73,40 @@ fn find_alerts_without_results(view: &View<'_>, findings: &mut Vec<Diagnostic>) 
     for (name, at, expression) in &view.prometheus_rules().records {
         let title = || format!("`{name}` records nothing, so no alert on it fires");
         findings.extend(
-            analysis.check_rule(at, expression, Duration::MAX).map(|empty| empty.into_finding(view, at, title())),
+            analysis
+                .check_rule(at, expression, Duration::MAX)
+                .map(|empty| empty.into_finding(view, at, title())),
         );
     }
     for alert in view.alerts() {
         findings.extend(check_labels(alert));
-        let offset = text_at(alert.group, &["query_offset"]).and_then(prometheus_duration).unwrap_or_default();
+        let offset = text_at(alert.group, &["query_offset"])
+            .and_then(prometheus_duration)
+            .unwrap_or_default();
         let empty = analysis.check_rule(alert.at, &alert.expression, offset);
         findings.extend(empty.map(|empty| empty.into_finding(view, alert.at, format!("`{}` never fires", alert.name))));
     }
 }
 
 fn check_labels(alert: &Alert<'_>) -> Option<Diagnostic> {
-    text_at(alert.node, &["for"]).and_then(prometheus_duration).filter(|wait| !wait.is_zero())?;
-    let is_constant = matches!(alert.expression, Expression::Binary("==", ..) | Expression::Call("absent", _));
+    text_at(alert.node, &["for"])
+        .and_then(prometheus_duration)
+        .filter(|wait| !wait.is_zero())?;
+    let is_constant = matches!(
+        alert.expression,
+        Expression::Binary("==", ..) | Expression::Call("absent", _)
+    );
     let labels = alert.node.get("labels")?.map().filter(|_| !is_constant)?;
-    let label = labels.iter().find(|label| text_at(&label.value, &[]).is_some_and(prints_value))?;
+    let label = labels
+        .iter()
+        .find(|label| text_at(&label.value, &[]).is_some_and(prints_value))?;
     Some(
-        RULE.finding(Place::Span(label.value.span), format!("`{}` never fires while its value changes", alert.name))
-            .because("labels identify an alert, so each new value is a new alert whose `for` starts again")
-            .fix("move the value to `annotations`"),
+        RULE.finding(
+            Place::Span(label.value.span),
+            format!("`{}` never fires while its value changes", alert.name),
+        )
+        .because("labels identify an alert, so each new value is a new alert whose `for` starts again")
+        .fix("move the value to `annotations`"),
     )
 }
 
@@ -103,9 +121,14 @@ fn prints_value(template: &str) -> bool {
 
 impl EmptyResult {
     fn into_finding(self, view: &View<'_>, at: &Node, title: String) -> Diagnostic {
-        let mut found =
-            RULE.finding(Place::Span(at.span), title).label("always empty").because(self.cause).fix(self.fix);
-        self.doubt.into_iter().for_each(|doubt| view.mark_doubted(&mut found, doubt));
+        let mut found = RULE
+            .finding(Place::Span(at.span), title)
+            .label("always empty")
+            .because(self.cause)
+            .fix(self.fix);
+        self.doubt
+            .into_iter()
+            .for_each(|doubt| view.mark_doubted(&mut found, doubt));
         found
     }
 }
@@ -114,7 +137,8 @@ impl ResultAnalysis<'_> {
     /// `offset` is the `query_offset` of the rule's group, or the longest time if that is unknown.
     fn check_rule(&self, at: &Node, expression: &Expression, offset: Duration) -> Option<EmptyResult> {
         // With `bool`, a comparison that fails still has a result.
-        self.check(expression, offset).filter(|_| text_at(at, &[]).is_some_and(|text| !text.contains("bool ")))
+        self.check(expression, offset)
+            .filter(|_| text_at(at, &[]).is_some_and(|text| !text.contains("bool ")))
     }
 
     fn check(&self, expression: &Expression, offset: Duration) -> Option<EmptyResult> {
@@ -141,9 +165,17 @@ impl ResultAnalysis<'_> {
         let (low, high) = value_bounds(right, &self.recorded);
         let round = |number: f64| (number * 1e6).round() / 1e6;
         let cause = if operator == ">" && most <= low || matches!(operator, ">=" | "==") && most < low {
-            format!("the value is at most {}, so it is never {operator} {}", round(most), round(low))
+            format!(
+                "the value is at most {}, so it is never {operator} {}",
+                round(most),
+                round(low)
+            )
         } else if operator == "<" && least >= high || matches!(operator, "<=" | "==") && least > high {
-            format!("the value is at least {}, so it is never {operator} {}", round(least), round(high))
+            format!(
+                "the value is at least {}, so it is never {operator} {}",
+                round(least),
+                round(high)
+            )
         } else {
             return None;
         };
@@ -153,15 +185,23 @@ impl ResultAnalysis<'_> {
             }
             _ => "use a threshold that the value can reach; a ratio of 5 % is `0.05`",
         };
-        Some(EmptyResult { cause, fix, doubt: None })
+        Some(EmptyResult {
+            cause,
+            fix,
+            doubt: None,
+        })
     }
 
     fn check_window(&self, series: &Expression) -> Option<EmptyResult> {
-        let Expression::Series(Series { range: Some(range), .. }) = series else { return None };
+        let Expression::Series(Series { range: Some(range), .. }) = series else {
+            return None;
+        };
         let shortest = self.shortest_interval.get_or_init(|| {
             let scraping = Scraping::of(self.files);
             let intervals = scraping.intervals.iter().map(|text| prometheus_duration(text));
-            intervals.min()?.filter(|_| scraping.servers.iter().any(|server| server.loads_rules))
+            intervals
+                .min()?
+                .filter(|_| scraping.servers.iter().any(|server| server.loads_rules))
         });
         let window = range.as_secs();
         let interval = shortest.filter(|interval| range <= interval)?.as_secs();
@@ -174,7 +214,12 @@ impl ResultAnalysis<'_> {
 
     fn check_sample_age(&self, series: &Series, offset: Duration) -> Option<EmptyResult> {
         let scraping = Scraping::of(self.files);
-        let reach = series.range.unwrap_or(LOOKBACK).saturating_add(series.offset).saturating_add(offset).as_secs();
+        let reach = series
+            .range
+            .unwrap_or(LOOKBACK)
+            .saturating_add(series.offset)
+            .saturating_add(offset)
+            .as_secs();
         let age = scraping.sample_age(&series.name).filter(|age| *age >= reach.max(1))?;
         Some(EmptyResult {
             cause: format!("cloudwatch_exporter dates its samples {age} s back, and the query looks back {reach} s"),
@@ -191,16 +236,24 @@ fn check_matchers(series: &Series) -> Option<EmptyResult> {
         matches!(value.as_bytes(), [b'1'..=b'5', b'.', b'.'])
             || !value.contains('/') && (value.contains(".*") || value.contains(".+"))
     };
-    let matcher = series.matchers.iter().find(|matcher| matcher.operator == "=" && is_pattern(&matcher.value))?;
+    let matcher = series
+        .matchers
+        .iter()
+        .find(|matcher| matcher.operator == "=" && is_pattern(&matcher.value))?;
     Some(EmptyResult {
-        cause: format!("`=` compares `{}` with the literal text `{}`", matcher.label, matcher.value),
+        cause: format!(
+            "`=` compares `{}` with the literal text `{}`",
+            matcher.label, matcher.value
+        ),
         fix: "write `=~` for a regular expression",
         doubt: None,
     })
 }
 
 fn check_buckets(buckets: &Expression) -> Option<EmptyResult> {
-    let Expression::Aggregation("avg" | "max" | "sum", kept, _) = buckets else { return None };
+    let Expression::Aggregation("avg" | "max" | "sum", kept, _) = buckets else {
+        return None;
+    };
     let has_bounds = match kept {
         Kept::None => false,
         Kept::By(labels) => labels.iter().any(|label| label == "le" || label == "vmrange"),

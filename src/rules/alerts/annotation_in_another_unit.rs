@@ -36,9 +36,18 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_wrong_annotation_units(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for alert in files.alerts() {
-        for annotation in alert.node.get("annotations").and_then(|node| node.map()).unwrap_or_default() {
-            let Some(text) = annotation.value.scalar().map(|scalar| &*scalar.text) else { continue };
-            let Some((shown, actual)) = unit_mismatch(alert, text) else { continue };
+        for annotation in alert
+            .node
+            .get("annotations")
+            .and_then(|node| node.map())
+            .unwrap_or_default()
+        {
+            let Some(text) = annotation.value.scalar().map(|scalar| &*scalar.text) else {
+                continue;
+            };
+            let Some((shown, actual)) = unit_mismatch(alert, text) else {
+                continue;
+            };
             findings.push(
                 RULE.finding(
                     Place::Span(annotation.value.span),
@@ -55,7 +64,11 @@ fn find_wrong_annotation_units(files: &View<'_>, findings: &mut Vec<Diagnostic>)
 
 /// Returns the displayed unit and the actual unit, if they differ.
 fn unit_mismatch(alert: &Alert<'_>, text: &str) -> Option<(&'static str, &'static str)> {
-    let inside: Vec<&str> = text.split("{{").skip(1).filter_map(|part| part.split("}}").next()).collect();
+    let inside: Vec<&str> = text
+        .split("{{")
+        .skip(1)
+        .filter_map(|part| part.split("}}").next())
+        .collect();
     let is_value = |part: &str| part.contains("$value") || part.contains(".Value");
     let shown = |with: &str| inside.iter().any(|part| is_value(part) && part.contains(with));
     let expression = &alert.expression;
@@ -67,11 +80,18 @@ fn unit_mismatch(alert: &Alert<'_>, text: &str) -> Option<(&'static str, &'stati
         () if shown("humanizePercentage") && counts && !expression.has_operator("/") && !of_time && !recorded => {
             Some((
                 "a percentage",
-                if expression.calls_any(&["increase"]) { "a number of events" } else { "events per second" },
+                if expression.calls_any(&["increase"]) {
+                    "a number of events"
+                } else {
+                    "events per second"
+                },
             ))
         }
         () if shown("humanizeDuration") && !expression.has_operator("/") && !counts => {
-            let bytes = expression.series().next().is_some_and(|series| series.name.ends_with("_bytes"));
+            let bytes = expression
+                .series()
+                .next()
+                .is_some_and(|series| series.name.ends_with("_bytes"));
             bytes.then_some(("a duration", "bytes"))
         }
         () => None,

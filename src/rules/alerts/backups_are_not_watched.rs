@@ -37,7 +37,11 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Alerts,
     level: Level::Warning,
     security: false,
-    fields: &["monitoring.alerts.*.enabled", "monitoring.exporters.pushgateway", "redis.*.backup"],
+    fields: &[
+        "monitoring.alerts.*.enabled",
+        "monitoring.exporters.pushgateway",
+        "redis.*.backup",
+    ],
     check: Check::Both(find_unmonitored_backups, find_unmonitored_backups_in_files),
 };
 
@@ -55,9 +59,13 @@ const BACKUP_ALERTS: [(&str, &str); 9] = [
 ];
 
 fn find_unmonitored_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let Some(monitoring) = blueprint.spec.prometheus() else { return };
+    let Some(monitoring) = blueprint.spec.prometheus() else {
+        return;
+    };
     for (name, _) in monitoring.alerts.iter().filter(|(_, own)| own.enabled == Some(false)) {
-        let Some((_, what)) = BACKUP_ALERTS.iter().find(|(known, _)| known == name) else { continue };
+        let Some((_, what)) = BACKUP_ALERTS.iter().find(|(known, _)| known == name) else {
+            continue;
+        };
         findings.push(
             RULE.finding(
                 Place::Value(path!["monitoring", "alerts", name, "enabled"]),
@@ -87,7 +95,10 @@ fn find_unmonitored_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
                 format!("no alert reports that the {backups} `{}` are overdue", set.name),
             )
             .label("its job cannot report its result")
-            .also(Place::Key(path!["monitoring", "exporters", "pushgateway"]), "no Pushgateway is configured")
+            .also(
+                Place::Key(path!["monitoring", "exporters", "pushgateway"]),
+                "no Pushgateway is configured",
+            )
             .because("the job's pod exits, so only pushed metrics can show the age of the backup (F-PG-16)")
             .fix("name `monitoring.exporters.pushgateway: HOST:PORT`"),
         );
@@ -120,17 +131,32 @@ fn find_unmonitored_backups_in_files(files: &View<'_>, findings: &mut Vec<Diagno
 
 /// Finds an `archive_mode` setting that is turned on.
 fn archive_mode(files: &FileSet) -> Option<&Entry> {
-    let on =
-        |entry: &&Entry| entry.value.scalar().is_some_and(|scalar| matches!(&*scalar.text, "on" | "always" | "true"));
+    let on = |entry: &&Entry| {
+        entry
+            .value
+            .scalar()
+            .is_some_and(|scalar| matches!(&*scalar.text, "on" | "always" | "true"))
+    };
     let parameters = files.of(Kind::Patroni).flat_map(|file| {
-        let paths: [&[&str]; 2] = [&["postgresql", "parameters"], &["bootstrap", "dcs", "postgresql", "parameters"]];
+        let paths: [&[&str]; 2] = [
+            &["postgresql", "parameters"],
+            &["bootstrap", "dcs", "postgresql", "parameters"],
+        ];
         paths.into_iter().filter_map(move |path| node_at(file, path))
     });
-    files.of(Kind::Postgres).chain(parameters).filter_map(|map| map.entry("archive_mode")).find(on)
+    files
+        .of(Kind::Postgres)
+        .chain(parameters)
+        .filter_map(|map| map.entry("archive_mode"))
+        .find(on)
 }
 
 /// The first setting of a repository of pgBackRest.
 fn first_repository_setting(files: &FileSet) -> Option<&Entry> {
-    let sections = files.of(Kind::Pgbackrest).flat_map(|file| file.map().unwrap_or_default());
-    sections.flat_map(|section| section.value.map().unwrap_or_default()).find(|entry| entry.key.starts_with("repo"))
+    let sections = files
+        .of(Kind::Pgbackrest)
+        .flat_map(|file| file.map().unwrap_or_default());
+    sections
+        .flat_map(|section| section.value.map().unwrap_or_default())
+        .find(|entry| entry.key.starts_with("repo"))
 }

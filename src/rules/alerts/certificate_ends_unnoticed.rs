@@ -48,11 +48,21 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Both(find_unmonitored_certificates, find_unmonitored_certificates_in_files),
 };
 
-const ALERTS: [&str; 3] = ["CertificateExpiresSoon", "KeptCertificateExpiresSoon", "StoreCertificateExpiresSoon"];
+const ALERTS: [&str; 3] = [
+    "CertificateExpiresSoon",
+    "KeptCertificateExpiresSoon",
+    "StoreCertificateExpiresSoon",
+];
 
 fn find_unmonitored_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let Some(monitoring) = blueprint.spec.prometheus() else { return };
-    for (name, own) in monitoring.alerts.iter().filter(|(name, _)| ALERTS.contains(&name.as_str())) {
+    let Some(monitoring) = blueprint.spec.prometheus() else {
+        return;
+    };
+    for (name, own) in monitoring
+        .alerts
+        .iter()
+        .filter(|(name, _)| ALERTS.contains(&name.as_str()))
+    {
         if own.enabled == Some(false) {
             let at = path!["monitoring", "alerts", name, "enabled"];
             findings.push(expiry_finding(at, "no alert fires before certificates expire").fix("leave `enabled` out"));
@@ -61,31 +71,58 @@ fn find_unmonitored_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagn
     let has_blackbox = monitoring.exporters.blackbox.is_some();
     let has_issuer = blueprint.spec.edge.tls.issuer.is_some();
     let edge = matches!(blueprint.spec.edge.ingress, Ingress::GatewayApi | Ingress::Nginx);
-    let public = blueprint.services.iter().find(|service| service.on_kubernetes() && service.is_public());
+    let public = blueprint
+        .services
+        .iter()
+        .find(|service| service.on_kubernetes() && service.is_public());
     if let Some(service) = public.filter(|_| edge && !blueprint.shares_gateway() && !has_blackbox && !has_issuer) {
         let title = "no alert fires before the certificate of the public hosts expires".to_owned();
-        findings.push(missing_exporter_finding(path!["services", service.name, "exposure"], title));
+        findings.push(missing_exporter_finding(
+            path!["services", service.name, "exposure"],
+            title,
+        ));
     }
-    for cluster in blueprint.postgres.iter().filter(|cluster| cluster.uses_patroni() && cluster.spec.tls.is_some()) {
+    for cluster in blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| cluster.uses_patroni() && cluster.spec.tls.is_some())
+    {
         let is_monitored = has_blackbox || (has_issuer && cluster.on_kubernetes());
         if !is_monitored {
-            let title = format!("no alert fires before the certificates of PostgreSQL `{}` expire", cluster.name);
+            let title = format!(
+                "no alert fires before the certificates of PostgreSQL `{}` expire",
+                cluster.name
+            );
             findings.push(missing_exporter_finding(path!["postgres", cluster.name, "tls"], title));
         }
     }
     // The operator renews its own certificates, and blackbox_exporter does not speak the protocol of PostgreSQL.
     let has_custom_certificate =
         |cluster: &&crate::blueprint::Postgres| cluster.spec.tls.as_ref().is_some_and(|tls| tls.secret.is_some());
-    for cluster in blueprint.cnpg_clusters().filter(has_custom_certificate).filter(|_| !has_issuer) {
-        let title = format!("no alert fires before the certificate of PostgreSQL `{}` expires", cluster.name);
+    for cluster in blueprint
+        .cnpg_clusters()
+        .filter(has_custom_certificate)
+        .filter(|_| !has_issuer)
+    {
+        let title = format!(
+            "no alert fires before the certificate of PostgreSQL `{}` expires",
+            cluster.name
+        );
         let fix = "let cert-manager keep it, and name its issuer in `edge.tls.issuer`; or watch its date elsewhere \
                    and waive this";
         findings.push(expiry_finding(path!["postgres", cluster.name, "tls"], &title).fix(fix));
     }
-    for redis in blueprint.redis.iter().filter(|redis| redis.is_self_hosted() && redis.spec.tls.is_some()) {
+    for redis in blueprint
+        .redis
+        .iter()
+        .filter(|redis| redis.is_self_hosted() && redis.spec.tls.is_some())
+    {
         let is_monitored = has_blackbox || (has_issuer && redis.on_kubernetes());
         if !is_monitored {
-            let title = format!("no alert fires before the certificates of Redis `{}` expire", redis.name);
+            let title = format!(
+                "no alert fires before the certificates of Redis `{}` expire",
+                redis.name
+            );
             findings.push(missing_exporter_finding(path!["redis", redis.name, "tls"], title));
         }
     }
@@ -98,20 +135,35 @@ fn expiry_finding(at: Path, title: impl Into<String>) -> Diagnostic {
 
 fn missing_exporter_finding(at: Path, title: String) -> Diagnostic {
     expiry_finding(at, title)
-        .also(Place::Key(path!["monitoring", "exporters", "blackbox"]), "no blackbox_exporter is configured")
+        .also(
+            Place::Key(path!["monitoring", "exporters", "blackbox"]),
+            "no blackbox_exporter is configured",
+        )
         .fix("name `monitoring.exporters.blackbox: HOST:PORT`, with its module tls_connect for data stores")
 }
 
 fn find_unmonitored_certificates_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let words =
-        ["cert_expiry", "certificate_expiration", "cert_not_after", "x509_cert", "ssl_cert", "certificate_not_after"];
+    let words = [
+        "cert_expiry",
+        "certificate_expiration",
+        "cert_not_after",
+        "x509_cert",
+        "ssl_cert",
+        "certificate_not_after",
+    ];
     if !lacks_alert_on(files, &words) || files.mentions(&["[CERTIFICATE_EXPIRATION]"]) {
         return;
     }
     let ingress = objects_of_kind(files, "Ingress")
         .filter(|ingress| has_public_name(*ingress))
-        .find_map(|ingress| node_at(ingress.node, &["spec"])?.entry("tls").map(|entry| Place::Span(entry.key_span)));
-    let kept = objects_of_kind(files, "Certificate").next().map(|certificate| certificate.place());
+        .find_map(|ingress| {
+            node_at(ingress.node, &["spec"])?
+                .entry("tls")
+                .map(|entry| Place::Span(entry.key_span))
+        });
+    let kept = objects_of_kind(files, "Certificate")
+        .next()
+        .map(|certificate| certificate.place());
     let Some(place) = ingress.or(kept) else { return };
     let found = RULE
         .finding(place, "no alert fires before a certificate expires")
@@ -130,8 +182,18 @@ fn find_unmonitored_certificates_in_files(files: &View<'_>, findings: &mut Vec<D
 
 /// Whether an Ingress serves TLS for a name that is not local, or a route of the Gateway API has such a name.
 fn has_public_name(object: Object<'_>) -> bool {
-    const LOCAL: [&str; 7] = [".invalid", ".local", ".localhost", ".localtest.me", ".nip.io", ".svc", ".test"];
+    const LOCAL: [&str; 7] = [
+        ".invalid",
+        ".local",
+        ".localhost",
+        ".localtest.me",
+        ".nip.io",
+        ".svc",
+        ".test",
+    ];
     let secured = list_at(object.node, &["spec", "tls"]).flat_map(|tls| list_at(tls, &["hosts"]));
-    let mut names = secured.chain(list_at(object.node, &["spec", "hostnames"])).filter_map(|name| text_at(name, &[]));
+    let mut names = secured
+        .chain(list_at(object.node, &["spec", "hostnames"]))
+        .filter_map(|name| text_at(name, &[]));
     names.any(|name| name.contains(['.', '$']) && !LOCAL.iter().any(|end| name.ends_with(end)))
 }

@@ -37,13 +37,26 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Alerts,
     level: Level::Warning,
     security: false,
-    fields: &["operations.escalation", "operations.contacts.*.pagerduty", "operations.smtp", "operations.slack"],
-    check: Check::Both(find_critical_alerts_without_pager, find_critical_alerts_without_pager_in_files),
+    fields: &[
+        "operations.escalation",
+        "operations.contacts.*.pagerduty",
+        "operations.smtp",
+        "operations.slack",
+    ],
+    check: Check::Both(
+        find_critical_alerts_without_pager,
+        find_critical_alerts_without_pager_in_files,
+    ),
 };
 
 fn find_critical_alerts_without_pager(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let operations = &blueprint.spec.operations;
-    let contacts = || operations.escalation.iter().filter_map(|name| operations.contacts.get(name));
+    let contacts = || {
+        operations
+            .escalation
+            .iter()
+            .filter_map(|name| operations.contacts.get(name))
+    };
     if blueprint.spec.prometheus().is_none() || contacts().any(|contact| contact.pagerduty.is_some()) {
         return;
     }
@@ -56,11 +69,17 @@ fn find_critical_alerts_without_pager(blueprint: &Blueprint, findings: &mut Vec<
         (false, false) => return,
     };
     let at = path!["operations", "escalation"];
-    let place = if operations.escalation.is_empty() { Place::Key(at) } else { Place::Value(at.index(0)) };
+    let place = if operations.escalation.is_empty() {
+        Place::Key(at)
+    } else {
+        Place::Value(at.index(0))
+    };
     findings.push(
         RULE.finding(place, "critical alerts do not reach a pager")
             .label("no contact has a pager")
-            .because(format!("they go to {way}, so an alert at night waits until the morning (X-HU-1)"))
+            .because(format!(
+                "they go to {way}, so an alert at night waits until the morning (X-HU-1)"
+            ))
             .fix("give the first contact `pagerduty: {secret: NAME, key: KEY}`"),
     );
 }
@@ -70,14 +89,25 @@ const EXEMPTING_LABELS: [&str; 6] = ["alertname", "cluster", "env", "environment
 
 fn find_critical_alerts_without_pager_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for routing in files.routings() {
-        let paging = files.alerts().iter().filter(|alert| alert.paging_severity().is_some() && !alert.is_heartbeat());
+        let paging = files
+            .alerts()
+            .iter()
+            .filter(|alert| alert.paging_severity().is_some() && !alert.is_heartbeat());
         let written = paging.map(|alert| (Some(alert), routing.alert_labels(alert)));
-        let pager = routing.routes.iter().find(|route| route.loudness == Loudness::Pager).and_then(|own| own.receiver);
+        let pager = routing
+            .routes
+            .iter()
+            .find(|route| route.loudness == Loudness::Pager)
+            .and_then(|own| own.receiver);
         let mut reported = BTreeSet::new();
         for (alert, labels) in written.chain(expected_alerts(routing).into_iter().map(|labels| (None, labels))) {
             let ends = routing.deliver(&labels);
-            let Some(end) = ends.first().filter(|_| !ends.iter().any(|end| end.may_page())) else { continue };
-            let Some(name) = end.receiver.filter(|name| reported.insert(name.span)) else { continue };
+            let Some(end) = ends.first().filter(|_| !ends.iter().any(|end| end.may_page())) else {
+                continue;
+            };
+            let Some(name) = end.receiver.filter(|name| reported.insert(name.span)) else {
+                continue;
+            };
             let mut found = RULE
                 .finding(Place::Span(name.span), "critical alerts do not reach a pager")
                 .label("gets critical alerts, and has no pager")
@@ -108,12 +138,21 @@ fn find_critical_alerts_without_pager_in_files(files: &View<'_>, findings: &mut 
 
 /// The labels of one critical alert for each route that may get any.
 fn expected_alerts<'a>(routing: &AlertRouting<'a>) -> BTreeSet<KnownLabels<'a>> {
-    let named = routing.matchers().filter(|own| own.label == "severity").flat_map(|own| own.named_values());
+    let named = routing
+        .matchers()
+        .filter(|own| own.label == "severity")
+        .flat_map(|own| own.named_values());
     let severity = named.filter(|value| PAGING_SEVERITIES.contains(value)).max();
-    let Some(severity) = severity.or((routing.routes.len() == 1).then_some("critical")) else { return BTreeSet::new() };
+    let Some(severity) = severity.or((routing.routes.len() == 1).then_some("critical")) else {
+        return BTreeSet::new();
+    };
     let mut alerts = BTreeSet::new();
     // A route that drops alerts does so on purpose. The root stands for all alerts that no other route selects.
-    for route in routing.routes.iter().filter(|route| route.parent.is_none() || route.loudness == Loudness::Message) {
+    for route in routing
+        .routes
+        .iter()
+        .filter(|route| route.parent.is_none() || route.loudness == Loudness::Message)
+    {
         let matchers = || routing.ancestry(route).flat_map(|own| &own.matchers);
         if !matchers().any(|own| EXEMPTING_LABELS.contains(&own.label)) {
             let values = matchers().filter_map(|own| Some((own.label, own.named_values().next()?)));

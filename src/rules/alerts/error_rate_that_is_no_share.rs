@@ -40,9 +40,14 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_absolute_error_thresholds(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for alert in files.alerts() {
-        let Some((series, number)) = absolute_threshold(&alert.expression) else { continue };
+        let Some((series, number)) = absolute_threshold(&alert.expression) else {
+            continue;
+        };
         let mut found = RULE
-            .finding(alert.place(), format!("`{}` uses the number of errors, not the error ratio", alert.name))
+            .finding(
+                alert.place(),
+                format!("`{}` uses the number of errors, not the error ratio", alert.name),
+            )
             .label(format!("{number}, regardless of traffic"))
             .because(
                 "it fires on a tiny error ratio at high traffic, and misses a total failure at low traffic (R-AL-03)",
@@ -94,7 +99,9 @@ fn absolute_threshold(expression: &Expression) -> Option<(&Series, f64)> {
 /// Whether the expression compares a quotient of two series.
 fn compares_ratio(expression: &Expression) -> bool {
     let divides = |part: &Expression| {
-        let Expression::Binary("/", left, right) = part else { return false };
+        let Expression::Binary("/", left, right) = part else {
+            return false;
+        };
         left.series().next().is_some() && right.series().next().is_some()
     };
     expression.walk().any(|part| match part {
@@ -111,7 +118,9 @@ fn is_failed_request(series: &Series) -> bool {
     let refused = ["401", "403", "429"];
     let labels = ["status", "code", "status_code", "response_code"];
     if labels.iter().any(|label| {
-        series.label_value(label).is_some_and(|code| code.split('|').all(|status_code| refused.contains(&status_code)))
+        series
+            .label_value(label)
+            .is_some_and(|code| code.split('|').all(|status_code| refused.contains(&status_code)))
     }) {
         return false;
     }

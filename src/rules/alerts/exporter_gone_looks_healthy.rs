@@ -52,11 +52,21 @@ const fn known_exporter(
     always: &'static str,
     words: &'static [&'static str],
 ) -> KnownExporter {
-    KnownExporter { name, prefix, presence_metric: always, job_words: words }
+    KnownExporter {
+        name,
+        prefix,
+        presence_metric: always,
+        job_words: words,
+    }
 }
 
 const EXPORTERS: [KnownExporter; 13] = [
-    known_exporter("CloudNativePG's exporter", "cnpg_", "cnpg_collector_up", &["cnpg", "postgres", "pg"]),
+    known_exporter(
+        "CloudNativePG's exporter",
+        "cnpg_",
+        "cnpg_collector_up",
+        &["cnpg", "postgres", "pg"],
+    ),
     known_exporter("mysqld_exporter", "mysql_", "mysql_up", &["mysql", "maria"]),
     known_exporter("mongodb_exporter", "mongodb_", "mongodb_up", &["mongo"]),
     known_exporter("postgres_exporter", "pg_", "pg_up", &["postgres", "pg"]),
@@ -68,7 +78,12 @@ const EXPORTERS: [KnownExporter; 13] = [
     known_exporter("kube-state-metrics", "kube_", "kube_node_info", &["kube-state", "ksm"]),
     known_exporter("HAProxy", "haproxy_", "haproxy_process_uptime_seconds", &["haproxy"]),
     known_exporter("blackbox_exporter", "probe_", "probe_success", &["blackbox", "probe"]),
-    known_exporter("pgbackrest_exporter", "pgbackrest_", "pgbackrest_exporter_status", &["backrest"]),
+    known_exporter(
+        "pgbackrest_exporter",
+        "pgbackrest_",
+        "pgbackrest_exporter_status",
+        &["backrest"],
+    ),
 ];
 
 fn find_unmonitored_exporters(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
@@ -79,13 +94,18 @@ fn find_unmonitored_exporters(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
     let alerts = files.alerts();
     for exporter in &EXPORTERS {
         let uses_exporter = |alert: &&Alert<'_>| alert.series().any(|series| series.name.starts_with(exporter.prefix));
-        let Some(first) = alerts.iter().find(uses_exporter) else { continue };
+        let Some(first) = alerts.iter().find(uses_exporter) else {
+            continue;
+        };
         let job = first
             .series()
             .filter(|series| series.name.starts_with(exporter.prefix))
             .find_map(|series| series.label_value("job"));
         let is_watched = job.is_some()
-            && alerts.iter().flat_map(Alert::series).any(|up| up.name == "up" && up.label_value("job") == job);
+            && alerts
+                .iter()
+                .flat_map(Alert::series)
+                .any(|up| up.name == "up" && up.label_value("job") == job);
         if is_watched || alerts.iter().any(|alert| detects_absence(alert, exporter)) {
             continue;
         }
@@ -93,14 +113,21 @@ fn find_unmonitored_exporters(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
             .finding(first.place(), format!("no alert fires when {} is down", exporter.name))
             .label("returns nothing without the exporter")
             .because("an alert over series that do not exist does not fire (R-AL-21)")
-            .fix(format!("add an alert on `absent({})`, or on `up` of its job", exporter.presence_metric));
+            .fix(format!(
+                "add an alert on `absent({})`, or on `up` of its job",
+                exporter.presence_metric
+            ));
         files.mark_doubted(&mut found, "other rule files may be loaded beside these");
         findings.push(found);
     }
 }
 
 fn detects_absence(alert: &Alert<'_>, exporter: &KnownExporter) -> bool {
-    let own = |expression: &Expression| expression.series().any(|series| series.name.starts_with(exporter.prefix));
+    let own = |expression: &Expression| {
+        expression
+            .series()
+            .any(|series| series.name.starts_with(exporter.prefix))
+    };
     let absent = alert.expression.walk().any(|part| match part {
         Expression::Call("absent" | "absent_over_time", inside) => inside.iter().any(own),
         _ => false,

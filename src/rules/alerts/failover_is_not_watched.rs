@@ -38,16 +38,25 @@ pub(crate) static RULE: Rule = Rule {
 
 /// The alerts, and what nobody notices without each.
 const FAILOVER_ALERTS: [(&str, &str); 17] = [
-    ("EtcdMemberMissing", "that etcd cannot tolerate the loss of another member"),
+    (
+        "EtcdMemberMissing",
+        "that etcd cannot tolerate the loss of another member",
+    ),
     ("EtcdQuorumLost", "that etcd has lost its quorum"),
     ("HaproxyPrimaryMissing", "that the router knows no primary"),
     ("PatroniMemberMissing", "that a member is gone"),
     ("PostgresLeaderMissing", "that there is no leader"),
     ("PostgresSlotInactive", "that an inactive slot retains WAL"),
-    ("PostgresSlotNearlyLost", "that a standby is about to lose the WAL it needs"),
+    (
+        "PostgresSlotNearlyLost",
+        "that a standby is about to lose the WAL it needs",
+    ),
     ("PostgresStandbyBehind", "that no standby can take over"),
     ("PostgresStandbysMissing", "that standbys are missing"),
-    ("PostgresSynchronousStandbyMissing", "that the synchronous standby is missing"),
+    (
+        "PostgresSynchronousStandbyMissing",
+        "that the synchronous standby is missing",
+    ),
     ("PostgresWriterCount", "that two regions accept writes"),
     ("RedisClusterDown", "that the cluster refuses commands"),
     ("RedisPrimaryCount", "that a primary is missing"),
@@ -58,9 +67,13 @@ const FAILOVER_ALERTS: [(&str, &str); 17] = [
 ];
 
 fn find_unmonitored_failover(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let Some(monitoring) = blueprint.spec.prometheus() else { return };
+    let Some(monitoring) = blueprint.spec.prometheus() else {
+        return;
+    };
     for (name, _) in monitoring.alerts.iter().filter(|(_, own)| own.enabled == Some(false)) {
-        let Some((_, what)) = FAILOVER_ALERTS.iter().find(|(known, _)| known == name) else { continue };
+        let Some((_, what)) = FAILOVER_ALERTS.iter().find(|(known, _)| known == name) else {
+            continue;
+        };
         findings.push(
             RULE.finding(
                 Place::Value(path!["monitoring", "alerts", name, "enabled"]),
@@ -79,14 +92,24 @@ const MECHANISMS: [(Kind, &str, &str, &[&str]); 4] = [
         Kind::Patroni,
         "Patroni",
         "scope",
-        &["patroni_", "pg_replication_is_replica", "pg_stat_replication", "pg_replication_slot"],
+        &[
+            "patroni_",
+            "pg_replication_is_replica",
+            "pg_stat_replication",
+            "pg_replication_slot",
+        ],
     ),
     (Kind::Etcd, "etcd", "initial-cluster", &["etcd_"]),
     (
         Kind::Redis,
         "Redis Cluster",
         "cluster-enabled",
-        &["redis_cluster_", "redis_instance_info", "redis_connected_slaves", "redis_master_link"],
+        &[
+            "redis_cluster_",
+            "redis_instance_info",
+            "redis_connected_slaves",
+            "redis_master_link",
+        ],
     ),
     (Kind::Sentinel, "Sentinel", "sentinel", &["redis_sentinel_"]),
 ];
@@ -94,22 +117,33 @@ const MECHANISMS: [(Kind, &str, &str, &[&str]); 4] = [
 fn find_unmonitored_failover_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (kind, name, key, metrics) in MECHANISMS {
         let own = files.of(kind).find_map(|file| file.entry(key));
-        let Some(entry) = own.filter(|entry| kind != Kind::Redis || is_on(entry)) else { continue };
+        let Some(entry) = own.filter(|entry| kind != Kind::Redis || is_on(entry)) else {
+            continue;
+        };
         if !lacks_alert_on(files, metrics) {
             continue;
         }
         findings.push(
-            RULE.finding(Place::Span(entry.key_span), format!("no alert fires when {name} can no longer fail over"))
-                .label("no alerting rule among these files monitors it")
-                .because(
-                    "after the first failure the system still serves requests, but has no redundancy for a second one \
+            RULE.finding(
+                Place::Span(entry.key_span),
+                format!("no alert fires when {name} can no longer fail over"),
+            )
+            .label("no alerting rule among these files monitors it")
+            .because(
+                "after the first failure the system still serves requests, but has no redundancy for a second one \
                      (R-AL-10)",
-                )
-                .fix(format!("add alerts on its leader, its members and its lag, using `{}…`", metrics[0])),
+            )
+            .fix(format!(
+                "add alerts on its leader, its members and its lag, using `{}…`",
+                metrics[0]
+            )),
         );
     }
 }
 
 fn is_on(entry: &crate::document::node::Entry) -> bool {
-    entry.value.scalar().is_some_and(|scalar| scalar.text.split_whitespace().next() == Some("yes"))
+    entry
+        .value
+        .scalar()
+        .is_some_and(|scalar| scalar.text.split_whitespace().next() == Some("yes"))
 }

@@ -60,10 +60,14 @@ fn find_unknown_alertmanager_fields(view: &View<'_>, findings: &mut Vec<Diagnost
         check_fields(file, ".", &fields, findings);
         if has_foreign_keys(file, &fields) {
             let doubt = "a chart or a role may pick its settings from this file";
-            findings[first..].iter_mut().for_each(|found| view.mark_doubted(found, doubt));
+            findings[first..]
+                .iter_mut()
+                .for_each(|found| view.mark_doubted(found, doubt));
         }
         let first = findings.len();
-        file.get("global").into_iter().for_each(|global| check_fields(global, "global", &fields, findings));
+        file.get("global")
+            .into_iter()
+            .for_each(|global| check_fields(global, "global", &fields, findings));
         list_at(file, &["inhibit_rules"]).for_each(|rule| check_fields(rule, "inhibit_rules", &fields, findings));
         let mut routes: Vec<&Node> = file.get("route").into_iter().collect();
         while let Some(route) = routes.pop() {
@@ -78,21 +82,29 @@ fn find_unknown_alertmanager_fields(view: &View<'_>, findings: &mut Vec<Diagnost
         }
         if is_operator_spec(file) {
             let doubt = "the file may become the `spec` of an AlertmanagerConfig";
-            findings[first..].iter_mut().for_each(|found| view.mark_doubted(found, doubt));
+            findings[first..]
+                .iter_mut()
+                .for_each(|found| view.mark_doubted(found, doubt));
         }
     }
 }
 
 /// Whether the top of a file has a key that resembles no field of Alertmanager.
 fn has_foreign_keys(file: &Node, fields: &FieldsBySection) -> bool {
-    file.map().unwrap_or_default().iter().any(|entry| nearest(&entry.key, fields.values().flatten().copied()).is_none())
+    file.map()
+        .unwrap_or_default()
+        .iter()
+        .any(|entry| nearest(&entry.key, fields.values().flatten().copied()).is_none())
 }
 
 /// Skips sections that are themselves unknown.
 fn check_fields(node: &Node, part: &str, all: &FieldsBySection, findings: &mut Vec<Diagnostic>) {
     let Some(fields) = all.get(part) else { return };
     for entry in node.map().unwrap_or_default() {
-        let plain = entry.key.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'-'));
+        let plain = entry
+            .key
+            .bytes()
+            .all(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'-'));
         // `x-…` and `<<` are ways of YAML to write something once.
         if !plain || entry.key.starts_with("x-") || fields.contains(&&*entry.key) {
             continue;
@@ -120,7 +132,10 @@ fn suggest_fix(field: &str, part: &str, all: &FieldsBySection) -> String {
     let has = |part: &&str| all.get(part).is_some_and(|fields| fields.contains(&field));
     if let Some(near) = all.get(part).and_then(|fields| nearest(field, fields.iter().copied())) {
         format!("write `{near}`")
-    } else if let Some(other) = ["global", "route", "receivers", "inhibit_rules"].iter().find(|part| has(part)) {
+    } else if let Some(other) = ["global", "route", "receivers", "inhibit_rules"]
+        .iter()
+        .find(|part| has(part))
+    {
         format!("it is a field of `{other}`: move it there, or remove it")
     } else {
         "remove it, and validate the file with `amtool check-config`".to_owned()

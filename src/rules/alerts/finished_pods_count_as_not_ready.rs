@@ -60,7 +60,11 @@ fn find_alerts_on_completed_pods(files: &View<'_>, findings: &mut Vec<Diagnostic
         let mut matchers = alert.series().flat_map(|series| &series.matchers);
         if matchers.any(|matcher| &*matcher.label == "pod" && matcher.is_positive() && !matcher.value.starts_with('.'))
         {
-            lower(&mut found, Level::Info, "the alert picks pods by name, and those may belong to no Job");
+            lower(
+                &mut found,
+                Level::Info,
+                "the alert picks pods by name, and those may belong to no Job",
+            );
         }
         findings.push(found);
     }

@@ -41,7 +41,9 @@ fn find_broad_inhibitions(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let heartbeats: Vec<_> = heartbeats.map(|alert| routing.alert_labels(alert)).collect();
         for rule in list_at(routing.file, &["inhibit_rules"]) {
             let [source, target] = ["source_", "target_"].map(|side| read_matchers(rule, side));
-            let Some(first) = source.first().or(target.first()) else { continue };
+            let Some(first) = source.first().or(target.first()) else {
+                continue;
+            };
             let is_unscoped = list_at(rule, &["equal"]).next().is_none();
             let (title, fix) = if takes_all(&source, &["info", "warning"])
                 && takes_all(&target, &PAGING_SEVERITIES)
@@ -50,11 +52,19 @@ fn find_broad_inhibitions(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 ("a lesser alert mutes critical alerts", "swap the source and the target")
             } else if is_unscoped
                 && target.iter().all(|matcher| matcher.label == "severity")
-                && heartbeats.iter().any(|labels| fit_all(&source, labels) == LabelFit::Always)
+                && heartbeats
+                    .iter()
+                    .any(|labels| fit_all(&source, labels) == LabelFit::Always)
             {
-                ("an alert that always fires mutes others for good", "exclude that alert from the source")
+                (
+                    "an alert that always fires mutes others for good",
+                    "exclude that alert from the source",
+                )
             } else if is_unscoped && source.iter().all(|matcher| matcher.label == "severity") {
-                ("any one alert of this severity mutes unrelated alerts", "add `equal: [alertname, namespace]`")
+                (
+                    "any one alert of this severity mutes unrelated alerts",
+                    "add `equal: [alertname, namespace]`",
+                )
             } else {
                 continue;
             };
@@ -69,5 +79,7 @@ fn find_broad_inhibitions(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 
 /// Whether the matchers take every alert of one of these severities.
 fn takes_all(matchers: &[AlertMatcher<'_>], severities: &[&str]) -> bool {
-    severities.iter().any(|own| fit_all(matchers, &KnownLabels::from([("severity", *own)])) == LabelFit::Always)
+    severities
+        .iter()
+        .any(|own| fit_all(matchers, &KnownLabels::from([("severity", *own)])) == LabelFit::Always)
 }

@@ -39,9 +39,14 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_dropped_labels(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for alert in files.alerts() {
-        let Some((name, kept)) = outer_aggregation(&alert.expression) else { continue };
+        let Some((name, kept)) = outer_aggregation(&alert.expression) else {
+            continue;
+        };
         for text in templated_values(alert) {
-            let Some(gone) = referenced_labels(text).into_iter().find(|label| !keeps_label(kept, label)) else {
+            let Some(gone) = referenced_labels(text)
+                .into_iter()
+                .find(|label| !keeps_label(kept, label))
+            else {
                 continue;
             };
             let mut found = RULE
@@ -54,13 +59,20 @@ fn find_dropped_labels(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 .because("an aggregation keeps only the labels that it groups by (R-AL-17)")
                 .fix(match kept {
                     Kept::By(labels) if !labels.is_empty() => {
-                        format!("write `{name} by ({}, {gone})`, or leave the label out of the text", labels.join(", "))
+                        format!(
+                            "write `{name} by ({}, {gone})`, or leave the label out of the text",
+                            labels.join(", ")
+                        )
                     }
                     Kept::Without(_) => format!("leave `{gone}` out of `without`, or out of the text"),
                     _ => format!("write `{name} by ({gone})`, or leave the label out of the text"),
                 });
             if is_stock(alert) {
-                lower(&mut found, Level::Info, "kube-prometheus generates this alert, so the fix belongs there");
+                lower(
+                    &mut found,
+                    Level::Info,
+                    "kube-prometheus generates this alert, so the fix belongs there",
+                );
             }
             findings.push(found);
         }
@@ -70,7 +82,9 @@ fn find_dropped_labels(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
 /// Whether an alert links to the runbooks of kube-prometheus.
 fn is_stock(alert: &Alert<'_>) -> bool {
     let runbook = text_at(alert.node, &["annotations", "runbook_url"]).unwrap_or_default();
-    ["runbooks.prometheus-operator.dev/", "/kube-prometheus/wiki/"].iter().any(|place| runbook.contains(place))
+    ["runbooks.prometheus-operator.dev/", "/kube-prometheus/wiki/"]
+        .iter()
+        .any(|place| runbook.contains(place))
 }
 
 /// Returns the aggregation that determines the result's labels, looking through comparisons with numbers.
@@ -97,7 +111,9 @@ fn keeps_label(kept: &Kept, label: &str) -> bool {
 }
 
 fn templated_values<'a>(alert: &Alert<'a>) -> impl Iterator<Item = &'a Node> {
-    let maps = ["labels", "annotations"].into_iter().filter_map(move |key| alert.node.get(key)?.map());
+    let maps = ["labels", "annotations"]
+        .into_iter()
+        .filter_map(move |key| alert.node.get(key)?.map());
     maps.flatten().map(|entry| &entry.value)
 }
 
@@ -108,7 +124,9 @@ fn referenced_labels(text: &Node) -> Vec<&str> {
         for mark in ["$labels.", ".Labels."] {
             let names = part.split(mark).skip(1);
             labels.extend(names.filter_map(|rest| {
-                rest.split(|c: char| !c.is_ascii_alphanumeric() && c != '_').next().filter(|name| !name.is_empty())
+                rest.split(|c: char| !c.is_ascii_alphanumeric() && c != '_')
+                    .next()
+                    .filter(|name| !name.is_empty())
             }));
         }
     }

@@ -53,18 +53,26 @@ fn find_lag_alerts_on_idle_primaries(files: &View<'_>, findings: &mut Vec<Diagno
         }
         // Only a custom query of the exporter yields the metric without a unit.
         let is_undefined = age == "pg_replication_lag" && !files.mentions(&["pg_last_xact_replay_timestamp"]);
-        let level = if age == LAG_SECONDS || is_undefined { Level::Info } else { RULE.level };
+        let level = if age == LAG_SECONDS || is_undefined {
+            Level::Info
+        } else {
+            RULE.level
+        };
         findings.push(
-            RULE.finding_as(level, alert.place(), format!("`{}` may fire because nothing is written", alert.name))
-                .label(format!("`{}`: the time since the last replay", age.escape_debug()))
-                .because(
-                    "this value keeps growing while the primary is idle; postgres_exporter 0.14 and later shows 0 \
+            RULE.finding_as(
+                level,
+                alert.place(),
+                format!("`{}` may fire because nothing is written", alert.name),
+            )
+            .label(format!("`{}`: the time since the last replay", age.escape_debug()))
+            .because(
+                "this value keeps growing while the primary is idle; postgres_exporter 0.14 and later shows 0 \
                      instead, even for a disconnected standby (R-AL-06)",
-                )
-                .fix(
-                    "compare positions, such as `pg_replication_slots_pg_wal_lsn_diff` on the primary, or measure the \
+            )
+            .fix(
+                "compare positions, such as `pg_replication_slots_pg_wal_lsn_diff` on the primary, or measure the \
                      age of a heartbeat row",
-                ),
+            ),
         );
     }
 }
@@ -72,14 +80,19 @@ fn find_lag_alerts_on_idle_primaries(files: &View<'_>, findings: &mut Vec<Diagno
 /// Whether an alert compares positions, looks whether anything is written, or takes a heartbeat.
 fn handles_idle_primary(alert: &Alert<'_>) -> bool {
     let words = ["lsn", "wal", "slot", "heartbeat", "xact_commit", "tup_inserted"];
-    alert.series().any(|series| words.iter().any(|word| series.name.contains(word)))
+    alert
+        .series()
+        .any(|series| words.iter().any(|word| series.name.contains(word)))
 }
 
 fn replay_age_metric<'e>(alert: &'e Alert<'_>) -> Option<&'e str> {
     let since = alert.expression.calls_any(&["time"]) && alert.expression.has_operator("-");
     let is_age = |name: &str| {
         REPLAY_AGE_METRICS.contains(&name)
-            || since && ["last_replay", "last_xact_replay"].iter().any(|part| name.contains(part))
+            || since
+                && ["last_replay", "last_xact_replay"]
+                    .iter()
+                    .any(|part| name.contains(part))
     };
     alert.series().map(|series| &*series.name).find(|name| is_age(name))
 }

@@ -34,15 +34,22 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_alerts_missing_lost_nodes(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let alerts = files.alerts();
-    if alerts.iter().flat_map(|alert| alert.series()).any(|series| is_ready(series) && !is_false(series)) {
+    if alerts
+        .iter()
+        .flat_map(|alert| alert.series())
+        .any(|series| is_ready(series) && !is_false(series))
+    {
         return;
     }
     for alert in alerts.iter().filter(|alert| alert.series().any(is_ready)) {
         findings.push(
-            RULE.finding(alert.place(), format!("`{}` does not fire for an unreachable node", alert.name))
-                .label("`false` only")
-                .because("the condition of an unreachable node is `unknown` (R-AL-22)")
-                .fix("write `kube_node_status_condition{condition=\"Ready\",status=\"true\"} == 0`"),
+            RULE.finding(
+                alert.place(),
+                format!("`{}` does not fire for an unreachable node", alert.name),
+            )
+            .label("`false` only")
+            .because("the condition of an unreachable node is `unknown` (R-AL-22)")
+            .fix("write `kube_node_status_condition{condition=\"Ready\",status=\"true\"} == 0`"),
         );
     }
 }

@@ -33,22 +33,41 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_alerts_missing_lost_shards(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let partial = files.of(Kind::Redis).flat_map(|file| file.map().unwrap_or_default()).find(|entry| {
-        let value = entry.value.scalar().and_then(|scalar| scalar.text.split_whitespace().next());
-        entry.key.eq_ignore_ascii_case("cluster-require-full-coverage") && value == Some("no")
-    });
+    let partial = files
+        .of(Kind::Redis)
+        .flat_map(|file| file.map().unwrap_or_default())
+        .find(|entry| {
+            let value = entry
+                .value
+                .scalar()
+                .and_then(|scalar| scalar.text.split_whitespace().next());
+            entry.key.eq_ignore_ascii_case("cluster-require-full-coverage") && value == Some("no")
+        });
     let Some(partial) = partial else { return };
     let alerts = files.alerts();
-    if alerts.iter().flat_map(|alert| alert.series()).any(|series| series.name.starts_with("redis_cluster_slots_")) {
+    if alerts
+        .iter()
+        .flat_map(|alert| alert.series())
+        .any(|series| series.name.starts_with("redis_cluster_slots_"))
+    {
         return;
     }
-    for alert in alerts.iter().filter(|alert| alert.series().any(|series| series.name == "redis_cluster_state")) {
+    for alert in alerts
+        .iter()
+        .filter(|alert| alert.series().any(|series| series.name == "redis_cluster_state"))
+    {
         findings.push(
-            RULE.finding(alert.place(), format!("`{}` does not fire when a shard is lost", alert.name))
-                .label("stays ok")
-                .also(Place::Span(partial.value.span), "the cluster keeps serving the remaining slots")
-                .because("without full coverage cluster_state is ok while the keys of a whole shard are gone (R-AL-23)")
-                .fix("add `min(redis_cluster_slots_ok) < 16384 or absent(redis_cluster_slots_ok)`"),
+            RULE.finding(
+                alert.place(),
+                format!("`{}` does not fire when a shard is lost", alert.name),
+            )
+            .label("stays ok")
+            .also(
+                Place::Span(partial.value.span),
+                "the cluster keeps serving the remaining slots",
+            )
+            .because("without full coverage cluster_state is ok while the keys of a whole shard are gone (R-AL-23)")
+            .fix("add `min(redis_cluster_slots_ok) < 16384 or absent(redis_cluster_slots_ok)`"),
         );
     }
 }

@@ -46,8 +46,12 @@ pub(crate) static RULE: Rule = Rule {
 const METRICS: &str = include_str!("metrics.txt");
 
 /// Metric prefixes of exporters with a fixed set of metrics.
-const CHECKED_PREFIXES: [(&str, &str); 4] =
-    [("etcd_", "etcd"), ("kube_", "kube-state-metrics"), ("patroni_", "Patroni"), ("pgbouncer_", "pgbouncer_exporter")];
+const CHECKED_PREFIXES: [(&str, &str); 4] = [
+    ("etcd_", "etcd"),
+    ("kube_", "kube-state-metrics"),
+    ("patroni_", "Patroni"),
+    ("pgbouncer_", "pgbouncer_exporter"),
+];
 
 /// Prefixes that belong to other exporters or allow arbitrary names.
 const EXEMPT_PREFIXES: [&str; 5] = [
@@ -74,7 +78,10 @@ fn find_unknown_metrics(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             .collect();
         for name in missing {
             let exporter = find_exporter(name).unwrap_or_default();
-            let fix = fixes.entry(name.to_owned()).or_insert_with(|| suggest_fix(name, &known)).clone();
+            let fix = fixes
+                .entry(name.to_owned())
+                .or_insert_with(|| suggest_fix(name, &known))
+                .clone();
             findings.push(
                 RULE.finding(Place::Span(node.span), format!("{exporter} has no metric `{name}`"))
                     .label("always empty")
@@ -95,8 +102,11 @@ fn has_fallback(expression: &Expression, name: &str, known: &BTreeSet<&str>) -> 
 
 /// The name of the same exporter with the same words, or else the nearest, as a fix.
 fn suggest_fix(name: &str, known: &BTreeSet<&str>) -> String {
-    let start =
-        CHECKED_PREFIXES.iter().map(|(start, _)| *start).find(|start| name.starts_with(start)).unwrap_or_default();
+    let start = CHECKED_PREFIXES
+        .iter()
+        .map(|(start, _)| *start)
+        .find(|start| name.starts_with(start))
+        .unwrap_or_default();
     let of_exporter = known.iter().copied().filter(|other| other.starts_with(start));
     let words = |name| str::split(name, '_').collect::<BTreeSet<_>>();
     let reordered = of_exporter.clone().find(|other| words(*other) == words(name));
@@ -112,7 +122,10 @@ fn ambiguous_prefixes(files: &FileSet) -> Vec<&'static str> {
     let runs = |image: &str| files.mentions(&[image]);
     let pools = !runs("prometheuscommunity/pgbouncer-exporter");
     let old = runs("kube-state-metrics:v1.") || runs("kube-state-metrics:1.");
-    [("pgbouncer_", pools), ("kube_", old)].into_iter().filter_map(|(start, other)| other.then_some(start)).collect()
+    [("pgbouncer_", pools), ("kube_", old)]
+        .into_iter()
+        .filter_map(|(start, other)| other.then_some(start))
+        .collect()
 }
 
 fn find_exporter(name: &str) -> Option<&'static str> {
@@ -120,7 +133,10 @@ fn find_exporter(name: &str) -> Option<&'static str> {
     if name.contains(':') || name.ends_with("_up") || EXEMPT_PREFIXES.iter().any(|start| name.starts_with(start)) {
         return None;
     }
-    CHECKED_PREFIXES.iter().find(|(start, _)| name.starts_with(start)).map(|(_, exporter)| *exporter)
+    CHECKED_PREFIXES
+        .iter()
+        .find(|(start, _)| name.starts_with(start))
+        .map(|(_, exporter)| *exporter)
 }
 
 #[cfg(test)]
@@ -143,7 +159,9 @@ mod tests {
             let text = std::fs::read_to_string(entry.unwrap().path()).unwrap();
             for line in text.lines().skip(1) {
                 let fields: Vec<&str> = line.split('\t').collect();
-                let [name, kind, _, seen, ..] = fields[..] else { panic!("{line}") };
+                let [name, kind, _, seen, ..] = fields[..] else {
+                    panic!("{line}")
+                };
                 if seen == "unchecked" || !CHECKED_PREFIXES.iter().any(|(start, _)| name.starts_with(start)) {
                     continue;
                 }

@@ -43,12 +43,13 @@ fn find_missing_dead_man_switch(blueprint: &Blueprint, findings: &mut Vec<Diagno
         return;
     }
     findings.push(
-        RULE.finding(Place::Key(path!["monitoring"]), "no external service detects a monitoring outage")
-            .rests_on(path!["operations", "deadMan"])
-            .because("a Prometheus that is down fires no alerts, so the system looks healthy (R-AL-12)")
-            .fix(
-                "write `operations: {deadMan: {urlFile: FILE}}`, a file that holds the address of a heartbeat service",
-            ),
+        RULE.finding(
+            Place::Key(path!["monitoring"]),
+            "no external service detects a monitoring outage",
+        )
+        .rests_on(path!["operations", "deadMan"])
+        .because("a Prometheus that is down fires no alerts, so the system looks healthy (R-AL-12)")
+        .fix("write `operations: {deadMan: {urlFile: FILE}}`, a file that holds the address of a heartbeat service"),
     );
 }
 
@@ -61,13 +62,23 @@ fn find_missing_dead_man_switch_in_files(files: &View<'_>, findings: &mut Vec<Di
         installs(files, "kube-prometheus-stack") || chart_expressions(files).any(|text| text.contains("vector(1)"));
     for routing in files.routings() {
         let of_chart = is_in_chart.then(|| KnownLabels::from([("alertname", "Watchdog"), ("severity", "none")]));
-        let labels = heartbeats.iter().map(|alert| routing.alert_labels(alert)).chain(of_chart);
+        let labels = heartbeats
+            .iter()
+            .map(|alert| routing.alert_labels(alert))
+            .chain(of_chart);
         let ends: Vec<_> = labels.flat_map(|labels| routing.deliver(&labels)).collect();
-        let Some(root) = routing.file.entry("route").filter(|_| !ends.iter().any(|end| end.may_page())) else {
+        let Some(root) = routing
+            .file
+            .entry("route")
+            .filter(|_| !ends.iter().any(|end| end.may_page()))
+        else {
             continue;
         };
         let found = RULE
-            .finding(Place::Span(root.key_span), "no external service detects a monitoring outage")
+            .finding(
+                Place::Span(root.key_span),
+                "no external service detects a monitoring outage",
+            )
             .because("a Prometheus that is down fires no alerts, so the system looks healthy (R-AL-12)");
         let mut found = match ends.first().and_then(|end| end.receiver) {
             Some(receiver) => found

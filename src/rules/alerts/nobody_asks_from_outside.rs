@@ -35,12 +35,22 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_missing_external_probes(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let Some(monitoring) = blueprint.spec.prometheus() else { return };
+    let Some(monitoring) = blueprint.spec.prometheus() else {
+        return;
+    };
     if monitoring.exporters.blackbox.is_some() {
         return;
     }
-    let record = blueprint.spec.route53().into_iter().flat_map(|dns| dns.records.keys()).next();
-    let service = blueprint.services.iter().find(|service| service.on_kubernetes() && service.is_public());
+    let record = blueprint
+        .spec
+        .route53()
+        .into_iter()
+        .flat_map(|dns| dns.records.keys())
+        .next();
+    let service = blueprint
+        .services
+        .iter()
+        .find(|service| service.on_kubernetes() && service.is_public());
     let place = match (record, service) {
         (Some(label), _) => Place::Key(path!["dns", "records", label]),
         (None, Some(service)) => Place::Value(path!["services", service.name, "exposure"]),
@@ -48,7 +58,10 @@ fn find_missing_external_probes(blueprint: &Blueprint, findings: &mut Vec<Diagno
     };
     findings.push(
         RULE.finding(place, "public hosts are not probed from outside")
-            .also(Place::Key(path!["monitoring", "exporters", "blackbox"]), "no blackbox_exporter is configured")
+            .also(
+                Place::Key(path!["monitoring", "exporters", "blackbox"]),
+                "no blackbox_exporter is configured",
+            )
             .because(
                 "when DNS, a certificate or a load balancer fails, requests do not arrive, so no metric counts them \
                  (R-AL-15)",

@@ -30,7 +30,12 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Alerts,
     level: Level::Error,
     security: false,
-    fields: &["services.*.metrics.requests", "edge.mesh", "objectives.availability", "monitoring.alerts.*.enabled"],
+    fields: &[
+        "services.*.metrics.requests",
+        "edge.mesh",
+        "objectives.availability",
+        "monitoring.alerts.*.enabled",
+    ],
     check: Check::Blueprint(find_objectives_without_alerts),
 };
 
@@ -38,26 +43,41 @@ pub(crate) static RULE: Rule = Rule {
 const BURNS: [&str; 3] = ["ErrorBudgetBurn14x", "ErrorBudgetBurn6x", "ErrorBudgetBurn1x"];
 
 fn find_objectives_without_alerts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let Some(monitoring) = blueprint.spec.prometheus() else { return };
-    for (name, own) in monitoring.alerts.iter().filter(|(name, _)| BURNS.contains(&name.as_str())) {
+    let Some(monitoring) = blueprint.spec.prometheus() else {
+        return;
+    };
+    for (name, own) in monitoring
+        .alerts
+        .iter()
+        .filter(|(name, _)| BURNS.contains(&name.as_str()))
+    {
         if own.enabled != Some(false) {
             continue;
         }
         let at = path!["monitoring", "alerts", name, "enabled"];
         findings.push(
-            RULE.finding(Place::Value(at), format!("without `{name}`, no objective is monitored at that burn rate"))
-                .because(
-                    "each burn rate detects a different problem: the fast one an outage, the slow one a gradual loss \
+            RULE.finding(
+                Place::Value(at),
+                format!("without `{name}`, no objective is monitored at that burn rate"),
+            )
+            .because(
+                "each burn rate detects a different problem: the fast one an outage, the slow one a gradual loss \
                      of the error budget (F-PR-06)",
-                )
-                .fix("leave `enabled` out"),
+            )
+            .fix("leave `enabled` out"),
         );
     }
     if blueprint.spec.edge.mesh.is_some() {
         return;
     }
-    for service in blueprint.services.iter().filter(|service| service.on_kubernetes() && service.spec.has_requests()) {
-        let Some(availability) = service.targets.availability else { continue };
+    for service in blueprint
+        .services
+        .iter()
+        .filter(|service| service.on_kubernetes() && service.spec.has_requests())
+    {
+        let Some(availability) = service.targets.availability else {
+            continue;
+        };
         if service.spec.metrics.requests.is_some() {
             continue;
         }

@@ -38,22 +38,32 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Alerts,
     level: Level::Error,
     security: false,
-    fields: &["monitoring.alerts", "monitoring.interval", "postgres.*.replication", "postgres.*.crossRegion"],
+    fields: &[
+        "monitoring.alerts",
+        "monitoring.interval",
+        "postgres.*.replication",
+        "postgres.*.crossRegion",
+    ],
     check: Check::Blueprint(find_late_lag_pages),
 };
 
 fn find_late_lag_pages(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let Some(monitoring) = blueprint.spec.prometheus() else { return };
-    for (alert, scenario) in
-        [("ReplicationLag", Scenario::PrimaryLoss), ("CrossRegionReplicationLag", Scenario::RegionLoss)]
-    {
+    let Some(monitoring) = blueprint.spec.prometheus() else {
+        return;
+    };
+    for (alert, scenario) in [
+        ("ReplicationLag", Scenario::PrimaryLoss),
+        ("CrossRegionReplicationLag", Scenario::RegionLoss),
+    ] {
         let clusters = blueprint
             .postgres
             .iter()
             .filter(|cluster| cluster.is_self_hosted() && rpo_depends_on_lag(cluster, scenario));
         let rpo = |cluster: &Postgres| {
             let spec = &cluster.spec;
-            blueprint.targets(&spec.objectives, spec.tier.as_ref(), Some(scenario)).rpo
+            blueprint
+                .targets(&spec.objectives, spec.tier.as_ref(), Some(scenario))
+                .rpo
         };
         let with = clusters.filter_map(|cluster| Some((rpo(cluster).filter(|rpo| rpo.millis() > 0)?, cluster)));
         // One alert is for all clusters: the tightest objective decides.
@@ -68,7 +78,9 @@ fn rpo_depends_on_lag(cluster: &Postgres, scenario: Scenario) -> bool {
     if scenario == Scenario::PrimaryLoss {
         return !spec.replication.is_synchronous() && spec.member_count() > 1;
     }
-    spec.cross_region.as_ref().is_some_and(|cross| cross.mode == CrossRegionMode::StreamingStandby)
+    spec.cross_region
+        .as_ref()
+        .is_some_and(|cross| cross.mode == CrossRegionMode::StreamingStandby)
 }
 
 fn check_lag_alert(monitoring: &Monitoring, alert: &str, rpo: Duration, cluster: &Postgres) -> Option<Diagnostic> {
@@ -76,8 +88,11 @@ fn check_lag_alert(monitoring: &Monitoring, alert: &str, rpo: Duration, cluster:
     let none = AlertOverride::default();
     let own = monitoring.alerts.get(alert).unwrap_or(&none);
     let postgres = path!["postgres", cluster.name];
-    let replication_path =
-        if alert == "ReplicationLag" { postgres.key("replication") } else { postgres.key("crossRegion").key("mode") };
+    let replication_path = if alert == "ReplicationLag" {
+        postgres.key("replication")
+    } else {
+        postgres.key("crossRegion").key("mode")
+    };
     let on = Place::Value(replication_path.clone());
     let finding = |place: Place, title: String| {
         let why = format!("the RPO of {rpo:#} depends on its lag");
@@ -91,20 +106,24 @@ fn check_lag_alert(monitoring: &Monitoring, alert: &str, rpo: Duration, cluster:
     if own.enabled == Some(false) {
         let place = Place::Value(at.key("enabled"));
         return Some(
-            finding(place, format!("no alert fires when `{}` lags beyond its RPO", cluster.name))
-                .because("without the alert the lag can grow without limit (R-PG-33)")
-                .fix("leave `enabled` out"),
+            finding(
+                place,
+                format!("no alert fires when `{}` lags beyond its RPO", cluster.name),
+            )
+            .because("without the alert the lag can grow without limit (R-PG-33)")
+            .fix("leave `enabled` out"),
         );
     }
     if own.severity.is_some_and(|severity| severity != Severity::Critical) {
         let place = Place::Value(at.key("severity"));
         return Some(
-            finding(place, format!("no alert pages before `{}` lags beyond its RPO", cluster.name))
-                .because(
-                    "a warning is not read until the morning, and the lag can grow without limit meanwhile (R-AL-05)",
-                )
-                .fix("leave `severity` out")
-                .edit(at.key("severity"), "critical"),
+            finding(
+                place,
+                format!("no alert pages before `{}` lags beyond its RPO", cluster.name),
+            )
+            .because("a warning is not read until the morning, and the lag can grow without limit meanwhile (R-AL-05)")
+            .fix("leave `severity` out")
+            .edit(at.key("severity"), "critical"),
         );
     }
     let hold = own.hold.unwrap_or(Duration::from_secs(60));
@@ -120,11 +139,25 @@ fn check_lag_alert(monitoring: &Monitoring, alert: &str, rpo: Duration, cluster:
         _ => Place::Value(replication_path),
     };
     let left = rpo.millis().saturating_sub(latency.millis() + 1000) / 1000;
-    let finding = finding(place, format!("the lag alert of `{}` pages only after its RPO is exceeded", cluster.name))
-        .also(Place::Value(path!["monitoring", "interval"]), format!("{:#} between scrapes", monitoring.interval))
-        .because(format!("{above:#} of lag + {latency:#} until the page = {sum:#} ≥ {rpo:#} (X-PR-1)"));
+    let finding = finding(
+        place,
+        format!(
+            "the lag alert of `{}` pages only after its RPO is exceeded",
+            cluster.name
+        ),
+    )
+    .also(
+        Place::Value(path!["monitoring", "interval"]),
+        format!("{:#} between scrapes", monitoring.interval),
+    )
+    .because(format!(
+        "{above:#} of lag + {latency:#} until the page = {sum:#} ≥ {rpo:#} (X-PR-1)"
+    ));
     Some(if left > 0 {
-        finding.fix(format!("write `above: {}` or less, or leave it out", Duration::from_secs(left)))
+        finding.fix(format!(
+            "write `above: {}` or less, or leave it out",
+            Duration::from_secs(left)
+        ))
     } else {
         finding.fix(format!(
             "scrape more often, set `for` below {hold:#}, or declare a longer RPO: paging alone takes {latency:#}"

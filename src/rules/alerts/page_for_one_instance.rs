@@ -61,41 +61,59 @@ const INSTANCE_ALERTS: [(&str, &str); 11] = [
 ];
 
 fn find_single_instance_pages(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let Some(monitoring) = blueprint.spec.prometheus() else { return };
+    let Some(monitoring) = blueprint.spec.prometheus() else {
+        return;
+    };
     for (name, own) in &monitoring.alerts {
-        let Some((_, what)) = INSTANCE_ALERTS.iter().find(|(known, _)| known == name) else { continue };
+        let Some((_, what)) = INSTANCE_ALERTS.iter().find(|(known, _)| known == name) else {
+            continue;
+        };
         if own.severity != Some(Severity::Critical) || own.enabled == Some(false) {
             continue;
         }
         let at = path!["monitoring", "alerts", name, "severity"];
         findings.push(
-            RULE.finding(Place::Value(at.clone()), format!("`{name}` pages for {what} that is one of several"))
-                .label("pages")
-                .because(format!(
-                    "{what} can fail without affecting users, and user-visible failures have their own alerts \
+            RULE.finding(
+                Place::Value(at.clone()),
+                format!("`{name}` pages for {what} that is one of several"),
+            )
+            .label("pages")
+            .because(format!(
+                "{what} can fail without affecting users, and user-visible failures have their own alerts \
                      (R-AL-02)"
-                ))
-                .fix("leave `severity` out, or write `warning`")
-                .edit(at, "warning"),
+            ))
+            .fix("leave `severity` out, or write `warning`")
+            .edit(at, "warning"),
         );
     }
 }
 
 fn find_single_instance_pages_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let has_page_severity = |alert: &Alert<'_>| {
-        alert.paging_severity().and_then(|node| node.scalar()).is_some_and(|own| &*own.text == "page")
+        alert
+            .paging_severity()
+            .and_then(|node| node.scalar())
+            .is_some_and(|own| &*own.text == "page")
     };
     let has_page = files.alerts().iter().any(has_page_severity);
     let counted = counted_series(files.alerts());
     for alert in files.alerts() {
-        let Some(severity) = alert.paging_severity() else { continue };
+        let Some(severity) = alert.paging_severity() else {
+            continue;
+        };
         let Some(up) = per_instance_metric(alert).filter(|up| is_one_of_several(alert, up, &counted)) else {
             continue;
         };
         let mut found = RULE
-            .finding(Place::Span(severity.span), format!("`{}` pages for one instance of several", alert.name))
+            .finding(
+                Place::Span(severity.span),
+                format!("`{}` pages for one instance of several", alert.name),
+            )
             .label("pages")
-            .also(alert.place(), format!("one alert for each `{}` that is 0", up.escape_debug()))
+            .also(
+                alert.place(),
+                format!("one alert for each `{}` that is 0", up.escape_debug()),
+            )
             .because(
                 "one instance can fail without affecting users, and user-visible failures have their own alerts \
                  (R-AL-02)",
@@ -105,11 +123,19 @@ fn find_single_instance_pages_in_files(files: &View<'_>, findings: &mut Vec<Diag
                  objective",
             );
         if up == "up" && !selects_pool(alert) {
-            lower(&mut found, Level::Info, "the rules do not show that these targets replace each other");
+            lower(
+                &mut found,
+                Level::Info,
+                "the rules do not show that these targets replace each other",
+            );
         } else if is_vague(alert) && !is_counted(alert, up, &counted) {
             lower(&mut found, Level::Info, "the program may have only one instance");
         } else if has_page && !has_page_severity(alert) {
-            lower(&mut found, Level::Info, "other alerts have the severity `page`, so this one may page nobody");
+            lower(
+                &mut found,
+                Level::Info,
+                "other alerts have the severity `page`, so this one may page nobody",
+            );
         }
         findings.push(found);
     }
@@ -122,7 +148,9 @@ fn is_one_of_several(alert: &Alert<'_>, up: &str, counted: &BTreeSet<PoolKey<'_>
 
 /// Whether a name speaks of an instance or worker, as people also do where there is one: `PostgresInstanceDown`.
 fn is_vague(alert: &Alert<'_>) -> bool {
-    split_words(alert.name).iter().any(|word| matches!(&**word, "instance" | "worker"))
+    split_words(alert.name)
+        .iter()
+        .any(|word| matches!(&**word, "instance" | "worker"))
 }
 
 /// The series of instances that any alert counts.
@@ -138,7 +166,9 @@ fn counted_series<'e>(alerts: &'e [Alert<'_>]) -> BTreeSet<PoolKey<'e>> {
 
 /// Whether another alert counts the instances that an alert is about.
 fn is_counted(alert: &Alert<'_>, up: &str, counted: &BTreeSet<PoolKey<'_>>) -> bool {
-    alert.series().any(|series| series.name == up && counted.contains(&pool_key(series)))
+    alert
+        .series()
+        .any(|series| series.name == up && counted.contains(&pool_key(series)))
 }
 
 /// A metric, and for the plain `up` also the labels that select its targets.
@@ -146,7 +176,10 @@ type PoolKey<'e> = (&'e str, [Option<&'e str>; 4]);
 
 fn pool_key(series: &Series) -> PoolKey<'_> {
     let labels = ["job", "app", "k8s_app", "service"];
-    (&series.name, labels.map(|label| series.label_value(label).filter(|_| series.name == "up")))
+    (
+        &series.name,
+        labels.map(|label| series.label_value(label).filter(|_| series.name == "up")),
+    )
 }
 
 /// Splits a name such as `CouchdbNodeDown` or `couchdb_node_down` into lowercase words.
@@ -177,25 +210,42 @@ fn per_instance_metric<'e>(alert: &'e Alert<'_>) -> Option<&'e str> {
         }
         Some(next)
     });
-    parts.filter_map(Expression::as_comparison).find_map(|(part, op, number)| match part {
-        Expression::Series(series)
-            if (series.name == "up" || series.name.ends_with("_up")) && series.label_value("instance").is_none() =>
-        {
-            let down = op == "==" && number == 0.0 || op == "!=" && number == 1.0 || op == "<" && number == 1.0;
-            down.then_some(&*series.name)
-        }
-        _ => None,
-    })
+    parts
+        .filter_map(Expression::as_comparison)
+        .find_map(|(part, op, number)| match part {
+            Expression::Series(series)
+                if (series.name == "up" || series.name.ends_with("_up"))
+                    && series.label_value("instance").is_none() =>
+            {
+                let down = op == "==" && number == 0.0 || op == "!=" && number == 1.0 || op == "<" && number == 1.0;
+                down.then_some(&*series.name)
+            }
+            _ => None,
+        })
 }
 
 /// Whether the name of an alert calls its subject one of several.
 fn has_member_name(alert: &Alert<'_>) -> bool {
-    const MEMBER_WORDS: [&str; 11] =
-        ["broker", "instance", "member", "memcached", "node", "osd", "peer", "pod", "replica", "shard", "worker"];
+    const MEMBER_WORDS: [&str; 11] = [
+        "broker",
+        "instance",
+        "member",
+        "memcached",
+        "node",
+        "osd",
+        "peer",
+        "pod",
+        "replica",
+        "shard",
+        "worker",
+    ];
     let words = split_words(alert.name);
     // Hadoop's name node and a master node are singletons.
     let lone = |at: usize| at > 0 && matches!(&*words[at - 1], "name" | "master" | "primary" | "control");
-    words.iter().enumerate().any(|(at, word)| MEMBER_WORDS.contains(&&**word) && !lone(at))
+    words
+        .iter()
+        .enumerate()
+        .any(|(at, word)| MEMBER_WORDS.contains(&&**word) && !lone(at))
 }
 
 /// Whether an alert on `up` selects the members of one pool. node_exporter targets are not a pool.

@@ -63,7 +63,11 @@ fn find_delayed_pages(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let unnamed = KnownLabels::from([("alertname", ""), ("severity", "critical")]);
         let mut reported = BTreeSet::new();
         for labels in paging().map(|alert| routing.alert_labels(alert)).chain([unnamed]) {
-            let pagers: Vec<_> = routing.deliver(&labels).into_iter().filter(|end| end.may_page()).collect();
+            let pagers: Vec<_> = routing
+                .deliver(&labels)
+                .into_iter()
+                .filter(|end| end.may_page())
+                .collect();
             if let [route] = pagers[..]
                 && reported.insert(route.node.span)
             {
@@ -77,13 +81,22 @@ fn check_route<'a>(routing: &AlertRouting<'a>, route: &AlertRoute<'a>, findings:
     let wait = routing.ancestry(route).find_map(|own| own.node.get("group_wait"));
     if let Some((node, time)) = wait.and_then(|node| long_time(node, LONG_WAIT_MINUTES)) {
         let fix = "write `group_wait: 30s` in the route of the pager";
-        findings.push(delay_finding(node, format!("critical alerts wait {time} before they page"), fix));
+        findings.push(delay_finding(
+            node,
+            format!("critical alerts wait {time} before they page"),
+            fix,
+        ));
     }
-    if let Some(node) =
-        ["mute_time_intervals", "active_time_intervals"].iter().find_map(|key| list_at(route.node, &[key]).next())
+    if let Some(node) = ["mute_time_intervals", "active_time_intervals"]
+        .iter()
+        .find_map(|key| list_at(route.node, &[key]).next())
     {
         let fix = "remove the time interval, or add a route that pages at the other times";
-        findings.push(delay_finding(node, "at some times, critical alerts page nobody".to_owned(), fix));
+        findings.push(delay_finding(
+            node,
+            "at some times, critical alerts page nobody".to_owned(),
+            fix,
+        ));
     }
 }
 

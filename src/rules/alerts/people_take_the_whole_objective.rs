@@ -54,8 +54,13 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_response_times_above_rto(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let operations = &blueprint.spec.operations;
-    let Some(first) = operations.escalation.first() else { return };
-    let respond = operations.contacts.get(first).and_then(|contact| contact.respond_within);
+    let Some(first) = operations.escalation.first() else {
+        return;
+    };
+    let respond = operations
+        .contacts
+        .get(first)
+        .and_then(|contact| contact.respond_within);
     let Some(respond) = respond.map(|time| (time, path!["operations", "contacts", first, "respondWithin"])) else {
         return;
     };
@@ -106,8 +111,9 @@ fn region_loss_rtos(blueprint: &Blueprint) -> impl Iterator<Item = DurationField
             failover(&blueprint.spec, record, &record_host(label, dns.zone.as_str())) == DnsFailover::Gated
         })
     });
-    let system =
-        gated.then(|| targets::rto(blueprint, &Item::system(), scenario).map(DeclaredTarget::into_pair)).flatten();
+    let system = gated
+        .then(|| targets::rto(blueprint, &Item::system(), scenario).map(DeclaredTarget::into_pair))
+        .flatten();
     promoted
         .filter_map(move |cluster| targets::rto(blueprint, &cluster.into(), scenario).map(DeclaredTarget::into_pair))
         .chain(system)
@@ -119,9 +125,16 @@ fn corruption_rto(blueprint: &Blueprint) -> Option<(DurationField, Derivation)> 
     let rto =
         |item: Item<'_>| targets::rto(blueprint, &item, Some(Scenario::DataCorruption)).map(DeclaredTarget::into_pair);
     let postgres = system.postgres().filter(|cluster| cluster.spec.backup.is_some());
-    let redis = system.redis().filter(|redis| redis.spec.backup.is_some() && figures::snapshot_age(redis).is_some());
+    let redis = system
+        .redis()
+        .filter(|redis| redis.spec.backup.is_some() && figures::snapshot_age(redis).is_some());
     postgres
-        .filter_map(|cluster| Some((rto(Item::from(&*cluster))?, cluster.time_to_respond(cluster.symptom_alarm()))))
+        .filter_map(|cluster| {
+            Some((
+                rto(Item::from(&*cluster))?,
+                cluster.time_to_respond(cluster.symptom_alarm()),
+            ))
+        })
         .chain(
             redis.filter_map(|redis| Some((rto(Item::from(&*redis))?, redis.time_to_respond(redis.symptom_alarm())))),
         )
@@ -143,7 +156,11 @@ fn check_response_time(
     let sum = Duration::from_millis(waited.millis() + decide.0.millis());
     let responds = called.worst_of("respond");
     let page = Duration::from_millis(waited.millis() - responds.millis());
-    let paged = if page.millis() > 0 { format!("{page:#} until the page + ") } else { String::new() };
+    let paged = if page.millis() > 0 {
+        format!("{page:#} until the page + ")
+    } else {
+        String::new()
+    };
     Some(
         RULE.finding(
             Place::Value(decide.1),

@@ -37,7 +37,9 @@ const GROWTH: [&str; 5] = ["rate", "irate", "increase", "delta", "idelta"];
 
 fn find_quantiles_without_rate(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (node, expression) in files.prometheus_rules().expressions() {
-        let Some(series) = expression.walk().find_map(raw_bucket_series) else { continue };
+        let Some(series) = expression.walk().find_map(raw_bucket_series) else {
+            continue;
+        };
         findings.push(
             RULE.finding(
                 Place::Span(node.span),
@@ -52,8 +54,12 @@ fn find_quantiles_without_rate(files: &View<'_>, findings: &mut Vec<Diagnostic>)
 
 /// Finds a bucket series that `histogram_quantile` uses without a rate.
 fn raw_bucket_series(part: &Expression) -> Option<&str> {
-    let Expression::Call("histogram_quantile", _) = part else { return None };
+    let Expression::Call("histogram_quantile", _) = part else {
+        return None;
+    };
     let mut buckets = part.series().map(|series| &*series.name);
     // A name with a colon comes from a recording rule and is already a rate.
-    buckets.find(|name| name.ends_with("_bucket") && !name.contains(':')).filter(|_| !part.calls_any(&GROWTH))
+    buckets
+        .find(|name| name.ends_with("_bucket") && !name.contains(':'))
+        .filter(|_| !part.calls_any(&GROWTH))
 }

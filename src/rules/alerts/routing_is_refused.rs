@@ -45,9 +45,16 @@ fn find_invalid_routes(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let names = |key| list_at(routing.file, &[key]).filter_map(|own| literal_text(own.get("name")?));
         let mut seen = BTreeSet::new();
         for (node, name) in names("receivers").filter(|(_, name)| !seen.insert(*name)) {
-            findings.push(refusal(node, format!("two receivers are called `{name}`"), "rename one, or merge them"));
+            findings.push(refusal(
+                node,
+                format!("two receivers are called `{name}`"),
+                "rename one, or merge them",
+            ));
         }
-        let intervals = names("time_intervals").chain(names("mute_time_intervals")).map(|(_, name)| name).collect();
+        let intervals = names("time_intervals")
+            .chain(names("mute_time_intervals"))
+            .map(|(_, name)| name)
+            .collect();
         for route in &routing.routes {
             check_route(routing, route, &intervals, findings);
         }
@@ -71,10 +78,20 @@ fn check_route(
         let fix = near.as_deref().unwrap_or("define it under `receivers`");
         findings.push(refusal(node, format!("there is no receiver `{name}`"), fix));
     }
-    let times =
-        || ["mute_time_intervals", "active_time_intervals"].into_iter().flat_map(|key| list_at(route.node, &[key]));
-    for (node, name) in times().filter_map(literal_text).filter(|(_, name)| !intervals.contains(name)) {
-        findings.push(refusal(node, format!("there is no time interval `{name}`"), "define it under `time_intervals`"));
+    let times = || {
+        ["mute_time_intervals", "active_time_intervals"]
+            .into_iter()
+            .flat_map(|key| list_at(route.node, &[key]))
+    };
+    for (node, name) in times()
+        .filter_map(literal_text)
+        .filter(|(_, name)| !intervals.contains(name))
+    {
+        findings.push(refusal(
+            node,
+            format!("there is no time interval `{name}`"),
+            "define it under `time_intervals`",
+        ));
     }
     for key in ["group_wait", "group_interval", "repeat_interval"] {
         let is_valid = |text| prometheus_duration(text).is_some_and(|time| key == "group_wait" || !time.is_zero());
@@ -98,7 +115,11 @@ fn check_route(
         ));
     }
     if let Some(node) = route.matchers.iter().map(|matcher| matcher.node).chain(times()).next() {
-        findings.push(refusal(node, "the root route must take every alert", "move this to a route under `routes`"));
+        findings.push(refusal(
+            node,
+            "the root route must take every alert",
+            "move this to a route under `routes`",
+        ));
     }
 }
 
@@ -106,7 +127,9 @@ fn check_matcher(matcher: &AlertMatcher<'_>) -> Option<Diagnostic> {
     let fix = if matcher.operator.is_empty() || matcher.value.starts_with('=') && matcher.value.contains('"') {
         "write `label=\"value\"`; the operators are `=`, `!=`, `=~` and `!~`"
     } else {
-        matcher.has_invalid_pattern().then_some("correct the regular expression")?
+        matcher
+            .has_invalid_pattern()
+            .then_some("correct the regular expression")?
     };
     (!matcher.is_templated()).then(|| refusal(matcher.node, "the matcher is invalid", fix))
 }

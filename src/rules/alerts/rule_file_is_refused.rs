@@ -47,10 +47,22 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 const GROUP_FIELDS: [&str; 6] = ["interval", "labels", "limit", "name", "query_offset", "rules"];
-const RULE_FIELDS: [&str; 7] = ["alert", "annotations", "expr", "for", "keep_firing_for", "labels", "record"];
+const RULE_FIELDS: [&str; 7] = [
+    "alert",
+    "annotations",
+    "expr",
+    "for",
+    "keep_firing_for",
+    "labels",
+    "record",
+];
 const THANOS_FIELD: &str = "partial_response_strategy";
-const MIMIR_FIELDS: [&str; 4] =
-    ["align_evaluation_time_on_interval", "evaluation_delay", "namespace", "source_tenants"];
+const MIMIR_FIELDS: [&str; 4] = [
+    "align_evaluation_time_on_interval",
+    "evaluation_delay",
+    "namespace",
+    "source_tenants",
+];
 const VMALERT_FIELDS: &str = "concurrency debug eval_alignment eval_delay eval_offset headers notifier_headers params \
     tenant type update_entries_limit";
 
@@ -64,14 +76,30 @@ const OTHER_RELEASE: &str = "another release of Prometheus, or a feature flag, m
 
 fn find_invalid_rule_files(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let parsed = view.prometheus_rules().expressions();
-    let parsed = parsed.filter_map(|(at, expression)| Some((text_at(at, &[])?, expression))).collect();
-    let files = view.of(Kind::PrometheusRules).filter(|file| has_rules(file)).map(|file| (file, false));
+    let parsed = parsed
+        .filter_map(|(at, expression)| Some((text_at(at, &[])?, expression)))
+        .collect();
+    let files = view
+        .of(Kind::PrometheusRules)
+        .filter(|file| has_rules(file))
+        .map(|file| (file, false));
     for (document, is_object) in files.chain(view.objects("PrometheusRule").map(|object| (object, true))) {
-        let root = if is_object { document.get("spec") } else { Some(document) };
+        let root = if is_object {
+            document.get("spec")
+        } else {
+            Some(document)
+        };
         if let Some(root) = root.filter(|_| !is_encrypted(document)) {
             let has_vmalert_field =
                 list_at(root, &["groups"]).any(|group| VMALERT_FIELDS.split(' ').any(|key| group.get(key).is_some()));
-            RuleFileCheck { view, parsed: &parsed, is_object, has_vmalert_field, findings }.check_root(root);
+            RuleFileCheck {
+                view,
+                parsed: &parsed,
+                is_object,
+                has_vmalert_field,
+                findings,
+            }
+            .check_root(root);
         }
     }
 }
@@ -99,7 +127,12 @@ impl RuleFileCheck<'_, '_> {
     }
 
     fn vmalert_doubt(&self) -> Option<&'static str> {
-        let programs = ["vmalert", "VMAlert", "victoria-metrics-k8s-stack", "victoria-metrics-operator"];
+        let programs = [
+            "vmalert",
+            "VMAlert",
+            "victoria-metrics-k8s-stack",
+            "victoria-metrics-operator",
+        ];
         (self.has_vmalert_field || programs.iter().any(|name| installs(self.view, name)))
             .then_some("vmalert may read these rules, and it accepts more than Prometheus")
     }
@@ -110,7 +143,11 @@ impl RuleFileCheck<'_, '_> {
             self.check_keys(root, "a rule file", &["groups"]);
         }
         let mut names = BTreeSet::new();
-        for group in self.list_of_maps(root, "groups").into_iter().filter(|group| is_promql_group(group)) {
+        for group in self
+            .list_of_maps(root, "groups")
+            .into_iter()
+            .filter(|group| is_promql_group(group))
+        {
             let has_known_keys = self.check_keys(group, "a group", &GROUP_FIELDS);
             match filled_entry(group, "name").map(|entry| (entry.value.span, self.scalar_text(entry))) {
                 None if has_known_keys => self.report(group.span, "the group has no name", "add `name`", None),
@@ -122,7 +159,12 @@ impl RuleFileCheck<'_, '_> {
             }
             self.check_durations(group, ["interval", "query_offset"]);
             if let Some(limit) = group.get("limit").filter(|limit| !is_number(limit) && !is_unset(limit)) {
-                self.report(limit.span, "`limit` is not a number", "write a whole number without quotes", None);
+                self.report(
+                    limit.span,
+                    "`limit` is not a number",
+                    "write a whole number without quotes",
+                    None,
+                );
             }
             self.check_pairs(group, "labels", false);
             for rule in self.list_of_maps(group, "rules") {
@@ -163,29 +205,61 @@ impl RuleFileCheck<'_, '_> {
     }
 
     fn check_recording(&mut self, rule: &Node, record: &Entry) {
-        if self.scalar_text(record).is_some_and(|name| name.contains(['{', '}']) && !is_templated(name)) {
-            self.report(record.value.span, "the recorded name has braces", "move the labels to `labels`", None);
+        if self
+            .scalar_text(record)
+            .is_some_and(|name| name.contains(['{', '}']) && !is_templated(name))
+        {
+            self.report(
+                record.value.span,
+                "the recorded name has braces",
+                "move the labels to `labels`",
+                None,
+            );
         }
-        for entry in ["annotations", "for", "keep_firing_for"].iter().filter_map(|key| rule.entry(key)) {
-            let waits = text_at(&entry.value, &[]).and_then(prometheus_duration).is_some_and(|time| !time.is_zero());
+        for entry in ["annotations", "for", "keep_firing_for"]
+            .iter()
+            .filter_map(|key| rule.entry(key))
+        {
+            let waits = text_at(&entry.value, &[])
+                .and_then(prometheus_duration)
+                .is_some_and(|time| !time.is_zero());
             if waits || entry.value.map().is_some_and(|entries| !entries.is_empty()) {
                 let title = format!("a recording rule cannot have `{}`", entry.key);
-                self.report(entry.key_span, title, "remove it, or write `alert` for `record`", self.vmalert_doubt());
+                self.report(
+                    entry.key_span,
+                    title,
+                    "remove it, or write `alert` for `record`",
+                    self.vmalert_doubt(),
+                );
             }
         }
     }
 
     fn check_expression(&mut self, entry: &Entry) {
         let Some(text) = self.scalar_text(entry) else { return };
-        let at = if text.trim().is_empty() { entry.key_span } else { entry.value.span };
+        let at = if text.trim().is_empty() {
+            entry.key_span
+        } else {
+            entry.value.span
+        };
         match find_rejection(text, self.parsed.get(text).copied()) {
             Some(Rejection::Invalid(reason)) => {
                 let doubt = self.vmalert_doubt().filter(|_| is_balanced(text));
-                self.report(at, "the expression is not valid PromQL", format!("correct it: {reason}"), doubt);
+                self.report(
+                    at,
+                    "the expression is not valid PromQL",
+                    format!("correct it: {reason}"),
+                    doubt,
+                );
             }
             Some(Rejection::Optional(syntax)) => {
                 let title = format!("Prometheus 3.5 does not accept {syntax} by default");
-                self.report(at, title, "check the file with the `promtool` of your release", Some(OTHER_RELEASE));
+                self.report(
+                    at,
+                    title,
+                    "check the file with the `promtool` of your release",
+                    Some(OTHER_RELEASE),
+                );
             }
             None => {}
         }
@@ -210,15 +284,27 @@ impl RuleFileCheck<'_, '_> {
                 key == THANOS_FIELD || MIMIR_FIELDS.contains(&key) || VMALERT_FIELDS.split(' ').any(|own| own == key);
             let doubt =
                 is_foreign.then_some("Thanos, Mimir or vmalert may read the file, and one of them has this field");
-            self.report(*key_span, format!("{owner} has no field `{}`", key.escape_debug()), fix, doubt);
+            self.report(
+                *key_span,
+                format!("{owner} has no field `{}`", key.escape_debug()),
+                fix,
+                doubt,
+            );
         }
         self.findings.len() == before
     }
 
     fn list_of_maps<'n>(&mut self, node: &'n Node, key: &str) -> Vec<&'n Node> {
-        let Some(entry) = node.entry(key).filter(|entry| !is_unset(&entry.value)) else { return Vec::new() };
+        let Some(entry) = node.entry(key).filter(|entry| !is_unset(&entry.value)) else {
+            return Vec::new();
+        };
         if !matches!(entry.value.kind, NodeKind::List(_)) {
-            self.report(entry.key_span, format!("`{key}` is not a list"), "begin each item with `- `", None);
+            self.report(
+                entry.key_span,
+                format!("`{key}` is not a list"),
+                "begin each item with `- `",
+                None,
+            );
         }
         for item in list_items(&entry.value).filter(|item| item.map().is_none() && !is_unset(item)) {
             self.report(
@@ -233,10 +319,23 @@ impl RuleFileCheck<'_, '_> {
 
     /// Reports a list or a map in the place of a text.
     fn scalar_text<'n>(&mut self, entry: &'n Entry) -> Option<&'n str> {
-        let text = if entry.value.is_null() { Some("") } else { text_at(&entry.value, &[]) };
+        let text = if entry.value.is_null() {
+            Some("")
+        } else {
+            text_at(&entry.value, &[])
+        };
         if text.is_none() {
-            let title = format!("`{}` is {}, but must be a text", entry.key.escape_debug(), entry.value.describe());
-            self.report(entry.key_span, title, "put the value in quotes, or correct the indentation", None);
+            let title = format!(
+                "`{}` is {}, but must be a text",
+                entry.key.escape_debug(),
+                entry.value.describe()
+            );
+            self.report(
+                entry.key_span,
+                title,
+                "put the value in quotes, or correct the indentation",
+                None,
+            );
         }
         text
     }
@@ -250,22 +349,37 @@ impl RuleFileCheck<'_, '_> {
                 continue;
             }
             // MetricsQL has fractions, and seconds without a unit.
-            let is_numeric = text.trim_end_matches(['s', 'm', 'h', 'd', 'w', 'y']).parse::<f64>().is_ok();
+            let is_numeric = text
+                .trim_end_matches(['s', 'm', 'h', 'd', 'w', 'y'])
+                .parse::<f64>()
+                .is_ok();
             let title = format!("`{}` is not a Prometheus duration", text.escape_debug());
             let fix = format!("write `{}` as `5m` or `1h30m`", entry.key);
-            self.report(entry.value.span, title, fix, self.vmalert_doubt().filter(|_| is_numeric));
+            self.report(
+                entry.value.span,
+                title,
+                fix,
+                self.vmalert_doubt().filter(|_| is_numeric),
+            );
         }
     }
 
     fn check_pairs(&mut self, node: &Node, key: &str, has_templates: bool) {
-        let Some(pairs) = node.entry(key).filter(|entry| !is_unset(&entry.value)) else { return };
+        let Some(pairs) = node.entry(key).filter(|entry| !is_unset(&entry.value)) else {
+            return;
+        };
         let Some(entries) = pairs.value.map() else {
             let fix = "write `name: value` on each line, with a space and without `-`";
             return self.report(pairs.key_span, format!("`{key}` is not a map"), fix, None);
         };
         for entry in entries {
             if entry.key.is_empty() || key == "labels" && &*entry.key == "__name__" {
-                self.report(entry.key_span, format!("`{key}` cannot have the name {:?}", entry.key), "rename it", None);
+                self.report(
+                    entry.key_span,
+                    format!("`{key}` cannot have the name {:?}", entry.key),
+                    "rename it",
+                    None,
+                );
             }
             if let Some(text) = self.scalar_text(entry).filter(|_| has_templates) {
                 self.check_template(entry, text);
@@ -274,7 +388,9 @@ impl RuleFileCheck<'_, '_> {
     }
 
     fn check_template(&mut self, entry: &Entry, text: &str) {
-        let Err(fault) = parse_template(text, &VARIABLES, FUNCTIONS) else { return };
+        let Err(fault) = parse_template(text, &VARIABLES, FUNCTIONS) else {
+            return;
+        };
         if self.is_expanded_first(entry.key_span.file, text) {
             return;
         }
@@ -283,14 +399,26 @@ impl RuleFileCheck<'_, '_> {
             TemplateFault::Syntax(problem) => (problem.to_owned(), "correct the Go template".to_owned(), None),
             TemplateFault::Variable(name) => {
                 let fix = suggest(nearest(name, VARIABLES), "write `$labels.NAME` or `$value`");
-                (format!("the variable `{name}` is not defined"), fix, self.vmalert_doubt())
+                (
+                    format!("the variable `{name}` is not defined"),
+                    fix,
+                    self.vmalert_doubt(),
+                )
             }
             TemplateFault::Function(name) => {
                 let near = nearest(name, FUNCTIONS.split(' ').chain(VARIABLES).chain(["printf"]));
                 let near = if name == "labels" { Some("$labels") } else { near };
-                let doubt = NEWER_FUNCTIONS.contains(&name).then_some(OTHER_RELEASE).or_else(|| self.vmalert_doubt());
-                let doubt = doubt.or(name.contains('_').then_some("the name may be a variable that Jinja replaces"));
-                let fix = suggest(near, "use a template function of Prometheus; it has none of those of Helm");
+                let doubt = NEWER_FUNCTIONS
+                    .contains(&name)
+                    .then_some(OTHER_RELEASE)
+                    .or_else(|| self.vmalert_doubt());
+                let doubt = doubt.or(name
+                    .contains('_')
+                    .then_some("the name may be a variable that Jinja replaces"));
+                let fix = suggest(
+                    near,
+                    "use a template function of Prometheus; it has none of those of Helm",
+                );
                 (format!("the function `{name}` is not defined"), fix, doubt)
             }
         };
@@ -301,15 +429,17 @@ impl RuleFileCheck<'_, '_> {
     /// Whether Jinja, Helm or envsubst rewrites a template before Prometheus parses it.
     fn is_expanded_first(&self, file: u32, text: &str) -> bool {
         let marks = ["{%", "'{{'", "\"{{\"", "`{{", ".Values.", ".Release."];
-        let sources =
-            self.view.matching_indices("outer templates", |source| marks.iter().any(|mark| source.text.contains(mark)));
+        let sources = self.view.matching_indices("outer templates", |source| {
+            marks.iter().any(|mark| source.text.contains(mark))
+        });
         let mut actions = text.split("{{").skip(1).filter_map(|rest| rest.split("}}").next());
         sources.binary_search(&file).is_ok() || actions.any(|action| action.contains("$$") || action.contains("${"))
     }
 }
 
 fn filled_entry<'n>(node: &'n Node, key: &str) -> Option<&'n Entry> {
-    node.entry(key).filter(|entry| !entry.value.is_null() && text_at(&entry.value, &[]) != Some(""))
+    node.entry(key)
+        .filter(|entry| !entry.value.is_null() && text_at(&entry.value, &[]) != Some(""))
 }
 
 /// Whether a value is null or a placeholder.
@@ -318,7 +448,8 @@ fn is_unset(node: &Node) -> bool {
 }
 
 fn is_number(node: &Node) -> bool {
-    node.scalar().is_some_and(|scalar| matches!(scalar.kind(), ScalarType::Integer | ScalarType::Float))
+    node.scalar()
+        .is_some_and(|scalar| matches!(scalar.kind(), ScalarType::Integer | ScalarType::Float))
 }
 
 #[cfg(test)]

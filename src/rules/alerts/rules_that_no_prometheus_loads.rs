@@ -42,9 +42,14 @@ pub(crate) static RULE: Rule = Rule {
 fn find_unselected_rules(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let selection = OperatorSelection::new(files, files.places());
     for rules in objects_of_kind(files, "PrometheusRule") {
-        let Some(miss) = selection.find_miss(rules, "rule") else { continue };
+        let Some(miss) = selection.find_miss(rules, "rule") else {
+            continue;
+        };
         let mut found = RULE
-            .finding(miss.place, format!("no Prometheus loads the rules of `{}`", rules.name().escape_debug()))
+            .finding(
+                miss.place,
+                format!("no Prometheus loads the rules of `{}`", rules.name().escape_debug()),
+            )
             .label("is not selected")
             .also(miss.selector, "this selects the rules to load")
             .because("the cluster accepts the object, but none of its alerts is loaded")
@@ -54,7 +59,10 @@ fn find_unselected_rules(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         }
         findings.push(found);
     }
-    let mut plain = files.of(Kind::PrometheusRules).filter(|file| has_rules(file)).peekable();
+    let mut plain = files
+        .of(Kind::PrometheusRules)
+        .filter(|file| has_rules(file))
+        .peekable();
     if !files.is_hand_written() || plain.peek().is_none() {
         return;
     }

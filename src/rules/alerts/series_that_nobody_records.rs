@@ -44,19 +44,34 @@ fn find_unrecorded_series(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut recorded: BTreeSet<&str> = BTreeSet::new();
     let mut families: BTreeMap<&str, &Node> = BTreeMap::new();
     for rule in all_rules(files) {
-        let Some((name, node)) = text_at(rule, &["record"]).zip(node_at(rule, &["record"])) else { continue };
+        let Some((name, node)) = text_at(rule, &["record"]).zip(node_at(rule, &["record"])) else {
+            continue;
+        };
         recorded.insert(name);
         if let Some(family) = without_window(name) {
             families.entry(family).or_insert(node);
         }
     }
     let written = files.prometheus_rules();
-    let used: BTreeSet<&str> = written.expressions().flat_map(|(_, own)| own.series()).map(|own| &*own.name).collect();
-    let unused = written.records.iter().map(|(name, ..)| *name).filter(|name| !used.contains(name));
-    let renamed: BTreeMap<_, _> = unused.flat_map(|name| partial_names(name).map(move |key| (key, name))).collect();
+    let used: BTreeSet<&str> = written
+        .expressions()
+        .flat_map(|(_, own)| own.series())
+        .map(|own| &*own.name)
+        .collect();
+    let unused = written
+        .records
+        .iter()
+        .map(|(name, ..)| *name)
+        .filter(|name| !used.contains(name));
+    let renamed: BTreeMap<_, _> = unused
+        .flat_map(|name| partial_names(name).map(move |key| (key, name)))
+        .collect();
     for (node, expression) in files.prometheus_rules().expressions() {
-        let missing: BTreeSet<&str> =
-            expression.series().map(|series| &*series.name).filter(|name| !recorded.contains(name)).collect();
+        let missing: BTreeSet<&str> = expression
+            .series()
+            .map(|series| &*series.name)
+            .filter(|name| !recorded.contains(name))
+            .collect();
         for name in missing {
             let finding = || {
                 RULE.finding(Place::Span(node.span), format!("no rule records `{name}`"))
@@ -77,13 +92,19 @@ fn find_unrecorded_series(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
 
 /// The name `level:metric:operation` without each of its parts in turn.
 fn partial_names(name: &str) -> impl Iterator<Item = [&str; 3]> {
-    let parts = name.split_once(':').and_then(|(level, rest)| Some((level, rest.split_once(':')?)));
-    parts.into_iter().flat_map(|(level, (metric, last))| [["", metric, last], [level, "", last], [level, metric, ""]])
+    let parts = name
+        .split_once(':')
+        .and_then(|(level, rest)| Some((level, rest.split_once(':')?)));
+    parts
+        .into_iter()
+        .flat_map(|(level, (metric, last))| [["", metric, last], [level, "", last], [level, metric, ""]])
 }
 
 /// Strips the window from a recorded name: `slo:errors:ratio5m` becomes `slo:errors:ratio`.
 fn without_window(name: &str) -> Option<&str> {
-    let rest = name.strip_suffix(['s', 'm', 'h', 'd', 'w']).filter(|_| name.contains(':'))?;
+    let rest = name
+        .strip_suffix(['s', 'm', 'h', 'd', 'w'])
+        .filter(|_| name.contains(':'))?;
     let family = rest.trim_end_matches(|c: char| c.is_ascii_digit());
     (family.len() < rest.len()).then_some(family)
 }

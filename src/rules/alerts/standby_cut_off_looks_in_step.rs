@@ -43,18 +43,23 @@ fn find_alerts_missing_disconnected_standbys(files: &View<'_>, findings: &mut Ve
         return;
     }
     for alert in alerts {
-        let Some(lag) = alert.series().map(|series| &*series.name).find(|name| is_lag(name)) else { continue };
+        let Some(lag) = alert.series().map(|series| &*series.name).find(|name| is_lag(name)) else {
+            continue;
+        };
         findings.push(
-            RULE.finding(alert.place(), format!("`{}` does not detect a disconnected standby", alert.name))
-                .label(format!("`{}` is then 0 or absent", lag.escape_debug()))
-                .because(
-                    "the standby has replayed all that it received, and the primary has no row for it; measured with \
+            RULE.finding(
+                alert.place(),
+                format!("`{}` does not detect a disconnected standby", alert.name),
+            )
+            .label(format!("`{}` is then 0 or absent", lag.escape_debug()))
+            .because(
+                "the standby has replayed all that it received, and the primary has no row for it; measured with \
                      84 MB missing (R-AL-20)",
-                )
-                .fix(
-                    "add alerts on `pg_replication_slots_pg_wal_lsn_diff` and on the number of standbys connected to \
+            )
+            .fix(
+                "add alerts on `pg_replication_slots_pg_wal_lsn_diff` and on the number of standbys connected to \
                      the primary",
-                ),
+            ),
         );
     }
 }
@@ -66,7 +71,9 @@ fn is_lag(name: &str) -> bool {
 /// Whether an alert notices a standby that is not connected.
 fn detects_disconnect(alert: &Alert<'_>) -> bool {
     let positions = ["pg_replication_slot", "patroni_xlog_", "pg_stat_wal_receiver"];
-    let by_position = alert.series().any(|series| positions.iter().any(|start| series.name.starts_with(start)));
+    let by_position = alert
+        .series()
+        .any(|series| positions.iter().any(|start| series.name.starts_with(start)));
     let counts = alert.expression.walk().any(|part| match part {
         Expression::Call("absent" | "absent_over_time", inside) | Expression::Aggregation("count", _, inside) => {
             let mut series = inside.iter().flat_map(Expression::series);

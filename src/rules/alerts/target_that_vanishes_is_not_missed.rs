@@ -46,13 +46,19 @@ const COUNTS: [&str; 4] = ["absent", "absent_over_time", "count", "vector"];
 
 fn find_up_alerts_without_absent(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let alerts = files.alerts();
-    let counted: BTreeSet<String> =
-        alerts.iter().flat_map(|alert| counted_series(&alert.expression)).map(target_key).collect();
-    let has_operator =
-        ["PodMonitor", "Prometheus", "ServiceMonitor"].iter().any(|kind| files.objects(kind).next().is_some());
+    let counted: BTreeSet<String> = alerts
+        .iter()
+        .flat_map(|alert| counted_series(&alert.expression))
+        .map(target_key)
+        .collect();
+    let has_operator = ["PodMonitor", "Prometheus", "ServiceMonitor"]
+        .iter()
+        .any(|kind| files.objects(kind).next().is_some());
     let is_all_static = LazyCell::new(|| Scraping::of(files).jobs.values().copied().min() == Some(true));
     for alert in alerts.iter().filter(|alert| !alert.expression.calls_any(&COUNTS)) {
-        let Some(up) = compared_up_series(&alert.expression) else { continue };
+        let Some(up) = compared_up_series(&alert.expression) else {
+            continue;
+        };
         // Beside a probe, `up` tells only whether blackbox_exporter answers.
         let is_probe = alert.series().any(|series| series.name == "probe_success");
         if up.matchers.is_empty() || is_probe || counted.contains(&target_key(up)) {
@@ -64,7 +70,10 @@ fn find_up_alerts_without_absent(files: &View<'_>, findings: &mut Vec<Diagnostic
         let jobs = selected_jobs(scraping, up);
         if knows_all_jobs && jobs.as_ref().is_some_and(|jobs| jobs.iter().all(Option::is_none)) {
             let mut found = RULE
-                .finding(alert.place(), format!("`{}` may never fire: no scrape job has this name", alert.name))
+                .finding(
+                    alert.place(),
+                    format!("`{}` may never fire: no scrape job has this name", alert.name),
+                )
                 .label("selects a job that the files do not configure")
                 .because("without a target there is no `up` series, so the comparison returns nothing (F-PR-03)")
                 .fix("select a job of `scrape_configs`, or add a job of this name");
@@ -77,19 +86,24 @@ fn find_up_alerts_without_absent(files: &View<'_>, findings: &mut Vec<Diagnostic
         }
         let selector = selector_text(up);
         findings.push(
-            RULE.finding(alert.place(), format!("`{}` does not fire when the target disappears", alert.name))
-                .label("returns nothing without the target")
-                .because("a removed target has no `up` series, so the comparison returns nothing (F-PR-03, F-PR-04)")
-                .fix(format!(
-                    "add `or absent({selector})`, or count: `count({selector} == 1) < N or absent({selector})`"
-                )),
+            RULE.finding(
+                alert.place(),
+                format!("`{}` does not fire when the target disappears", alert.name),
+            )
+            .label("returns nothing without the target")
+            .because("a removed target has no `up` series, so the comparison returns nothing (F-PR-03, F-PR-04)")
+            .fix(format!(
+                "add `or absent({selector})`, or count: `count({selector} == 1) < N or absent({selector})`"
+            )),
         );
     }
 }
 
 fn selector_text(up: &Series) -> String {
-    let matchers =
-        up.matchers.iter().map(|own| format!("{}{}\"{}\"", own.label, own.operator, own.value.escape_debug()));
+    let matchers = up
+        .matchers
+        .iter()
+        .map(|own| format!("{}{}\"{}\"", own.label, own.operator, own.value.escape_debug()));
     format!("up{{{}}}", matchers.collect::<Vec<_>>().join(","))
 }
 
@@ -104,7 +118,10 @@ fn selected_jobs(scraping: &Scraping, up: &Series) -> Option<Vec<Option<bool>>> 
     let select = |pattern: &str| {
         let start = pattern.trim_end_matches(".*");
         let fits = |name: &str| name == pattern || start != pattern && name.starts_with(start);
-        let jobs = scraping.jobs.range(start.to_owned()..).take_while(|(name, _)| fits(name));
+        let jobs = scraping
+            .jobs
+            .range(start.to_owned()..)
+            .take_while(|(name, _)| fits(name));
         let is_literal = !start.contains(['(', ')', '[', '*', '+', '?', '$', '^', '{', '\\']);
         is_literal.then(|| jobs.map(|(_, is_static)| *is_static).min())
     };
@@ -113,7 +130,9 @@ fn selected_jobs(scraping: &Scraping, up: &Series) -> Option<Vec<Option<bool>>> 
 
 /// The `up` that an expression compares with 0 or 1.
 fn compared_up_series(expression: &Expression) -> Option<&Series> {
-    let mut states = expression.comparisons().filter(|(_, _, number)| *number == 0.0 || *number == 1.0);
+    let mut states = expression
+        .comparisons()
+        .filter(|(_, _, number)| *number == 0.0 || *number == 1.0);
     states.find_map(|(part, _, _)| part.series().next().filter(|series| series.name == "up"))
 }
 

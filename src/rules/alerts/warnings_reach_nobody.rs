@@ -33,7 +33,12 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Alerts,
     level: Level::Warning,
     security: false,
-    fields: &["operations.escalation", "operations.contacts.*.email", "operations.smtp", "operations.slack"],
+    fields: &[
+        "operations.escalation",
+        "operations.contacts.*.email",
+        "operations.smtp",
+        "operations.slack",
+    ],
     check: Check::Blueprint(find_undelivered_warnings),
 };
 
@@ -52,9 +57,12 @@ fn find_undelivered_warnings(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
         Some(MonitoringBackend::Prometheus | MonitoringBackend::CloudMonitoring) | None => return,
     };
     findings.push(
-        RULE.finding(Place::Value(path!["operations", "escalation"].index(0)), "warning alerts reach nobody")
-            .label("there is a pager, but neither mail nor chat")
-            .because("only critical alerts page, so a filling disk or an overdue test restore goes unnoticed")
-            .fix(fix),
+        RULE.finding(
+            Place::Value(path!["operations", "escalation"].index(0)),
+            "warning alerts reach nobody",
+        )
+        .label("there is a pager, but neither mail nor chat")
+        .because("only critical alerts page, so a filling disk or an overdue test restore goes unnoticed")
+        .fix(fix),
     );
 }

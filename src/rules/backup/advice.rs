@@ -39,10 +39,16 @@ pub(crate) fn fail_fast_advice(script: &Script<'_>, dump: &DumpCommand<'_>) -> S
 
 pub(crate) fn explain_ignored_failure(dump: &DumpCommand<'_>) -> String {
     let tool = dump.tool;
-    let last = dump.run.downstream.last().and_then(|part| crate::scan::dumps::command_words(part).first());
+    let last = dump
+        .run
+        .downstream
+        .last()
+        .and_then(|part| crate::scan::dumps::command_words(part).first());
     match (dump.run.on_failure, last) {
         (FailureHandling::MaskedByPipe, Some(last)) => {
-            let last = crate::scan::shell::expansion::basename(&last.text).escape_debug().to_string();
+            let last = crate::scan::shell::expansion::basename(&last.text)
+                .escape_debug()
+                .to_string();
             format!(
                 "a pipeline returns the status of its last command, and `{last}` also succeeds on an incomplete dump"
             )

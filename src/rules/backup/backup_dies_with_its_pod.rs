@@ -72,14 +72,18 @@ fn find_dumps_on_local_storage(view: &View<'_>, findings: &mut Vec<Diagnostic>) 
         let mut all = ContainerView::read_pod(&pod, &|kind, name| view.referenced_by(object, kind, name));
         // An image's own command, or cron, may start a mounted script.
         for container in all.iter_mut().filter(|container| container.scripts.len() == 1) {
-            container.scripts.extend(container.files.extract_if(.., |file| file.is_script()));
+            container
+                .scripts
+                .extend(container.files.extract_if(.., |file| file.is_script()));
         }
         let job = BackupJob::read(pod, &all);
         // A container without an image is a patch of one defined elsewhere.
         for container in all.iter().filter(|container| !container.image().is_empty()) {
             let steps = (0..job.steps.len()).filter(|at| std::ptr::eq(job.steps[*at].view, container));
             let found = steps.filter_map(|at| check_dump(view, &job, at, &scripts));
-            let Some(mut finding) = found.min_by_key(|finding| finding.level) else { continue };
+            let Some(mut finding) = found.min_by_key(|finding| finding.level) else {
+                continue;
+            };
             if may_be_patched(view, object) {
                 view.mark_doubted(&mut finding, "a patch may give the workload other volumes");
             } else if !job.stays_local(container) {
@@ -92,27 +96,46 @@ fn find_dumps_on_local_storage(view: &View<'_>, findings: &mut Vec<Diagnostic>) 
 
 fn check_dump(view: &View<'_>, job: &BackupJob<'_, Node>, at: usize, scripts: &[&Script<'_>]) -> Option<Diagnostic> {
     let step = &job.steps[at];
-    let written = step.dump.as_ref().filter(|dump| !dump.is_schema_only)?.written_path.as_deref();
+    let written = step
+        .dump
+        .as_ref()
+        .filter(|dump| !dump.is_schema_only)?
+        .written_path
+        .as_deref();
     let in_script = scripts.iter().find_map(|script| {
-        let dump = find_dumps(&script.commands()).into_iter().find(|dump| dump.output_path() == written)?;
+        let dump = find_dumps(&script.commands())
+            .into_iter()
+            .find(|dump| dump.output_path() == written)?;
         Some(script.place(dump.run.start, dump.run.end))
     });
-    let command = ["args", "command"].into_iter().find_map(|key| step.view.container.at(key).items().last());
+    let command = ["args", "command"]
+        .into_iter()
+        .find_map(|key| step.view.container.at(key).items().last());
     let place = in_script.or(command.map(|word| Place::Span(word.span)))?;
     match job.destination(at) {
         DumpDestination::Pod(file) => {
             let known = file.split(['$', '`']).next()?.rsplit_once('/');
             let path = known.map_or(file.as_str(), |(directory, _)| directory).escape_debug();
             let is_mounted = step.view.volume_at(&file).is_some();
-            let why = if is_mounted { "an `emptyDir` is removed with its pod" } else { "no volume is mounted there" };
+            let why = if is_mounted {
+                "an `emptyDir` is removed with its pod"
+            } else {
+                "no volume is mounted there"
+            };
             let finding = RULE.finding(place, "the backup is gone when its pod ends");
             let fix = format!("mount a volume at `{path}`, and copy the dump to an object store");
-            Some(finding.because(format!("it is written to `{path}`: {why} (R-BK-04)")).fix(fix))
+            Some(
+                finding
+                    .because(format!("it is written to `{path}`: {why} (R-BK-04)"))
+                    .fix(fix),
+            )
         }
         DumpDestination::Volume(volume) if job.stays_local(step.view) => {
             let mut dumps = (0..job.steps.len()).filter(|other| job.steps[*other].dump.is_some());
             let is_only_copy = dumps.all(|other| job.destination(other) == DumpDestination::Volume(volume))
-                && scripts.iter().any(|script| !has_velero(view, script) && !has_physical(view, script));
+                && scripts
+                    .iter()
+                    .any(|script| !has_velero(view, script) && !has_physical(view, script));
             check_shared_volume(view, &job.pod, volume, place.clone())
                 .or_else(|| check_single_copy(view, job, job.pod.volume(volume), place).filter(|_| is_only_copy))
         }
@@ -122,7 +145,10 @@ fn check_dump(view: &View<'_>, job: &BackupJob<'_, Node>, at: usize, scripts: &[
 
 /// Whether a patch among the files may give the workload other volumes.
 fn may_be_patched(view: &View<'_>, workload: Object<'_>) -> bool {
-    view.objects(workload.kind()).filter(|node| node.text("metadata.name") == workload.name()).count() > 1
+    view.objects(workload.kind())
+        .filter(|node| node.text("metadata.name") == workload.name())
+        .count()
+        > 1
         || objects_of_kind(view, "Kustomization").any(|list| view.span_text(list.node.span).contains("/volume"))
 }
 
@@ -139,12 +165,24 @@ fn is_same_volume(job: &WorkloadPod<'_, Node>, dumps: &str, server: &WorkloadPod
 
 /// The finding where the database keeps its data on the same volume.
 fn check_shared_volume(view: &View<'_>, pod: &WorkloadPod<'_, Node>, volume: &str, place: Place) -> Option<Diagnostic> {
-    let workloads = view.workloads().all.iter().filter(|workload| workload.object.namespace() == pod.namespace);
+    let workloads = view
+        .workloads()
+        .all
+        .iter()
+        .filter(|workload| workload.object.namespace() == pod.namespace);
     let server = workloads
         .flat_map(|workload| containers(workload.template))
         .filter_map(|container| view.server_in(container))
-        .find(|server| server.data_place().lasting.iter().any(|data| is_same_volume(pod, volume, &server.pod, data)))?;
-    let database = Object { node: server.pod.object };
+        .find(|server| {
+            server
+                .data_place()
+                .lasting
+                .iter()
+                .any(|data| is_same_volume(pod, volume, &server.pod, data))
+        })?;
+    let database = Object {
+        node: server.pod.object,
+    };
     let mut finding = RULE
         .finding(place, "the backup is stored on the volume of the database")
         .also(database.place(), "the database keeps its data there")
@@ -158,7 +196,9 @@ fn check_shared_volume(view: &View<'_>, pod: &WorkloadPod<'_, Node>, volume: &st
 fn check_single_copy(view: &View<'_>, job: &BackupJob<'_, Node>, volume: &Node, place: Place) -> Option<Diagnostic> {
     let paths = [["persistentVolumeClaim", "claimName"], ["hostPath", "path"]];
     let (path, own) = paths.iter().find_map(|path| Some((path, text_at(volume, path)?)))?;
-    let volumes = all_objects(view).filter_map(Object::template).flat_map(|pod| list_at(pod, &["spec", "volumes"]));
+    let volumes = all_objects(view)
+        .filter_map(Object::template)
+        .flat_map(|pod| list_at(pod, &["spec", "volumes"]));
     let users = volumes.filter(|other| text_at(other, path) == Some(own)).count();
     if job.pod.kind != "CronJob" || users > 1 || job.containers.len() > 1 {
         return None;

@@ -53,19 +53,32 @@ pub(crate) static RULE: Rule = Rule {
 fn find_backups_that_never_run(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     find_idle_jobs(view, findings);
     check_stores(view, &["backup", "plugins"], findings, |store| {
-        store.backups.iter().filter_map(move |backup| check_backup(store, backup))
+        store
+            .backups
+            .iter()
+            .filter_map(move |backup| check_backup(store, backup))
     });
     let effect = "no backup can be written or read without it";
-    findings.extend(unresolved_for_backups(view).iter().map(|name| unresolved_finding(&RULE, name, effect)));
+    findings.extend(
+        unresolved_for_backups(view)
+            .iter()
+            .map(|name| unresolved_finding(&RULE, name, effect)),
+    );
     for schedule in velero_schedules(view) {
         let name = schedule.object.name().escape_debug();
         findings.extend(match (schedule.paused, schedule.read_only) {
-            (Some(paused), None) => Some(suspended_finding(paused, format!("the backup schedule `{name}` is paused"))),
+            (Some(paused), None) => Some(suspended_finding(
+                paused,
+                format!("the backup schedule `{name}` is paused"),
+            )),
             (None, Some(mode)) => Some(
-                RULE.finding(mode.place(), format!("the backup schedule `{name}` writes to a read-only location"))
-                    .also(schedule.object.place(), "the schedule")
-                    .because("Velero creates no backup there")
-                    .fix("write `accessMode: ReadWrite`, or pause the schedule in a cluster that only restores"),
+                RULE.finding(
+                    mode.place(),
+                    format!("the backup schedule `{name}` writes to a read-only location"),
+                )
+                .also(schedule.object.place(), "the schedule")
+                .because("Velero creates no backup there")
+                .fix("write `accessMode: ReadWrite`, or pause the schedule in a cluster that only restores"),
             ),
             // Both together describe a cluster that only restores.
             (Some(_), Some(_)) | (None, None) => None,
@@ -80,10 +93,16 @@ fn check_backup(store: &DataStore<'_>, backup: &StoreBackup<'_>) -> Option<Diagn
     }
     let method = backup.lacks?;
     Some(
-        RULE.finding(method.place(), format!("`{name}` is not configured for the method of this backup"))
-            .also(store.place(), format!("nothing for it in `{}`", method.value))
-            .because("every run fails")
-            .fix(format!("configure it in `{}` of the cluster, or change `{}` here", method.value, method.field)),
+        RULE.finding(
+            method.place(),
+            format!("`{name}` is not configured for the method of this backup"),
+        )
+        .also(store.place(), format!("nothing for it in `{}`", method.value))
+        .because("every run fails")
+        .fix(format!(
+            "configure it in `{}` of the cluster, or change `{}` here",
+            method.value, method.field
+        )),
     )
 }
 
@@ -96,10 +115,20 @@ fn suspended_finding(switch: Stated<()>, title: String) -> Diagnostic {
 fn find_idle_jobs(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let chain = view.chain();
     // The jobs of a standby wait for its promotion.
-    let standbys = chain.patroni_clusters().filter(|cluster| cluster.is_standby()).flat_map(|cluster| &cluster.members);
-    let waiting: BTreeSet<&str> =
-        standbys.filter_map(|it| find_holder(view, it.config.tree)).map(Object::namespace).collect();
-    for job in chain.jobs.all.iter().filter(|job| job.makes_backup() && view.is_hand_written()) {
+    let standbys = chain
+        .patroni_clusters()
+        .filter(|cluster| cluster.is_standby())
+        .flat_map(|cluster| &cluster.members);
+    let waiting: BTreeSet<&str> = standbys
+        .filter_map(|it| find_holder(view, it.config.tree))
+        .map(Object::namespace)
+        .collect();
+    for job in chain
+        .jobs
+        .all
+        .iter()
+        .filter(|job| job.makes_backup() && view.is_hand_written())
+    {
         findings.extend(check_user(view, job).or_else(|| check_type(job)));
         if let Some(span) = job.suspended {
             let is_idle = !job.namespace.is_some_and(|namespace| waiting.contains(namespace));
@@ -107,9 +136,12 @@ fn find_idle_jobs(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             findings.extend(is_idle.then(|| suspended_finding(Stated::new((), span, "suspend"), title)));
         } else if most_frequent([job]).is_some_and(|(_, gap)| gap >= NEVER) {
             findings.push(
-                RULE.finding(Place::Span(job.span), "the day of this backup never comes, or only in a leap year")
-                    .because("it takes no new backup, and no run fails that could raise an alert")
-                    .fix("correct the schedule: minute, hour, day of the month, month, day of the week"),
+                RULE.finding(
+                    Place::Span(job.span),
+                    "the day of this backup never comes, or only in a leap year",
+                )
+                .because("it takes no new backup, and no run fails that could raise an alert")
+                .fix("correct the schedule: minute, hour, day of the month, month, day of the week"),
             );
         }
     }
@@ -121,20 +153,29 @@ fn check_user(view: &View<'_>, job: &RecurringBackup<'_>) -> Option<Diagnostic> 
             .finding(Place::Span(job.span), "this line of cron names no user")
             .because("other lines name one, and in such a table cron takes the word after the schedule for the user")
             .fix("write the user between the schedule and the command");
-        view.mark_doubted(&mut finding, "this may be a user's own crontab, in which the lines with a user fail");
+        view.mark_doubted(
+            &mut finding,
+            "this may be a user's own crontab, in which the lines with a user fail",
+        );
         finding
     })
 }
 
 fn check_type(job: &RecurringBackup<'_>) -> Option<Diagnostic> {
-    let written =
-        job.calls.iter().filter(|call| call.has_word("backup")).filter_map(|call| call.option("--type").known());
+    let written = job
+        .calls
+        .iter()
+        .filter(|call| call.has_word("backup"))
+        .filter_map(|call| call.option("--type").known());
     // The shell's punctuation may follow without a space.
     let mut kinds = written.filter_map(|text| text.split(|c: char| !c.is_ascii_alphabetic()).next());
     let kind = kinds.find(|kind| !matches!(*kind, "" | "full" | "diff" | "incr"))?;
     Some(
-        RULE.finding(Place::Span(job.span), format!("pgBackRest has no backup of the type `{kind}`"))
-            .because("it refuses the option, so every run fails")
-            .fix("write `--type=full`, `--type=diff` or `--type=incr`"),
+        RULE.finding(
+            Place::Span(job.span),
+            format!("pgBackRest has no backup of the type `{kind}`"),
+        )
+        .because("it refuses the option, so every run fails")
+        .fix("write `--type=full`, `--type=diff` or `--type=incr`"),
     )
 }

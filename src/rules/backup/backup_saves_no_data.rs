@@ -43,8 +43,12 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_empty_backups(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let with_rows: BTreeSet<u32> =
-        view.scripts().iter().filter(|script| dumps_rows(script)).map(|script| script.file).collect();
+    let with_rows: BTreeSet<u32> = view
+        .scripts()
+        .iter()
+        .filter(|script| dumps_rows(script))
+        .map(|script| script.file)
+        .collect();
     for script in view.scripts() {
         if with_rows.contains(&script.file) {
             findings.extend(check_dry_run(script));
@@ -62,26 +66,43 @@ fn dumps_rows(script: &Script<'_>) -> bool {
 }
 
 fn check_dry_run(script: &Script<'_>) -> Option<Diagnostic> {
-    let uploads: Vec<_> = script.commands().into_iter().filter(|run| is_remote_copy(run.words)).collect();
-    let is_dry = |run: &ScriptCommand<'_>| run.words.iter().any(|word| matches!(&*word.text, "--dryrun" | "--dry-run"));
+    let uploads: Vec<_> = script
+        .commands()
+        .into_iter()
+        .filter(|run| is_remote_copy(run.words))
+        .collect();
+    let is_dry = |run: &ScriptCommand<'_>| {
+        run.words
+            .iter()
+            .any(|word| matches!(&*word.text, "--dryrun" | "--dry-run"))
+    };
     let first = uploads.first().filter(|_| uploads.iter().all(is_dry))?;
     Some(
-        RULE.finding(script.place(first.start, first.end), "the upload of the dump is only a dry run")
-            .because("it copies nothing and succeeds, so the dump never leaves this machine")
-            .fix("remove the option for the dry run"),
+        RULE.finding(
+            script.place(first.start, first.end),
+            "the upload of the dump is only a dry run",
+        )
+        .because("it copies nothing and succeeds, so the dump never leaves this machine")
+        .fix("remove the option for the dry run"),
     )
 }
 
 fn check_schema(view: &View<'_>, script: &Script<'_>) -> Option<Diagnostic> {
-    let dump =
-        script.commands().into_iter().filter_map(DumpCommand::with_any_content).find(DumpCommand::is_schema_only)?;
+    let dump = script
+        .commands()
+        .into_iter()
+        .filter_map(DumpCommand::with_any_content)
+        .find(DumpCommand::is_schema_only)?;
     let pipe = || script.text.get(dump.run.end..dump.run.downstream.last()?.end);
     let target = script.expand(dump.output_path().or_else(pipe)?).to_lowercase();
     if ["schema", "ddl", "structure"].iter().any(|word| target.contains(word)) {
         return None;
     }
     let mut finding = RULE
-        .finding(script.place(dump.run.start, dump.run.end), "the scheduled dump holds no rows")
+        .finding(
+            script.place(dump.run.start, dump.run.end),
+            "the scheduled dump holds no rows",
+        )
         .because("it saves only the schema, so a restore gives empty tables")
         .fix("dump the data too; if only the schema is wanted, put `schema` into the name of the dump");
     view.mark_doubted(&mut finding, "another job may save the rows");

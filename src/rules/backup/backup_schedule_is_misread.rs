@@ -40,11 +40,23 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_misread_schedules(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     findings.extend(backup_schedules(view).filter_map(check_with_seconds));
-    check_stores(view, &["schedules", "logicalBackupSchedule", "env"], findings, |store| {
-        let backups = store.backups.iter().filter(move |_| store.runner != StoreRunner::CloudNativePg);
-        backups.filter_map(|backup| check_schedule(backup.schedule?, "0 3 * * *"))
-    });
-    findings.extend(velero_schedules(view).iter().filter_map(|it| check_strictly(it.schedule?, "0 3 * * *")));
+    check_stores(
+        view,
+        &["schedules", "logicalBackupSchedule", "env"],
+        findings,
+        |store| {
+            let backups = store
+                .backups
+                .iter()
+                .filter(move |_| store.runner != StoreRunner::CloudNativePg);
+            backups.filter_map(|backup| check_schedule(backup.schedule?, "0 3 * * *"))
+        },
+    );
+    findings.extend(
+        velero_schedules(view)
+            .iter()
+            .filter_map(|it| check_strictly(it.schedule?, "0 3 * * *")),
+    );
 }
 
 fn check_with_seconds(schedule: Stated<&str>) -> Option<Diagnostic> {
@@ -54,13 +66,20 @@ fn check_with_seconds(schedule: Stated<&str>) -> Option<Diagnostic> {
         _ if has_template_marker(schedule.value) => None,
         _ if schedule.value.starts_with('@') => check_strictly(schedule, DAILY),
         5 => Some(
-            RULE.finding(schedule.place(), "the backup schedule has five fields, but CloudNativePG reads six")
-                .label("the first field is the second")
-                .because("the hour is read as the minute, so a daily backup runs every hour (F-CN-121)")
-                .fix(format!("write `0 {}`", schedule.value.escape_debug())),
+            RULE.finding(
+                schedule.place(),
+                "the backup schedule has five fields, but CloudNativePG reads six",
+            )
+            .label("the first field is the second")
+            .because("the hour is read as the minute, so a daily backup runs every hour (F-CN-121)")
+            .fix(format!("write `0 {}`", schedule.value.escape_debug())),
         ),
         6 => check_strictly(schedule.with(&*fields[1..].join(" ")), DAILY),
-        count => Some(invalid_finding(schedule, &format!("it needs six fields, but has {count}"), DAILY)),
+        count => Some(invalid_finding(
+            schedule,
+            &format!("it needs six fields, but has {count}"),
+            DAILY,
+        )),
     }
 }
 
@@ -73,7 +92,11 @@ fn check_schedule(schedule: Stated<&str>, daily: &str) -> Option<Diagnostic> {
     match schedule_gap(schedule.value) {
         _ if has_template_marker(schedule.value) => None,
         Ok(Some(_)) => None,
-        Ok(None) => Some(invalid_finding(schedule, "its date comes at most once in four years", daily)),
+        Ok(None) => Some(invalid_finding(
+            schedule,
+            "its date comes at most once in four years",
+            daily,
+        )),
         Err(problem) => Some(invalid_finding(schedule, &problem, daily)),
     }
 }

@@ -66,12 +66,21 @@ fn find_rare_backups(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 fn check_gaps(schedules: &[Stated<&str>]) -> Option<Diagnostic> {
-    let gaps: Option<Vec<_>> = schedules.iter().map(|at| Some(at.with(schedule_gap(at.value).ok()??.days()))).collect();
-    let days = gaps?.into_iter().min_by_key(|days| days.value).filter(|days| days.value > MAX_DAYS)?;
+    let gaps: Option<Vec<_>> = schedules
+        .iter()
+        .map(|at| Some(at.with(schedule_gap(at.value).ok()??.days())))
+        .collect();
+    let days = gaps?
+        .into_iter()
+        .min_by_key(|days| days.value)
+        .filter(|days| days.value > MAX_DAYS)?;
     Some(
-        RULE.finding(days.place(), format!("up to {} days pass between two backups", days.value))
-            .because("a restore must replay the changes of all those days, or loses them")
-            .fix("schedule a backup for every day"),
+        RULE.finding(
+            days.place(),
+            format!("up to {} days pass between two backups", days.value),
+        )
+        .because("a restore must replay the changes of all those days, or loses them")
+        .fix("schedule a backup for every day"),
     )
 }
 
@@ -80,9 +89,14 @@ fn find_rare_jobs(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut seen = BTreeSet::new();
     let mut report = |frequent: Option<(&RecurringBackup<'_>, Duration)>, most: u64, what: &str, doubt: &str| {
         // BK130 reports a date that never comes.
-        let Some((job, gap)) = frequent.filter(|(_, gap)| gap.days() > most && *gap < NEVER) else { return };
+        let Some((job, gap)) = frequent.filter(|(_, gap)| gap.days() > most && *gap < NEVER) else {
+            return;
+        };
         let mut finding = RULE
-            .finding(Place::Span(job.span), format!("up to {} days pass between two {what}", gap.days()))
+            .finding(
+                Place::Span(job.span),
+                format!("up to {} days pass between two {what}", gap.days()),
+            )
             .because("a restore must replay the changes of all those days, or loses them")
             .fix("schedule a backup for every day, and a full one for every week");
         view.mark_doubted(&mut finding, doubt);
@@ -90,14 +104,29 @@ fn find_rare_jobs(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     };
     let doubt = "other jobs may lie outside these files";
     for stanza in &chain.stanzas {
-        report(most_frequent(chain.jobs.calls(stanza, "backup").map(|(job, _)| job)), MAX_DAYS, "backups", doubt);
+        report(
+            most_frequent(chain.jobs.calls(stanza, "backup").map(|(job, _)| job)),
+            MAX_DAYS,
+            "backups",
+            doubt,
+        );
         for number in stanza.repositories.keys() {
-            report(most_frequent_full(view, stanza, *number), MAX_DAYS_OF_FULL, "full backups", doubt);
+            report(
+                most_frequent_full(view, stanza, *number),
+                MAX_DAYS_OF_FULL,
+                "full backups",
+                doubt,
+            );
         }
     }
     // A monthly restore test runs pg_dump too, so the most frequent backup of a namespace counts.
     let mut by_namespace: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for job in chain.jobs.all.iter().filter(|job| job.makes_dump || job.namespace.is_some()) {
+    for job in chain
+        .jobs
+        .all
+        .iter()
+        .filter(|job| job.makes_dump || job.namespace.is_some())
+    {
         by_namespace.entry(job.namespace).or_default().push(job);
     }
     for jobs in by_namespace.into_values() {

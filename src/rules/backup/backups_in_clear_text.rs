@@ -61,10 +61,13 @@ fn find_unencrypted_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
             "write `encryption: kms`"
         };
         findings.push(
-            RULE.finding(Place::Value(at.key("encryption")), format!("backups in `{name}` are not encrypted"))
-                .also(Place::Value(at.key("kind")), "they are stored here")
-                .because(format!("{why} (R-BK-17)"))
-                .fix(fix),
+            RULE.finding(
+                Place::Value(at.key("encryption")),
+                format!("backups in `{name}` are not encrypted"),
+            )
+            .also(Place::Value(at.key("kind")), "they are stored here")
+            .because(format!("{why} (R-BK-17)"))
+            .fix(fix),
         );
     }
 }
@@ -79,7 +82,10 @@ fn find_unencrypted_backups_in_files(files: &View<'_>, findings: &mut Vec<Diagno
 fn check_repositories(files: &View<'_>, file: &Node, findings: &mut Vec<Diagnostic>) {
     let all = parse_repositories(file);
     let has_cipher = |kind: &str| {
-        let mut options = all.values().filter(|other| literal_option(other, "type") == Some(kind)).flatten();
+        let mut options = all
+            .values()
+            .filter(|other| literal_option(other, "type") == Some(kind))
+            .flatten();
         options.any(|(name, entry)| name.starts_with("cipher-") && option_value(entry) != "none")
     };
     for (number, repository) in &all {
@@ -92,7 +98,9 @@ fn check_repositories(files: &View<'_>, file: &Node, findings: &mut Vec<Diagnost
             }
             Some(_) => continue,
             None if directory || has_cipher(kind) && !repository.contains_key("s3-kms-key-id") => {
-                let Some(path) = repository.get("path").or_else(|| repository.get("type")) else { continue };
+                let Some(path) = repository.get("path").or_else(|| repository.get("type")) else {
+                    continue;
+                };
                 (Place::Span(path.value.span), format!("no `repo{number}-cipher-type`"))
             }
             None => continue,
@@ -101,13 +109,18 @@ fn check_repositories(files: &View<'_>, file: &Node, findings: &mut Vec<Diagnost
             .finding(place, format!("backups in repo{number} are not encrypted"))
             .label(label)
             .because("anyone who can read them has all data (R-BK-17)")
-            .fix(format!("write `repo{number}-cipher-type=aes-256-cbc`, with the passphrase in the environment"));
+            .fix(format!(
+                "write `repo{number}-cipher-type=aes-256-cbc`, with the passphrase in the environment"
+            ));
         let is_at_aws = literal_option(repository, "s3-endpoint").is_some_and(|host| host.ends_with(".amazonaws.com"));
         let is_at_provider = is_at_aws || matches!(kind, "gcs" | "azure");
         if is_at_provider && !repository.keys().any(|name| name.starts_with("cipher-")) {
             lower(&mut found, Level::Info, "the provider encrypts every object at rest");
         } else if !repository.contains_key("cipher-type") {
-            files.mark_doubted(&mut found, "the storage may be encrypted, or the environment may set the cipher");
+            files.mark_doubted(
+                &mut found,
+                "the storage may be encrypted, or the environment may set the cipher",
+            );
         }
         findings.push(found);
     }
@@ -117,22 +130,33 @@ fn find_unencrypted_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     check_stores(view, &[], findings, |store| {
         let switch = store.switch(StoreDuty::Encryption)?;
         Some(
-            RULE.finding(switch.place(), format!("the snapshots of `{}` are not encrypted", store.name))
-                .because("anyone who can read them has all data (R-BK-17)")
-                .fix(format!(
-                    "restore an encrypted copy of a snapshot; changing `{}` replaces the store",
-                    switch.field
-                )),
+            RULE.finding(
+                switch.place(),
+                format!("the snapshots of `{}` are not encrypted", store.name),
+            )
+            .because("anyone who can read them has all data (R-BK-17)")
+            .fix(format!(
+                "restore an encrypted copy of a snapshot; changing `{}` replaces the store",
+                switch.field
+            )),
         )
     });
     check_stores(view, &["global"], findings, |store| {
-        store.configs_of(Kind::Pgbackrest).flat_map(parse_repositories).filter_map(|(number, repository)| {
-            let cipher = repository.get("cipher-type").filter(|cipher| option_value(cipher) == "none")?;
-            Some(
-                RULE.finding(Place::Span(cipher.value.span), format!("backups in repo{number} are not encrypted"))
+        store
+            .configs_of(Kind::Pgbackrest)
+            .flat_map(parse_repositories)
+            .filter_map(|(number, repository)| {
+                let cipher = repository
+                    .get("cipher-type")
+                    .filter(|cipher| option_value(cipher) == "none")?;
+                Some(
+                    RULE.finding(
+                        Place::Span(cipher.value.span),
+                        format!("backups in repo{number} are not encrypted"),
+                    )
                     .because("anyone who can read them has all data (R-BK-17)")
                     .fix("write `aes-256-cbc`, with the passphrase in a Secret"),
-            )
-        })
+                )
+            })
     });
 }

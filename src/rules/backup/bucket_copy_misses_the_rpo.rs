@@ -43,13 +43,20 @@ fn find_slow_copies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let at = path!["storage", name];
         let item = ItemRef::Storage(name.as_str()).to_string();
         let rpo = |scenario| {
-            scenario_target(blueprint, Item::from_reference(blueprint, &item)?, ObjectiveKind::Rpo, scenario)
+            scenario_target(
+                blueprint,
+                Item::from_reference(blueprint, &item)?,
+                ObjectiveKind::Rpo,
+                scenario,
+            )
         };
         let own = |time| format!("write `objectives: {{rpo: {time}}}` in `{item}`");
         let (field, rpo, why, fix) = match (&bucket.copy, rpo(Scenario::RegionLoss), bucket.replicate_within) {
             (Some(schedule), ..) => {
                 let gap = longest_gap(schedule);
-                let Some(rpo) = rpo(Scenario::DataCorruption).filter(|rpo| rpo.time < gap) else { continue };
+                let Some(rpo) = rpo(Scenario::DataCorruption).filter(|rpo| rpo.time < gap) else {
+                    continue;
+                };
                 (
                     "copy",
                     rpo,
@@ -57,24 +64,35 @@ fn find_slow_copies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                     "copy more often, or give the bucket a longer `objectives.rpo`".to_owned(),
                 )
             }
-            (None, Some(rpo), Some(time)) if rpo.time < time => {
-                ("replicateWithin", rpo, format!("the provider promises only {time:#}"), own(time))
-            }
+            (None, Some(rpo), Some(time)) if rpo.time < time => (
+                "replicateWithin",
+                rpo,
+                format!("the provider promises only {time:#}"),
+                own(time),
+            ),
             (None, Some(rpo), None)
                 if bucket.replicate_to.is_some()
                     && BUCKET_REPLICATION.to_term(blueprint, &item).time.bound != Bound::Known =>
             {
                 let more = (rpo.time < REPLICATION_TIME).then(|| format!(", and {}", own(REPLICATION_TIME)));
                 let fix = format!("write `replicateWithin: 15m`{}", more.unwrap_or_default());
-                ("replicateTo", rpo, "nothing limits the lag of the replica".to_owned(), fix)
+                (
+                    "replicateTo",
+                    rpo,
+                    "nothing limits the lag of the replica".to_owned(),
+                    fix,
+                )
             }
             _ => continue,
         };
         findings.push(
-            RULE.finding(Place::Value(at.key(field)), format!("`{name}` may lose more than {:#} of objects", rpo.time))
-                .also(Place::Value(rpo.at), "the target")
-                .because(why)
-                .fix(fix),
+            RULE.finding(
+                Place::Value(at.key(field)),
+                format!("`{name}` may lose more than {:#} of objects", rpo.time),
+            )
+            .also(Place::Value(rpo.at), "the target")
+            .because(why)
+            .fix(fix),
         );
     }
 }

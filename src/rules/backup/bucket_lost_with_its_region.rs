@@ -36,7 +36,9 @@ pub(crate) static RULE: Rule = Rule {
 fn find_buckets_in_one_region(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for (name, bucket) in &blueprint.spec.storage {
         let places = storage::bucket_locations(blueprint, name.as_str(), bucket);
-        let Some(region) = sole_region(blueprint, &places) else { continue };
+        let Some(region) = sole_region(blueprint, &places) else {
+            continue;
+        };
         if !must_survive(blueprint, Some(&ItemRef::Storage(name.as_str()).to_string())) {
             continue;
         }

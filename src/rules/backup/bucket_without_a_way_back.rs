@@ -36,24 +36,41 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_buckets_without_versions(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let notice = blueprint.spec.operations.notice_corruption;
-    for (name, bucket) in blueprint.spec.storage.iter().filter(|(_, bucket)| bucket.copy.is_none()) {
+    for (name, bucket) in blueprint
+        .spec
+        .storage
+        .iter()
+        .filter(|(_, bucket)| bucket.copy.is_none())
+    {
         let at = path!["storage", name];
         if bucket.versions.is_none() {
             let fix = match bucket.kind {
                 ObjectStorageKind::Supabase => "write `copy: \"0 * * * *\"` and `to: [backup.NAME]`",
                 _ => "write `versions: 30d`",
             };
-            let finding = RULE.finding(Place::Key(at), format!("nothing brings back a deleted object of `{name}`"));
-            findings.push(finding.because("the blueprint gives the bucket no versions and no copy (R-BK-21)").fix(fix));
-        } else if let Some((kept, notice)) =
-            bucket.versions.zip(notice).filter(|(kept, notice)| expires_unnoticed(*kept, *notice))
+            let finding = RULE.finding(
+                Place::Key(at),
+                format!("nothing brings back a deleted object of `{name}`"),
+            );
+            findings.push(
+                finding
+                    .because("the blueprint gives the bucket no versions and no copy (R-BK-21)")
+                    .fix(fix),
+            );
+        } else if let Some((kept, notice)) = bucket
+            .versions
+            .zip(notice)
+            .filter(|(kept, notice)| expires_unnoticed(*kept, *notice))
         {
             findings.push(
                 RULE.finding(
                     Place::Value(at.key("versions")),
                     format!("the versions of `{name}` expire before damage is noticed"),
                 )
-                .also(Place::Value(path!["operations", "noticeCorruption"]), "damage may go unnoticed this long")
+                .also(
+                    Place::Value(path!["operations", "noticeCorruption"]),
+                    "damage may go unnoticed this long",
+                )
                 .because(format!("the last good version is gone after {kept:#}"))
                 .fix(format!("write more than `{notice}`")),
             );
@@ -63,9 +80,14 @@ fn find_buckets_without_versions(blueprint: &Blueprint, findings: &mut Vec<Diagn
 
 fn find_buckets_without_versions_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for bucket in read_buckets(files) {
-        let Some(setting) = bucket.keeps_versions.filter(|keeps| !keeps.value) else { continue };
+        let Some(setting) = bucket.keeps_versions.filter(|keeps| !keeps.value) else {
+            continue;
+        };
         let mut finding = RULE
-            .finding(setting.place(), format!("nothing brings back a deleted object of `{}`", bucket.name))
+            .finding(
+                setting.place(),
+                format!("nothing brings back a deleted object of `{}`", bucket.name),
+            )
             .because("the bucket keeps no previous versions (R-BK-21)")
             .fix(format!("enable versioning with `{}`", setting.field));
         files.mark_doubted(&mut finding, "the objects may be disposable, or copied elsewhere");

@@ -41,7 +41,9 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_copies_outside_failover_regions(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let [primary, others @ ..] = blueprint.regions.as_slice() else { return };
+    let [primary, others @ ..] = blueprint.regions.as_slice() else {
+        return;
+    };
     if others.is_empty() {
         return;
     }
@@ -63,7 +65,11 @@ fn find_copies_outside_failover_regions(blueprint: &Blueprint, findings: &mut Ve
         }
         for (name, destination) in stores {
             let home = destination.region.as_ref().is_some_and(|name| primary.is_called(name));
-            let Some(to) = destination.replicate_to.as_ref().filter(|to| home && !primary.is_called(to)) else {
+            let Some(to) = destination
+                .replicate_to
+                .as_ref()
+                .filter(|to| home && !primary.is_called(to))
+            else {
                 continue;
             };
             if !reported.insert(name) {
@@ -71,7 +77,10 @@ fn find_copies_outside_failover_regions(blueprint: &Blueprint, findings: &mut Ve
             }
             let at = path!["backup", name, "replicateTo"];
             let mut finding = RULE
-                .finding(Place::Value(at.clone()), format!("a restore of `{name}` would come from a third region"))
+                .finding(
+                    Place::Value(at.clone()),
+                    format!("a restore of `{name}` would come from a third region"),
+                )
                 .label(format!("the copy is in `{to}`"))
                 .because(format!(
                     "when `{}` is lost, another region takes over, but the only copy is in `{to}` (R-BK-24)",
@@ -80,7 +89,10 @@ fn find_copies_outside_failover_regions(blueprint: &Blueprint, findings: &mut Ve
             for other in others {
                 finding = finding.also(Place::Key(path!["regions", other.name]), "would take over");
             }
-            let names: Vec<String> = others.iter().map(|other| format!("`replicateTo: {}`", other.name)).collect();
+            let names: Vec<String> = others
+                .iter()
+                .map(|other| format!("`replicateTo: {}`", other.name))
+                .collect();
             finding = finding.fix(format!("write {}, and its bucket", names.join(" or ")));
             if let [only] = others {
                 finding = finding.edit(at, &only.name);

@@ -40,7 +40,10 @@ fn find_data_in_unknown_places(blueprint: &Blueprint, findings: &mut Vec<Diagnos
                 format!("it is unknown whether `{name}` lies within the residency"),
                 format!("add `{name}` to `{}` if it does", found.declared_at),
             ),
-            None => ("the region of this copy is unknown".to_owned(), format!("write `{}`", found.location.at)),
+            None => (
+                "the region of this copy is unknown".to_owned(),
+                format!("write `{}`", found.location.at),
+            ),
         };
         findings.push(residency_finding(&RULE, &found, title).fix(fix));
     }

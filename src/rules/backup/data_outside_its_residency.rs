@@ -36,7 +36,10 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_data_outside(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for found in find_violations(blueprint).into_iter().filter(|found| found.is_outside) {
-        let title = format!("data would lie in `{}`, outside its residency", found.location.region.unwrap_or_default());
+        let title = format!(
+            "data would lie in `{}`, outside its residency",
+            found.location.region.unwrap_or_default()
+        );
         findings.push(
             residency_finding(&RULE, &found, title)
                 .fix(format!("use a region that fits `{}`", found.allowed.join("`, `"))),

@@ -42,20 +42,26 @@ fn find_rare_drills(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let at = path!["operations", "drills", name];
         findings.push(
             RULE.finding(Place::Value(at), format!("the drill `{name}` runs too rarely"))
-                .because(format!("up to {} days between two drills > {QUARTER}, a quarter (R-BK-14)", interval.days()))
+                .because(format!(
+                    "up to {} days between two drills > {QUARTER}, a quarter (R-BK-14)",
+                    interval.days()
+                ))
                 .fix("write `quarterly`, or more often"),
         );
     }
     let regions = blueprint.regions.len();
     if drills.is_empty() && regions > 1 {
         findings.push(
-            RULE.finding(Place::Key(path!["regions"]), "the failover between regions has no drill")
-                .label(format!("{regions} regions, no drill"))
-                .because(
-                    "`operations.drills` is empty, so operators would run the procedure for the first time during an \
+            RULE.finding(
+                Place::Key(path!["regions"]),
+                "the failover between regions has no drill",
+            )
+            .label(format!("{regions} regions, no drill"))
+            .because(
+                "`operations.drills` is empty, so operators would run the procedure for the first time during an \
                      outage (R-BK-14)",
-                )
-                .fix("write `operations: {drills: {region-failover: quarterly}}`"),
+            )
+            .fix("write `operations: {drills: {region-failover: quarterly}}`"),
         );
     }
 }

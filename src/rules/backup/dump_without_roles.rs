@@ -44,15 +44,24 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_dumps_without_roles(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    if view.scripts().iter().any(|script| ["pg_dumpall", "pg_basebackup"].iter().any(|tool| script.text.contains(tool)))
-    {
+    if view.scripts().iter().any(|script| {
+        ["pg_dumpall", "pg_basebackup"]
+            .iter()
+            .any(|tool| script.text.contains(tool))
+    }) {
         return;
     }
     let mut found = Vec::new();
-    for script in view.scripts().iter().filter(|script| script.is_for_backups(view) && !has_physical(view, script)) {
+    for script in view
+        .scripts()
+        .iter()
+        .filter(|script| script.is_for_backups(view) && !has_physical(view, script))
+    {
         let runs = script.commands();
         let dumps = find_dumps(&runs);
-        let Some(dump) = dumps.iter().find(|dump| dump.tool == "pg_dump" && is_full_dump(dump)) else { continue };
+        let Some(dump) = dumps.iter().find(|dump| dump.tool == "pg_dump" && is_full_dump(dump)) else {
+            continue;
+        };
         found.push(
             RULE.finding(script.place(dump.run.start, dump.run.end), "the dump holds no roles")
                 .because(
@@ -66,13 +75,22 @@ fn find_dumps_without_roles(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let serves = |object: Object<'_>| object.template().is_some() && !matches!(object.kind(), "CronJob" | "Job");
     // If only jobs run, the variable is just the dump's login name.
     let only_jobs = view.scripts().iter().all(|script| script.home.is_some()) && !all_objects(view).any(serves);
-    let variables = ["postgres_user", "postgresql_username"].into_iter().filter(|_| !only_jobs);
-    let makers: Vec<&str> = ["create role", "create user", "createuser"].into_iter().chain(variables).collect();
+    let variables = ["postgres_user", "postgresql_username"]
+        .into_iter()
+        .filter(|_| !only_jobs);
+    let makers: Vec<&str> = ["create role", "create user", "createuser"]
+        .into_iter()
+        .chain(variables)
+        .collect();
     let creates = |text: &str| {
         let text = text.to_ascii_lowercase();
         makers.iter().any(|maker| text.contains(maker))
     };
-    if !found.is_empty() && view.matching_indices(&makers.join(","), |source| creates(&source.text)).is_empty() {
+    if !found.is_empty()
+        && view
+            .matching_indices(&makers.join(","), |source| creates(&source.text))
+            .is_empty()
+    {
         findings.extend(found);
     }
 }

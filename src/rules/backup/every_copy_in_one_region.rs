@@ -56,13 +56,22 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Backup,
     level: Level::Error,
     security: false,
-    fields: &["backup.*.region", "backup.*.replicateTo", "postgres.*.backup.to", "redis.*.backup.to"],
+    fields: &[
+        "backup.*.region",
+        "backup.*.replicateTo",
+        "postgres.*.backup.to",
+        "redis.*.backup.to",
+    ],
     check: Check::Both(find_single_region_backups, find_colocated_repositories),
 };
 
 fn find_single_region_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let primary = blueprint.primary();
-    for cluster in blueprint.postgres.iter().filter(|cluster| depends_on_destinations(blueprint, cluster)) {
+    for cluster in blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| depends_on_destinations(blueprint, cluster))
+    {
         let Some(backup) = &cluster.spec.backup else { continue };
         let at = path!["postgres", cluster.name, "backup", "to"];
         if must_survive_region(blueprint, cluster) {
@@ -71,10 +80,16 @@ fn find_single_region_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnost
             findings.extend(check_directories(blueprint, &cluster.name, &at, &backup.to, copied).or_else(of_buckets));
         }
     }
-    let stores = blueprint.redis.iter().filter(|redis| redis.is_self_hosted()).chain(blueprint.memorystore_instances());
+    let stores = blueprint
+        .redis
+        .iter()
+        .filter(|redis| redis.is_self_hosted())
+        .chain(blueprint.memorystore_instances());
     for redis in stores.filter(|redis| redis.in_region(primary)) {
         let kept = matches!(redis.spec.usage, Usage::Sessions | Usage::Queue);
-        let Some(backup) = redis.spec.backup.as_ref().filter(|_| kept) else { continue };
+        let Some(backup) = redis.spec.backup.as_ref().filter(|_| kept) else {
+            continue;
+        };
         let at = path!["redis", redis.name, "backup", "to"];
         if must_survive_region(blueprint, redis) {
             let of_buckets = || check_buckets(blueprint, &redis.name, &at, &backup.to, primary);
@@ -87,7 +102,9 @@ fn find_single_region_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnost
 fn depends_on_destinations(blueprint: &Blueprint, cluster: &Postgres) -> bool {
     let has_dumps = cluster.spec.logical_dumps().is_some();
     let project = blueprint.spec.platform.supabase.as_ref();
-    let Some(vendor) = Vendor::for_postgres(&cluster.spec) else { return cluster.is_self_hosted() };
+    let Some(vendor) = Vendor::for_postgres(&cluster.spec) else {
+        return cluster.is_self_hosted();
+    };
     match vendor.offer().backup_location {
         BackupLocation::StoreRegion => {
             has_dumps && BackupReplica::find(blueprint, &ItemRef::Postgres(&cluster.name).to_string()).is_none()
@@ -147,17 +164,29 @@ fn check_directories(
             } else {
                 "a directory is lost with its site, and nothing is left to restore from (R-BK-04)"
             })
-            .also(Place::Value(path!["backup", store, "region"]), "the directory is in this region")
+            .also(
+                Place::Value(path!["backup", store, "region"]),
+                "the directory is in this region",
+            )
             .fix("add a destination elsewhere")
     } else {
-        RULE.finding(place, format!("it is unknown whether a backup of `{name}` survives the loss of `{region}`"))
-            .because("a directory is lost with the site of its disk or file server (R-BK-04)")
-            .also(Place::Key(path!["backup", store]), "this directory has no `region`")
-            .fix(format!("write `region: {region}` in `backup.{store}`, or the name of the other site that holds it"))
+        RULE.finding(
+            place,
+            format!("it is unknown whether a backup of `{name}` survives the loss of `{region}`"),
+        )
+        .because("a directory is lost with the site of its disk or file server (R-BK-04)")
+        .also(Place::Key(path!["backup", store]), "this directory has no `region`")
+        .fix(format!(
+            "write `region: {region}` in `backup.{store}`, or the name of the other site that holds it"
+        ))
     };
     match (is_known, copied) {
         (false, _) => lower(&mut finding, Level::Warning, "the directory may be elsewhere"),
-        (true, false) => lower(&mut finding, Level::Warning, "the storage may copy the directory elsewhere"),
+        (true, false) => lower(
+            &mut finding,
+            Level::Warning,
+            "the storage may copy the directory elsewhere",
+        ),
         (true, true) => lower(&mut finding, Level::Info, "the data itself survives"),
     }
     Some(finding)
@@ -181,17 +210,33 @@ fn check_buckets(
     }
     let first = stores.first()?;
     // CloudNativePG and Memorystore have one destination.
-    let has_one = blueprint.cnpg_clusters().any(|cluster| at.starts_with(&path!["postgres", cluster.name]));
-    let is_export = blueprint.memorystore_instances().any(|store| at.starts_with(&path!["redis", store.name]));
-    let fields = if is_export { "`replicateTo`" } else { "`replicateTo` and `replicaBucket`" };
+    let has_one = blueprint
+        .cnpg_clusters()
+        .any(|cluster| at.starts_with(&path!["postgres", cluster.name]));
+    let is_export = blueprint
+        .memorystore_instances()
+        .any(|store| at.starts_with(&path!["redis", store.name]));
+    let fields = if is_export {
+        "`replicateTo`"
+    } else {
+        "`replicateTo` and `replicaBucket`"
+    };
     let instead = if has_one || is_export { "use" } else { "add" };
     let mut finding = RULE
-        .finding(Place::Value(at.index(0)), format!("`{name}` and every backup of it are lost with `{}`", region.name))
+        .finding(
+            Place::Value(at.index(0)),
+            format!("`{name}` and every backup of it are lost with `{}`", region.name),
+        )
         .label(format!("{} of {} in `{}`", stores.len(), stores.len(), region.name))
         .because("the buckets are lost with their region, and nothing is left to restore from (R-BK-04)")
-        .fix(format!("write {fields} in `backup.{first}`, or {instead} a destination elsewhere"));
+        .fix(format!(
+            "write {fields} in `backup.{first}`, or {instead} a destination elsewhere"
+        ));
     for store in &stores {
-        finding = finding.also(Place::Value(path!["backup", store, "region"]), "the destination is in this region");
+        finding = finding.also(
+            Place::Value(path!["backup", store, "region"]),
+            "the destination is in this region",
+        );
     }
     Some(finding)
 }
@@ -216,7 +261,11 @@ fn check_database_host(
     members: &[DatabaseMember<'_>],
 ) -> Option<Diagnostic> {
     let is_beside_data = |repository: &RepositoryOptions<'_>| {
-        let is_member = |host| members.iter().any(|member| [member.address.host, member.name].contains(&Some(host)));
+        let is_member = |host| {
+            members
+                .iter()
+                .any(|member| [member.address.host, member.name].contains(&Some(host)))
+        };
         if repository.contains_key("host") {
             return literal_option(repository, "host").is_some_and(|host| host == "localhost" || is_member(host));
         }
@@ -226,14 +275,23 @@ fn check_database_host(
         return None;
     }
     let first = stanza.repositories.values().next()?;
-    let at = first.get("host").or_else(|| first.get("path")).map_or(stanza.span, |entry| entry.value.span);
+    let at = first
+        .get("host")
+        .or_else(|| first.get("path"))
+        .map_or(stanza.span, |entry| entry.value.span);
     let mut finding = RULE
-        .finding(Place::Span(at), format!("every backup of `{}` is on a database host", stanza.name.escape_debug()))
+        .finding(
+            Place::Span(at),
+            format!("every backup of `{}` is on a database host", stanza.name.escape_debug()),
+        )
         .because("the loss of that host or its disk destroys the backups and the WAL archive too (R-BK-04)")
         .fix("add a repository in an object store (`repo2-type=s3`), or on a host of its own (`repo1-host`)");
     let is_local_disk = |repository: &RepositoryOptions<'_>| {
         let path = std::path::Path::new(literal_option(repository, "path").unwrap_or_default());
-        stanza.data_directories().chain(["/tmp", "/var/tmp", "/dev/shm"]).any(|local| path.starts_with(local))
+        stanza
+            .data_directories()
+            .chain(["/tmp", "/var/tmp", "/dev/shm"])
+            .any(|local| path.starts_with(local))
     };
     if !stanza.repositories.values().all(is_local_disk) {
         view.mark_doubted(&mut finding, "the directory may be a mount of a file server");
@@ -251,7 +309,13 @@ fn check_bucket_regions(view: &View<'_>, stanza: &BackrestStanza<'_>) -> Option<
     let region = regions.first().filter(|_| regions.len() == 1)?.escape_debug();
     let at = stanza.repositories.values().nth(1)?.get("s3-region")?.value.span;
     let mut finding = RULE
-        .finding(Place::Span(at), format!("every backup of `{}` is lost with `{region}`", stanza.name.escape_debug()))
+        .finding(
+            Place::Span(at),
+            format!(
+                "every backup of `{}` is lost with `{region}`",
+                stanza.name.escape_debug()
+            ),
+        )
         .because("all its repositories are buckets of that region (R-BK-04)")
         .fix("move one repository to another region");
     view.mark_doubted(&mut finding, "a bucket may be replicated");

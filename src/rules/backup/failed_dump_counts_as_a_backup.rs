@@ -79,7 +79,9 @@ fn find_ignored_dump_failures(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for script in view.scripts().iter().filter(|script| script.is_for_backups(view)) {
         let runs = script.commands();
         findings.extend(check_upload(script, &runs));
-        let Some(dump) = find_dumps(&runs).into_iter().find(|dump| dump.hides_failure(&runs)) else { continue };
+        let Some(dump) = find_dumps(&runs).into_iter().find(|dump| dump.hides_failure(&runs)) else {
+            continue;
+        };
         findings.push(
             RULE.finding(
                 script.place(dump.run.start, dump.run.end),
@@ -97,8 +99,11 @@ fn check_upload(script: &Script<'_>, runs: &[ScriptCommand<'_>]) -> Option<Diagn
         is_remote_copy(run.words) && run.start > dump.run.end && run.on_failure == FailureHandling::Suppressed
     })?;
     Some(
-        RULE.finding(script.place(upload.start, upload.end), "a failed upload counts as a backup")
-            .because("`|| true` hides that the dump never left this machine (R-BK-20)")
-            .fix("leave out `|| true`"),
+        RULE.finding(
+            script.place(upload.start, upload.end),
+            "a failed upload counts as a backup",
+        )
+        .because("`|| true` hides that the dump never left this machine (R-BK-20)")
+        .fix("leave out `|| true`"),
     )
 }

@@ -46,39 +46,67 @@ fn find_get_all_backups(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for script in view.scripts() {
         let runs = script.commands();
         // Whoever saves other kinds as well knows what `all` leaves out.
-        let more = ["secret", "configmap", "api-resources", "velero", "snapshot save", " cm", "pvc", "ingress"];
+        let more = [
+            "secret",
+            "configmap",
+            "api-resources",
+            "velero",
+            "snapshot save",
+            " cm",
+            "pvc",
+            "ingress",
+        ];
         if has_velero(view, script) || more.iter().any(|word| script.text.contains(word)) {
             continue;
         }
-        let Some(run) = runs.iter().find(|run| is_saved(run, script, view)) else { continue };
+        let Some(run) = runs.iter().find(|run| is_saved(run, script, view)) else {
+            continue;
+        };
         findings.push(
-            RULE.finding(script.place(run.start, run.end), "`kubectl get all` is not a backup of a cluster")
-                .because(
-                    "it leaves out ConfigMaps, Secrets, Ingresses, volumes, roles and custom resources (R-BK-10, \
+            RULE.finding(
+                script.place(run.start, run.end),
+                "`kubectl get all` is not a backup of a cluster",
+            )
+            .because(
+                "it leaves out ConfigMaps, Secrets, Ingresses, volumes, roles and custom resources (R-BK-10, \
                      F-K8-13)",
-                )
-                .fix("keep the manifests in git, and save what is only in the cluster with Velero"),
+            )
+            .fix("keep the manifests in git, and save what is only in the cluster with Velero"),
         );
     }
 }
 
 /// Whether a command writes the objects of `all` into what is called a backup.
 fn is_saved(run: &ScriptCommand<'_>, script: &Script<'_>, view: &View<'_>) -> bool {
-    let Some((_, arguments)) = find_program(run.words, &["kubectl", "oc"]) else { return false };
+    let Some((_, arguments)) = find_program(run.words, &["kubectl", "oc"]) else {
+        return false;
+    };
     let texts: Vec<&str> = arguments.iter().map(|word| word.text.as_str()).collect();
     let gets = texts.contains(&"get") && texts.contains(&"all");
-    let whole = texts.windows(2).any(|pair| matches!(pair[0], "-o" | "--output") && matches!(pair[1], "yaml" | "json"))
-        || texts
-            .iter()
-            .any(|text| matches!(*text, "-oyaml" | "-ojson" | "-o=yaml" | "--output=yaml" | "--output=json"));
-    let streams = run.downstream.iter().map(|part| part.redirects.as_slice()).chain([run.redirects]);
+    let whole = texts
+        .windows(2)
+        .any(|pair| matches!(pair[0], "-o" | "--output") && matches!(pair[1], "yaml" | "json"))
+        || texts.iter().any(|text| {
+            matches!(
+                *text,
+                "-oyaml" | "-ojson" | "-o=yaml" | "--output=yaml" | "--output=json"
+            )
+        });
+    let streams = run
+        .downstream
+        .iter()
+        .map(|part| part.redirects.as_slice())
+        .chain([run.redirects]);
     let files: Vec<String> = streams
         .flatten()
         .filter(|redirect| redirect.operator.starts_with('>') && !redirect.operator.ends_with('&'))
         .map(|redirect| script.expand(&redirect.target.text))
         .collect();
-    let kept =
-        !files.is_empty() || run.downstream.iter().any(|part| crate::scan::dumps::is_upload(command_words(part)));
+    let kept = !files.is_empty()
+        || run
+            .downstream
+            .iter()
+            .any(|part| crate::scan::dumps::is_upload(command_words(part)));
     let called = |text: &str| text.to_lowercase().contains("backup");
     let owner = script.home.is_some_and(|home| called(home.object.name()));
     gets && whole && kept && (files.iter().any(|file| called(file)) || owner || called(script.file_name(view)))

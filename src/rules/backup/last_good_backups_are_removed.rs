@@ -63,7 +63,10 @@ fn find_unsafe_backup_removal(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         }
         // Local copies may be removed after an upload, unless a mirror propagates the deletion.
-        if !runs.iter().any(|run| is_upload(run.words) && !run.words.iter().any(|word| word.text == "--delete")) {
+        if !runs
+            .iter()
+            .any(|run| is_upload(run.words) && !run.words.iter().any(|word| word.text == "--delete"))
+        {
             findings.extend(check_unsafe_removal(script, &runs).or_else(|| check_minimum_count(script, &runs)));
         }
     }
@@ -72,35 +75,53 @@ fn find_unsafe_backup_removal(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 /// Reports only the first removal of good backups, because one fix covers the script.
 fn check_unsafe_removal(script: &Script<'_>, runs: &[ScriptCommand<'_>]) -> Option<Diagnostic> {
     let dumps = find_dumps(runs);
-    let cleans = runs.iter().all(|run| is_local(run) || DumpCommand::from_run(*run).is_some());
-    find_removals(runs, script, &dumps).iter().filter(|removal| !starts_empty(script, removal)).find_map(|removal| {
-        let always = |dump: &DumpCommand<'_>| removal.run.branch == 0 || removal.run.branch == dump.run.branch;
-        let mut before = dumps.iter().filter(|dump| dump.run.start < removal.run.start);
-        let place = script.place(removal.run.start, removal.run.end);
-        let fails = |dump: &&DumpCommand<'_>| always(dump) && dump.is_unnoticed() && !is_verified(runs, dump);
-        if let Some(dump) = before.clone().find(fails) {
-            let finding = RULE
-                .finding_as(Level::Error, place, format!("old backups are removed even when `{}` fails", dump.tool))
-                .also(script.place(dump.run.start, dump.run.end), "its failure is ignored")
-                .because(format!(
-                    "{}; when it fails day after day, this deletes the last good backups (R-BK-05)",
-                    explain_ignored_failure(dump)
-                ))
-                .fix(fail_fast_advice(script, dump));
-            return Some(finding);
-        }
-        // An unknown command may be the one that makes the backups.
-        let alone = before.next().is_none() && removal.by_age && removal.run.branch == 0 && !removal.run.in_function;
-        (alone && (cleans || !dumps.is_empty())).then(|| age_only_finding(script, removal, place, !dumps.is_empty()))
-    })
+    let cleans = runs
+        .iter()
+        .all(|run| is_local(run) || DumpCommand::from_run(*run).is_some());
+    find_removals(runs, script, &dumps)
+        .iter()
+        .filter(|removal| !starts_empty(script, removal))
+        .find_map(|removal| {
+            let always = |dump: &DumpCommand<'_>| removal.run.branch == 0 || removal.run.branch == dump.run.branch;
+            let mut before = dumps.iter().filter(|dump| dump.run.start < removal.run.start);
+            let place = script.place(removal.run.start, removal.run.end);
+            let fails = |dump: &&DumpCommand<'_>| always(dump) && dump.is_unnoticed() && !is_verified(runs, dump);
+            if let Some(dump) = before.clone().find(fails) {
+                let finding = RULE
+                    .finding_as(
+                        Level::Error,
+                        place,
+                        format!("old backups are removed even when `{}` fails", dump.tool),
+                    )
+                    .also(script.place(dump.run.start, dump.run.end), "its failure is ignored")
+                    .because(format!(
+                        "{}; when it fails day after day, this deletes the last good backups (R-BK-05)",
+                        explain_ignored_failure(dump)
+                    ))
+                    .fix(fail_fast_advice(script, dump));
+                return Some(finding);
+            }
+            // An unknown command may be the one that makes the backups.
+            let alone =
+                before.next().is_none() && removal.by_age && removal.run.branch == 0 && !removal.run.in_function;
+            (alone && (cleans || !dumps.is_empty()))
+                .then(|| age_only_finding(script, removal, place, !dumps.is_empty()))
+        })
 }
 
 /// Whether a removal looks into an `emptyDir` of a job, where no older backup can be.
 fn starts_empty(script: &Script<'_>, removal: &Removal<'_>) -> bool {
-    let job = script.home.filter(|home| matches!(home.object.kind(), "CronJob" | "Job"));
+    let job = script
+        .home
+        .filter(|home| matches!(home.object.kind(), "CronJob" | "Job"));
     job.is_some_and(|home| {
         let volume = volume_at(home.container, &script.expand(removal.path));
-        volume.is_some_and(|name| WorkloadPod::new(home.object, home.template).volume(name).get("emptyDir").is_some())
+        volume.is_some_and(|name| {
+            WorkloadPod::new(home.object, home.template)
+                .volume(name)
+                .get("emptyDir")
+                .is_some()
+        })
     })
 }
 
@@ -131,7 +152,10 @@ fn is_renewed(script: &Script<'_>, runs: &[ScriptCommand<'_>], removal: &Removal
         let words: Vec<String> = run.words.iter().map(|word| script.expand(&word.text)).collect();
         let is_dated = |text: &str| text.split('/').next().is_some_and(|first| first.contains('$'));
         let is_copied = words.last() == Some(&root) && words.iter().any(|word| is_dated(split_path(word).1));
-        is_copied || words.iter().any(|word| word.split_once(&root).is_some_and(|(_, below)| is_dated(below)))
+        is_copied
+            || words
+                .iter()
+                .any(|word| word.split_once(&root).is_some_and(|(_, below)| is_dated(below)))
     })
 }
 
@@ -141,7 +165,13 @@ fn check_minimum_count(script: &Script<'_>, runs: &[ScriptCommand<'_>]) -> Optio
     let follows = |run: ScriptCommand<'_>| dumps.iter().any(|dump| dump.run.start < run.start) && run.branch == 0;
     let is_blind = |removal: &Removal<'_>| removal.by_age && follows(removal.run) && !starts_empty(script, removal);
     let removal = find_removals(runs, script, &dumps).into_iter().find(is_blind)?;
-    let has = |wanted: &[&str]| removal.run.words.iter().any(|word| wanted.contains(&word.text.as_str()));
+    let has = |wanted: &[&str]| {
+        removal
+            .run
+            .words
+            .iter()
+            .any(|word| wanted.contains(&word.text.as_str()))
+    };
     let place = script.place(removal.run.start, removal.run.end);
     let narrowed = has(&["-mindepth", "-name", "-iname", "-path", "-regex", "f"]) || removal.path.contains('*');
     if has(&["-r", "-rf", "-fr", "-Rf"]) && !narrowed && !is_renewed(script, runs, &removal) {
@@ -167,19 +197,29 @@ fn check_minimum_count(script: &Script<'_>, runs: &[ScriptCommand<'_>]) -> Optio
 }
 
 fn check_reversed_age(view: &View<'_>, script: &Script<'_>, runs: &[ScriptCommand<'_>]) -> Option<Diagnostic> {
-    let removal = find_removals(runs, script, &find_dumps(runs)).into_iter().find(|removal| {
-        let words = removal.run.words;
-        let mut ages =
-            words.windows(2).filter(|pair| matches!(&*pair[0].text, "-mtime" | "-mmin" | "-ctime" | "-cmin"));
-        // These turn the test round, or select the remains of a failed run.
-        let is_qualified = words
-            .iter()
-            .any(|word| matches!(word.text.trim_start_matches('\\'), "!" | "-not" | "-o" | "-or" | "-size" | "-empty"));
-        removal.by_age && !is_qualified && ages.all(|pair| script.expand(&pair[1].text).starts_with('-'))
-    })?;
+    let removal = find_removals(runs, script, &find_dumps(runs))
+        .into_iter()
+        .find(|removal| {
+            let words = removal.run.words;
+            let mut ages = words
+                .windows(2)
+                .filter(|pair| matches!(&*pair[0].text, "-mtime" | "-mmin" | "-ctime" | "-cmin"));
+            // These turn the test round, or select the remains of a failed run.
+            let is_qualified = words.iter().any(|word| {
+                matches!(
+                    word.text.trim_start_matches('\\'),
+                    "!" | "-not" | "-o" | "-or" | "-size" | "-empty"
+                )
+            });
+            removal.by_age && !is_qualified && ages.all(|pair| script.expand(&pair[1].text).starts_with('-'))
+        })?;
     let place = script.place(removal.run.start, removal.run.end);
     let mut finding = RULE
-        .finding_as(Level::Error, place, "the newest backups are removed, and the old ones stay")
+        .finding_as(
+            Level::Error,
+            place,
+            "the newest backups are removed, and the old ones stay",
+        )
         .because("`find` reads an age with `-` as younger than that (R-BK-05)")
         .fix("write `+` before the age");
     if runs.iter().any(|run| is_upload(run.words)) {

@@ -36,7 +36,12 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Backup,
     level: Level::Warning,
     security: true,
-    fields: &["backup.*.immutable", "backup.*.kind", "postgres.*.backup.to", "redis.*.backup.to"],
+    fields: &[
+        "backup.*.immutable",
+        "backup.*.kind",
+        "postgres.*.backup.to",
+        "redis.*.backup.to",
+    ],
     check: Check::Blueprint(find_deletable_backups),
 };
 
@@ -44,13 +49,29 @@ fn find_deletable_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>)
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
         if let Some(backup) = &cluster.spec.backup {
             let at = path!["postgres", cluster.name, "backup", "to"];
-            findings.extend(check_destinations(blueprint, &cluster.name, &at, &backup.to, backup.retention));
+            findings.extend(check_destinations(
+                blueprint,
+                &cluster.name,
+                &at,
+                &backup.to,
+                backup.retention,
+            ));
         }
     }
-    for redis in blueprint.redis.iter().filter(|redis| redis.is_self_hosted() && redis.spec.usage == Usage::Queue) {
+    for redis in blueprint
+        .redis
+        .iter()
+        .filter(|redis| redis.is_self_hosted() && redis.spec.usage == Usage::Queue)
+    {
         if let Some(backup) = &redis.spec.backup {
             let at = path!["redis", redis.name, "backup", "to"];
-            findings.extend(check_destinations(blueprint, &redis.name, &at, &backup.to, backup.retention));
+            findings.extend(check_destinations(
+                blueprint,
+                &redis.name,
+                &at,
+                &backup.to,
+                backup.retention,
+            ));
         }
     }
 }
@@ -89,7 +110,10 @@ fn check_destinations(
         format!("lock the objects of one destination, and write `immutable: {retention}` in `backup.{first}`")
     };
     let mut finding = RULE
-        .finding(Place::Value(at.index(0)), format!("every backup of `{name}` can be deleted with one key"))
+        .finding(
+            Place::Value(at.index(0)),
+            format!("every backup of `{name}` can be deleted with one key"),
+        )
         .because("none of the destinations is immutable, and all use the same provider (R-BK-07)")
         .fix(fix);
     for (store, _) in &stores {

@@ -53,14 +53,17 @@ fn find_single_shard_backups(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let value = tree.get("cluster-enabled").and_then(crate::document::Node::scalar);
         value.is_some_and(|value| value.text.trim() == "yes")
     };
-    let mut containers =
-        all_objects(view).filter_map(Object::template).flat_map(|pod| list_at(pod, &["spec", "containers"]));
+    let mut containers = all_objects(view)
+        .filter_map(Object::template)
+        .flat_map(|pod| list_at(pod, &["spec", "containers"]));
     let has_cluster_flag = containers
         .any(|container| command_option(container, "--cluster-enabled").is_some_and(|(_, word)| word == "yes"));
     let clustered =
         (has_cluster_flag || view.of(Kind::Redis).next().is_some()) && view.of(Kind::Redis).all(enables_cluster);
-    let readers =
-        view.of(Kind::Redis).filter(|tree| enables_cluster(tree)).flat_map(|it| mounting_containers(view, it));
+    let readers = view
+        .of(Kind::Redis)
+        .filter(|tree| enables_cluster(tree))
+        .flat_map(|it| mounting_containers(view, it));
     let workloads: BTreeSet<&str> = readers.map(|reader| reader.object.name()).collect();
     for script in view.scripts() {
         let runs = script.commands();
@@ -70,7 +73,12 @@ fn find_single_shard_backups(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         if of_redis.next().is_some() {
             continue;
         }
-        let host = dump.arguments.iter().skip_while(|word| word.text != "-h").nth(1).map(|it| script.expand(&it.text));
+        let host = dump
+            .arguments
+            .iter()
+            .skip_while(|word| word.text != "-h")
+            .nth(1)
+            .map(|it| script.expand(&it.text));
         let is_node = host.is_some_and(|host| {
             let pod = host.split('.').next().unwrap_or_default();
             workloads.contains(pod.trim_end_matches(|c: char| c.is_ascii_digit()).trim_end_matches('-'))

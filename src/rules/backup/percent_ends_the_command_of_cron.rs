@@ -36,14 +36,28 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_unescaped_cron_percents(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for span in view.of(Kind::Crontab).map(|table| table.span) {
-        let source = view.sources.get(span.file as usize).map_or("", |source| source.text.as_str());
+        let source = view
+            .sources
+            .get(span.file as usize)
+            .map_or("", |source| source.text.as_str());
         let text = source.get(span.start as usize..span.end as usize).unwrap_or_default();
-        for at in parse_crontab(text).into_iter().filter(|job| job.has_user).filter_map(|job| job.percent_offset) {
+        for at in parse_crontab(text)
+            .into_iter()
+            .filter(|job| job.has_user)
+            .filter_map(|job| job.percent_offset)
+        {
             let start = span.start + at as u32;
             findings.push(
-                RULE.finding(Place::Span(Span { start, end: start + 1, ..span }), "cron ends the command here")
-                    .because("cron treats `%` as the end of the line and passes the rest to the command as input")
-                    .fix("write `\\%` for each one"),
+                RULE.finding(
+                    Place::Span(Span {
+                        start,
+                        end: start + 1,
+                        ..span
+                    }),
+                    "cron ends the command here",
+                )
+                .because("cron treats `%` as the end of the line and passes the rest to the command as input")
+                .fix("write `\\%` for each one"),
             );
         }
     }

@@ -31,18 +31,29 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Backup,
     level: Level::Error,
     security: false,
-    fields: &["operations.noticeCorruption", "postgres.*.pointInTime", "redis.*.instance.snapshots"],
+    fields: &[
+        "operations.noticeCorruption",
+        "postgres.*.pointInTime",
+        "redis.*.instance.snapshots",
+    ],
     check: Check::Blueprint(find_short_provider_retention),
 };
 
 fn find_short_provider_retention(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let Some(notice) = blueprint.spec.operations.notice_corruption else { return };
+    let Some(notice) = blueprint.spec.operations.notice_corruption else {
+        return;
+    };
     for store in vendor::managed_stores(&blueprint.spec) {
         let depends = match store.engine {
             StoreSpec::Postgres(own) => own.logical_dumps().is_none(),
             StoreSpec::Redis(own) => !matches!(own.usage, Usage::Cache | Usage::Pubsub),
         };
-        let Some(kept) = store.retention().filter(|kept| depends && expires_unnoticed(*kept, notice)) else { continue };
+        let Some(kept) = store
+            .retention()
+            .filter(|kept| depends && expires_unnoticed(*kept, notice))
+        else {
+            continue;
+        };
         let offer = store.vendor.offer();
         let least = notice.secs() / DAY + 1;
         let field = store.retention_field();
@@ -58,16 +69,30 @@ fn find_short_provider_retention(blueprint: &Blueprint, findings: &mut Vec<Diagn
             None => Place::Key(store.blueprint_path().key("instance")),
         };
         findings.push(
-            RULE.finding(place, format!("all good backups of `{}` may expire before a mistake is noticed", store.name))
-                .label(format!("kept for {kept:#}"))
-                .also(Place::Value(path!["operations", "noticeCorruption"]), format!("noticed within {notice:#}"))
-                .because(format!(
-                    "the oldest backup is {kept:#} old, and a mistake may be {notice:#} old when it is noticed (X-PG-4)"
-                ))
-                .fix(enough.map_or_else(
-                    || format!("keep backups of your own, because {} sells no longer period", offer.name),
-                    |days| format!("set `{field}` to `{days}d`"),
-                )),
+            RULE.finding(
+                place,
+                format!(
+                    "all good backups of `{}` may expire before a mistake is noticed",
+                    store.name
+                ),
+            )
+            .label(format!("kept for {kept:#}"))
+            .also(
+                Place::Value(path!["operations", "noticeCorruption"]),
+                format!("noticed within {notice:#}"),
+            )
+            .because(format!(
+                "the oldest backup is {kept:#} old, and a mistake may be {notice:#} old when it is noticed (X-PG-4)"
+            ))
+            .fix(enough.map_or_else(
+                || {
+                    format!(
+                        "keep backups of your own, because {} sells no longer period",
+                        offer.name
+                    )
+                },
+                |days| format!("set `{field}` to `{days}d`"),
+            )),
         );
     }
 }

@@ -64,14 +64,18 @@ fn find_mismatched_restores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let mut origins = BTreeMap::new();
         for run in copies {
             let words: Vec<String> = run.words.iter().map(|word| script.expand_certain(&word.text)).collect();
-            if let Some([source, target]) =
-                words.windows(2).find(|pair| pair[0].contains("://") && !pair[1].starts_with('-'))
+            if let Some([source, target]) = words
+                .windows(2)
+                .find(|pair| pair[0].contains("://") && !pair[1].starts_with('-'))
             {
                 findings.extend(check_bucket(view, script.place(run.start, run.end), source, &dumps));
                 origins.insert(target.clone(), source.clone());
             }
         }
-        findings.extend(runs.iter().find_map(|run| check_loader(view, &script, run, &origins, &dumps)));
+        findings.extend(
+            runs.iter()
+                .find_map(|run| check_loader(view, &script, run, &origins, &dumps)),
+        );
     }
 }
 
@@ -81,10 +85,18 @@ fn index_dumps(view: &View<'_>) -> DumpsByName {
         let runs = script.commands();
         let uploads = runs.iter().filter(|run| is_remote_copy(run.words));
         let buckets: BTreeSet<_> = uploads
-            .map(|run| run.words.iter().rev().find_map(|word| bucket_of(&script.expand_certain(&word.text))))
+            .map(|run| {
+                run.words
+                    .iter()
+                    .rev()
+                    .find_map(|word| bucket_of(&script.expand_certain(&word.text)))
+            })
             .collect();
         for dump in find_dumps(&runs).iter().filter(|dump| dump.tool.starts_with("pg_dump")) {
-            let Some(name) = dump.output_path().and_then(|path| name_pattern(&script.expand_certain(path))) else {
+            let Some(name) = dump
+                .output_path()
+                .and_then(|path| name_pattern(&script.expand_certain(path)))
+            else {
                 continue;
             };
             let first = script.place(dump.run.start, dump.run.end);
@@ -141,7 +153,10 @@ fn check_bucket(view: &View<'_>, at: Place, source: &str, dumps: &DumpsByName) -
         .finding(at, format!("no script uploads this dump to `{}`", read.escape_debug()))
         .also(named.first.clone(), "writes a dump of that name")
         .because("the restore finds no dump there, or only old ones")
-        .fix(format!("read from the bucket of the backup, `{}`", written.escape_debug()));
+        .fix(format!(
+            "read from the bucket of the backup, `{}`",
+            written.escape_debug()
+        ));
     view.mark_doubted(&mut finding, "the dumps may be replicated to this bucket");
     Some(finding)
 }
@@ -154,14 +169,25 @@ fn check_loader(
     dumps: &DumpsByName,
 ) -> Option<Diagnostic> {
     let (used, arguments) = find_program(run.words, &["psql", "pg_restore"])?;
-    let input = run.redirects.iter().filter(|redirect| redirect.operator == "<").map(|redirect| &redirect.target);
+    let input = run
+        .redirects
+        .iter()
+        .filter(|redirect| redirect.operator == "<")
+        .map(|redirect| &redirect.target);
     let named = input.chain(arguments.iter().rev()).find_map(|word| {
         let path = script.expand_certain(word.text.trim_start_matches("--file="));
         dumps.get(&name_pattern(origins.get(&path).unwrap_or(&path))?)
     })?;
-    let needed = named.loaders.first().copied()?.filter(|_| !named.loaders.contains(&Some(used)))?;
+    let needed = named
+        .loaders
+        .first()
+        .copied()?
+        .filter(|_| !named.loaders.contains(&Some(used)))?;
     let mut finding = RULE
-        .finding(script.place(run.start, run.end), format!("`{used}` cannot read the format of this dump"))
+        .finding(
+            script.place(run.start, run.end),
+            format!("`{used}` cannot read the format of this dump"),
+        )
         .also(named.first.clone(), "writes a dump of that name")
         .because("`psql` reads only plain SQL, and `pg_restore` only the other formats")
         .fix(format!("load it with `{needed}`"));

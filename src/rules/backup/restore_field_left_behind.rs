@@ -36,20 +36,28 @@ pub(crate) static RULE: Rule = Rule {
 fn find_restore_fields(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in &blueprint.postgres {
         let Some(backup) = &cluster.spec.backup else { continue };
-        let Some(former) = backup.restore_generation else { continue };
+        let Some(former) = backup.restore_generation else {
+            continue;
+        };
         let mut fields = vec!["`restoreGeneration`"];
         fields.extend(backup.restore_region.as_ref().map(|_| "`restoreRegion`"));
         fields.extend(backup.restore_until.as_ref().map(|_| "`restoreUntil`"));
         findings.push(
             RULE.finding(
                 Place::Key(crate::path!["postgres", cluster.name, "backup", "restoreGeneration"]),
-                format!("`{}` is still set to start from the backups of generation {former}", cluster.name),
+                format!(
+                    "`{}` is still set to start from the backups of generation {former}",
+                    cluster.name
+                ),
             )
             .because(format!(
                 "they lack every write since that restore, which went to generation {}",
                 backup.generation
             ))
-            .fix(format!("when the restored cluster has its first backup, remove {}", fields.join(" and "))),
+            .fix(format!(
+                "when the restored cluster has its first backup, remove {}",
+                fields.join(" and ")
+            )),
         );
     }
 }

@@ -55,18 +55,31 @@ fn find_foreign_restores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let defined: BTreeSet<&str> = chain.stanzas.iter().map(|stanza| stanza.name).collect();
     for member in chain.members() {
         findings.extend(member.config.restore_command().and_then(check_argument_order));
-        for command in member.config.restore_command().into_iter().chain(member.config.replica_commands()) {
+        for command in member
+            .config
+            .restore_command()
+            .into_iter()
+            .chain(member.config.replica_commands())
+        {
             findings.extend(check_command(view, member, command, &defined));
         }
     }
     let mut users: BTreeMap<usize, usize> = BTreeMap::new();
-    chain.members().flat_map(|member| &member.stanzas).for_each(|link| *users.entry(link.to).or_default() += 1);
+    chain
+        .members()
+        .flat_map(|member| &member.stanzas)
+        .for_each(|link| *users.entry(link.to).or_default() += 1);
     for cluster in chain.patroni_clusters().filter(|cluster| cluster.members.len() > 1) {
         // A file that more servers may read than this cluster has could be another cluster's.
         let is_own = |to: usize| users.get(&to).is_some_and(|count| *count <= cluster.members.len());
-        let linked =
-            cluster.members.iter().flat_map(|member| &member.stanzas).filter(|link| link.is_proven && is_own(link.to));
-        let mut stanzas = linked.map(|link| &chain.stanzas[link.to]).filter(|stanza| stanza.is_on_database_host());
+        let linked = cluster
+            .members
+            .iter()
+            .flat_map(|member| &member.stanzas)
+            .filter(|link| link.is_proven && is_own(link.to));
+        let mut stanzas = linked
+            .map(|link| &chain.stanzas[link.to])
+            .filter(|stanza| stanza.is_on_database_host());
         let Some(first) = stanzas.next() else { continue };
         if let Some(mut finding) =
             stanzas.find_map(|other| compare_stanzas(first, other).or_else(|| compare_passphrases(first, other)))
@@ -109,7 +122,10 @@ fn check_command(
         },
     };
     let mut finding = RULE
-        .finding(command.place(), format!("this command reads {source}, but WAL is archived elsewhere"))
+        .finding(
+            command.place(),
+            format!("this command reads {source}, but WAL is archived elsewhere"),
+        )
         .also(archive.place(), "writes the archive")
         .because("a standby or a restore does not find the WAL that it needs (R-BK-02)")
         .fix("use the program, stanza and repository of `archive_command`");
@@ -124,14 +140,22 @@ fn compare_stanzas(first: &BackrestStanza<'_>, other: &BackrestStanza<'_>) -> Op
         let cipher = literal_option(repository, "cipher-type").unwrap_or("none").to_owned();
         remote_location(repository).map(|(location, _)| (location, cipher))
     };
-    let places =
-        |stanza: &BackrestStanza<'_>| stanza.repositories.values().filter_map(describe).collect::<BTreeSet<_>>();
+    let places = |stanza: &BackrestStanza<'_>| {
+        stanza
+            .repositories
+            .values()
+            .filter_map(describe)
+            .collect::<BTreeSet<_>>()
+    };
     (first.name != other.name || places(first) != places(other)).then(|| {
-        RULE.finding(Place::Span(other.span), "the members of one cluster use different archives")
-            .label("another stanza, bucket, path or cipher")
-            .also(Place::Span(first.span), "that of another member")
-            .because("after a failover the WAL goes elsewhere, so earlier backups cannot be rolled forward (R-BK-02)")
-            .fix("give all members the same stanza and the same `repoN-` options")
+        RULE.finding(
+            Place::Span(other.span),
+            "the members of one cluster use different archives",
+        )
+        .label("another stanza, bucket, path or cipher")
+        .also(Place::Span(first.span), "that of another member")
+        .because("after a failover the WAL goes elsewhere, so earlier backups cannot be rolled forward (R-BK-02)")
+        .fix("give all members the same stanza and the same `repoN-` options")
     })
 }
 
@@ -143,22 +167,37 @@ fn compare_passphrases(first: &BackrestStanza<'_>, other: &BackrestStanza<'_>) -
         let at = theirs.get(KEY)?.key_span;
         let beside = ours.get(KEY)?.key_span;
         (is_shared && literal_option(ours, KEY)? != literal_option(theirs, KEY)?).then(|| {
-            RULE.finding(Place::Span(at), format!("two members have different passphrases for repo{number}"))
-                .also(Place::Span(beside), "that of another member")
-                .because("only one opens the repository, so the other member can neither archive nor restore (R-BK-02)")
-                .fix("give all members the passphrase with which the stanza was created")
+            RULE.finding(
+                Place::Span(at),
+                format!("two members have different passphrases for repo{number}"),
+            )
+            .also(Place::Span(beside), "that of another member")
+            .because("only one opens the repository, so the other member can neither archive nor restore (R-BK-02)")
+            .fix("give all members the passphrase with which the stanza was created")
         })
     })
 }
 
 fn check_argument_order(command: PgFileSetting<'_>) -> Option<Diagnostic> {
-    const FETCHERS: [&str; 5] = ["archive-get", "wal-fetch", "barman-wal-restore", "barman-cloud-wal-restore", "cp"];
+    const FETCHERS: [&str; 5] = [
+        "archive-get",
+        "wal-fetch",
+        "barman-wal-restore",
+        "barman-cloud-wal-restore",
+        "cp",
+    ];
     let words = command.text.split([';', '&', '|']).next()?.split_whitespace();
     let arguments = words.skip_while(|word| !word.rsplit('/').next().is_some_and(|name| FETCHERS.contains(&name)));
-    let is_swapped = arguments.skip_while(|word| !word.contains("%p")).skip(1).any(|word| word.contains("%f"));
+    let is_swapped = arguments
+        .skip_while(|word| !word.contains("%p"))
+        .skip(1)
+        .any(|word| word.contains("%f"));
     is_swapped.then(|| {
-        RULE.finding(command.place(), "`restore_command` has its source and its target swapped")
-            .because("`%f` is the file in the archive and `%p` the path to copy it to, so no WAL is restored (R-BK-02)")
-            .fix("write the argument with `%f` first, then `%p`")
+        RULE.finding(
+            command.place(),
+            "`restore_command` has its source and its target swapped",
+        )
+        .because("`%f` is the file in the archive and `%p` the path to copy it to, so no WAL is restored (R-BK-02)")
+        .fix("write the argument with `%f` first, then `%p`")
     })
 }

@@ -54,18 +54,28 @@ fn find_unknown_restore_times(blueprint: &Blueprint, findings: &mut Vec<Diagnost
         let restore = restore::restore_time(blueprint, cluster, false).unwrap_or_default();
         let prefix = format!("{}.", path!["postgres", cluster.name, "data"]);
         let missing = restore.counted_steps().flat_map(|step| &step.missing);
-        let missing: Vec<&str> = missing.filter_map(|field| field.strip_prefix(prefix.as_str())).collect();
+        let missing: Vec<&str> = missing
+            .filter_map(|field| field.strip_prefix(prefix.as_str()))
+            .collect();
         if missing.is_empty() {
             continue;
         }
         let at = path!["postgres", cluster.name];
         let place = Place::Key(at.key(if data.is_some() { "data" } else { "backup" }));
-        let base = backup.incremental.as_ref().or(backup.differential.as_ref()).unwrap_or(&backup.full);
+        let base = backup
+            .incremental
+            .as_ref()
+            .or(backup.differential.as_ref())
+            .unwrap_or(&backup.full);
         findings.push(
             RULE.finding(place, format!("the restore time of `{}` is unknown", cluster.name))
                 .also(
                     Place::Value(target.at),
-                    format!("{:#} for {}", target.time, crate::plan::targets::scenario_name(target.scenario)),
+                    format!(
+                        "{:#} for {}",
+                        target.time,
+                        crate::plan::targets::scenario_name(target.scenario)
+                    ),
                 )
                 .because(format!(
                     "a restore takes size / restoreThroughput + the WAL since the last backup (`{base}`) / \
@@ -75,7 +85,11 @@ fn find_unknown_restore_times(blueprint: &Blueprint, findings: &mut Vec<Diagnost
                 ))
                 .fix(format!(
                     "write `data: {{{}}}`",
-                    missing.iter().map(|name| format!("{name}: …")).collect::<Vec<_>>().join(", ")
+                    missing
+                        .iter()
+                        .map(|name| format!("{name}: …"))
+                        .collect::<Vec<_>>()
+                        .join(", ")
                 )),
         );
     }

@@ -35,13 +35,25 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_untested_restores(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    if blueprint.spec.operations.drills.keys().any(|drill| drill.as_str().contains("restore")) {
+    if blueprint
+        .spec
+        .operations
+        .drills
+        .keys()
+        .any(|drill| drill.as_str().contains("restore"))
+    {
         return;
     }
-    for cluster in
-        blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted() || cluster.spec.logical_dumps().is_some())
+    for cluster in blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| cluster.is_self_hosted() || cluster.spec.logical_dumps().is_some())
     {
-        let untried = cluster.spec.backup.as_ref().is_some_and(|backup| backup.verify.is_none());
+        let untried = cluster
+            .spec
+            .backup
+            .as_ref()
+            .is_some_and(|backup| backup.verify.is_none());
         if !untried {
             continue;
         }

@@ -81,14 +81,21 @@ fn find_retention_below_interval(blueprint: &Blueprint, findings: &mut Vec<Diagn
         add(set.retention_field, Some(set.retention), Some(interval));
     }
     for (name, source) in &spec.sources {
-        let interval = source.copy.as_ref().map(|copy| (longest_gap(copy), path!["sources", name, "copy"]));
+        let interval = source
+            .copy
+            .as_ref()
+            .map(|copy| (longest_gap(copy), path!["sources", name, "copy"]));
         add(path!["sources", name, "retention"], source.retention, interval);
     }
     for (name, destination) in &spec.backup {
         add(path!["backup", name, "immutable"], destination.immutable, None);
     }
     vendor::managed_stores(spec).for_each(|store| add(store.retention_field(), store.written_retention(), None));
-    findings.extend(periods.into_iter().filter_map(|(at, (period, interval))| check_retention(&at, period, interval)));
+    findings.extend(
+        periods
+            .into_iter()
+            .filter_map(|(at, (period, interval))| check_retention(&at, period, interval)),
+    );
 }
 
 fn check_retention(at: &Path, period: Duration, interval: Option<Interval>) -> Option<Diagnostic> {
@@ -100,7 +107,9 @@ fn check_retention(at: &Path, period: Duration, interval: Option<Interval>) -> O
         Some((gap, schedule)) => RULE
             .finding(place, format!("`{at}` is shorter than the time between two backups"))
             .also(Place::Value(schedule), format!("up to {gap:#} apart"))
-            .because(format!("{period:#} < {gap:#}, so the newest full backup may be the only one left (X-PG-4)")),
+            .because(format!(
+                "{period:#} < {gap:#}, so the newest full backup may be the only one left (X-PG-4)"
+            )),
         None if period <= TWO_HOURS => RULE
             .finding(place, format!("`{at}` is only {period:#}"))
             .because("it may be over before people can notice a loss and restore (X-PG-4)"),
@@ -109,7 +118,13 @@ fn check_retention(at: &Path, period: Duration, interval: Option<Interval>) -> O
     if period.secs() >= plausible_from {
         lower(&mut finding, Level::Warning, "this period may be intended");
     }
-    Some(finding.fix(period.months_help().unwrap_or_else(|| format!("write `{enough}d` or more"))))
+    Some(
+        finding.fix(
+            period
+                .months_help()
+                .unwrap_or_else(|| format!("write `{enough}d` or more")),
+        ),
+    )
 }
 
 fn find_retention_below_interval_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
@@ -140,7 +155,9 @@ fn find_retention_below_interval_in_stores(view: &View<'_>, findings: &mut Vec<D
         let gaps = full.filter_map(|backup| Some((backup, schedule_gap(backup.schedule?.value).ok()??)));
         let (backup, gap) = gaps.min_by_key(|(_, gap)| *gap)?;
         let kept = backup.location.as_ref()?.retention?;
-        let BackupRetention::Days(days) = kept.value else { return None };
+        let BackupRetention::Days(days) = kept.value else {
+            return None;
+        };
         let title = format!("`{}` is shorter than the time between two full backups", kept.field);
         (u64::from(days) < gap.days()).then(|| {
             RULE.finding_as(Level::Warning, kept.place(), title)
@@ -167,11 +184,16 @@ fn check_ttl(velero: &VeleroSchedule<'_>) -> Option<Diagnostic> {
     // Zero stands for the server's default.
     let kept = Duration::from_secs(go_duration(ttl.value).filter(|kept| !kept.is_zero())?.as_secs());
     let gap = schedule_gap(schedule.value).ok()?.filter(|gap| kept <= *gap)?;
-    let title = format!("each backup of `{}` expires before the next is done", velero.object.name().escape_debug());
+    let title = format!(
+        "each backup of `{}` expires before the next is done",
+        velero.object.name().escape_debug()
+    );
     Some(
         RULE.finding(ttl.place(), title)
             .also(schedule.place(), format!("up to {gap:#} apart"))
-            .because(format!("{kept:#} ≤ {gap:#}, and Velero deletes even the last backup (X-PG-4)"))
+            .because(format!(
+                "{kept:#} ≤ {gap:#}, and Velero deletes even the last backup (X-PG-4)"
+            ))
             .fix("keep backups for two intervals or more"),
     )
 }

@@ -51,12 +51,18 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Backup,
     level: Level::Error,
     security: false,
-    fields: &["operations.noticeCorruption", "postgres.*.backup.retention", "redis.*.backup.retention"],
+    fields: &[
+        "operations.noticeCorruption",
+        "postgres.*.backup.retention",
+        "redis.*.backup.retention",
+    ],
     check: Check::Both(find_short_retention, find_short_retention_in_files),
 };
 
 fn find_short_retention(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let Some(notice) = blueprint.spec.operations.notice_corruption else { return };
+    let Some(notice) = blueprint.spec.operations.notice_corruption else {
+        return;
+    };
     for set in backups::all_backups(blueprint).filter(|set| expires_unnoticed(set.retention, notice)) {
         let is_last_copy = match set.method {
             Method::Dump => ManagedStore::find_postgres(&blueprint.spec, set.name)
@@ -84,7 +90,10 @@ fn retention_finding(name: &str, at: &Path, retention: Duration, notice: Duratio
         format!("all good backups of `{name}` may expire before a mistake is noticed"),
     )
     .label(format!("kept for {retention:#}"))
-    .also(Place::Value(path!["operations", "noticeCorruption"]), format!("noticed within {notice:#}"))
+    .also(
+        Place::Value(path!["operations", "noticeCorruption"]),
+        format!("noticed within {notice:#}"),
+    )
     .because(format!(
         "the oldest backup is {retention:#} old, and a mistake may be {notice:#} old when it is noticed (X-PG-4)"
     ))
@@ -95,8 +104,10 @@ fn find_short_retention_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic>
     find_short_retention_of_stores(view, findings);
     let repositories = view.of(Kind::Pgbackrest).flat_map(parse_repositories);
     let of_repositories = repositories.filter_map(|(number, repository)| check_repository(number, &repository));
-    let of_scripts =
-        view.scripts().iter().filter_map(|script| check_fixed_name(view, script).or_else(|| check_removal(script)));
+    let of_scripts = view
+        .scripts()
+        .iter()
+        .filter_map(|script| check_fixed_name(view, script).or_else(|| check_removal(script)));
     for mut finding in of_repositories.chain(of_scripts) {
         view.mark_doubted(&mut finding, "older copies may be kept elsewhere");
         findings.push(finding.because("a mistake that is noticed a few days later is in every backup (X-PG-4)"));
@@ -112,7 +123,10 @@ fn check_repository(number: u32, repository: &RepositoryOptions<'_>) -> Option<D
         _ => return None,
     };
     let at = Place::Span(repository.get("retention-full")?.value.span);
-    Some(RULE.finding(at, format!("repo{number} keeps only {kept}")).fix(format!("write {enough} or more")))
+    Some(
+        RULE.finding(at, format!("repo{number} keeps only {kept}"))
+            .fix(format!("write {enough} or more")),
+    )
 }
 
 fn check_fixed_name(view: &View<'_>, script: &Script<'_>) -> Option<Diagnostic> {
@@ -134,15 +148,21 @@ fn check_fixed_name(view: &View<'_>, script: &Script<'_>) -> Option<Diagnostic> 
         .home
         .is_none_or(|home| list_at(home.template, &["spec", "containers"]).all(|it| std::ptr::eq(it, home.container)));
     (keeps_name && is_alone && dumps.iter().all(|dump| dump.output_path().is_some_and(is_fixed))).then(|| {
-        RULE.finding(script.place(first.run.start, first.run.end), "each dump overwrites the last one")
-            .fix("put the date into the name of the file, and keep several")
+        RULE.finding(
+            script.place(first.run.start, first.run.end),
+            "each dump overwrites the last one",
+        )
+        .fix("put the date into the name of the file, and keep several")
     })
 }
 
 fn check_removal(script: &Script<'_>) -> Option<Diagnostic> {
     let runs = script.commands();
     // Any other command may move the dump to where it is kept.
-    if !runs.iter().all(|run| is_local(run) || DumpCommand::from_run(*run).is_some()) {
+    if !runs
+        .iter()
+        .all(|run| is_local(run) || DumpCommand::from_run(*run).is_some())
+    {
         return None;
     }
     let dumps = find_dumps(&runs);
@@ -154,7 +174,10 @@ fn check_removal(script: &Script<'_>) -> Option<Diagnostic> {
         pairs.any(|pair| pair[0].text == "-mtime" && matches!(&*script.expand(&pair[1].text), "+0" | "+1"))
     })?;
     let at = script.place(removal.run.start, removal.run.end);
-    Some(RULE.finding(at, "dumps are removed after a day or two").fix("keep them for two weeks or more"))
+    Some(
+        RULE.finding(at, "dumps are removed after a day or two")
+            .fix("keep them for two weeks or more"),
+    )
 }
 
 fn find_short_retention_of_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
@@ -167,13 +190,18 @@ fn find_short_retention_of_stores(view: &View<'_>, findings: &mut Vec<Diagnostic
     };
     const DAYS: &str = "its backups for two days at most";
     check_stores(view, &["retentionPolicy", "global"], findings, |store| {
-        let sites = store.archives.iter().chain(store.backups.iter().filter_map(|backup| backup.location.as_ref()));
+        let sites = store
+            .archives
+            .iter()
+            .chain(store.backups.iter().filter_map(|backup| backup.location.as_ref()));
         let each = sites.filter_map(|site| site.retention).map(|kept| match kept.value {
             BackupRetention::Days(1..=2) => Some(short(store.name, kept.with(()), DAYS)),
             BackupRetention::Count(1) => Some(short(store.name, kept.with(()), "only one full backup")),
             BackupRetention::Days(_) | BackupRetention::Count(_) | BackupRetention::Forever => None,
         });
-        each.collect::<Option<Vec<_>>>()?.pop().filter(|_| store.engine != StoreEngine::Redis && !store.is_standby)
+        each.collect::<Option<Vec<_>>>()?
+            .pop()
+            .filter(|_| store.engine != StoreEngine::Redis && !store.is_standby)
     });
     let of_velero = velero_schedules(view).into_iter().map(|schedule| {
         let ttl = schedule.ttl?;

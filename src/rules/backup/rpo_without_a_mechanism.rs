@@ -46,7 +46,13 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Backup,
     level: Level::Error,
     security: false,
-    fields: &["postgres.*.backup", "redis.*.backup", "redis.*.use", "objectives.rpo", "objectives.tiers"],
+    fields: &[
+        "postgres.*.backup",
+        "redis.*.backup",
+        "redis.*.use",
+        "objectives.rpo",
+        "objectives.tiers",
+    ],
     check: Check::Both(find_stores_without_backup_or_rpo, find_stores_without_backups),
 };
 
@@ -55,7 +61,13 @@ fn find_stores_without_backup_or_rpo(blueprint: &Blueprint, findings: &mut Vec<D
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
         let at = path!["postgres", cluster.name];
         let target = scenario_target(blueprint, cluster, ObjectiveKind::Rpo, Scenario::DataCorruption);
-        findings.extend(check_store(&at, &cluster.name, target, cluster.spec.backup.is_some(), has_any_rpo));
+        findings.extend(check_store(
+            &at,
+            &cluster.name,
+            target,
+            cluster.spec.backup.is_some(),
+            has_any_rpo,
+        ));
     }
     for redis in blueprint.redis.iter().filter(|redis| redis.is_self_hosted()) {
         let at = path!["redis", redis.name];
@@ -70,7 +82,13 @@ fn find_stores_without_backup_or_rpo(blueprint: &Blueprint, findings: &mut Vec<D
             Usage::Cache | Usage::Pubsub => false,
         };
         if kept {
-            findings.extend(check_store(&at, &redis.name, target, redis.spec.backup.is_some(), has_any_rpo));
+            findings.extend(check_store(
+                &at,
+                &redis.name,
+                target,
+                redis.spec.backup.is_some(),
+                has_any_rpo,
+            ));
         }
     }
 }
@@ -97,7 +115,10 @@ fn check_store(
         Some(_) if backup => None,
         Some(target) => Some(
             RULE.finding(place, format!("deleted data of `{name}` cannot be restored"))
-                .also(Place::Value(target.at), format!("no more than {:#} may be lost", target.time))
+                .also(
+                    Place::Value(target.at),
+                    format!("no more than {:#} may be lost", target.time),
+                )
                 .because("standbys and replicas delete what the primary deletes, and there is no backup (R-BK-25)")
                 .fix("write `backup: {…, to: [backup.NAME]}`, with a destination under `backup`"),
         ),
@@ -141,7 +162,10 @@ fn find_stores_without_backups(view: &View<'_>, findings: &mut Vec<Diagnostic>) 
                 .finding(store.place(), format!("no backup of `{name}` was found"))
                 .because(WHY)
                 .fix("give it a WAL archive in an object store, and schedule base backups");
-            doubted(finding, "its backups may be configured elsewhere, or be copies of its volumes")
+            doubted(
+                finding,
+                "its backups may be configured elsewhere, or be copies of its volumes",
+            )
         })
     });
 }
@@ -150,7 +174,10 @@ fn words_of_dump_scripts(view: &View<'_>) -> BTreeSet<String> {
     let mut words = BTreeSet::new();
     for script in view.scripts().iter().filter(|script| script.text.contains("pg_dump")) {
         let text = script.expand(&format!("$PGHOST {}", script.text));
-        words.extend(text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-').map(str::to_owned));
+        words.extend(
+            text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-')
+                .map(str::to_owned),
+        );
     }
     words
 }
@@ -158,7 +185,12 @@ fn words_of_dump_scripts(view: &View<'_>) -> BTreeSet<String> {
 fn find_stanzas_without_a_job(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let chain = view.chain();
     for cluster in chain.clusters.iter().filter(|cluster| !cluster.is_standby()) {
-        let Some(link) = cluster.members.iter().flat_map(|it| &it.stanzas).find(|link| link.is_proven) else {
+        let Some(link) = cluster
+            .members
+            .iter()
+            .flat_map(|it| &it.stanzas)
+            .find(|link| link.is_proven)
+        else {
             continue;
         };
         let stanza = &chain.stanzas[link.to];
@@ -167,7 +199,9 @@ fn find_stanzas_without_a_job(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             let mut finding = RULE
                 .finding(Place::Span(stanza.span), format!("no job backs up `{name}`"))
                 .because("pgBackRest has no scheduler, and archived WAL restores nothing without a backup (R-BK-25)")
-                .fix(format!("run `pgbackrest --stanza={name} --type=full backup` from cron, a timer or a CronJob"));
+                .fix(format!(
+                    "run `pgbackrest --stanza={name} --type=full backup` from cron, a timer or a CronJob"
+                ));
             view.mark_doubted(&mut finding, "the job may lie outside these files");
             findings.push(finding);
         }

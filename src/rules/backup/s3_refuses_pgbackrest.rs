@@ -52,7 +52,9 @@ fn find_refused_repositories(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 fn is_region(text: &str) -> bool {
-    let [area, _, .., last] = text.split('-').collect::<Vec<_>>()[..] else { return false };
+    let [area, _, .., last] = text.split('-').collect::<Vec<_>>()[..] else {
+        return false;
+    };
     area.len() == 2 && area != "s3" && last.parse::<u8>().is_ok()
 }
 
@@ -63,7 +65,10 @@ fn check_repository(view: &View<'_>, number: u32, repository: &RepositoryOptions
         let at = Place::Span(repository.get("s3-region")?.value.span);
         return Some(
             RULE.finding(at, format!("the region of repo{number} is not that of its endpoint"))
-                .also(Place::Span(repository.get("s3-endpoint")?.value.span), format!("in `{}`", other.escape_debug()))
+                .also(
+                    Place::Span(repository.get("s3-endpoint")?.value.span),
+                    format!("in `{}`", other.escape_debug()),
+                )
                 .because("S3 refuses a request that is signed for another region")
                 .fix("write the bucket's region in both options"),
         );
@@ -77,7 +82,10 @@ fn check_repository(view: &View<'_>, number: u32, repository: &RepositoryOptions
     let at = Place::Span(repository.get("s3-key-type")?.value.span);
     let region = region.escape_debug();
     let mut finding = RULE
-        .finding(at, format!("repo{number} asks the global STS, whose tokens `{region}` refuses"))
+        .finding(
+            at,
+            format!("repo{number} asks the global STS, whose tokens `{region}` refuses"),
+        )
         .because("by default, an opt-in region accepts only tokens from a regional STS endpoint")
         .fix(format!(
             "write `repo{number}-s3-sts-host=sts.{region}.amazonaws.com`, or run `aws iam \

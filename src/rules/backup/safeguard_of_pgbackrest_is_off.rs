@@ -40,9 +40,18 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 const SAFEGUARDS: [(&str, &str); 3] = [
-    ("archive-check", "a backup succeeds even if the WAL that it needs never reaches the archive"),
-    ("checksum-page", "corrupt pages are copied without a warning, until every backup has them"),
-    ("online", "pgBackRest refuses a running server, or copies it in an inconsistent state"),
+    (
+        "archive-check",
+        "a backup succeeds even if the WAL that it needs never reaches the archive",
+    ),
+    (
+        "checksum-page",
+        "corrupt pages are copied without a warning, until every backup has them",
+    ),
+    (
+        "online",
+        "pgBackRest refuses a running server, or copies it in an inconsistent state",
+    ),
 ];
 
 /// Eight segments of WAL.
@@ -50,9 +59,13 @@ const SHORT_QUEUE: u64 = 128 << 20;
 
 fn find_disabled_safeguards(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let disabled = |at, name: &str, why: &'static str| {
-        RULE.finding(Place::Span(at), format!("`{name}` is off for the backups")).because(why).fix("remove the option")
+        RULE.finding(Place::Span(at), format!("`{name}` is off for the backups"))
+            .because(why)
+            .fix("remove the option")
     };
-    let sections = view.written_settings(Kind::Pgbackrest).flat_map(|tree| tree.map().unwrap_or_default());
+    let sections = view
+        .written_settings(Kind::Pgbackrest)
+        .flat_map(|tree| tree.map().unwrap_or_default());
     for entry in sections.flat_map(|section| section.value.map().unwrap_or_default()) {
         let key = &*entry.key;
         let value = option_value(entry);
@@ -61,15 +74,21 @@ fn find_disabled_safeguards(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         }
         if key == "archive-push-queue-max" && value.parse().is_ok_and(|most: Bytes| most.get() <= SHORT_QUEUE) {
             findings.push(
-                RULE.finding(Place::Span(entry.value.span), "a short delay of the repository drops WAL")
-                    .because("at this limit pgBackRest discards WAL and reports success; no restore can pass the gap")
-                    .fix("allow for some hours of WAL, and stay below the free space of the volume"),
+                RULE.finding(
+                    Place::Span(entry.value.span),
+                    "a short delay of the repository drops WAL",
+                )
+                .because("at this limit pgBackRest discards WAL and reports success; no restore can pass the gap")
+                .fix("allow for some hours of WAL, and stay below the free space of the volume"),
             );
         }
     }
     for job in &view.chain().jobs.all {
-        let is_off =
-            |name: &str| job.calls.iter().any(|it| it.has_word("backup") && it.has_word(&format!("--no-{name}")));
+        let is_off = |name: &str| {
+            job.calls
+                .iter()
+                .any(|it| it.has_word("backup") && it.has_word(&format!("--no-{name}")))
+        };
         let off = SAFEGUARDS.into_iter().filter(|(name, _)| is_off(name));
         findings.extend(off.map(|(name, why)| disabled(job.span, name, why)));
     }

@@ -23,7 +23,11 @@ pub(super) fn backups_into<'v>(
         CallOption::Unknown => true,
         CallOption::Is(number) => number.parse() == Ok(repository),
     };
-    view.chain().jobs.calls(stanza, "backup").filter(|(_, call)| reaches(call)).collect()
+    view.chain()
+        .jobs
+        .calls(stanza, "backup")
+        .filter(|(_, call)| reaches(call))
+        .collect()
 }
 
 pub(super) fn may_be_full(stanza: &BackrestStanza<'_>, call: &BackrestCall<'_>) -> bool {
@@ -39,7 +43,11 @@ pub(super) fn most_frequent<'v>(
     jobs: impl IntoIterator<Item = &'v RecurringBackup<'v>>,
 ) -> Option<(&'v RecurringBackup<'v>, Duration)> {
     let with_gap = |job: &'v RecurringBackup<'v>| Some((job, schedule_gap(job.schedule?).ok()?.unwrap_or(NEVER)));
-    jobs.into_iter().map(with_gap).collect::<Option<Vec<_>>>()?.into_iter().min_by_key(|(_, gap)| *gap)
+    jobs.into_iter()
+        .map(with_gap)
+        .collect::<Option<Vec<_>>>()?
+        .into_iter()
+        .min_by_key(|(_, gap)| *gap)
 }
 
 /// The same among the jobs that may put a full backup into a repository.
@@ -49,7 +57,11 @@ pub(super) fn most_frequent_full<'v>(
     repository: u32,
 ) -> Option<(&'v RecurringBackup<'v>, Duration)> {
     let backups = backups_into(view, stanza, repository).into_iter();
-    most_frequent(backups.filter(|(_, call)| may_be_full(stanza, call)).map(|(job, _)| job))
+    most_frequent(
+        backups
+            .filter(|(_, call)| may_be_full(stanza, call))
+            .map(|(job, _)| job),
+    )
 }
 
 /// Whether a CronJob, cron or systemd runs a script.

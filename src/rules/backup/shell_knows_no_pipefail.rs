@@ -56,15 +56,28 @@ fn find_unsupported_pipefail(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             let mut words = run.words.iter().map(|word| word.text.as_str());
             words.next() == Some("set") && words.any(|word| word == "pipefail")
         };
-        let of_bash = runs.iter().filter(|run| run.words.iter().any(|word| basename(&word.text) == "bash"));
-        let of_bash: Vec<_> = of_bash.flat_map(|run| run.words).filter(|word| word.script.is_some()).collect();
+        let of_bash = runs
+            .iter()
+            .filter(|run| run.words.iter().any(|word| basename(&word.text) == "bash"));
+        let of_bash: Vec<_> = of_bash
+            .flat_map(|run| run.words)
+            .filter(|word| word.script.is_some())
+            .collect();
         let runs_in_sh =
             |run: &&ScriptCommand<'_>| !of_bash.iter().any(|word| (word.start..word.end).contains(&run.start));
         // Alone in a subshell it ends only that one.
-        let is_probe =
-            |run: &ScriptCommand<'_>| script.text.get(run.end..).is_some_and(|rest| rest.trim_start().starts_with(')'));
+        let is_probe = |run: &ScriptCommand<'_>| {
+            script
+                .text
+                .get(run.end..)
+                .is_some_and(|rest| rest.trim_start().starts_with(')'))
+        };
         // Behind `&&` or in an `if` it was tried before.
-        let Some(run) = runs.iter().filter(runs_in_sh).find(sets).filter(|run| run.branch == 0 && !is_probe(run))
+        let Some(run) = runs
+            .iter()
+            .filter(runs_in_sh)
+            .find(sets)
+            .filter(|run| run.branch == 0 && !is_probe(run))
         else {
             continue;
         };

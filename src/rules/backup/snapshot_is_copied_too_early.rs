@@ -45,7 +45,9 @@ fn find_early_snapshot_copies(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for script in view.scripts() {
         let text = script.text.to_ascii_lowercase();
         if !text.contains("bgsave")
-            || ["lastsave", "in_progress", "sleep", "wait"].iter().any(|word| text.contains(word))
+            || ["lastsave", "in_progress", "sleep", "wait"]
+                .iter()
+                .any(|word| text.contains(word))
         {
             continue;
         }
@@ -54,19 +56,28 @@ fn find_early_snapshot_copies(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             let request = find_program(run.words, &["redis-cli", "valkey-cli"]);
             request.is_some_and(|(_, words)| words.iter().any(|word| word.text.eq_ignore_ascii_case("bgsave")))
         };
-        let Some(request) = runs.iter().find(is_bgsave) else { continue };
+        let Some(request) = runs.iter().find(is_bgsave) else {
+            continue;
+        };
         let copies = |run: &&ScriptCommand<'_>| {
-            let copies =
-                find_program(run.words, &["aws", "cp", "gsutil", "gzip", "kubectl", "mv", "rsync", "scp", "tar"])
-                    .is_some();
+            let copies = find_program(
+                run.words,
+                &["aws", "cp", "gsutil", "gzip", "kubectl", "mv", "rsync", "scp", "tar"],
+            )
+            .is_some();
             copies && run.start > request.end && run.words.iter().any(|word| script.expand(&word.text).contains(".rdb"))
         };
-        let Some(copied) = runs.iter().find(copies) else { continue };
+        let Some(copied) = runs.iter().find(copies) else {
+            continue;
+        };
         findings.push(
-            RULE.finding(script.place(copied.start, copied.end), "the snapshot is copied before it is written")
-                .also(script.place(request.start, request.end), "this returns immediately")
-                .because("`BGSAVE` writes in the background: the file is still the previous snapshot")
-                .fix("fetch a new snapshot with `redis-cli --rdb FILE`, which waits for it"),
+            RULE.finding(
+                script.place(copied.start, copied.end),
+                "the snapshot is copied before it is written",
+            )
+            .also(script.place(request.start, request.end), "this returns immediately")
+            .because("`BGSAVE` writes in the background: the file is still the previous snapshot")
+            .fix("fetch a new snapshot with `redis-cli --rdb FILE`, which waits for it"),
         );
     }
 }

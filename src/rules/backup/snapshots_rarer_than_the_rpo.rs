@@ -40,21 +40,30 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Backup,
     level: Level::Error,
     security: false,
-    fields: &["redis.*.backup.snapshot", "redis.*.use", "redis.*.objectives.rpo", "objectives.rpo"],
+    fields: &[
+        "redis.*.backup.snapshot",
+        "redis.*.use",
+        "redis.*.objectives.rpo",
+        "objectives.rpo",
+    ],
     check: Check::Blueprint(find_rare_snapshots),
 };
 
 fn find_rare_snapshots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let system = figures::unplanned_system(blueprint);
     for redis in system.redis().filter(|redis| redis.is_self_hosted()) {
-        let Some(loss) = figures::snapshot_age(&redis).filter(|_| redis.spec.backup.is_some()) else { continue };
+        let Some(loss) = figures::snapshot_age(&redis).filter(|_| redis.spec.backup.is_some()) else {
+            continue;
+        };
         let gap = loss.worst_of("snapshot");
         let lost = loss.worst();
         let mut scenarios = vec![Scenario::DataCorruption, Scenario::RegionLoss];
         scenarios.retain(|scenario| {
             verdict::covering_target(blueprint, &redis.item, ObjectiveKind::Rpo, *scenario).is_some()
         });
-        let Some(rpo) = strictest_target(blueprint, &*redis, ObjectiveKind::Rpo, &scenarios) else { continue };
+        let Some(rpo) = strictest_target(blueprint, &*redis, ObjectiveKind::Rpo, &scenarios) else {
+            continue;
+        };
         let elsewhere = rpo.scenario == Scenario::RegionLoss && rpo.time > Duration::from_secs(0);
         let damaged = strictest_target(blueprint, &*redis, ObjectiveKind::Rpo, &[Scenario::DataCorruption]);
         let region_only = damaged.is_none_or(|damaged| !loss.exceeds_by("snapshot", damaged.time));
@@ -74,7 +83,10 @@ fn find_rare_snapshots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 format!("a restore of `{}` loses more than {:#}", redis.name, rpo.time),
             )
             .label(format!("up to {gap:#} apart"))
-            .also(Place::Value(rpo.at), format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario)))
+            .also(
+                Place::Value(rpo.at),
+                format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario)),
+            )
             .because(format!(
                 "{gap:#} between two snapshots + the duration of a snapshot = {lost:#} > {:#} (X-PG-2)",
                 rpo.time
@@ -87,7 +99,9 @@ fn find_rare_snapshots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
 /// A cron schedule that fires at least twice within `time`; `None` below two minutes.
 fn suggest_schedule(time: Duration) -> Option<String> {
     let half = time.millis() / 120_000;
-    let minutes = [30, 20, 15, 12, 10, 6, 5, 4, 3, 2].into_iter().find(|minutes| *minutes <= half);
+    let minutes = [30, 20, 15, 12, 10, 6, 5, 4, 3, 2]
+        .into_iter()
+        .find(|minutes| *minutes <= half);
     let hours = [12, 8, 6, 4, 3, 2].into_iter().find(|hours| hours * 60 <= half);
     match (hours, minutes) {
         (Some(hours), _) => Some(format!("0 */{hours} * * *")),

@@ -35,8 +35,13 @@ pub(crate) static RULE: Rule = Rule {
 fn find_sources_without_region(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for (name, source) in blueprint.spec.sources.iter().filter(|_| must_survive(blueprint, None)) {
         let places = storage::source_locations(&blueprint.spec, name.as_str(), source);
-        let Some(unknown) = places.iter().find(|place| place.region.is_none()) else { continue };
-        if blueprint.regions.iter().all(|lost| places.iter().any(|place| place.region.is_some() && !place.is_in(lost)))
+        let Some(unknown) = places.iter().find(|place| place.region.is_none()) else {
+            continue;
+        };
+        if blueprint
+            .regions
+            .iter()
+            .all(|lost| places.iter().any(|place| place.region.is_some() && !place.is_in(lost)))
         {
             continue;
         }

@@ -51,7 +51,14 @@ fn find_sources_in_one_region(blueprint: &Blueprint, findings: &mut Vec<Diagnost
         });
         let Some((region, fix)) = loss else { continue };
         let title = format!("the source `{name}` is lost with `{}`", region.name);
-        let why = format!("a recovery needs the {}, and no copy lies in another region", source.holds.display_name());
-        findings.push(RULE.finding(Place::Key(path!["sources", name]), title).because(why).fix(fix));
+        let why = format!(
+            "a recovery needs the {}, and no copy lies in another region",
+            source.holds.display_name()
+        );
+        findings.push(
+            RULE.finding(Place::Key(path!["sources", name]), title)
+                .because(why)
+                .fix(fix),
+        );
     }
 }

@@ -49,14 +49,26 @@ fn find_mismatched_stanzas(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut by_host: BTreeMap<(&str, &str), &BackrestStanza<'_>> = BTreeMap::new();
     for stanza in &chain.stanzas {
         findings.extend(check_standby(view, stanza));
-        let hosts = stanza.servers.iter().filter_map(|server| literal_option(server, "host"));
-        by_host.extend(hosts.filter(|_| !stanza.is_on_database_host()).map(|host| ((stanza.name, host), stanza)));
+        let hosts = stanza
+            .servers
+            .iter()
+            .filter_map(|server| literal_option(server, "host"));
+        by_host.extend(
+            hosts
+                .filter(|_| !stanza.is_on_database_host())
+                .map(|host| ((stanza.name, host), stanza)),
+        );
     }
     for cluster in &chain.clusters {
         findings.extend(cluster.members.iter().find_map(|member| check_own_stanza(view, member)));
         let remote = cluster.members.iter().find_map(|member| {
             let name = chain.stanzas_of(member).next()?.name;
-            member.address.host.into_iter().chain(member.name).find_map(|host| by_host.get(&(name, host)))
+            member
+                .address
+                .host
+                .into_iter()
+                .chain(member.name)
+                .find_map(|host| by_host.get(&(name, host)))
         });
         findings.extend(remote.and_then(|stanza| check_repository_host(view, cluster, stanza)));
     }
@@ -68,7 +80,11 @@ fn check_own_stanza(view: &View<'_>, member: &DatabaseMember<'_>) -> Option<Diag
     let servers = view.chain().stanzas_of(member).flat_map(|stanza| &stanza.servers);
     let local = servers.filter(|server| !server.contains_key("host"));
     // Of several candidates, one that fits is the member's.
-    local.map(|server| compare_server(server, member)).collect::<Option<Vec<_>>>()?.into_iter().next()
+    local
+        .map(|server| compare_server(server, member))
+        .collect::<Option<Vec<_>>>()?
+        .into_iter()
+        .next()
 }
 
 fn compare_server(server: &RepositoryOptions<'_>, member: &DatabaseMember<'_>) -> Option<Diagnostic> {
@@ -77,24 +93,42 @@ fn compare_server(server: &RepositoryOptions<'_>, member: &DatabaseMember<'_>) -
         && written != data.text.trim_end_matches('/')
     {
         return Some(
-            RULE.finding(Place::Span(path.value.span), "the stanza has another data directory than its server")
-                .also(data.place(), "the server's data directory")
-                .because("pgBackRest refuses to back up a server that runs in another directory")
-                .fix(format!("write `{}={}`", path.key.escape_debug(), data.text.escape_debug())),
+            RULE.finding(
+                Place::Span(path.value.span),
+                "the stanza has another data directory than its server",
+            )
+            .also(data.place(), "the server's data directory")
+            .because("pgBackRest refuses to back up a server that runs in another directory")
+            .fix(format!(
+                "write `{}={}`",
+                path.key.escape_debug(),
+                data.text.escape_debug()
+            )),
         );
     }
-    let written =
-        if server.contains_key("port") { literal_option(server, "port")?.parse().ok()? } else { POSTGRES_PORT };
-    let port =
-        member.address.port.filter(|port| *port != written && (member.config.patroni || *port != POSTGRES_PORT))?;
+    let written = if server.contains_key("port") {
+        literal_option(server, "port")?.parse().ok()?
+    } else {
+        POSTGRES_PORT
+    };
+    let port = member
+        .address
+        .port
+        .filter(|port| *port != written && (member.config.patroni || *port != POSTGRES_PORT))?;
     Some(
         RULE.finding(
             Place::Span(server.get("port").unwrap_or(path).value.span),
             "the stanza has another port than its server",
         )
-        .also(key_place(member.config.tree, &["postgresql", "listen"]), format!("listens at {port}"))
+        .also(
+            key_place(member.config.tree, &["postgresql", "listen"]),
+            format!("listens at {port}"),
+        )
         .because(format!("every backup begins with a connection to port {written}"))
-        .fix(format!("write `{}={port}`", path.key.replace("path", "port").escape_debug())),
+        .fix(format!(
+            "write `{}={port}`",
+            path.key.replace("path", "port").escape_debug()
+        )),
     )
 }
 
@@ -103,7 +137,10 @@ fn check_repository_host(
     cluster: &DatabaseCluster<'_>,
     stanza: &BackrestStanza<'_>,
 ) -> Option<Diagnostic> {
-    let size = view.chain().confirmed_size(cluster).unwrap_or_else(|| cluster.named_count());
+    let size = view
+        .chain()
+        .confirmed_size(cluster)
+        .unwrap_or_else(|| cluster.named_count());
     if stanza.server_count()? < size {
         let title = format!("the stanza lists {} of {size} members", stanza.servers.len());
         return Some(
@@ -116,14 +153,22 @@ fn check_repository_host(
         let host = Some(literal_option(server, "host")?);
         compare_server(
             server,
-            cluster.members.iter().find(|member| member.address.host == host || member.name == host)?,
+            cluster
+                .members
+                .iter()
+                .find(|member| member.address.host == host || member.name == host)?,
         )
     })
 }
 
 fn check_standby(view: &View<'_>, stanza: &BackrestStanza<'_>) -> Option<Diagnostic> {
-    let is_backed_up_here = stanza.repositories.values().all(|repository| !repository.contains_key("host"));
-    let option = stanza.option("backup-standby").filter(|it| it.text == "y" && is_backed_up_here)?;
+    let is_backed_up_here = stanza
+        .repositories
+        .values()
+        .all(|repository| !repository.contains_key("host"));
+    let option = stanza
+        .option("backup-standby")
+        .filter(|it| it.text == "y" && is_backed_up_here)?;
     let mut finding = RULE
         .finding(option.place(), "backups need a standby, but the stanza has one server")
         .because("pgBackRest fails unless it finds both the primary and a standby among `pgN-path`")
@@ -140,14 +185,25 @@ fn check_jobs(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         return;
     }
     for job in &chain.jobs.all {
-        let Some(name) = job.calls.iter().filter_map(|call| call.stanza()).find(|name| !defined.contains(name)) else {
+        let Some(name) = job
+            .calls
+            .iter()
+            .filter_map(|call| call.stanza())
+            .find(|name| !defined.contains(name))
+        else {
             continue;
         };
         let mut finding = RULE
-            .finding(Place::Span(job.span), format!("no file defines the stanza `{}`", name.escape_debug()))
+            .finding(
+                Place::Span(job.span),
+                format!("no file defines the stanza `{}`", name.escape_debug()),
+            )
             .because("pgBackRest does not know the server of that stanza, so the job fails every time")
             .fix("write the name of the section in pgbackrest.conf after `--stanza`");
-        view.mark_doubted(&mut finding, "the job may read a configuration that is not in the files");
+        view.mark_doubted(
+            &mut finding,
+            "the job may read a configuration that is not in the files",
+        );
         findings.push(finding);
     }
 }

@@ -32,11 +32,19 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_skipped_final_snapshots(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for store in files.stores() {
-        let Some(switch) = store.switch(StoreDuty::FinalBackup) else { continue };
+        let Some(switch) = store.switch(StoreDuty::FinalBackup) else {
+            continue;
+        };
         findings.push(
-            RULE.finding(switch.place(), format!("deleting `{}` leaves no final snapshot", store.name))
-                .because("automated backups are deleted with the database, or expire soon after it")
-                .fix(format!("write `{} = false` and a `final_snapshot_identifier`", switch.field)),
+            RULE.finding(
+                switch.place(),
+                format!("deleting `{}` leaves no final snapshot", store.name),
+            )
+            .because("automated backups are deleted with the database, or expire soon after it")
+            .fix(format!(
+                "write `{} = false` and a `final_snapshot_identifier`",
+                switch.field
+            )),
         );
     }
 }

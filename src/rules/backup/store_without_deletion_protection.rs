@@ -33,7 +33,9 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_unprotected_stores(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for store in files.stores() {
-        let Some(switch) = store.switch(StoreDuty::DeletionProtection) else { continue };
+        let Some(switch) = store.switch(StoreDuty::DeletionProtection) else {
+            continue;
+        };
         findings.push(
             RULE.finding(switch.place(), format!("`{}` has no deletion protection", store.name))
                 .because("a renamed resource or a forced replacement deletes the database in the next apply")

@@ -49,29 +49,55 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_shared_archives(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     find_shared_stanzas(view, findings);
-    check_stores(view, &["bootstrap", "externalClusters", "plugins", "backup"], findings, check_recovery);
+    check_stores(
+        view,
+        &["bootstrap", "externalClusters", "plugins", "backup"],
+        findings,
+        check_recovery,
+    );
     let stores = read_stores(view.across_clusters());
     let mut writers = BTreeMap::new();
-    for (store, site) in stores.iter().flat_map(|store| store.archives.iter().map(move |site| (store, site))) {
-        let Some(address) = site.address.as_deref().filter(|address| !has_template_marker(address)) else { continue };
+    for (store, site) in stores
+        .iter()
+        .flat_map(|store| store.archives.iter().map(move |site| (store, site)))
+    {
+        let Some(address) = site.address.as_deref().filter(|address| !has_template_marker(address)) else {
+            continue;
+        };
         let (first, first_site) = *writers.entry(address).or_insert((store, site));
         let may_be_one = first.name == store.name
-            && first.object.zip(store.object).is_some_and(|(first, own)| may_share_namespace(first, own));
+            && first
+                .object
+                .zip(store.object)
+                .is_some_and(|(first, own)| may_share_namespace(first, own));
         if first.span == store.span || may_be_one && (first.is_partial || store.is_partial) {
             continue;
         }
-        let title = format!("`{}` writes to the same archive as another cluster", store.name.escape_debug());
+        let title = format!(
+            "`{}` writes to the same archive as another cluster",
+            store.name.escape_debug()
+        );
         // A shared ObjectStore is right in itself; the clusters' server names are the fault.
-        let place = if site.span == first_site.span { store.place() } else { Place::Span(site.span) };
+        let place = if site.span == first_site.span {
+            store.place()
+        } else {
+            Place::Span(site.span)
+        };
         let mut finding = RULE
             .finding(place, title)
-            .also(Place::Span(first_site.span), format!("`{}` archives here", first.name.escape_debug()))
+            .also(
+                Place::Span(first_site.span),
+                format!("`{}` archives here", first.name.escape_debug()),
+            )
             .because("their WAL segments have the same names, and the shorter retention deletes the backups of both")
             .fix("give each cluster its own path or server name");
         if may_be_one {
             view.mark_doubted(&mut finding, "these may be two definitions of one cluster");
         } else if site.is_local {
-            view.mark_doubted(&mut finding, "each Kubernetes cluster has its own store at this address");
+            view.mark_doubted(
+                &mut finding,
+                "each Kubernetes cluster has its own store at this address",
+            );
         }
         findings.push(finding);
     }
@@ -79,9 +105,18 @@ fn find_shared_archives(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 
 fn check_recovery(store: &DataStore<'_>) -> Option<Diagnostic> {
     // PG131 reports a check that is switched off.
-    let source = store.restored_from.as_ref().filter(|_| store.switch(StoreDuty::EmptyArchiveCheck).is_none())?;
-    let archive = store.archives.iter().find(|site| site.address.as_ref() == Some(&source.value))?;
-    let title = format!("`{}` is restored from the archive that it also writes to", store.name.escape_debug());
+    let source = store
+        .restored_from
+        .as_ref()
+        .filter(|_| store.switch(StoreDuty::EmptyArchiveCheck).is_none())?;
+    let archive = store
+        .archives
+        .iter()
+        .find(|site| site.address.as_ref() == Some(&source.value))?;
+    let title = format!(
+        "`{}` is restored from the archive that it also writes to",
+        store.name.escape_debug()
+    );
     let finding = RULE
         .finding(source.place(), title)
         .also(Place::Span(archive.span), "it archives here")
@@ -95,24 +130,55 @@ fn find_shared_stanzas(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut writers = BTreeMap::new();
     for cluster in chain.patroni_clusters().filter(|cluster| !cluster.is_standby()) {
         let server = cluster.config();
-        let mut archiving = cluster.members.iter().filter(|member| member.config.setting("archive_command").is_some());
-        let Some(member) = archiving.next().filter(|it| it.stanzas.iter().all(|link| link.is_proven)) else { continue };
-        let Some(stanza) = chain.stanzas_of(member).next().filter(|it| literal(it.name).is_some()) else { continue };
+        let mut archiving = cluster
+            .members
+            .iter()
+            .filter(|member| member.config.setting("archive_command").is_some());
+        let Some(member) = archiving
+            .next()
+            .filter(|it| it.stanzas.iter().all(|link| link.is_proven))
+        else {
+            continue;
+        };
+        let Some(stanza) = chain.stanzas_of(member).next().filter(|it| literal(it.name).is_some()) else {
+            continue;
+        };
         // If several files may be the member's, only a location that they all have is certain.
-        let mut locations = stanza.repositories.values().filter_map(remote_location).filter(|(location, _)| {
-            chain
-                .stanzas_of(member)
-                .all(|other| other.repositories.values().filter_map(remote_location).any(|(own, _)| own == *location))
-        });
+        let mut locations = stanza
+            .repositories
+            .values()
+            .filter_map(remote_location)
+            .filter(|(location, _)| {
+                chain.stanzas_of(member).all(|other| {
+                    other
+                        .repositories
+                        .values()
+                        .filter_map(remote_location)
+                        .any(|(own, _)| own == *location)
+                })
+            });
         let shared = locations.find_map(|(location, at)| {
             let (first, first_at) = *writers.entry((stanza.name, location)).or_insert((server, at));
             (!std::ptr::eq(first.tree, server.tree)).then_some((first, first_at, at))
         });
         let Some((first, first_at, at)) = shared else { continue };
-        let place = if at == first_at { key_place(server.tree, &["scope"]) } else { Place::Span(at) };
+        let place = if at == first_at {
+            key_place(server.tree, &["scope"])
+        } else {
+            Place::Span(at)
+        };
         let mut finding = RULE
-            .finding(place, format!("`{}` writes to the same archive as another cluster", server.name().escape_debug()))
-            .also(Place::Span(first_at), format!("`{}` archives here", first.name().escape_debug()))
+            .finding(
+                place,
+                format!(
+                    "`{}` writes to the same archive as another cluster",
+                    server.name().escape_debug()
+                ),
+            )
+            .also(
+                Place::Span(first_at),
+                format!("`{}` archives here", first.name().escape_debug()),
+            )
             .because("pgBackRest accepts the WAL of only one cluster in a stanza, and two clones mix their timelines")
             .fix("give each cluster its own stanza or `repoN-path`");
         if first.name() == server.name() {

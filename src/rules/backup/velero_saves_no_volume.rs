@@ -58,7 +58,11 @@ fn find_backups_without_data(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             || opted_in.contains(namespace)
             || schedules.iter().any(|other| other.saves_volumes_of(namespace))
     };
-    findings.extend(schedules.iter().filter_map(|schedule| check_contents(schedule, is_saved)));
+    findings.extend(
+        schedules
+            .iter()
+            .filter_map(|schedule| check_contents(schedule, is_saved)),
+    );
     findings.extend(schedules.iter().filter_map(|schedule| check_selector(view, schedule)));
     findings.extend(check_namespaces(view, &schedules));
 }
@@ -70,7 +74,11 @@ fn check_contents(schedule: &VeleroSchedule<'_>, is_saved: impl Fn(&str) -> bool
     let (why, fix, doubt) = match gap.value {
         VeleroDataGap::Pods => {
             let why = "Velero copies files only through the pods in a backup, and snapshots are off";
-            return Some(finding.because(why).fix(format!("change `{}` so that pods are included", gap.field)));
+            return Some(
+                finding
+                    .because(why)
+                    .fix(format!("change `{}` so that pods are included", gap.field)),
+            );
         }
         VeleroDataGap::Claims => (
             "claims or their volumes are left out",
@@ -84,8 +92,11 @@ fn check_contents(schedule: &VeleroSchedule<'_>, is_saved: impl Fn(&str) -> bool
         ),
     };
     let included = schedule.included_namespaces();
-    let is_extra =
-        if included.is_empty() { is_saved("*") } else { included.iter().all(|namespace| is_saved(namespace.value)) };
+    let is_extra = if included.is_empty() {
+        is_saved("*")
+    } else {
+        included.iter().all(|namespace| is_saved(namespace.value))
+    };
     (!is_extra).then(|| doubted(finding.because(why).fix(fix), doubt))
 }
 
@@ -98,7 +109,13 @@ fn check_selector(view: &View<'_>, schedule: &VeleroSchedule<'_>) -> Option<Diag
     let selector = template.entry("labelSelector").or(template.entry("orLabelSelectors"))?;
     let covered = Vec::from_iter(all_objects(view).filter(|object| schedule.covers(object.namespace())));
     let mut labelled = covered.iter().flat_map(|object| {
-        object.node.at("spec.volumeClaimTemplates").items().iter().chain(object.template()).chain([object.node])
+        object
+            .node
+            .at("spec.volumeClaimTemplates")
+            .items()
+            .iter()
+            .chain(object.template())
+            .chain([object.node])
     });
     if !covered.iter().any(has_claims) || labelled.any(|node| schedule.selects(node.at("metadata.labels"))) {
         return None;
@@ -116,19 +133,31 @@ fn check_selector(view: &View<'_>, schedule: &VeleroSchedule<'_>) -> Option<Diag
 fn check_namespaces(view: &View<'_>, schedules: &[VeleroSchedule<'_>]) -> Option<Diagnostic> {
     let claims = all_objects(view).filter(has_claims);
     let owners = claims.chain(view.stores().iter().filter_map(|store| store.object));
-    let namespaces: BTreeSet<&str> =
-        owners.filter_map(|owner| text_at(owner.node, &["metadata", "namespace"])).collect();
-    let (covered, missed): (Vec<&str>, Vec<&str>) =
-        namespaces.iter().copied().partition(|namespace| schedules.iter().any(|schedule| schedule.covers(namespace)));
+    let namespaces: BTreeSet<&str> = owners
+        .filter_map(|owner| text_at(owner.node, &["metadata", "namespace"]))
+        .collect();
+    let (covered, missed): (Vec<&str>, Vec<&str>) = namespaces
+        .iter()
+        .copied()
+        .partition(|namespace| schedules.iter().any(|schedule| schedule.covers(namespace)));
     let included: Vec<_> = schedules.iter().flat_map(VeleroSchedule::included_namespaces).collect();
     let mut unknown = included.iter().filter(|name| !namespaces.contains(name.value));
-    let (place, namespace) =
-        unknown.find_map(|name| Some((name.place(), nearest(name.value, missed.iter().copied())?))).or_else(|| {
-            let place = included.first().map_or(schedules.first()?.object.place(), |name| name.place());
+    let (place, namespace) = unknown
+        .find_map(|name| Some((name.place(), nearest(name.value, missed.iter().copied())?)))
+        .or_else(|| {
+            let place = included
+                .first()
+                .map_or(schedules.first()?.object.place(), |name| name.place());
             covered.is_empty().then_some((place, *missed.first()?))
         })?;
     let finding = RULE
-        .finding(place, format!("no Schedule of Velero covers the volumes in `{}`", namespace.escape_debug()))
+        .finding(
+            place,
+            format!(
+                "no Schedule of Velero covers the volumes in `{}`",
+                namespace.escape_debug()
+            ),
+        )
         .because("a backup holds only the namespaces that it includes and does not exclude")
         .fix("correct `includedNamespaces` or `excludedNamespaces`");
     Some(doubted(finding, "something else may back them up"))

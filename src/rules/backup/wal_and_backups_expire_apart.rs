@@ -49,20 +49,33 @@ const LOCATION_OPTIONS: [&str; 5] = ["path", "type", "s3-bucket", "gcs-bucket", 
 
 fn find_mismatched_retention(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     find_endless_archives(files, findings);
-    for stanza in files.chain().stanzas.iter().filter(|it| files.chain().jobs.calls(it, "expire").next().is_none()) {
-        let Some(option) = stanza.option("expire-auto").filter(|option| option.text == "n") else { continue };
+    for stanza in files
+        .chain()
+        .stanzas
+        .iter()
+        .filter(|it| files.chain().jobs.calls(it, "expire").next().is_none())
+    {
+        let Some(option) = stanza.option("expire-auto").filter(|option| option.text == "n") else {
+            continue;
+        };
         let mut finding = RULE
-            .finding(option.place(), format!("backups and WAL of `{}` are never removed", stanza.name.escape_debug()))
+            .finding(
+                option.place(),
+                format!("backups and WAL of `{}` are never removed", stanza.name.escape_debug()),
+            )
             .because("the retention applies only when `pgbackrest expire` runs, and no job runs it (R-BK-18)")
             .fix("remove `expire-auto`, or schedule `pgbackrest expire`");
         files.mark_doubted(&mut finding, "the job may lie outside these files");
         findings.push(finding);
     }
     for file in files.written_settings(Kind::Pgbackrest) {
-        for (number, repository) in
-            parse_repositories(file).into_iter().filter(|(_, repository)| !repository.contains_key("host"))
+        for (number, repository) in parse_repositories(file)
+            .into_iter()
+            .filter(|(_, repository)| !repository.contains_key("host"))
         {
-            let Some(place) = LOCATION_OPTIONS.iter().find_map(|place| repository.get(place)) else { continue };
+            let Some(place) = LOCATION_OPTIONS.iter().find_map(|place| repository.get(place)) else {
+                continue;
+            };
             let Some(full) = repository.get("retention-full") else {
                 findings.push(
                     RULE.finding(
@@ -84,13 +97,22 @@ fn find_mismatched_retention(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
 
 /// WAL that is kept for fewer full backups than there are.
 fn check_wal_retention(number: u32, repository: &RepositoryOptions<'_>, full: &Entry) -> Option<Diagnostic> {
-    let other = |option: &str, counts: &str| repository.get(option).is_some_and(|entry| option_value(entry) != counts);
+    let other = |option: &str, counts: &str| {
+        repository
+            .get(option)
+            .is_some_and(|entry| option_value(entry) != counts)
+    };
     let archive = repository.get("retention-archive")?;
     if other("retention-full-type", "count") || other("retention-archive-type", "full") {
         return (option_value(archive) == "1").then(|| {
-            RULE.finding(Place::Span(archive.value.span), format!("repo{number} keeps WAL only since its last backup"))
-                .because("each backup ends point-in-time recovery to any earlier moment (R-BK-18)")
-                .fix(format!("leave `repo{number}-retention-archive` out: WAL is then kept as long as the backups"))
+            RULE.finding(
+                Place::Span(archive.value.span),
+                format!("repo{number} keeps WAL only since its last backup"),
+            )
+            .because("each backup ends point-in-time recovery to any earlier moment (R-BK-18)")
+            .fix(format!(
+                "leave `repo{number}-retention-archive` out: WAL is then kept as long as the backups"
+            ))
         });
     }
     let kept: u64 = option_value(archive).parse().ok()?;
@@ -106,16 +128,24 @@ fn check_wal_retention(number: u32, repository: &RepositoryOptions<'_>, full: &E
             "{backups} − {kept} = {} full backups can no longer be rolled forward to a point in time (R-BK-18)",
             backups - kept
         ))
-        .fix(format!("leave `repo{number}-retention-archive` out: WAL is then kept as long as the backups"))
+        .fix(format!(
+            "leave `repo{number}-retention-archive` out: WAL is then kept as long as the backups"
+        ))
     })
 }
 
 fn find_endless_archives(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     check_stores(view, &["retentionPolicy"], findings, |store| {
-        let kept =
-            store.archives.iter().filter_map(|site| site.retention).find(|it| it.value == BackupRetention::Forever)?;
+        let kept = store
+            .archives
+            .iter()
+            .filter_map(|site| site.retention)
+            .find(|it| it.value == BackupRetention::Forever)?;
         let finding = RULE
-            .finding(kept.place(), format!("backups and WAL of `{}` are never removed", store.name.escape_debug()))
+            .finding(
+                kept.place(),
+                format!("backups and WAL of `{}` are never removed", store.name.escape_debug()),
+            )
             .because("both grow without limit (R-BK-18)")
             .fix(format!("set `{}`, for example to `30d`", kept.field));
         Some(doubted(finding, "a lifecycle rule of the bucket may remove them"))

@@ -40,12 +40,20 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_aliases_that_ignore_health(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for record in files.zones().records().filter(|record| record.routing.value != RecordRouting::Simple) {
-        let Some(evaluates) = record.alias.as_ref().and_then(|alias| alias.evaluates_health) else { continue };
+    for record in files
+        .zones()
+        .records()
+        .filter(|record| record.routing.value != RecordRouting::Simple)
+    {
+        let Some(evaluates) = record.alias.as_ref().and_then(|alias| alias.evaluates_health) else {
+            continue;
+        };
         if evaluates.value || record.check.is_some() || record.is_last_resort() {
             continue;
         }
-        let edge = record.alias_name().is_some_and(|name| normalize_name(name.value).ends_with(".cloudfront.net"));
+        let edge = record
+            .alias_name()
+            .is_some_and(|name| normalize_name(name.value).ends_with(".cloudfront.net"));
         let fix = if edge {
             format!(
                 "create a health check for the CloudFront origin and write its id as `{}`; Route 53 cannot evaluate \
@@ -56,7 +64,10 @@ fn find_aliases_that_ignore_health(files: &View<'_>, findings: &mut Vec<Diagnost
             format!("write {}", record.origin.assignment(evaluates.field, true))
         };
         let mut finding = RULE
-            .finding(evaluates.place(), format!("a record of {} always counts as healthy", record.label()))
+            .finding(
+                evaluates.place(),
+                format!("a record of {} always counts as healthy", record.label()),
+            )
             .label("ignores the target's health")
             .also(record.routing.place(), "routes without a health check")
             .because("an alias fails over only if it evaluates its target or has a health check of its own (F-DN-07)")

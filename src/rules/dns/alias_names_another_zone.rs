@@ -39,16 +39,25 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_wrong_alias_zones(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for record in files.zones().records() {
-        let Some((zone, name)) = record.alias.as_ref().and_then(|alias| alias.zone.zip(alias.name)) else { continue };
+        let Some((zone, name)) = record.alias.as_ref().and_then(|alias| alias.zone.zip(alias.name)) else {
+            continue;
+        };
         let is_literal = !has_template_marker(zone.value) && !is_variable_name(zone.value);
-        let Some(balancer) = parse_balancer_name(name.value).filter(|_| is_literal) else { continue };
-        let Some((why, fix)) = zone_mismatch(&balancer, zone.value, record.origin) else { continue };
+        let Some(balancer) = parse_balancer_name(name.value).filter(|_| is_literal) else {
+            continue;
+        };
+        let Some((why, fix)) = zone_mismatch(&balancer, zone.value, record.origin) else {
+            continue;
+        };
         findings.push(
-            RULE.finding(zone.place(), format!("the alias of {} names the wrong hosted zone", record.label()))
-                .label("not the load balancer's zone")
-                .also(name.place(), "the load balancer")
-                .because(why)
-                .fix(fix),
+            RULE.finding(
+                zone.place(),
+                format!("the alias of {} names the wrong hosted zone", record.label()),
+            )
+            .label("not the load balancer's zone")
+            .also(name.place(), "the load balancer")
+            .because(why)
+            .fix(fix),
         );
     }
 }
@@ -56,7 +65,13 @@ fn find_wrong_alias_zones(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
 /// Returns the reason and fix if a zone id does not match the load balancer.
 fn zone_mismatch(load_balancer_name: &BalancerName, id: &str, origin: DnsOrigin<'_>) -> Option<(String, String)> {
     let looked_up = || "use the CanonicalHostedZoneId from `aws elbv2 describe-load-balancers`".to_owned();
-    let word = |kind: LoadBalancerKind| if kind == LoadBalancerKind::Network { "network" } else { "application" };
+    let word = |kind: LoadBalancerKind| {
+        if kind == LoadBalancerKind::Network {
+            "network"
+        } else {
+            "application"
+        }
+    };
     let owner = owner(id);
     let belongs = owner.map(|(region, kind)| format!("; this id belongs to {} load balancers in {region}", word(kind)));
     let belongs = belongs.unwrap_or_default();
@@ -64,12 +79,19 @@ fn zone_mismatch(load_balancer_name: &BalancerName, id: &str, origin: DnsOrigin<
         BalancerName::Regional(region, kind) => match load_balancer(region, *kind) {
             Some(known) if known == id => None,
             Some(known) => Some((
-                format!("{} load balancers in {region} use {known}{belongs} (R-DN-03)", word(*kind)),
-                format!("write {}", origin.assignment(origin.spell("HostedZoneId", "zone_id"), format!("{known:?}"))),
+                format!(
+                    "{} load balancers in {region} use {known}{belongs} (R-DN-03)",
+                    word(*kind)
+                ),
+                format!(
+                    "write {}",
+                    origin.assignment(origin.spell("HostedZoneId", "zone_id"), format!("{known:?}"))
+                ),
             )),
-            None if owner.is_some() => {
-                Some((format!("the load balancer is in {region}{belongs} (R-DN-03)"), looked_up()))
-            }
+            None if owner.is_some() => Some((
+                format!("the load balancer is in {region}{belongs} (R-DN-03)"),
+                looked_up(),
+            )),
             None => None,
         },
         BalancerName::MissingRegion if owner.is_none() => Some((

@@ -33,7 +33,11 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Dns,
     level: Level::Warning,
     security: false,
-    fields: &["dns.records.*.failover", "monitoring.exporters.blackbox", "monitoring.alerts.*.enabled"],
+    fields: &[
+        "dns.records.*.failover",
+        "monitoring.exporters.blackbox",
+        "monitoring.alerts.*.enabled",
+    ],
     check: Check::Blueprint(find_unmonitored_records),
 };
 
@@ -57,8 +61,10 @@ fn find_unmonitored_records(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
             )
             .label("still resolves when all regions are unhealthy");
         let fix = if off {
-            finding =
-                finding.also(Place::Value(path!["monitoring", "alerts", ALERT, "enabled"]), "the alert is disabled");
+            finding = finding.also(
+                Place::Value(path!["monitoring", "alerts", ALERT, "enabled"]),
+                "the alert is disabled",
+            );
             format!("enable `{ALERT}`")
         } else {
             format!("write `monitoring.exporters.blackbox`, which adds the alert `{ALERT}`")

@@ -38,7 +38,11 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_create_actions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut reported = BTreeSet::new();
-    for change in files.of(Kind::Route53Changes).filter_map(batch_changes).flat_map(list_items) {
+    for change in files
+        .of(Kind::Route53Changes)
+        .filter_map(batch_changes)
+        .flat_map(list_items)
+    {
         let Some(action) = node_at(change, &["Action"]).filter(|_| text_at(change, &["Action"]) == Some("CREATE"))
         else {
             continue;

@@ -53,22 +53,33 @@ fn find_oversized_batches(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             () => continue,
         };
         findings.push(
-            RULE.finding(Place::Span(changes.span), format!("a batch of {count} {what} is too large"))
-                .label("all in one request")
-                .because(format!(
-                    "Route 53 accepts at most {most} {what} per request, and an UPSERT counts twice (F-DN-12)"
-                ))
-                .fix(format!("split it into {} batches or more", count.div_ceil(most))),
+            RULE.finding(
+                Place::Span(changes.span),
+                format!("a batch of {count} {what} is too large"),
+            )
+            .label("all in one request")
+            .because(format!(
+                "Route 53 accepts at most {most} {what} per request, and an UPSERT counts twice (F-DN-12)"
+            ))
+            .fix(format!("split it into {} batches or more", count.div_ceil(most))),
         );
     }
 }
 
 /// The records and value characters that a change counts towards the limits.
 fn change_size(change: &Node) -> (usize, usize) {
-    let Some(set) = change.get("ResourceRecordSet") else { return (0, 0) };
-    let times = if text_at(change, &["Action"]) == Some("UPSERT") { 2 } else { 1 };
+    let Some(set) = change.get("ResourceRecordSet") else {
+        return (0, 0);
+    };
+    let times = if text_at(change, &["Action"]) == Some("UPSERT") {
+        2
+    } else {
+        1
+    };
     let alias = usize::from(set.get("AliasTarget").is_some());
     let values = list_at(set, &["ResourceRecords"]).filter_map(|record| text_at(record, &["Value"]));
-    let (count, length) = values.fold((alias, 0), |(count, length), value| (count + 1, length + value.chars().count()));
+    let (count, length) = values.fold((alias, 0), |(count, length), value| {
+        (count + 1, length + value.chars().count())
+    });
     (times * count, times * length)
 }

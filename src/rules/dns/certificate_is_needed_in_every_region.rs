@@ -40,22 +40,42 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_manual_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let edge = &blueprint.spec.edge;
-    let Some(location) = manual_certificate_location(blueprint) else { return };
-    if !blueprint.services.iter().any(|service| service.on_kubernetes() && service.is_public()) {
+    let Some(location) = manual_certificate_location(blueprint) else {
+        return;
+    };
+    if !blueprint
+        .services
+        .iter()
+        .any(|service| service.on_kubernetes() && service.is_public())
+    {
         return;
     }
     let records = records(&blueprint.spec, &blueprint.regions);
-    let Some(record) = records.iter().find(|record| record.regions(&blueprint.regions).len() > 1) else { return };
-    let names: Vec<&str> = record.regions(&blueprint.regions).iter().map(|region| region.name.as_str()).collect();
+    let Some(record) = records
+        .iter()
+        .find(|record| record.regions(&blueprint.regions).len() > 1)
+    else {
+        return;
+    };
+    let names: Vec<&str> = record
+        .regions(&blueprint.regions)
+        .iter()
+        .map(|region| region.name.as_str())
+        .collect();
     let at = path!["dns", "records", record.label];
     let title = "the certificate must be installed in every region before a failover";
     let leads = format!("can point to {}", names.join(" and "));
     let finding = match &edge.tls.secret {
-        _ if edge.ingress == Ingress::Alb => {
-            RULE.finding(Place::Value(path!["edge", "ingress"]), title).also(Place::Key(at), leads)
-        }
-        Some(_) => RULE.finding(Place::Value(path!["edge", "tls", "secret"]), title).also(Place::Key(at), leads),
-        None => RULE.finding(Place::Key(at), title).label(leads).rests_on(path!["edge", "tls"]),
+        _ if edge.ingress == Ingress::Alb => RULE
+            .finding(Place::Value(path!["edge", "ingress"]), title)
+            .also(Place::Key(at), leads),
+        Some(_) => RULE
+            .finding(Place::Value(path!["edge", "tls", "secret"]), title)
+            .also(Place::Key(at), leads),
+        None => RULE
+            .finding(Place::Key(at), title)
+            .label(leads)
+            .rests_on(path!["edge", "tls"]),
     };
     findings.push(
         finding

@@ -47,18 +47,30 @@ type UnassignedChecks<'s, 'a> = BTreeMap<String, Vec<&'s ZoneHealthCheck<'a>>>;
 fn find_checks_of_other_endpoints(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let zones = files.zones();
     let mut unassigned = UnassignedChecks::new();
-    for check in zones.checks.iter().filter(|check| check.id.is_none() && !zones.is_used(check)) {
+    for check in zones
+        .checks
+        .iter()
+        .filter(|check| check.id.is_none() && !zones.is_used(check))
+    {
         if let Some(endpoint) = check.endpoint {
             unassigned.entry(zones.resolve(endpoint.value)).or_default().push(check);
         }
     }
-    let moving: BTreeSet<&String> =
-        zones.records().filter(|record| record.fails_over()).map(|record| &record.host).collect();
+    let moving: BTreeSet<&String> = zones
+        .records()
+        .filter(|record| record.fails_over())
+        .map(|record| &record.host)
+        .collect();
     let mut reported = BTreeSet::new();
     for group in zones.bounded_groups() {
-        let owners: BTreeMap<String, &ZoneRecord<'_>> =
-            group.iter().flat_map(|record| zones.endpoints(record).into_iter().map(move |at| (at, record))).collect();
-        for record in group.iter().filter(|record| record.fails_over() && record.check.is_some()) {
+        let owners: BTreeMap<String, &ZoneRecord<'_>> = group
+            .iter()
+            .flat_map(|record| zones.endpoints(record).into_iter().map(move |at| (at, record)))
+            .collect();
+        for record in group
+            .iter()
+            .filter(|record| record.fails_over() && record.check.is_some())
+        {
             let own = zones.endpoints(record);
             // A nested name has several endpoints, and its own records are judged.
             if own.iter().any(|name| moving.contains(name)) {
@@ -120,7 +132,9 @@ fn judge_unassigned(
     let mut finding = if let Some(checks) = unassigned.get(&record.host) {
         own_name_finding(record, checks.first()?)?
     } else {
-        let mut probed = owners.iter().filter_map(|(name, owner)| Some((unassigned.get(name)?, owner)));
+        let mut probed = owners
+            .iter()
+            .filter_map(|(name, owner)| Some((unassigned.get(name)?, owner)));
         let (checks, _) = probed.find(|(checks, owner)| checks.len() > usize::from(owner.check.is_some()))?;
         other_endpoint_finding(record, checks.first()?)?
     };
@@ -131,11 +145,18 @@ fn judge_unassigned(
 fn own_name_finding(record: &ZoneRecord<'_>, check: &ZoneHealthCheck<'_>) -> Option<Diagnostic> {
     let endpoint = check.endpoint?;
     Some(
-        RULE.finding(endpoint.place(), format!("the health check of {} probes that same name", record.label()))
-            .label("resolves to whichever endpoint is healthy")
-            .also(record.check?.place(), "the record's check")
-            .because("after a failover the check reaches the other endpoint, turns healthy and sends clients back")
-            .fix(format!("set `{}` of {} to a name of this record's endpoint alone", endpoint.field, check.label())),
+        RULE.finding(
+            endpoint.place(),
+            format!("the health check of {} probes that same name", record.label()),
+        )
+        .label("resolves to whichever endpoint is healthy")
+        .also(record.check?.place(), "the record's check")
+        .because("after a failover the check reaches the other endpoint, turns healthy and sends clients back")
+        .fix(format!(
+            "set `{}` of {} to a name of this record's endpoint alone",
+            endpoint.field,
+            check.label()
+        )),
     )
 }
 
@@ -143,10 +164,16 @@ fn other_endpoint_finding(record: &ZoneRecord<'_>, check: &ZoneHealthCheck<'_>) 
     let (endpoint, target) = check.endpoint.zip(record.targets.first())?;
     let wanted = target.value.escape_debug();
     Some(
-        RULE.finding(endpoint.place(), format!("the health check of {} probes another endpoint", record.label()))
-            .label("not the record's target")
-            .also(target.place(), "the record's target")
-            .because("the record stays in the answers while its own endpoint is down")
-            .fix(format!("give the record a check whose `{}` leads to `{wanted}`", endpoint.field)),
+        RULE.finding(
+            endpoint.place(),
+            format!("the health check of {} probes another endpoint", record.label()),
+        )
+        .label("not the record's target")
+        .also(target.place(), "the record's target")
+        .because("the record stays in the answers while its own endpoint is down")
+        .fix(format!(
+            "give the record a check whose `{}` leads to `{wanted}`",
+            endpoint.field
+        )),
     )
 }

@@ -37,18 +37,29 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_records_without_health_checks(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for record in files.zones().records().filter(|record| record.routing.value != RecordRouting::Simple) {
-        let Some(values) = record.values_key.filter(|_| record.alias.is_none()) else { continue };
+    for record in files
+        .zones()
+        .records()
+        .filter(|record| record.routing.value != RecordRouting::Simple)
+    {
+        let Some(values) = record.values_key.filter(|_| record.alias.is_none()) else {
+            continue;
+        };
         if record.check.is_some() || record.is_last_resort() {
             continue;
         }
         let field = record.origin.spell("HealthCheckId", "health_check_id");
         let mut finding = RULE
-            .finding(record.routing.place(), format!("a record of {} always counts as healthy", record.label()))
+            .finding(
+                record.routing.place(),
+                format!("a record of {} always counts as healthy", record.label()),
+            )
             .label("routes without a health check")
             .also(Place::Span(values), "returned even when it is down")
             .because("without a health check, Route 53 cannot detect that the endpoint is down (F-DN-04)")
-            .fix(format!("create a health check for the endpoint, and write its id as `{field}`"));
+            .fix(format!(
+                "create a health check for the endpoint, and write its id as `{field}`"
+            ));
         doubt_traffic_split(files, &mut finding, record);
         if record.role().is_none() {
             finding.level = finding.level.max(Level::Warning);

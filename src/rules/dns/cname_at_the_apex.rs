@@ -37,14 +37,22 @@ pub(crate) static RULE: Rule = Rule {
 fn find_apex_cnames(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut apexes = BTreeMap::new();
     let zones = files.zones();
-    for record in zones.records().filter(|record| matches!(record.kind.value, "NS" | "SOA")) {
+    for record in zones
+        .records()
+        .filter(|record| matches!(record.kind.value, "NS" | "SOA"))
+    {
         apexes.entry((record.zone, &record.host)).or_insert(record);
     }
     for record in zones.records().filter(|record| record.kind.value == "CNAME") {
         let apex = apexes.get(&(record.zone, &record.host));
         // A name in a plan may be relative to its zone: `api.eu`.
         let seems_apex = || matches!(record.origin, DnsOrigin::Api(_)) && is_registered(&record.host);
-        if apex.is_none() && !zones.apexes.get(record.zone).map_or_else(seems_apex, |name| *name == record.host) {
+        if apex.is_none()
+            && !zones
+                .apexes
+                .get(record.zone)
+                .map_or_else(seems_apex, |name| *name == record.host)
+        {
             continue;
         }
         let finding = RULE

@@ -69,7 +69,9 @@ fn rto_by_host(blueprint: &Blueprint) -> BTreeMap<&str, DeclaredTarget> {
     let mut by_host: BTreeMap<&str, DeclaredTarget> = BTreeMap::new();
     for service in blueprint.services.iter().filter(|service| service.is_public()) {
         let Some(host) = service.host.as_deref() else { continue };
-        let Some(rto) = targets::rto(blueprint, &service.into(), Some(Scenario::RegionLoss)) else { continue };
+        let Some(rto) = targets::rto(blueprint, &service.into(), Some(Scenario::RegionLoss)) else {
+            continue;
+        };
         if by_host.get(host).is_none_or(|known| rto.value < known.value) {
             by_host.insert(host, rto);
         }
@@ -90,15 +92,24 @@ fn check_record(blueprint: &Blueprint, record: &Record<'_>, rto: &DeclaredTarget
     let fix = if rto.value.secs() >= usual {
         format!("write `interval: 10s, failures: 3`: 3 × 10 s + {CHECK_TIMEOUT} s + {ttl} s = {usual} s")
     } else {
-        format!("even `interval: 10s, failures: 1` takes {} s: raise the RTO for region loss", 10 + CHECK_TIMEOUT + ttl)
+        format!(
+            "even `interval: 10s, failures: 1` takes {} s: raise the RTO for region loss",
+            10 + CHECK_TIMEOUT + ttl
+        )
     };
     Some(
         RULE.finding(
             Place::Value(at.key("interval")),
-            format!("DNS alone takes {takes:#} to leave a lost region, and the RTO is {:#}", rto.value),
+            format!(
+                "DNS alone takes {takes:#} to leave a lost region, and the RTO is {:#}",
+                rto.value
+            ),
         )
         .label(format!("{} × {:#}", health.failures, health.interval))
-        .also(Place::Value(at.key("failures")), format!("{} in a row", health.failures))
+        .also(
+            Place::Value(at.key("failures")),
+            format!("{} in a row", health.failures),
+        )
         .also(Place::Value(rto.at.clone()), format!("{:#} at most", rto.value))
         .because(format!(
             "{} × {:#} + {CHECK_TIMEOUT} s for the last answer + {ttl} s TTL of an alias = {takes:#} (X-DN-1, X-DN-2)",
@@ -115,7 +126,10 @@ const LONGEST_DETECTION: u32 = 120;
 
 fn find_slow_dns_failover_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let zones = files.zones();
-    let moving = zones.groups.iter().filter(|group| group.iter().any(ZoneRecord::fails_over));
+    let moving = zones
+        .groups
+        .iter()
+        .filter(|group| group.iter().any(ZoneRecord::fails_over));
     findings.extend(moving.flatten().filter_map(|record| check_ttl(files, record)));
     for check in &zones.checks {
         let Some(failures) = check.failures else { continue };
@@ -123,13 +137,21 @@ fn find_slow_dns_failover_in_files(files: &View<'_>, findings: &mut Vec<Diagnost
         if detection <= LONGEST_DETECTION {
             continue;
         }
-        let title = format!("the health check {} needs {detection} s to notice an outage", check.label());
-        let interval = check.origin.assignment(check.origin.spell("RequestInterval", "request_interval"), 10);
+        let title = format!(
+            "the health check {} needs {detection} s to notice an outage",
+            check.label()
+        );
+        let interval = check
+            .origin
+            .assignment(check.origin.spell("RequestInterval", "request_interval"), 10);
         let mut finding = RULE
             .finding(failures.place(), title)
             .label(format!("{} failures in a row", failures.value))
             .because("clients go to the failed endpoint for that time, and then for the TTL (X-DN-1, X-DN-2)")
-            .fix(format!("write {}; a new check can also have {interval}", check.origin.assignment(failures.field, 3)));
+            .fix(format!(
+                "write {}; a new check can also have {interval}",
+                check.origin.assignment(failures.field, 3)
+            ));
         if !zones.is_used(check) {
             files.mark_doubted(&mut finding, "the files do not show that a record uses this check");
         }
@@ -138,21 +160,40 @@ fn find_slow_dns_failover_in_files(files: &View<'_>, findings: &mut Vec<Diagnost
 }
 
 fn detection_seconds(check: &ZoneHealthCheck<'_>) -> u32 {
-    check.failures.map_or(3, |count| count.value).saturating_mul(check.interval.map_or(30, |seconds| seconds.value))
+    check
+        .failures
+        .map_or(3, |count| count.value)
+        .saturating_mul(check.interval.map_or(30, |seconds| seconds.value))
 }
 
 fn check_ttl<'a>(files: &View<'a>, record: &ZoneRecord<'a>) -> Option<Diagnostic> {
     let zones = files.zones();
-    let owner = if record.alias.is_some() { zones.simple_record(record.alias_name()?.value)? } else { record };
+    let owner = if record.alias.is_some() {
+        zones.simple_record(record.alias_name()?.value)?
+    } else {
+        record
+    };
     let ttl = owner.ttl.filter(|ttl| ttl.value > LONGEST_TTL)?;
-    let detection = zones.check_of(record).filter(|check| check.endpoint.is_some()).map(detection_seconds);
+    let detection = zones
+        .check_of(record)
+        .filter(|check| check.endpoint.is_some())
+        .map(detection_seconds);
     let before = detection.map_or_else(|| "the time".to_owned(), |seconds| format!("the {seconds} s"));
-    let title = format!("clients of {} keep a failed address for up to {} s", record.label(), ttl.value);
+    let title = format!(
+        "clients of {} keep a failed address for up to {} s",
+        record.label(),
+        ttl.value
+    );
     Some(
         RULE.finding(ttl.place(), title)
             .label("resolvers cache the answer this long")
             .also(record.routing.place(), "the answer changes in an outage")
-            .because(format!("the TTL adds to {before} that Route 53 needs to notice the outage (F-DN-08, X-DN-2)"))
-            .fix(format!("write {} or less", owner.origin.assignment(ttl.field, LONGEST_TTL))),
+            .because(format!(
+                "the TTL adds to {before} that Route 53 needs to notice the outage (F-DN-08, X-DN-2)"
+            ))
+            .fix(format!(
+                "write {} or less",
+                owner.origin.assignment(ttl.field, LONGEST_TTL)
+            )),
     )
 }

@@ -57,7 +57,10 @@ fn find_failover_to_standbys(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
             )
             .label("health checks alone trigger the failover")
             .also(Place::Value(path!["strategy"]), "only one region serves traffic")
-            .also(Place::Key(path!["postgres"]), "a standby there until it is promoted manually")
+            .also(
+                Place::Key(path!["postgres"]),
+                "a standby there until it is promoted manually",
+            )
             .because("the services there still connect to the primary database in the failed region (R-DN-15)")
             .fix(
                 "write `failover: gated` and `gate: {host: gate.example.org, path: /open}`, so that operators \

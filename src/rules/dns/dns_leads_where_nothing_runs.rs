@@ -46,18 +46,28 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_records_to_idle_regions(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let empty: Vec<&Region> = blueprint.regions.iter().filter(|region| region.warm() == Percent::whole(0)).collect();
+    let empty: Vec<&Region> = blueprint
+        .regions
+        .iter()
+        .filter(|region| region.warm() == Percent::whole(0))
+        .collect();
     if empty.is_empty() {
         return;
     }
-    let public = blueprint.services.iter().filter(|service| service.on_kubernetes() && service.is_public());
+    let public = blueprint
+        .services
+        .iter()
+        .filter(|service| service.on_kubernetes() && service.is_public());
     let hosts: BTreeSet<&str> = public.filter_map(|service| service.host.as_deref()).collect();
     let records = records(&blueprint.spec, &blueprint.regions);
     for record in records.iter().filter(|record| hosts.contains(record.host.as_str())) {
         let runs = !strategy::for_host(&blueprint.spec, &record.host).is_cold();
         for region in &empty {
             let first = record.answers.iter().any(|answer| answer.order[0].name == region.name);
-            let second = record.answers.iter().any(|answer| answer.order.iter().any(|next| next.name == region.name));
+            let second = record
+                .answers
+                .iter()
+                .any(|answer| answer.order.iter().any(|next| next.name == region.name));
             if first || (second && runs && record.failover == DnsFailover::Automatic) {
                 findings.push(idle_region_finding(record, region, first));
             }

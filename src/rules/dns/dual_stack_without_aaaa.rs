@@ -43,7 +43,10 @@ fn find_missing_aaaa_records(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     };
     let known: BTreeSet<_> = of_type("AAAA").map(|(identity, _)| identity).collect();
     for (_, record) in of_type("A").filter(|(identity, _)| !known.contains(identity)) {
-        let Some(name) = record.alias_name().filter(|name| normalize_name(name.value).starts_with("dualstack.")) else {
+        let Some(name) = record
+            .alias_name()
+            .filter(|name| normalize_name(name.value).starts_with("dualstack."))
+        else {
             continue;
         };
         findings.push(

@@ -59,8 +59,10 @@ fn find_unmonitored_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagn
             )
             .label("its HTTPS checks do not validate the certificate");
         if blueprint.spec.prometheus().is_some() {
-            finding =
-                finding.also(Place::Key(path!["monitoring", "exporters"]), "provides no alert for this certificate");
+            finding = finding.also(
+                Place::Key(path!["monitoring", "exporters"]),
+                "provides no alert for this certificate",
+            );
         }
         findings.push(
             finding
@@ -75,8 +77,15 @@ fn find_unmonitored_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagn
 }
 
 fn has_expiry_alert(blueprint: &Blueprint) -> bool {
-    let Some(monitoring) = blueprint.spec.prometheus() else { return false };
-    let on = |alert: &str| monitoring.alerts.get(alert).is_none_or(|written| written.enabled != Some(false));
+    let Some(monitoring) = blueprint.spec.prometheus() else {
+        return false;
+    };
+    let on = |alert: &str| {
+        monitoring
+            .alerts
+            .get(alert)
+            .is_none_or(|written| written.enabled != Some(false))
+    };
     let edge = &blueprint.spec.edge;
     let kept = edge.tls.issuer.is_some()
         && !blueprint.shares_gateway()

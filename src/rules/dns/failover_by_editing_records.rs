@@ -42,7 +42,11 @@ fn find_records_without_failover(blueprint: &Blueprint, findings: &mut Vec<Diagn
         return;
     }
     let primary = &blueprint.primary().name;
-    for (label, _) in dns.records.iter().filter(|(_, record)| record.routing == Routing::Simple) {
+    for (label, _) in dns
+        .records
+        .iter()
+        .filter(|(_, record)| record.routing == Routing::Simple)
+    {
         let at = path!["dns", "records", label];
         findings.push(
             RULE.finding(

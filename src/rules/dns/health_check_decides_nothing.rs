@@ -43,26 +43,40 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_disabled_or_inverted_checks(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let zones = files.zones();
-    let children: BTreeSet<&str> =
-        zones.checks.iter().flat_map(|check| check.children.iter().flatten().copied()).collect();
-    let served: BTreeSet<String> =
-        zones.records().filter(|record| record.fails_over()).flat_map(|record| zones.endpoints(record)).collect();
+    let children: BTreeSet<&str> = zones
+        .checks
+        .iter()
+        .flat_map(|check| check.children.iter().flatten().copied())
+        .collect();
+    let served: BTreeSet<String> = zones
+        .records()
+        .filter(|record| record.fails_over())
+        .flat_map(|record| zones.endpoints(record))
+        .collect();
     for check in &zones.checks {
-        for mut finding in
-            [check_disabled(check), check_threshold(check), check_missing_data(check)].into_iter().flatten()
+        for mut finding in [check_disabled(check), check_threshold(check), check_missing_data(check)]
+            .into_iter()
+            .flatten()
         {
             if !zones.is_used(check) {
                 files.mark_doubted(&mut finding, "the files do not show that a record uses this check");
             }
             findings.push(finding);
         }
-        let Some(inverted) = check.inverted.filter(|flag| flag.value) else { continue };
-        let probes_service = check.endpoint.is_some_and(|at| served.contains(&zones.resolve(at.value)));
+        let Some(inverted) = check.inverted.filter(|flag| flag.value) else {
+            continue;
+        };
+        let probes_service = check
+            .endpoint
+            .is_some_and(|at| served.contains(&zones.resolve(at.value)));
         if !probes_service && is_gate(check, &children) {
             continue;
         }
         let mut finding = RULE
-            .finding(inverted.place(), format!("the health check {} is inverted", check.label()))
+            .finding(
+                inverted.place(),
+                format!("the health check {} is inverted", check.label()),
+            )
             .label("healthy when its endpoint is down")
             .because(
                 "an inverted check removes healthy endpoints and admits failed ones; only a gate should be inverted \
@@ -81,25 +95,36 @@ fn find_disabled_or_inverted_checks(files: &View<'_>, findings: &mut Vec<Diagnos
 fn check_disabled(check: &ZoneHealthCheck<'_>) -> Option<Diagnostic> {
     let disabled = check.disabled.filter(|flag| flag.value)?;
     Some(
-        RULE.finding(disabled.place(), format!("the health check {} is disabled", check.label()))
-            .label("counts as healthy")
-            .because("a disabled check counts as healthy even when its endpoint is down (F-DN-03)")
-            .fix(format!("write {}", check.origin.assignment(disabled.field, false))),
+        RULE.finding(
+            disabled.place(),
+            format!("the health check {} is disabled", check.label()),
+        )
+        .label("counts as healthy")
+        .because("a disabled check counts as healthy even when its endpoint is down (F-DN-03)")
+        .fix(format!("write {}", check.origin.assignment(disabled.field, false))),
     )
 }
 
 fn check_threshold(check: &ZoneHealthCheck<'_>) -> Option<Diagnostic> {
-    let threshold = check.threshold.filter(|_| check.kind.is_some_and(|kind| kind.value == "CALCULATED"))?;
+    let threshold = check
+        .threshold
+        .filter(|_| check.kind.is_some_and(|kind| kind.value == "CALCULATED"))?;
     let result = match threshold.value as usize {
         0 => "always",
         needed if needed > check.children.as_ref()?.len() => "never",
         _ => return None,
     };
     Some(
-        RULE.finding(threshold.place(), format!("the health check {} is {result} healthy", check.label()))
-            .label(format!("{} children must be healthy", threshold.value))
-            .because("a calculated check is healthy while at least this many of its children are")
-            .fix(format!("set `{}` between 1 and the number of children", threshold.field)),
+        RULE.finding(
+            threshold.place(),
+            format!("the health check {} is {result} healthy", check.label()),
+        )
+        .label(format!("{} children must be healthy", threshold.value))
+        .because("a calculated check is healthy while at least this many of its children are")
+        .fix(format!(
+            "set `{}` between 1 and the number of children",
+            threshold.field
+        )),
     )
 }
 
@@ -110,14 +135,26 @@ fn check_missing_data(check: &ZoneHealthCheck<'_>) -> Option<Diagnostic> {
         RULE.finding_as(Level::Warning, status.place(), title)
             .label("the status without data")
             .because("a lost region sends no metrics, so its records stay in the answers")
-            .fix(format!("write {}", check.origin.assignment(status.field, "\"Unhealthy\""))),
+            .fix(format!(
+                "write {}",
+                check.origin.assignment(status.field, "\"Unhealthy\"")
+            )),
     )
 }
 
 /// Whether the check is declared as a manual failover switch.
 fn is_gate(check: &ZoneHealthCheck<'_>, children: &BTreeSet<&str>) -> bool {
-    let has_word =
-        |text: &str| text.split(|c: char| !c.is_ascii_alphanumeric()).any(|word| word.eq_ignore_ascii_case("gate"));
-    check.id.into_iter().chain(check.reference).any(|id| children.contains(id))
-        || [check.reference, check.host, check.path].into_iter().flatten().any(has_word)
+    let has_word = |text: &str| {
+        text.split(|c: char| !c.is_ascii_alphanumeric())
+            .any(|word| word.eq_ignore_ascii_case("gate"))
+    };
+    check
+        .id
+        .into_iter()
+        .chain(check.reference)
+        .any(|id| children.contains(id))
+        || [check.reference, check.host, check.path]
+            .into_iter()
+            .flatten()
+            .any(has_word)
 }

@@ -37,24 +37,42 @@ pub(crate) static RULE: Rule = Rule {
 fn find_incomplete_pairs(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut zones_by_role: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
     for record in files.zones().records() {
-        zones_by_role.entry((&record.host, record.kind.value, record.role())).or_default().insert(record.zone);
+        zones_by_role
+            .entry((&record.host, record.kind.value, record.role()))
+            .or_default()
+            .insert(record.zone);
     }
     for group in &files.zones().groups {
         let records: Vec<&ZoneRecord<'_>> = group.iter().filter(|record| record.role().is_some()).collect();
-        let Some((last, others)) = records.split_last() else { continue };
+        let Some((last, others)) = records.split_last() else {
+            continue;
+        };
         let (missing, why) = if last.role() == Some(FailoverRole::Primary) {
-            (FailoverRole::Secondary, "Route 53 keeps answering with the primary while it is down (F-DN-04)")
+            (
+                FailoverRole::Secondary,
+                "Route 53 keeps answering with the primary while it is down (F-DN-04)",
+            )
         } else {
-            (FailoverRole::Primary, "Route 53 sends all clients to the secondary, and has nothing to fail over to")
+            (
+                FailoverRole::Primary,
+                "Route 53 sends all clients to the secondary, and has nothing to fail over to",
+            )
         };
         // A batch that names no zone may be for any.
         let may_share =
             |zones: &BTreeSet<&str>| last.zone.is_empty() || zones.contains("") || zones.contains(last.zone);
-        if zones_by_role.get(&(&last.host, last.kind.value, Some(missing))).is_some_and(may_share) {
+        if zones_by_role
+            .get(&(&last.host, last.kind.value, Some(missing)))
+            .is_some_and(may_share)
+        {
             continue;
         }
         let role = missing.name();
-        let title = format!("{} {} has no {role} record", last.label(), last.kind.value.escape_debug());
+        let title = format!(
+            "{} {} has no {role} record",
+            last.label(),
+            last.kind.value.escape_debug()
+        );
         let mut finding = RULE.finding(last.routing.place(), title);
         if let Some(twin) = others.iter().find(|other| other.is_applied_with(last)) {
             finding = finding
@@ -62,7 +80,9 @@ fn find_incomplete_pairs(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 .because("Route 53 accepts one primary and one secondary for a name and type")
                 .fix(format!("make one of the two the {role}"));
         } else {
-            finding = finding.because(why).fix(format!("add a {role} record with the same name and type"));
+            finding = finding
+                .because(why)
+                .fix(format!("add a {role} record with the same name and type"));
             files.mark_doubted(&mut finding, "the other record may be defined elsewhere");
         }
         findings.push(finding);

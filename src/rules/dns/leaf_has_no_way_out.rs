@@ -63,7 +63,10 @@ fn find_locations_without_failover(blueprint: &Blueprint, findings: &mut Vec<Dia
             )
             .label("clients are never sent to another region")
             .also(Place::Value(at.key("routing")), "routes by client location")
-            .also(Place::Key(path!["regions"]), format!("{} regions", blueprint.regions.len()))
+            .also(
+                Place::Key(path!["regions"]),
+                format!("{} regions", blueprint.regions.len()),
+            )
             .because("Route 53 falls back only to a larger location, not to a neighbouring region (F-DN-05, X-DN-4)")
             .fix("write `failover: automatic`, or `gated` if operators must first promote a database"),
         );
@@ -72,10 +75,15 @@ fn find_locations_without_failover(blueprint: &Blueprint, findings: &mut Vec<Dia
 
 fn find_locations_without_failover_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for group in files.zones().bounded_groups() {
-        for record in group.iter().filter(|record| !record.is_last_resort() && is_leaf(record)) {
+        for record in group
+            .iter()
+            .filter(|record| !record.is_last_resort() && is_leaf(record))
+        {
             let Some(location) = record.location() else { continue };
-            let mut larger =
-                group.iter().filter(|other| other.location().is_some_and(|at| may_contain(at, location))).peekable();
+            let mut larger = group
+                .iter()
+                .filter(|other| other.location().is_some_and(|at| may_contain(at, location)))
+                .peekable();
             let region = target_region(record);
             let label = if larger.peek().is_none() {
                 "no larger location, and no default"

@@ -38,15 +38,25 @@ const PREMISES: &[Premise] = &[Premise::Assumed("the hosted zone may already hav
 
 fn find_missing_default_locations(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for group in &files.zones().groups {
-        let Some(first) = group.iter().find(|record| record.location().is_some()) else { continue };
+        let Some(first) = group.iter().find(|record| record.location().is_some()) else {
+            continue;
+        };
         let locations = group.iter().filter_map(|record| record.location());
-        let codes: BTreeSet<&str> = locations.filter_map(|at| at.subdivision.or(at.country).or(at.continent)).collect();
+        let codes: BTreeSet<&str> = locations
+            .filter_map(|at| at.subdivision.or(at.country).or(at.continent))
+            .collect();
         if codes.contains("*") {
             continue;
         }
         let codes: Vec<String> = codes.iter().map(|code| code.escape_debug().to_string()).collect();
-        let default = first.origin.spell("\"GeoLocation\": {\"CountryCode\": \"*\"}", "country = \"*\"");
-        let title = format!("{} {} has no default location", first.label(), first.kind.value.escape_debug());
+        let default = first
+            .origin
+            .spell("\"GeoLocation\": {\"CountryCode\": \"*\"}", "country = \"*\"");
+        let title = format!(
+            "{} {} has no default location",
+            first.label(),
+            first.kind.value.escape_debug()
+        );
         let finding = RULE
             .finding(first.routing.place(), title)
             .label(format!("only clients in {} get an answer", codes.join(", ")))

@@ -41,7 +41,10 @@ fn find_invalid_balancer_names(files: &View<'_>, findings: &mut Vec<Diagnostic>)
         findings.push(
             RULE.finding(
                 name.place(),
-                format!("the alias of {} points to an invalid load balancer name", record.label()),
+                format!(
+                    "the alias of {} points to an invalid load balancer name",
+                    record.label()
+                ),
             )
             .label("the name has no region")
             .because(

@@ -40,8 +40,14 @@ pub(crate) static RULE: Rule = Rule {
 fn find_mixed_routing(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for group in &files.zones().groups {
         let together = group.chunk_by(ZoneRecord::is_applied_with).find_map(find_conflict);
-        let Some((first, other)) = together.or_else(|| find_conflict(group)) else { continue };
-        let title = format!("{} {} has two routing types", first.label(), first.kind.value.escape_debug());
+        let Some((first, other)) = together.or_else(|| find_conflict(group)) else {
+            continue;
+        };
+        let title = format!(
+            "{} {} has two routing types",
+            first.label(),
+            first.kind.value.escape_debug()
+        );
         let mut finding = RULE
             .finding(other.routing.place(), title)
             .label(other.routing.field)
@@ -51,8 +57,10 @@ fn find_mixed_routing(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             )
             .fix("give each routing type its own name, and point the parent name to it with alias records");
         if together.is_none() {
-            files
-                .mark_doubted(&mut finding, "the two records may be for different zones, or one may replace the other");
+            files.mark_doubted(
+                &mut finding,
+                "the two records may be for different zones, or one may replace the other",
+            );
         }
         findings.push(finding);
     }
@@ -63,6 +71,8 @@ fn find_conflict<'s, 'a>(records: &'s [ZoneRecord<'a>]) -> Option<(&'s ZoneRecor
     let first = records.first()?;
     Some((
         first,
-        records.iter().find(|other| discriminant(&other.routing.value) != discriminant(&first.routing.value))?,
+        records
+            .iter()
+            .find(|other| discriminant(&other.routing.value) != discriminant(&first.routing.value))?,
     ))
 }

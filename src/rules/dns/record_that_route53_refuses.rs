@@ -51,22 +51,33 @@ fn find_invalid_records(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 None => check_values(record, findings),
             }
         }
-        group.chunk_by(ZoneRecord::is_applied_with).for_each(|records| check_identifiers(records, findings));
+        group
+            .chunk_by(ZoneRecord::is_applied_with)
+            .for_each(|records| check_identifiers(records, findings));
     }
 }
 
 fn check_identifiers(records: &[ZoneRecord<'_>], findings: &mut Vec<Diagnostic>) {
     let mut seen = BTreeMap::new();
-    for record in records.iter().filter(|record| record.routing.value != RecordRouting::Simple) {
+    for record in records
+        .iter()
+        .filter(|record| record.routing.value != RecordRouting::Simple)
+    {
         let finding = match (record.identifier, record.origin) {
             (Some(own), _) => {
-                let Some(first) = seen.insert(own.value, own.place()) else { continue };
-                RULE.finding(own.place(), format!("two records of {} have the same identifier", record.label()))
-                    .also(first, "the first one")
+                let Some(first) = seen.insert(own.value, own.place()) else {
+                    continue;
+                };
+                RULE.finding(
+                    own.place(),
+                    format!("two records of {} have the same identifier", record.label()),
+                )
+                .also(first, "the first one")
             }
-            (None, DnsOrigin::Api(_)) => {
-                batch_finding(record.routing.place(), format!("a record of {} has no identifier", record.label()))
-            }
+            (None, DnsOrigin::Api(_)) => batch_finding(
+                record.routing.place(),
+                format!("a record of {} has no identifier", record.label()),
+            ),
             // The provider demands one, so it is only unknown.
             (None, DnsOrigin::Terraform(..)) => continue,
         };
@@ -80,14 +91,20 @@ fn check_identifiers(records: &[ZoneRecord<'_>], findings: &mut Vec<Diagnostic>)
 }
 
 fn check_alias(record: &ZoneRecord<'_>) -> Option<Diagnostic> {
-    let target = record.alias_name().map(|name| normalize_name(name.value)).unwrap_or_default();
+    let target = record
+        .alias_name()
+        .map(|name| normalize_name(name.value))
+        .unwrap_or_default();
     if let Some(key) = record.alias.as_ref()?.stray_key {
         return Some(
             batch_finding(key.place(), format!("an alias cannot have `{}`", key.field))
                 .because(
                     "a record has either an alias or values with a TTL; Route 53 rejects a batch that combines them",
                 )
-                .fix(format!("remove `{}`: an alias uses the TTL and values of its target", key.field)),
+                .fix(format!(
+                    "remove `{}`: an alias uses the TTL and values of its target",
+                    key.field
+                )),
         );
     }
     // CloudFront also has the type that tells browsers of HTTP/3.
@@ -125,18 +142,22 @@ fn check_values(record: &ZoneRecord<'_>, findings: &mut Vec<Diagnostic>) {
         }
         let name = text.escape_debug();
         let (title, fix) = match record.kind.value {
-            "A" if text.parse::<Ipv4Addr>().is_err() => {
-                (format!("`{name}` is not an IPv4 address"), suggest_address_fix(text, "A"))
-            }
-            "AAAA" if text.parse::<Ipv6Addr>().is_err() => {
-                (format!("`{name}` is not an IPv6 address"), suggest_address_fix(text, "AAAA"))
-            }
-            "TXT" | "SPF" if needs_quotes && !text.starts_with('"') => {
-                (format!("the text `{name}` is not quoted"), "write `\"\\\"…\\\"\"`: the quotes belong to the value")
-            }
-            "CNAME" if text.parse::<IpAddr>().is_ok() => {
-                (format!("a CNAME must point to a name, but `{name}` is an address"), "change the type to A or AAAA")
-            }
+            "A" if text.parse::<Ipv4Addr>().is_err() => (
+                format!("`{name}` is not an IPv4 address"),
+                suggest_address_fix(text, "A"),
+            ),
+            "AAAA" if text.parse::<Ipv6Addr>().is_err() => (
+                format!("`{name}` is not an IPv6 address"),
+                suggest_address_fix(text, "AAAA"),
+            ),
+            "TXT" | "SPF" if needs_quotes && !text.starts_with('"') => (
+                format!("the text `{name}` is not quoted"),
+                "write `\"\\\"…\\\"\"`: the quotes belong to the value",
+            ),
+            "CNAME" if text.parse::<IpAddr>().is_ok() => (
+                format!("a CNAME must point to a name, but `{name}` is an address"),
+                "change the type to A or AAAA",
+            ),
             _ => continue,
         };
         findings.push(
@@ -149,7 +170,9 @@ fn check_values(record: &ZoneRecord<'_>, findings: &mut Vec<Diagnostic>) {
 
 /// Whether a text is a word for an address, which a script replaces: `serverIP`, `PUBLIC_ADDRESS`.
 fn is_variable(text: &str) -> bool {
-    let names = ["IP", "Ip", "_ip", "ip_", "ADDR", "Addr", "addr"].iter().any(|word| text.contains(word));
+    let names = ["IP", "Ip", "_ip", "ip_", "ADDR", "Addr", "addr"]
+        .iter()
+        .any(|word| text.contains(word));
     let names = names || text.ends_with("ip") || text.len() > 1 && text.bytes().all(|b| b.is_ascii_uppercase());
     let is_masked =
         text.contains('.') && text.starts_with(['x', 'X']) && text.bytes().all(|b| matches!(b, b'x' | b'X' | b'.'));

@@ -8,11 +8,21 @@ use crate::scan::route53::model::{RecordRouting, ZoneRecord, normalize_name};
 
 /// States the doubt about the health of a weighted or geolocation record.
 pub(super) fn doubt_traffic_split(files: &View<'_>, finding: &mut Diagnostic, record: &ZoneRecord<'_>) {
-    if matches!(record.routing.value, RecordRouting::Location(_) | RecordRouting::Weight(_)) {
+    if matches!(
+        record.routing.value,
+        RecordRouting::Location(_) | RecordRouting::Weight(_)
+    ) {
         if files.is_hand_written() {
-            files.mark_doubted(finding, "routing by weight or location may be meant only to split traffic");
+            files.mark_doubted(
+                finding,
+                "routing by weight or location may be meant only to split traffic",
+            );
         } else {
-            lower(finding, Level::Info, "the blueprint's `failover` decides where this record fails over");
+            lower(
+                finding,
+                Level::Info,
+                "the blueprint's `failover` decides where this record fails over",
+            );
         }
     }
 }

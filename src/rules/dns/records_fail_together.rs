@@ -36,10 +36,17 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_records_that_fail_together(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for group in files.zones().bounded_groups().filter(|group| group.iter().any(ZoneRecord::fails_over)) {
+    for group in files
+        .zones()
+        .bounded_groups()
+        .filter(|group| group.iter().any(ZoneRecord::fails_over))
+    {
         let before = findings.len();
-        findings
-            .extend(group.chunk_by(ZoneRecord::is_applied_with).filter_map(|records| check_records(files, records)));
+        findings.extend(
+            group
+                .chunk_by(ZoneRecord::is_applied_with)
+                .filter_map(|records| check_records(files, records)),
+        );
         if findings.len() == before
             && let Some(mut finding) = check_records(files, group)
         {
@@ -59,13 +66,18 @@ fn check_records<'a>(files: &View<'a>, records: &[ZoneRecord<'a>]) -> Option<Dia
     if !has_one_target
         && let Some((check, same)) = first.check.zip(other.check)
         && let Some(id) = check.value
-        && records.iter().all(|record| record.check.is_some_and(|own| own.value == Some(id)))
+        && records
+            .iter()
+            .all(|record| record.check.is_some_and(|own| own.value == Some(id)))
     {
         let mut finding = RULE
             .finding(same.place(), format!("all records of {label} share one health check"))
             .also(check.place(), "the same check")
             .because("they turn unhealthy together, and Route 53 then answers as if all were healthy (F-DN-04)")
-            .fix(format!("set each record's `{}` to a check of its own endpoint", same.field));
+            .fix(format!(
+                "set each record's `{}` to a check of its own endpoint",
+                same.field
+            ));
         doubt_placeholder(files, &mut finding, id);
         return Some(finding);
     }

@@ -42,8 +42,9 @@ pub(crate) static RULE: Rule = Rule {
 const ATTRIBUTE: &str = "deletion_protection.enabled";
 
 fn find_missing_deletion_protection(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for balancer in
-        find_balancers(files).iter().filter(|balancer| balancer.has_attribute(ATTRIBUTE, "true") == Some(false))
+    for balancer in find_balancers(files)
+        .iter()
+        .filter(|balancer| balancer.has_attribute(ATTRIBUTE, "true") == Some(false))
     {
         let mut found = RULE
             .finding(
@@ -63,7 +64,11 @@ fn find_missing_deletion_protection(files: &View<'_>, findings: &mut Vec<Diagnos
         let hostname = external_dns::annotations("hostname");
         let is_followed = |member: &Object<'_>| hostname.iter().any(|key| balancer_annotation(*member, key).is_some());
         if !files.is_complete() && balancer.members.iter().all(is_followed) {
-            lower(&mut found, Level::Info, "external-dns updates the record for a new load balancer");
+            lower(
+                &mut found,
+                Level::Info,
+                "external-dns updates the record for a new load balancer",
+            );
         }
         if let Some(reason) = balancer.attribute_doubt() {
             files.mark_doubted(&mut found, reason);

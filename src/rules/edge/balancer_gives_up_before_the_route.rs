@@ -46,7 +46,12 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Edge,
     level: Level::Warning,
     security: false,
-    fields: &["services.*.route.timeout", "edge.ingress", "edge.gateway.class", "regions.*.provider"],
+    fields: &[
+        "services.*.route.timeout",
+        "edge.ingress",
+        "edge.gateway.class",
+        "regions.*.provider",
+    ],
     check: Check::Both(find_routes_above_idle_timeout, find_routes_above_idle_timeout_in_files),
 };
 
@@ -57,7 +62,10 @@ const NLB: Duration = Duration::from_secs(350);
 
 fn find_routes_above_idle_timeout(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let edge = &blueprint.spec.edge;
-    let on_aws = blueprint.regions.iter().any(|region| region.spec.provider == Provider::Aws);
+    let on_aws = blueprint
+        .regions
+        .iter()
+        .any(|region| region.spec.provider == Provider::Aws);
     let (most, place, why) = match edge.ingress {
         Ingress::Alb => (
             ALB,
@@ -72,17 +80,28 @@ fn find_routes_above_idle_timeout(blueprint: &Blueprint, findings: &mut Vec<Diag
         ),
         _ => return,
     };
-    for service in blueprint.services.iter().filter(|service| service.on_kubernetes() && service.is_public()) {
-        let Some(route) = service.spec.route.as_ref().filter(|route| route.timeout > most) else { continue };
+    for service in blueprint
+        .services
+        .iter()
+        .filter(|service| service.on_kubernetes() && service.is_public())
+    {
+        let Some(route) = service.spec.route.as_ref().filter(|route| route.timeout > most) else {
+            continue;
+        };
         findings.push(
             RULE.finding(
                 Place::Value(path!["services", service.name, "route", "timeout"]),
-                format!("the load balancer may close the connection before `{}` responds", service.name),
+                format!(
+                    "the load balancer may close the connection before `{}` responds",
+                    service.name
+                ),
             )
             .label(format!("{:#} > {most:#}", route.timeout))
             .also(Place::Value(place.clone()), "selects the load balancer")
             .because(why)
-            .fix(format!("write `timeout: {most}` or less, or send response data at shorter intervals")),
+            .fix(format!(
+                "write `timeout: {most}` or less, or send response data at shorter intervals"
+            )),
         );
     }
 }
@@ -97,11 +116,17 @@ fn find_routes_above_idle_timeout_in_files(files: &View<'_>, findings: &mut Vec<
             let namespace = text_at(parent, &["namespace"]).unwrap_or_else(|| route.namespace());
             gateways.get(&(namespace, text_at(parent, &["name"])?)).copied()
         });
-        let Some((gateway, idle)) = parents.min_by_key(|(_, idle)| *idle) else { continue };
+        let Some((gateway, idle)) = parents.min_by_key(|(_, idle)| *idle) else {
+            continue;
+        };
         for rule in list_at(route.node, &["spec", "rules"]) {
-            let Some(node) = node_at(rule, &["timeouts", "request"]) else { continue };
+            let Some(node) = node_at(rule, &["timeouts", "request"]) else {
+                continue;
+            };
             let timeout = node.scalar().and_then(|scalar| mesh::parse_duration(&scalar.text));
-            let Some(timeout) = timeout.filter(|timeout| *timeout > idle) else { continue };
+            let Some(timeout) = timeout.filter(|timeout| *timeout > idle) else {
+                continue;
+            };
             findings.push(
                 RULE.finding(
                     Place::Span(node.span),
@@ -112,8 +137,12 @@ fn find_routes_above_idle_timeout_in_files(files: &View<'_>, findings: &mut Vec<
                 )
                 .label(format!("{timeout:#} > {idle:#}"))
                 .also(gateway.place(), "selects the load balancer")
-                .because(format!("the Gateway's load balancer drops a connection that is idle for {idle:#} (R-LB-07)"))
-                .fix(format!("write `{idle}` or less, or send response data at shorter intervals")),
+                .because(format!(
+                    "the Gateway's load balancer drops a connection that is idle for {idle:#} (R-LB-07)"
+                ))
+                .fix(format!(
+                    "write `{idle}` or less, or send response data at shorter intervals"
+                )),
             );
         }
     }

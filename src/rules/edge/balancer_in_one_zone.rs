@@ -33,12 +33,20 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_balancers_in_one_zone(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // A name or a placeholder may stand for several subnets.
-    let is_one_id =
-        |text: &str| text.trim().strip_prefix("subnet-").is_some_and(|id| id.chars().all(char::is_alphanumeric));
+    let is_one_id = |text: &str| {
+        text.trim()
+            .strip_prefix("subnet-")
+            .is_some_and(|id| id.chars().all(char::is_alphanumeric))
+    };
     for balancer in find_balancers(files) {
         let key = format!("{}subnets", annotation_prefix(balancer.is_application));
-        let written = balancer.members.iter().find_map(|member| balancer_annotation(*member, &key));
-        let Some(node) = written.filter(|node| node.scalar().is_some_and(|own| is_one_id(&own.text))) else { continue };
+        let written = balancer
+            .members
+            .iter()
+            .find_map(|member| balancer_annotation(*member, &key));
+        let Some(node) = written.filter(|node| node.scalar().is_some_and(|own| is_one_id(&own.text))) else {
+            continue;
+        };
         let kind = balancer.kind_name();
         let name = balancer.object.name().escape_debug();
         findings.push(

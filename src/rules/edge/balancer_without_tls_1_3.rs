@@ -38,14 +38,19 @@ fn find_missing_tls_1_3(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for object in all_objects(files).filter(|object| matches!(object.kind(), "Ingress" | "Service" | "Gateway")) {
         for node in tls_policies(object) {
             let Some(scalar) = node.scalar() else { continue };
-            let Some(name) = scalar.text.strip_prefix("ELBSecurityPolicy-") else { continue };
+            let Some(name) = scalar.text.strip_prefix("ELBSecurityPolicy-") else {
+                continue;
+            };
             if name.contains("TLS13") {
                 continue;
             }
             findings.push(
                 RULE.finding(
                     Place::Span(node.span),
-                    format!("the load balancer of `{}` does not support TLS 1.3", object.name().escape_debug()),
+                    format!(
+                        "the load balancer of `{}` does not support TLS 1.3",
+                        object.name().escape_debug()
+                    ),
                 )
                 .label("no TLS 1.3")
                 .because("only an ELBSecurityPolicy with TLS13 in its name supports TLS 1.3 (R-LB-06)")

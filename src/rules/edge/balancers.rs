@@ -38,7 +38,11 @@ impl<'a> AwsBalancer<'a> {
 
     /// The annotation that holds its attributes, without the prefix.
     const fn attributes_suffix(&self) -> &'static str {
-        if self.is_application { "load-balancer-attributes" } else { "attributes" }
+        if self.is_application {
+            "load-balancer-attributes"
+        } else {
+            "attributes"
+        }
     }
 
     /// The whole key of that annotation.
@@ -48,7 +52,9 @@ impl<'a> AwsBalancer<'a> {
 
     /// The annotation that holds its attributes, where one of its objects has it.
     pub(crate) fn attributes_annotation(&self) -> Option<&'a Node> {
-        self.members.iter().find_map(|member| balancer_annotation(*member, &self.attributes_key()))
+        self.members
+            .iter()
+            .find_map(|member| balancer_annotation(*member, &self.attributes_key()))
     }
 
     /// Whether Kubernetes' own controller may make it, which reads no attributes: it takes the type `nlb` where the AWS
@@ -65,8 +71,11 @@ impl<'a> AwsBalancer<'a> {
             return None;
         }
         let key = self.attributes_key();
-        let texts =
-            || self.members.iter().filter_map(|member| Some(&*balancer_annotation(*member, &key)?.scalar()?.text));
+        let texts = || {
+            self.members
+                .iter()
+                .filter_map(|member| Some(&*balancer_annotation(*member, &key)?.scalar()?.text))
+        };
         let of_class = match self.parameters {
             ClassParameters::Known(node) => list_at(node, &["spec", "loadBalancerAttributes"])
                 .find(|entry| text_at(entry, &["key"]) == Some(attribute))
@@ -90,8 +99,10 @@ impl<'a> AwsBalancer<'a> {
 
     /// The place to report a missing attribute: the attributes annotation, or else the object.
     pub(crate) fn place(&self) -> crate::diagnostics::Place {
-        self.attributes_annotation()
-            .map_or_else(|| self.object.place(), |node| crate::diagnostics::Place::Span(node.span))
+        self.attributes_annotation().map_or_else(
+            || self.object.place(),
+            |node| crate::diagnostics::Place::Span(node.span),
+        )
     }
 }
 
@@ -101,7 +112,10 @@ pub(crate) const fn annotation_prefix(is_application: bool) -> &'static str {
 
 /// The value of a key in `a=1,b=2`.
 pub(crate) fn attribute_value<'a>(text: &'a str, key: &str) -> Option<&'a str> {
-    text.split(',').filter_map(|part| part.split_once('=')).find(|(name, _)| name.trim() == key).map(|(_, v)| v.trim())
+    text.split(',')
+        .filter_map(|part| part.split_once('='))
+        .find(|(name, _)| name.trim() == key)
+        .map(|(_, v)| v.trim())
 }
 
 /// An annotation of an object, or one that a Gateway hands on to the Service that is made for it.
@@ -111,8 +125,9 @@ pub(crate) fn balancer_annotation<'a>(object: Object<'a>, key: &str) -> Option<&
 }
 
 fn all_annotations<'a>(object: Object<'a>) -> impl Iterator<Item = &'a Entry> {
-    let handed =
-        node_at(object.node, &["spec", "infrastructure", "annotations"]).and_then(Node::map).unwrap_or_default();
+    let handed = node_at(object.node, &["spec", "infrastructure", "annotations"])
+        .and_then(Node::map)
+        .unwrap_or_default();
     annotations(object).iter().chain(handed)
 }
 
@@ -124,7 +139,9 @@ fn find_ingress_class<'a>(files: &'a FileSet, ingress: Object<'a>) -> Option<Obj
 
 /// Whether an Ingress becomes an application load balancer.
 pub(crate) fn is_alb(files: &FileSet, ingress: Object<'_>) -> bool {
-    let named = ingress_class(ingress).and_then(Node::scalar).is_some_and(|name| &*name.text == "alb");
+    let named = ingress_class(ingress)
+        .and_then(Node::scalar)
+        .is_some_and(|name| &*name.text == "alb");
     let controller = find_ingress_class(files, ingress).and_then(|class| text_at(class.node, &["spec", "controller"]));
     match controller {
         Some(controller) => controller == "ingress.k8s.aws/alb",
@@ -156,16 +173,22 @@ fn class_parameters<'a>(files: &'a FileSet, ingress: Object<'a>) -> ClassParamet
         return ClassParameters::None;
     };
     let found = objects_of_kind(files, "IngressClassParams").find(|parameters| parameters.name() == name);
-    found.map_or(ClassParameters::NotInFiles, |parameters| ClassParameters::Known(parameters.node))
+    found.map_or(ClassParameters::NotInFiles, |parameters| {
+        ClassParameters::Known(parameters.node)
+    })
 }
 
 /// The configured target type: `ip` or `instance`.
 pub(crate) fn target_type<'a>(files: &'a FileSet, object: Object<'a>, service: Object<'a>) -> Option<&'a str> {
     let text = |object: Object<'a>, key: String| {
-        balancer_annotation(object, &key).and_then(Node::scalar).map(|scalar| &*scalar.text)
+        balancer_annotation(object, &key)
+            .and_then(Node::scalar)
+            .map(|scalar| &*scalar.text)
     };
     if object.kind() != "Ingress" {
-        let legacy = text(object, format!("{NLB}type")).filter(|kind| *kind == "nlb-ip").map(|_| "ip");
+        let legacy = text(object, format!("{NLB}type"))
+            .filter(|kind| *kind == "nlb-ip")
+            .map(|_| "ip");
         return text(object, format!("{NLB}nlb-target-type")).or(legacy);
     }
     let key = || format!("{ALB}target-type");
@@ -193,8 +216,9 @@ pub(crate) fn find_balancers(files: &FileSet) -> Vec<AwsBalancer<'_>> {
             }),
         }
     }
-    let services =
-        objects_of_kind(files, "Service").chain(objects_of_kind(files, "Gateway")).filter(|object| is_nlb(*object));
+    let services = objects_of_kind(files, "Service")
+        .chain(objects_of_kind(files, "Gateway"))
+        .filter(|object| is_nlb(*object));
     all.extend(services.map(|object| AwsBalancer {
         object,
         members: vec![object],
@@ -206,12 +230,16 @@ pub(crate) fn find_balancers(files: &FileSet) -> Vec<AwsBalancer<'_>> {
 
 /// The values that the annotations of a network load balancer give an attribute, for example one for each listener.
 pub(crate) fn attribute_values<'a>(object: Object<'a>, attribute: &'a str) -> impl Iterator<Item = &'a str> {
-    let texts = all_annotations(object).filter(|entry| entry.key.starts_with(NLB)).filter_map(|e| e.value.scalar());
+    let texts = all_annotations(object)
+        .filter(|entry| entry.key.starts_with(NLB))
+        .filter_map(|e| e.value.scalar());
     texts.filter_map(move |scalar| attribute_value(&scalar.text, attribute))
 }
 
 /// The values of the TLS policy annotations.
 pub(crate) fn tls_policies(object: Object<'_>) -> impl Iterator<Item = &Node> {
     let keys = [format!("{ALB}ssl-policy"), format!("{NLB}ssl-negotiation-policy")];
-    all_annotations(object).filter(move |entry| keys.iter().any(|key| **key == *entry.key)).map(|entry| &entry.value)
+    all_annotations(object)
+        .filter(move |entry| keys.iter().any(|key| **key == *entry.key))
+        .map(|entry| &entry.value)
 }

@@ -44,7 +44,9 @@ const ATTRIBUTE: &str = "load_balancing.cross_zone.enabled";
 fn find_missing_cross_zone_settings(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for balancer in find_balancers(files).iter().filter(|balancer| !balancer.is_application) {
         let text = |name: &str| {
-            balancer_annotation(balancer.object, &format!("{NLB}{name}")).and_then(Node::scalar).map(|s| &*s.text)
+            balancer_annotation(balancer.object, &format!("{NLB}{name}"))
+                .and_then(Node::scalar)
+                .map(|s| &*s.text)
         };
         let lists = [text("attributes"), text("target-group-attributes")];
         let mut lists = lists.into_iter().flatten();
@@ -53,7 +55,9 @@ fn find_missing_cross_zone_settings(files: &View<'_>, findings: &mut Vec<Diagnos
             continue;
         }
         // A misspelled annotation shows intent but has no effect.
-        let misspelled = annotations(balancer.object).iter().find(|entry| entry.key.contains("cross-zone"));
+        let misspelled = annotations(balancer.object)
+            .iter()
+            .find(|entry| entry.key.contains("cross-zone"));
         let name = balancer.object.name().escape_debug();
         let mut found = RULE
             .finding(
@@ -77,7 +81,10 @@ fn find_missing_cross_zone_settings(files: &View<'_>, findings: &mut Vec<Diagnos
         if let Some(entry) = misspelled {
             found = found.also(Place::Span(entry.key_span), "no controller reads this name");
         } else {
-            files.mark_doubted(&mut found, "the default may be deliberate: traffic between zones costs money");
+            files.mark_doubted(
+                &mut found,
+                "the default may be deliberate: traffic between zones costs money",
+            );
         }
         findings.push(found);
     }

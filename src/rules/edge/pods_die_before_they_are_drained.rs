@@ -45,7 +45,9 @@ const ATTRIBUTE: &str = "deregistration_delay.timeout_seconds";
 const DEFAULT_DELAY: i64 = 300;
 
 fn find_long_deregistration_delays(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    find_target_groups(files).iter().for_each(|group| check_delay(files, group, findings));
+    find_target_groups(files)
+        .iter()
+        .for_each(|group| check_delay(files, group, findings));
 }
 
 fn check_delay(files: &View<'_>, group: &AwsTargetGroup<'_>, findings: &mut Vec<Diagnostic>) {
@@ -55,9 +57,20 @@ fn check_delay(files: &View<'_>, group: &AwsTargetGroup<'_>, findings: &mut Vec<
     if target_type(files, object, service) != Some("ip") {
         return;
     }
-    let text = written.and_then(Node::scalar).and_then(|scalar| attribute_value(&scalar.text, ATTRIBUTE));
-    let Ok(delay) = text.map_or(Ok(DEFAULT_DELAY), str::parse::<i64>) else { return };
-    let Some(pods) = group.pods(files).into_iter().flatten().min_by_key(|pods| pods.grace_period().0) else { return };
+    let text = written
+        .and_then(Node::scalar)
+        .and_then(|scalar| attribute_value(&scalar.text, ATTRIBUTE));
+    let Ok(delay) = text.map_or(Ok(DEFAULT_DELAY), str::parse::<i64>) else {
+        return;
+    };
+    let Some(pods) = group
+        .pods(files)
+        .into_iter()
+        .flatten()
+        .min_by_key(|pods| pods.grace_period().0)
+    else {
+        return;
+    };
     let (grace, at) = pods.grace_period();
     if delay <= grace {
         return;
@@ -72,8 +85,13 @@ fn check_delay(files: &View<'_>, group: &AwsTargetGroup<'_>, findings: &mut Vec<
             ),
         )
         .label(format!("{delay} s{suffix}"))
-        .also(at.map_or_else(|| pods.object.place(), |node| Place::Span(node.span)), format!("killed after {grace} s"))
-        .because(format!("{delay} s > {grace} s, so connections break while they are still draining (R-LB-03, X-K8-9)"))
+        .also(
+            at.map_or_else(|| pods.object.place(), |node| Place::Span(node.span)),
+            format!("killed after {grace} s"),
+        )
+        .because(format!(
+            "{delay} s > {grace} s, so connections break while they are still draining (R-LB-03, X-K8-9)"
+        ))
         .fix(format!(
             "write `{ATTRIBUTE}={}` into the target-group-attributes, or raise the pods' grace period",
             grace.saturating_sub(5).max(1)

@@ -53,7 +53,12 @@ fn find_faulty_target_checks(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // The Services of an Ingress share its annotations.
     let mut reported = BTreeSet::new();
     for group in &find_target_groups(files) {
-        let found = [check_detection(group), check_codes(group), check_timeout(group), check_path(files, group)];
+        let found = [
+            check_detection(group),
+            check_codes(group),
+            check_timeout(group),
+            check_path(files, group),
+        ];
         let is_new = |found: &Diagnostic| matches!(found.primary.place, Place::Span(at) if reported.insert(at));
         findings.extend(found.into_iter().flatten().filter(is_new));
     }
@@ -65,7 +70,11 @@ fn check_finding(group: &AwsTargetGroup<'_>, at: &Node, fault: &str) -> Diagnost
 }
 
 fn check_detection(group: &AwsTargetGroup<'_>) -> Option<Diagnostic> {
-    let keys = if group.is_application { [ALB_INTERVAL, ALB_THRESHOLD] } else { [NLB_INTERVAL, NLB_THRESHOLD] };
+    let keys = if group.is_application {
+        [ALB_INTERVAL, ALB_THRESHOLD]
+    } else {
+        [NLB_INTERVAL, NLB_THRESHOLD]
+    };
     let [interval, threshold] = keys.map(|(name, default)| group.number_or(name, default));
     let ((interval, interval_at), (threshold, threshold_at)) = interval.zip(threshold)?;
     let seconds = interval.saturating_mul(threshold);
@@ -79,22 +88,32 @@ fn check_detection(group: &AwsTargetGroup<'_>) -> Option<Diagnostic> {
 }
 
 fn check_codes(group: &AwsTargetGroup<'_>) -> Option<Diagnostic> {
-    let (at, codes) =
-        group.setting(if group.is_application { "success-codes" } else { "healthcheck-success-codes" })?;
+    let (at, codes) = group.setting(if group.is_application {
+        "success-codes"
+    } else {
+        "healthcheck-success-codes"
+    })?;
     let why = if group.is_application {
         "an ALB refuses codes above 499, so the target group is not created or updated"
     } else {
         "a target that answers only with errors keeps its share of the requests"
     };
-    let accepts_errors = codes.split([',', '-']).any(|code| code.trim().parse::<u32>().is_ok_and(|code| code >= 500));
-    accepts_errors
-        .then(|| check_finding(group, at, "counts server errors as healthy").because(why).fix("write `200-399`"))
+    let accepts_errors = codes
+        .split([',', '-'])
+        .any(|code| code.trim().parse::<u32>().is_ok_and(|code| code >= 500));
+    accepts_errors.then(|| {
+        check_finding(group, at, "counts server errors as healthy")
+            .because(why)
+            .fix("write `200-399`")
+    })
 }
 
 fn check_timeout(group: &AwsTargetGroup<'_>) -> Option<Diagnostic> {
     let (interval, interval_at) = group.number_or(ALB_INTERVAL.0, ALB_INTERVAL.1)?;
     let (timeout, timeout_at) = group.number_or("healthcheck-timeout-seconds", 5)?;
-    let at = timeout_at.or(interval_at).filter(|_| group.is_application && timeout >= interval)?;
+    let at = timeout_at
+        .or(interval_at)
+        .filter(|_| group.is_application && timeout >= interval)?;
     Some(
         check_finding(group, at, "has a health check that AWS refuses")
             .label(format!("a timeout of {timeout} s, every {interval} s"))
@@ -104,22 +123,32 @@ fn check_timeout(group: &AwsTargetGroup<'_>) -> Option<Diagnostic> {
 }
 
 fn check_path(files: &View<'_>, group: &AwsTargetGroup<'_>) -> Option<Diagnostic> {
-    let (at, path) = group.setting("healthcheck-path").filter(|(_, path)| *path != "/" && !is_templated(path))?;
+    let (at, path) = group
+        .setting("healthcheck-path")
+        .filter(|(_, path)| *path != "/" && !is_templated(path))?;
     let pods = group.pods(files).filter(|_| group.is_application)?;
     let probed = |probe: &'static str| {
-        pods.iter().flat_map(|pods| pods.containers()).filter_map(move |own| text_at(own, &[probe, "httpGet", "path"]))
+        pods.iter()
+            .flat_map(|pods| pods.containers())
+            .filter_map(move |own| text_at(own, &[probe, "httpGet", "path"]))
     };
     let ready = probed("readinessProbe").next()?.escape_debug();
     // Frameworks serve `/health` beside `/health/ready`.
     let is_alike = |own: &str| own == path || own.starts_with(&format!("{path}/")) || is_templated(own);
-    if ["readinessProbe", "livenessProbe", "startupProbe"].into_iter().flat_map(probed).any(is_alike) {
+    if ["readinessProbe", "livenessProbe", "startupProbe"]
+        .into_iter()
+        .flat_map(probed)
+        .any(is_alike)
+    {
         return None;
     }
     let service = group.service?.name().escape_debug();
     let mut finding = check_finding(group, at, &format!("checks a path that no probe of `{service}` uses"))
         .label(format!("the readiness probe requests `{ready}`"))
         .because("if the path does not exist, all targets count as unhealthy and get requests alike (F-LB-04)")
-        .fix(format!("set `healthcheck-path` to `{ready}`; an annotation on the Service applies to it alone"));
+        .fix(format!(
+            "set `healthcheck-path` to `{ready}`; an annotation on the Service applies to it alone"
+        ));
     files.mark_doubted(&mut finding, "the pods may serve both paths");
     Some(finding)
 }

@@ -39,8 +39,9 @@ pub(crate) static RULE: Rule = Rule {
 const ATTRIBUTE: &str = "zonal_shift.config.enabled";
 
 fn find_missing_zonal_shift(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for balancer in
-        find_balancers(files).iter().filter(|balancer| balancer.has_attribute(ATTRIBUTE, "true") == Some(false))
+    for balancer in find_balancers(files)
+        .iter()
+        .filter(|balancer| balancer.has_attribute(ATTRIBUTE, "true") == Some(false))
     {
         let mut found = RULE
             .finding(

@@ -55,27 +55,40 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(|view, findings| check_with(PREMISES, find_unmatched_placement_selectors, view, findings)),
 };
 
-const PREMISES: &[Premise] =
-    &[Premise::Labels, Premise::WorkloadFields(&["affinity", "topologySpreadConstraints", "labels"])];
+const PREMISES: &[Premise] = &[
+    Premise::Labels,
+    Premise::WorkloadFields(&["affinity", "topologySpreadConstraints", "labels"]),
+];
 
 fn find_unmatched_placement_selectors(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let all: Vec<_> = workloads(files).iter().collect();
     for workload in all.iter().copied() {
         let first = findings.len();
-        for term in workload.required_anti_affinity().chain(workload.preferred_anti_affinity()) {
-            let Some(selector) = term.get("labelSelector") else { continue };
+        for term in workload
+            .required_anti_affinity()
+            .chain(workload.preferred_anti_affinity())
+        {
+            let Some(selector) = term.get("labelSelector") else {
+                continue;
+            };
             // In hand-written files, a term may be aimed at pods from elsewhere unless it resembles these.
             let nobody = || {
-                let picked = files.cluster().select_pods(workload.object.namespace(), Selector::Labels(selector));
+                let picked = files
+                    .cluster()
+                    .select_pods(workload.object.namespace(), Selector::Labels(selector));
                 matches!(picked, Picked::Nobody)
                     && (files.is_complete() || resembles_own_labels(selector, workload))
-                    && ["namespaces", "namespaceSelector"].iter().all(|key| term.get(key).is_none())
+                    && ["namespaces", "namespaceSelector"]
+                        .iter()
+                        .all(|key| term.get(key).is_none())
             };
             let is_own = misses_own_pods(selector, workload, &all) && !may_match_later(files, selector, workload);
             if is_own || nobody() {
                 let mut found = mismatch_finding(workload, selector, "anti-affinity");
                 if !files.is_complete()
-                    && !workload.required_anti_affinity().any(|required| std::ptr::eq(required, term))
+                    && !workload
+                        .required_anti_affinity()
+                        .any(|required| std::ptr::eq(required, term))
                 {
                     files.mark_doubted(
                         &mut found,
@@ -99,9 +112,14 @@ fn find_unmatched_placement_selectors(files: &View<'_>, findings: &mut Vec<Diagn
                 }
             }
         }
-        let terms = workload.required_anti_affinity().chain(workload.preferred_anti_affinity());
-        findings
-            .extend(terms.chain(workload.spread_constraints()).filter_map(|term| check_topology_key(workload, term)));
+        let terms = workload
+            .required_anti_affinity()
+            .chain(workload.preferred_anti_affinity());
+        findings.extend(
+            terms
+                .chain(workload.spread_constraints())
+                .filter_map(|term| check_topology_key(workload, term)),
+        );
         let is_single = workload.max_replicas().is_some_and(|most| most.count <= 1);
         for found in findings[first..].iter_mut().filter(|_| !files.is_complete()) {
             if is_single {
@@ -137,7 +155,10 @@ fn missing_selector_finding(workload: &ManifestWorkload<'_>, constraint: &Node) 
     Some(
         RULE.finding(
             Place::Span(key.span),
-            format!("the spread of `{}` selects none of its pods", object_label(workload.object)),
+            format!(
+                "the spread of `{}` selects none of its pods",
+                object_label(workload.object)
+            ),
         )
         .label("`labelSelector` is missing")
         .because("a constraint without labelSelector counts no pods, so it does not spread them (R-K8-06)")
@@ -149,7 +170,10 @@ fn mismatch_finding(workload: &ManifestWorkload<'_>, selector: &Node, what: &str
     let found = RULE
         .finding(
             Place::Span(selector.span),
-            format!("the {what} of `{}` selects none of its pods", object_label(workload.object)),
+            format!(
+                "the {what} of `{}` selects none of its pods",
+                object_label(workload.object)
+            ),
         )
         .because("a selector that matches no pod does not keep pods apart, and Kubernetes reports no error (R-K8-06)");
     match node_at(workload.template, &["metadata", "labels"]).filter(|node| !node.is_null()) {
@@ -182,7 +206,9 @@ fn matches_any_label(selector: &Node, workload: &ManifestWorkload<'_>) -> bool {
 
 /// Whether a selector picks pods of another workload that may be in the same namespace.
 fn selects_other_workload(selector: &Node, workload: &ManifestWorkload<'_>, all: &[&ManifestWorkload<'_>]) -> bool {
-    let others = all.iter().filter(|other| !std::ptr::eq(other.object.node, workload.object.node));
+    let others = all
+        .iter()
+        .filter(|other| !std::ptr::eq(other.object.node, workload.object.node));
     others
         .filter(|other| may_share_namespace(other.object, workload.object))
         .any(|other| !other.labels.is_empty() && other.is_selected_by(selector))
@@ -192,7 +218,9 @@ fn selects_other_workload(selector: &Node, workload: &ManifestWorkload<'_>, all:
 fn may_match_later(files: &View<'_>, selector: &Node, workload: &ManifestWorkload<'_>) -> bool {
     files.places().is_built(workload.template.span.file)
         && matches!(
-            files.cluster().select_pods(workload.object.namespace(), Selector::Labels(selector)),
+            files
+                .cluster()
+                .select_pods(workload.object.namespace(), Selector::Labels(selector)),
             Picked::Unknown
         )
 }
@@ -208,8 +236,10 @@ fn check_topology_key(workload: &ManifestWorkload<'_>, term: &Node) -> Option<Di
             .into_iter()
             .find(|own| *own != key && is_mistyped(key, own))?,
     };
-    let title =
-        format!("`{}` is spread by a label that Kubernetes does not give to nodes", object_label(workload.object));
+    let title = format!(
+        "`{}` is spread by a label that Kubernetes does not give to nodes",
+        object_label(workload.object)
+    );
     Some(
         RULE.finding_as(Level::Warning, Place::Span(node.span), title)
             .because("without that label, a hard spread places no pod and other terms keep none apart")

@@ -41,7 +41,9 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(|view, findings| check_with(PREMISES, find_shared_client_limits, view, findings)),
 };
 
-const PREMISES: &[Premise] = &[Premise::Assumed("the files do not show what stands in front of the controller")];
+const PREMISES: &[Premise] = &[Premise::Assumed(
+    "the files do not show what stands in front of the controller",
+)];
 
 /// The annotations that count by the address of the client.
 const LIMITS: [&str; 3] = ["limit-rps", "limit-rpm", "limit-connections"];
@@ -70,13 +72,17 @@ fn find_shared_client_limits(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                      controller, or `use-proxy-protocol: \"true\"` on both sides",
                 );
             findings.push(match config {
-                Some(config) => {
-                    finding.also(config.place(), "neither use-forwarded-headers nor use-proxy-protocol").because(
+                Some(config) => finding
+                    .also(config.place(), "neither use-forwarded-headers nor use-proxy-protocol")
+                    .because(
                         "the controller uses the connection's source address, which belongs to the load balancer or \
                          node in front of it (R-K8-33)",
-                    )
+                    ),
+                None => Diagnostic {
+                    level: Level::Warning,
+                    ..finding
                 }
-                None => Diagnostic { level: Level::Warning, ..finding }.because(
+                .because(
                     "the controller sees only the load balancer's address; its ConfigMap is not in the files, so \
                      default settings and a load balancer are assumed (R-K8-33)",
                 ),
@@ -86,7 +92,9 @@ fn find_shared_client_limits(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 fn preserves_client_ip(config: Object<'_>) -> bool {
-    SETTINGS.into_iter().any(|key| text_at(config.node, &["data", key]) == Some("true"))
+    SETTINGS
+        .into_iter()
+        .any(|key| text_at(config.node, &["data", key]) == Some("true"))
 }
 
 /// Whether clients reach the controller without source NAT.

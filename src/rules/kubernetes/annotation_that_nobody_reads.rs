@@ -54,7 +54,11 @@ fn find_unknown_annotations(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 continue;
             }
             let is_rate = name.starts_with("rate-limit") && !name.contains("window");
-            let near = if is_rate { Some("limit-rps") } else { nearest(name, KNOWN.lines()) };
+            let near = if is_rate {
+                Some("limit-rps")
+            } else {
+                nearest(name, KNOWN.lines())
+            };
             let why = if name.contains("health") {
                 "ingress-nginx has no health checks; it sends requests to all endpoints that pass their readiness \
                  probes (F-LB-06)"
@@ -63,7 +67,11 @@ fn find_unknown_annotations(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             };
             findings.push(
                 RULE.finding_as(
-                    if is_harmless(name, ingress) { Level::Info } else { RULE.level },
+                    if is_harmless(name, ingress) {
+                        Level::Info
+                    } else {
+                        RULE.level
+                    },
                     Place::Span(entry.key_span),
                     format!("ingress-nginx has no annotation `{}`", name.escape_debug()),
                 )
@@ -85,11 +93,18 @@ fn is_harmless(name: &str, ingress: Object<'_>) -> bool {
 }
 
 fn find_misspelt_annotations(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let templates = all_objects(files).filter(|object| object.kind() != "Pod").filter_map(Object::template);
+    let templates = all_objects(files)
+        .filter(|object| object.kind() != "Pod")
+        .filter_map(Object::template);
     let holders = all_objects(files).map(|object| object.node).chain(templates);
     let mut judged = BTreeMap::new();
-    for entry in holders.filter_map(|holder| node_at(holder, &["metadata", "annotations"])?.map()).flatten() {
-        let intended = judged.entry(&entry.key).or_insert_with(|| intended_key(&entry.key, &KEYS.annotations));
+    for entry in holders
+        .filter_map(|holder| node_at(holder, &["metadata", "annotations"])?.map())
+        .flatten()
+    {
+        let intended = judged
+            .entry(&entry.key)
+            .or_insert_with(|| intended_key(&entry.key, &KEYS.annotations));
         let Some(intended) = intended else { continue };
         let title = format!("the annotation `{}` is misspelt", entry.key.escape_debug());
         findings.push(

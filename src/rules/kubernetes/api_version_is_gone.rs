@@ -51,22 +51,32 @@ fn find_removed_api_versions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let is_content =
             |entry: &crate::document::node::Entry| !matches!(&*entry.key, "apiVersion" | "kind" | "metadata");
         let whole = object.node.map().is_some_and(|entries| entries.iter().any(is_content));
-        let Some(node) = object.node.get("apiVersion").filter(|_| whole) else { continue };
+        let Some(node) = object.node.get("apiVersion").filter(|_| whole) else {
+            continue;
+        };
         let version = text_at(object.node, &["apiVersion"]).unwrap_or_default();
-        let Some(gone) = RemovedApi::find(version, object.kind()) else { continue };
+        let Some(gone) = RemovedApi::find(version, object.kind()) else {
+            continue;
+        };
         let mut found = RULE
             .finding(
                 Place::Span(node.span),
-                format!("Kubernetes rejects {} `{}`: its API version was removed", object.kind(), object_label(object)),
+                format!(
+                    "Kubernetes rejects {} `{}`: its API version was removed",
+                    object.kind(),
+                    object_label(object)
+                ),
             )
             .label(format!("removed in 1.{}", gone.since))
-            .because(format!("no release since 1.{} has {} in `{version}`", gone.since, object.kind()))
-            .fix(
-                gone.replacement.map_or_else(
-                    || gone.note.to_owned(),
-                    |instead| format!("write `apiVersion: {instead}`{}", gone.note),
-                ),
-            );
+            .because(format!(
+                "no release since 1.{} has {} in `{version}`",
+                gone.since,
+                object.kind()
+            ))
+            .fix(gone.replacement.map_or_else(
+                || gone.note.to_owned(),
+                |instead| format!("write `apiVersion: {instead}`{}", gone.note),
+            ));
         if files.workloads().has_patched_version(object) {
             files.mark_doubted(&mut found, "a patch may replace the version");
         } else if let Some(minor) = release.filter(|minor| *minor < gone.since) {
@@ -75,7 +85,10 @@ fn find_removed_api_versions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 &format!("the files ask for Kubernetes 1.{minor}, which serves this version"),
             );
         } else if text_at(object.node, &["metadata", "uid"]).is_some() {
-            files.mark_doubted(&mut found, "the object was exported from a cluster that served this version");
+            files.mark_doubted(
+                &mut found,
+                "the object was exported from a cluster that served this version",
+            );
         }
         findings.push(found);
     }
@@ -93,11 +106,16 @@ fn newest_release(files: &FileSet) -> Option<u32> {
         "kubernetes_version",
     ];
     let minor = |rest: &str| {
-        let number = rest.trim_start_matches([' ', ':', '=', '"', '\'', 'v']).strip_prefix("1.")?;
+        let number = rest
+            .trim_start_matches([' ', ':', '=', '"', '\'', 'v'])
+            .strip_prefix("1.")?;
         number.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
     };
     let after = |key| {
-        let lines = files.sources_containing(key).into_iter().flat_map(|(source, _)| source.text.lines());
+        let lines = files
+            .sources_containing(key)
+            .into_iter()
+            .flat_map(|(source, _)| source.text.lines());
         lines.filter_map(move |line| Some(line.split('#').next()?.split_once(key)?.1))
     };
     KEYS.into_iter().flat_map(after).filter_map(minor).max()

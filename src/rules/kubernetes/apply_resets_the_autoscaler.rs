@@ -54,19 +54,33 @@ const PREMISES: &[Premise] = &[Premise::SeveralObjects];
 
 fn find_replica_resets(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let written = unpatched_workloads(files, &["replicas"]).filter_map(|workload| {
-        let scaler = workload.scaler.filter(|scaler| scaler.object.namespace() == workload.object.namespace())?;
+        let scaler = workload
+            .scaler
+            .filter(|scaler| scaler.object.namespace() == workload.object.namespace())?;
         let node = node_at(workload.object.node, &["spec", "replicas"])?;
-        Some((workload, (whole_number(node)?, node.span), [scaler.min_replicas(), scaler.max_replicas()]))
+        Some((
+            workload,
+            (whole_number(node)?, node.span),
+            [scaler.min_replicas(), scaler.max_replicas()],
+        ))
     });
     let patched = workloads(files).iter().flat_map(|workload| {
-        overlay_sizes(files.workloads(), files.places(), workload).into_iter().filter_map(move |sized| {
-            Some((workload, (sized.replicas.value, sized.replicas.span), sized.range?.map(Some)))
-        })
+        overlay_sizes(files.workloads(), files.places(), workload)
+            .into_iter()
+            .filter_map(move |sized| {
+                Some((
+                    workload,
+                    (sized.replicas.value, sized.replicas.span),
+                    sized.range?.map(Some),
+                ))
+            })
     });
     // Several builds may share a patch, and a patch may repeat a whole workload.
     let mut reported = BTreeSet::new();
     for (workload, (replicas, span), range) in written.chain(patched) {
-        let is_fixed = range.iter().all(|bound| bound.as_ref().is_some_and(|(count, _)| *count == replicas));
+        let is_fixed = range
+            .iter()
+            .all(|bound| bound.as_ref().is_some_and(|(count, _)| *count == replicas));
         if replicas > 0
             && !is_fixed
             && single_node_claim(files, workload).is_none()
@@ -88,7 +102,10 @@ fn reset_finding(
     let mut found = RULE
         .finding(
             Place::Span(span),
-            format!("each apply sets `{}` back to {replicas} {pods}", object_label(workload.object)),
+            format!(
+                "each apply sets `{}` back to {replicas} {pods}",
+                object_label(workload.object)
+            ),
         )
         .label("regardless of the load")
         .because("an apply sets `replicas` and overwrites the count that the autoscaler chose (F-K8-06)")
@@ -114,7 +131,11 @@ fn reset_finding(
         found = found.fix("remove the autoscaler, unless the store's pods form a cluster");
     }
     if node_at(workload.object.node, &["status", "observedGeneration"]).is_some() {
-        lower(&mut found, Level::Info, "the object was exported from a cluster, where it always has a count");
+        lower(
+            &mut found,
+            Level::Info,
+            "the object was exported from a cluster, where it always has a count",
+        );
     }
     found
 }

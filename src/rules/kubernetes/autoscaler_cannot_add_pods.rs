@@ -37,9 +37,14 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_frozen_autoscalers(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for scaler in Scaler::find_all(files) {
-        let Some((place, label, fix)) = find_obstacle(scaler) else { continue };
+        let Some((place, label, fix)) = find_obstacle(scaler) else {
+            continue;
+        };
         let mut found = RULE
-            .finding(place, format!("autoscaler `{}` can never add a pod", object_label(scaler.object)))
+            .finding(
+                place,
+                format!("autoscaler `{}` can never add a pod", object_label(scaler.object)),
+            )
             .label(label)
             .because("the same pods must carry a peak, or the load of a lost zone")
             .fix(fix);
@@ -55,7 +60,9 @@ fn find_obstacle(scaler: Scaler<'_>) -> Option<(Place, &'static str, &'static st
     if let Some(node) = paused.or_else(|| annotation(scaler.object, "autoscaling.keda.sh/paused-replicas")) {
         return Some((Place::Span(node.span), "pauses it", "remove the annotation"));
     }
-    let policy = scaler.autoscaler_spec().and_then(|spec| node_at(spec, &["behavior", "scaleUp", "selectPolicy"]));
+    let policy = scaler
+        .autoscaler_spec()
+        .and_then(|spec| node_at(spec, &["behavior", "scaleUp", "selectPolicy"]));
     if let Some(node) = policy.filter(|node| text_at(node, &[]) == Some("Disabled")) {
         return Some((Place::Span(node.span), "forbids scaling up", "remove `selectPolicy`"));
     }

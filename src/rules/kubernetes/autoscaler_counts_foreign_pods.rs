@@ -43,12 +43,17 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(|view, findings| check_with(PREMISES, find_overlapping_autoscaler_selectors, view, findings)),
 };
 
-const PREMISES: &[Premise] = &[Premise::SeveralObjects, Premise::WorkloadFields(&["labels", "selector"])];
+const PREMISES: &[Premise] = &[
+    Premise::SeveralObjects,
+    Premise::WorkloadFields(&["labels", "selector"]),
+];
 
 fn find_overlapping_autoscaler_selectors(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let all: Vec<_> = workloads(files).iter().collect();
     let mut labelled = ByLabel::default();
-    all.iter().enumerate().for_each(|(number, workload)| labelled.add(number, &workload.labels));
+    all.iter()
+        .enumerate()
+        .for_each(|(number, workload)| labelled.add(number, &workload.labels));
     for workload in &all {
         let Some(scaler) = workload.scaler.filter(|scaler| !scaler.metrics().is_empty()) else {
             continue;
@@ -61,7 +66,9 @@ fn find_overlapping_autoscaler_selectors(files: &View<'_>, findings: &mut Vec<Di
         if Selector::Labels(selector).is_empty() {
             continue;
         }
-        let near = labelled.candidates(Selector::Labels(selector)).unwrap_or_else(|| (0..all.len()).collect());
+        let near = labelled
+            .candidates(Selector::Labels(selector))
+            .unwrap_or_else(|| (0..all.len()).collect());
         let foreign = near.into_iter().filter_map(|number| all.get(number)).find(|other| {
             let object = other.object;
             object.namespace() == own.namespace()
@@ -87,7 +94,10 @@ fn find_overlapping_autoscaler_selectors(files: &View<'_>, findings: &mut Vec<Di
                 "an autoscaler finds pods by its target's selector; other pods distort the average or make it \
                  impossible to compute",
             )
-            .fix(format!("give the pods of `{}` labels that this selector does not match", object_label(other.object))),
+            .fix(format!(
+                "give the pods of `{}` labels that this selector does not match",
+                object_label(other.object)
+            )),
         );
     }
 }

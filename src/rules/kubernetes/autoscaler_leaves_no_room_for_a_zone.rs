@@ -59,25 +59,37 @@ fn lower_target(target: Percent, zones: u64, request: u64, ceiling: u64) -> Opti
 
 fn find_high_cpu_targets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     // The region with the fewest zones loses the largest share; with one zone nothing is left, whatever the target.
-    let Some(region) = blueprint.regions.iter().min_by_key(|region| region.spec.zones.len()) else { return };
+    let Some(region) = blueprint.regions.iter().min_by_key(|region| region.spec.zones.len()) else {
+        return;
+    };
     let zones = region.spec.zones.len() as u64;
     if zones < 2 {
         return;
     }
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
-        let Some(target) = service.spec.autoscale.as_ref().and_then(|autoscale| autoscale.cpu) else { continue };
+        let Some(target) = service.spec.autoscale.as_ref().and_then(|autoscale| autoscale.cpu) else {
+            continue;
+        };
         // A design counts on no spare CPU, so the ceiling is the request.
-        let Some(most) = lower_target(target, zones, 1, 1) else { continue };
+        let Some(most) = lower_target(target, zones, 1, 1) else {
+            continue;
+        };
         let at = path!["services", service.name, "autoscale", "cpu"];
         let left = zones - 1;
         let after = format_degraded_load(target, zones);
         findings.push(
             RULE.finding(
                 Place::Value(at.clone()),
-                format!("the loss of one zone takes `{}` to {after} of its CPU request", service.name),
+                format!(
+                    "the loss of one zone takes `{}` to {after} of its CPU request",
+                    service.name
+                ),
             )
             .label(format!("{target} with {zones} zones"))
-            .also(Place::Value(path!["regions", region.name, "zones"]), format!("{left} of {zones} are left"))
+            .also(
+                Place::Value(path!["regions", region.name, "zones"]),
+                format!("{left} of {zones} are left"),
+            )
             .because(format!(
                 "the same load on {left} of {zones} pods is {target} × {zones}/{left} = {after} of the request, until \
                  the lost ones are replaced (X-K8-6)"
@@ -92,7 +104,10 @@ fn find_high_cpu_targets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
 fn format_degraded_load(target: Percent, zones: u64) -> String {
     const TENTH: u64 = 100_000;
     let left = zones.saturating_sub(1).max(1);
-    let tenths = target.micro().saturating_mul(zones).div_ceil(left.saturating_mul(TENTH));
+    let tenths = target
+        .micro()
+        .saturating_mul(zones)
+        .div_ceil(left.saturating_mul(TENTH));
     format!("{}%", exact_decimal(tenths, 10))
 }
 
@@ -100,7 +115,12 @@ fn find_high_cpu_targets_in_files(files: &View<'_>, findings: &mut Vec<Diagnosti
     for workload in workloads(files) {
         let Some(scaler) = workload.scaler else { continue };
         if workload.min_replicas().is_some_and(|least| least.count >= ZONES) {
-            findings.extend(scaler.metrics().into_iter().filter_map(|metric| check_metric(workload, scaler, metric)));
+            findings.extend(
+                scaler
+                    .metrics()
+                    .into_iter()
+                    .filter_map(|metric| check_metric(workload, scaler, metric)),
+            );
         }
     }
 }
@@ -113,24 +133,35 @@ fn check_metric(
 ) -> Option<Diagnostic> {
     let left = ZONES - 1;
     let target = metric.target.filter(|_| metric.resource == "cpu")?;
-    let counted = containers(workload.template)
-        .filter(|container| metric.container.is_none_or(|name| text_at(container, &["name"]) == Some(name)));
+    let counted = containers(workload.template).filter(|container| {
+        metric
+            .container
+            .is_none_or(|name| text_at(container, &["name"]) == Some(name))
+    });
     let amounts: Option<Vec<(u64, u64)>> = counted.map(cpu_resources).collect();
-    let (request, limit) = amounts?.into_iter().fold((0, 0), |sum, amount| (sum.0 + amount.0, sum.1 + amount.1));
+    let (request, limit) = amounts?
+        .into_iter()
+        .fold((0, 0), |sum, amount| (sum.0 + amount.0, sum.1 + amount.1));
     let percent = Percent::whole(target.unsigned_abs());
     let most = lower_target(percent, ZONES.unsigned_abs(), request, limit)?;
     let after = format_degraded_load(percent, ZONES.unsigned_abs());
     Some(
         RULE.finding(
             metric.place,
-            format!("the loss of one zone takes `{}` to {after} of its CPU request", scaler.name.escape_debug()),
+            format!(
+                "the loss of one zone takes `{}` to {after} of its CPU request",
+                scaler.name.escape_debug()
+            ),
         )
         .label(if metric.is_default {
             format!("no metric is set; the default is {target}% of the CPU request")
         } else {
             format!("{target}%, assuming {ZONES} zones")
         })
-        .also(workload.object.place(), format!("its limit is {}% of the request", limit * 100 / request))
+        .also(
+            workload.object.place(),
+            format!("its limit is {}% of the request", limit * 100 / request),
+        )
         .because(format!(
             "the same load on {left} of {ZONES} pods is {target}% × {ZONES}/{left} = {after} of the request, \
              and the limit throttles them until the lost ones are replaced (X-K8-6)"

@@ -81,7 +81,10 @@ fn check_metric(
             continue;
         }
         let resource = metric.resource.escape_debug();
-        let place = container.get("name").or_else(|| container.get("image")).unwrap_or(container);
+        let place = container
+            .get("name")
+            .or_else(|| container.get("image"))
+            .unwrap_or(container);
         // Extra pods of a data store rarely form a cluster, so the missing request may be protecting it.
         let (level, or) = if is_store(workload) {
             (Level::Warning, ", or remove this data store's autoscaler")
@@ -92,7 +95,10 @@ fn check_metric(
             RULE.finding_as(
                 level,
                 Place::Span(place.span),
-                format!("`{}` is not scaled by {resource}: a container requests none", object_label(workload.object)),
+                format!(
+                    "`{}` is not scaled by {resource}: a container requests none",
+                    object_label(workload.object)
+                ),
             )
             .label(format!("no request for {resource}"))
             .also(
@@ -104,14 +110,18 @@ fn check_metric(
                 },
             )
             .because("the autoscaler ignores the metric if any container of the pod has no request (F-K8-06)")
-            .fix(format!("write `resources.requests.{resource}` in every container of the pod{or}")),
+            .fix(format!(
+                "write `resources.requests.{resource}` in every container of the pod{or}"
+            )),
         );
     }
 }
 
 /// Whether a request, or a limit that implies one, names the resource. Assumes so for a block that is not a map.
 fn has_request(resources: Option<&Node>, resource: &str) -> bool {
-    let Some(resources) = resources.filter(|node| !node.is_null()) else { return false };
+    let Some(resources) = resources.filter(|node| !node.is_null()) else {
+        return false;
+    };
     let names = |key: &str| match resources.get(key).filter(|node| !node.is_null()) {
         Some(node) => node.map().is_none() || node.get(resource).is_some_and(|amount| !amount.is_null()),
         None => false,
@@ -123,5 +133,9 @@ fn has_request(resources: Option<&Node>, resource: &str) -> bool {
 fn has_default_request(range: Object<'_>, resource: &str) -> bool {
     list_at(range.node, &["spec", "limits"])
         .filter(|limit| text_at(limit, &["type"]) == Some("Container"))
-        .any(|limit| ["defaultRequest", "default"].into_iter().any(|key| node_at(limit, &[key, resource]).is_some()))
+        .any(|limit| {
+            ["defaultRequest", "default"]
+                .into_iter()
+                .any(|key| node_at(limit, &[key, resource]).is_some())
+        })
 }

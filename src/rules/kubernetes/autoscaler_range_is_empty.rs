@@ -48,7 +48,13 @@ fn find_empty_ranges(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         }
         // Builds that leave the range alone all have the same fault.
         let mut reported = BTreeSet::new();
-        let start = |place: &Place| if let Place::Span(span) = place { Some((span.file, span.start)) } else { None };
+        let start = |place: &Place| {
+            if let Place::Span(span) = place {
+                Some((span.file, span.start))
+            } else {
+                None
+            }
+        };
         for [least, most] in all {
             if least.0 > most.0 && reported.insert([start(&least.1), start(&most.1)]) {
                 let is_patched = |place| start(place).is_some_and(|(own, _)| own != file);
@@ -64,12 +70,23 @@ fn range_finding(
     [(least, minimum), (most, maximum)]: ScalerRange,
     blames_maximum: bool,
 ) -> Diagnostic {
-    let mut labels = [(minimum, format!("at least {least} pods")), (maximum, format!("at most {most} pods"))];
+    let mut labels = [
+        (minimum, format!("at least {least} pods")),
+        (maximum, format!("at most {most} pods")),
+    ];
     labels.rotate_left(usize::from(blames_maximum));
     let [(place, label), (other, other_label)] = labels;
-    RULE.finding(place, format!("the minimum of autoscaler `{}` is above its maximum", object_label(scaler.object)))
-        .label(label)
-        .also(other, other_label)
-        .because("the API server rejects an autoscaler with such a range")
-        .fix(format!("raise the maximum to {least} or more, or lower the minimum to {most} or less"))
+    RULE.finding(
+        place,
+        format!(
+            "the minimum of autoscaler `{}` is above its maximum",
+            object_label(scaler.object)
+        ),
+    )
+    .label(label)
+    .also(other, other_label)
+    .because("the API server rejects an autoscaler with such a range")
+    .fix(format!(
+        "raise the maximum to {least} or more, or lower the minimum to {most} or less"
+    ))
 }

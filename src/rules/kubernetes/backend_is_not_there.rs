@@ -56,7 +56,14 @@ pub(crate) static RULE: Rule = Rule {
 const PREMISES: &[Premise] = &[
     Premise::MissingObject,
     Premise::Labels,
-    Premise::Fields(&["backend", "backendRefs", "defaultBackend", "destination", "ports", "subsets"]),
+    Premise::Fields(&[
+        "backend",
+        "backendRefs",
+        "defaultBackend",
+        "destination",
+        "ports",
+        "subsets",
+    ]),
 ];
 
 fn find_missing_backends(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
@@ -64,10 +71,16 @@ fn find_missing_backends(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let references = References::new(files);
     let aliases = LazyCell::new(|| Aliases::from_files(files));
     let by_name: BTreeMap<&str, Object<'_>> = core_services(files).map(|own| (own.name(), own)).collect();
-    let operated: BTreeSet<&str> =
-        files.stores().iter().flat_map(|own| &own.services).map(|own| own.name.as_str()).collect();
+    let operated: BTreeSet<&str> = files
+        .stores()
+        .iter()
+        .flat_map(|own| &own.services)
+        .map(|own| own.name.as_str())
+        .collect();
     for backend in service_backends(files).into_iter().chain(called_backends(files)) {
-        let Backend { route, namespace, name, .. } = backend;
+        let Backend {
+            route, namespace, name, ..
+        } = backend;
         if is_templated(name) || is_templated(namespace) || operated.contains(name) {
             continue;
         }
@@ -90,7 +103,10 @@ fn find_missing_backends(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let mut found = missing_service_finding(&backend, names.nearest("Service", namespace, name).as_deref());
         if let Some(service) = by_name.get(name).filter(|own| are_together(files, **own, route)) {
             found = found
-                .also(service.place(), format!("in namespace `{}`", service.namespace().escape_debug()))
+                .also(
+                    service.place(),
+                    format!("in namespace `{}`", service.namespace().escape_debug()),
+                )
                 .fix("give the route and the Service the same `metadata.namespace`");
         }
         findings.extend(references.weigh(found, &[name], is_typo && !backend.is_call));
@@ -103,20 +119,30 @@ fn find_missing_subsets(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let host = |owner, node| istio_backend(owner, node, &BTreeSet::new()).map(|own| (own.namespace, own.name));
     let mut by_host = BTreeMap::<_, Vec<Object<'_>>>::new();
     for rule in objects_of_kind(files, "DestinationRule") {
-        by_host.entry(rule.node.get("spec").and_then(|spec| host(rule, spec))).or_default().push(rule);
+        by_host
+            .entry(rule.node.get("spec").and_then(|spec| host(rule, spec)))
+            .or_default()
+            .push(rule);
     }
     for route in objects_of_kind(files, "VirtualService") {
         for destination in istio_destinations(route) {
-            let Some((service, node)) = host(route, destination).zip(destination.get("subset")) else { continue };
-            let Some(name) = text_at(node, &[]).filter(|name| !is_templated(name)) else { continue };
-            let Some(rules) = by_host.get(&Some(service)) else { continue };
+            let Some((service, node)) = host(route, destination).zip(destination.get("subset")) else {
+                continue;
+            };
+            let Some(name) = text_at(node, &[]).filter(|name| !is_templated(name)) else {
+                continue;
+            };
+            let Some(rules) = by_host.get(&Some(service)) else {
+                continue;
+            };
             let finding = |fault: &str| {
                 let title = format!(
                     "`{}` points to the subset `{}`, which {fault}",
                     route.name().escape_debug(),
                     name.escape_debug()
                 );
-                RULE.finding(Place::Span(node.span), title).because("requests on this route get 503 (R-K8-40)")
+                RULE.finding(Place::Span(node.span), title)
+                    .because("requests on this route get 503 (R-K8-40)")
             };
             let mut subsets = rules.iter().flat_map(|rule| list_at(rule.node, &["spec", "subsets"]));
             let Some(subset) = subsets.find(|own| text_at(own, &["name"]) == Some(name)) else {
@@ -144,9 +170,15 @@ fn find_missing_subsets(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
 
 fn misses_all_pods(files: &View<'_>, (namespace, name): (&str, &str), selector: Selector<'_>) -> bool {
     let services = files.cluster().names().find("Service", namespace, name);
-    let pods: Vec<_> = services.into_iter().flat_map(|own| files.cluster().pods_behind(own, files.places())).collect();
+    let pods: Vec<_> = services
+        .into_iter()
+        .flat_map(|own| files.cluster().pods_behind(own, files.places()))
+        .collect();
     let wanted = selector.requirements();
-    !pods.is_empty() && !pods.iter().any(|pods| wanted.iter().all(|own| own.is_runtime_label() || pods.may_meet(own)))
+    !pods.is_empty()
+        && !pods
+            .iter()
+            .any(|pods| wanted.iter().all(|own| own.is_runtime_label() || pods.may_meet(own)))
 }
 
 fn missing_service_finding(backend: &Backend<'_>, near: Option<&str>) -> Diagnostic {
@@ -186,16 +218,20 @@ fn check_port(files: &View<'_>, backend: &Backend<'_>, named: &[Object<'_>]) -> 
     let has: Vec<String> = service_ports(*service)
         .filter_map(|port| {
             let number = text_at(port, &["port"])?.escape_debug();
-            Some(
-                text_at(port, &["name"])
-                    .map_or_else(|| number.to_string(), |name| format!("{number} ({})", name.escape_debug())),
-            )
+            Some(text_at(port, &["name"]).map_or_else(
+                || number.to_string(),
+                |name| format!("{number} ({})", name.escape_debug()),
+            ))
         })
         .collect();
     let target = service_ports(*service).find(|port| text_at(port, &["targetPort"]) == Some(wanted));
     let fix = match target.and_then(|port| text_at(port, &["port"])) {
         Some(port) => {
-            format!("write {}: {} is the `targetPort` of that port", port.escape_debug(), wanted.escape_debug())
+            format!(
+                "write {}: {} is the `targetPort` of that port",
+                port.escape_debug(),
+                wanted.escape_debug()
+            )
         }
         None => format!("write a port that it has: {}", has.join(", ")),
     };

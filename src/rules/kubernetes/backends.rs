@@ -27,12 +27,16 @@ pub(super) fn called_backends<'v>(view: &'v View<'_>) -> Vec<Backend<'v>> {
     let mut seen = BTreeSet::new();
     let mut all = Vec::new();
     for pods in view.cluster().all_pods().filter(|_| !view.is_complete()) {
-        for (variable, at) in
-            variables.environment(pods).into_iter().filter(|(_, at)| seen.insert(std::ptr::from_ref(*at)))
+        for (variable, at) in variables
+            .environment(pods)
+            .into_iter()
+            .filter(|(_, at)| seen.insert(std::ptr::from_ref(*at)))
         {
             for address in parse_addresses(variable, text_at(at, &[]).unwrap_or_default()) {
                 // An image with its tag looks like a host with its port.
-                let service = address.service(pods.object.namespace()).filter(|_| !variable.contains("IMAGE"));
+                let service = address
+                    .service(pods.object.namespace())
+                    .filter(|_| !variable.contains("IMAGE"));
                 let port = address.port.map(|port| (at, port.to_string()));
                 all.extend(service.map(|(name, namespace)| Backend {
                     route: pods.object,
@@ -66,10 +70,12 @@ pub(super) fn service_backends(files: &FileSet) -> Vec<Backend<'_>> {
             })),
             ("gateway.networking.k8s.io", "HTTPRoute" | "GRPCRoute" | "TCPRoute" | "TLSRoute" | "UDPRoute") => {
                 let rules = list_at(route.node, &["spec", "rules"]);
-                let references = rules.flat_map(|rule| items_at(rule, "backendRefs")).filter(|reference| {
-                    matches!(text_at(reference, &["kind"]), None | Some("Service"))
-                        && matches!(text_at(reference, &["group"]), None | Some("" | "core"))
-                });
+                let references = rules
+                    .flat_map(|rule| items_at(rule, "backendRefs"))
+                    .filter(|reference| {
+                        matches!(text_at(reference, &["kind"]), None | Some("Service"))
+                            && matches!(text_at(reference, &["group"]), None | Some("" | "core"))
+                    });
                 all.extend(references.filter_map(|node| {
                     let namespace = text_at(node, &["namespace"]).unwrap_or_else(|| route.namespace());
                     named_backend(route, node, namespace, node.get("port"))
@@ -119,7 +125,14 @@ fn named_backend<'a>(
     port: Option<&'a Node>,
 ) -> Option<Backend<'a>> {
     let at = node.get("name")?;
-    Some(Backend { route, namespace, name: &at.scalar()?.text, at, port: port.and_then(read_port), is_call: false })
+    Some(Backend {
+        route,
+        namespace,
+        name: &at.scalar()?.text,
+        at,
+        port: port.and_then(read_port),
+        is_call: false,
+    })
 }
 
 /// A destination of Istio that is a Service by its name: a short one, or one below `svc`.
@@ -137,10 +150,21 @@ pub(super) fn istio_backend<'a>(route: Object<'a>, node: &'a Node, declared: &BT
         _ => return None,
     };
     let port = node.get("port").and_then(|port| port.get("number"));
-    (!name.is_empty()).then_some(Backend { route, namespace, name, at, port: port.and_then(read_port), is_call: false })
+    (!name.is_empty()).then_some(Backend {
+        route,
+        namespace,
+        name,
+        at,
+        port: port.and_then(read_port),
+        is_call: false,
+    })
 }
 
 pub(super) fn istio_destinations(route: Object<'_>) -> impl Iterator<Item = &Node> {
-    let rules = ["http", "tcp", "tls"].into_iter().flat_map(move |key| list_at(route.node, &["spec", key]));
-    rules.flat_map(|rule| items_at(rule, "route")).filter_map(|way| way.get("destination"))
+    let rules = ["http", "tcp", "tls"]
+        .into_iter()
+        .flat_map(move |key| list_at(route.node, &["spec", key]));
+    rules
+        .flat_map(|rule| items_at(rule, "route"))
+        .filter_map(|way| way.get("destination"))
 }

@@ -40,7 +40,12 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Kubernetes,
     level: Level::Warning,
     security: false,
-    fields: &["services.*.toleration", "services.*.start", "objectives.scenarios", "platform.kubernetes.version"],
+    fields: &[
+        "services.*.toleration",
+        "services.*.start",
+        "objectives.scenarios",
+        "platform.kubernetes.version",
+    ],
     check: Check::Both(find_long_tolerations, find_long_tolerations_in_files),
 };
 
@@ -48,12 +53,21 @@ fn find_long_tolerations(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
     let kubernetes = &blueprint.spec.platform.kubernetes;
     let detection = node_detection_time(kubernetes.minor());
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
-        let Some(toleration) = service.spec.toleration.filter(|toleration| toleration.secs() > 0) else { continue };
-        let targets = blueprint.targets(&service.spec.objectives, service.spec.tier.as_ref(), Some(Scenario::NodeLoss));
+        let Some(toleration) = service.spec.toleration.filter(|toleration| toleration.secs() > 0) else {
+            continue;
+        };
+        let targets = blueprint.targets(
+            &service.spec.objectives,
+            service.spec.tier.as_ref(),
+            Some(Scenario::NodeLoss),
+        );
         let Some(rto) = targets.rto else { continue };
         let start = service.spec.start.unwrap_or(START);
         let sum = Duration::from_millis(
-            detection.millis().saturating_add(toleration.millis()).saturating_add(start.millis()),
+            detection
+                .millis()
+                .saturating_add(toleration.millis())
+                .saturating_add(start.millis()),
         );
         if sum <= rto {
             continue;
@@ -63,7 +77,10 @@ fn find_long_tolerations(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
         findings.push(
             RULE.finding(
                 Place::Value(at.clone()),
-                format!("replacing a pod of `{}` after a node loss takes longer than the RTO of {rto:#}", service.name),
+                format!(
+                    "replacing a pod of `{}` after a node loss takes longer than the RTO of {rto:#}",
+                    service.name
+                ),
             )
             .label(format!("{toleration:#} until it is replaced"))
             .also(
@@ -104,7 +121,11 @@ fn find_long_tolerations_in_files(files: &View<'_>, findings: &mut Vec<Diagnosti
                 Place::Span(seconds.unwrap_or(toleration).span),
                 format!("pods of `{}` stay bound to a lost node", object_label(workload.object)),
             )
-            .label(if seconds.is_some() { "longer than the default of 300 s" } else { "no time limit" })
+            .label(if seconds.is_some() {
+                "longer than the default of 300 s"
+            } else {
+                "no time limit"
+            })
             .because("a pod is replaced only when it no longer tolerates the taint of its lost node (X-K8-5)")
             .fix("tolerate only named taints, and those of a lost node with `tolerationSeconds: 60` or less"),
         );

@@ -42,16 +42,25 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(|view, findings| check_with(PREMISES, find_pods_pinned_to_one_node, view, findings)),
 };
 
-const PREMISES: &[Premise] = &[Premise::WorkloadFields(&["nodeSelector", "affinity", "nodeAffinity", "nodeName"])];
+const PREMISES: &[Premise] = &[Premise::WorkloadFields(&[
+    "nodeSelector",
+    "affinity",
+    "nodeAffinity",
+    "nodeName",
+])];
 
 fn find_pods_pinned_to_one_node(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in workloads(files).iter().filter(|workload| workload.has_replica_count()) {
         if uses_host_resources(workload) {
             continue;
         }
-        let Some(node) = pinned_host(workload.template) else { continue };
-        let Some(name) =
-            node.scalar().map(|scalar| &*scalar.text).filter(|name| !name.is_empty() && !is_templated(name))
+        let Some(node) = pinned_host(workload.template) else {
+            continue;
+        };
+        let Some(name) = node
+            .scalar()
+            .map(|scalar| &*scalar.text)
+            .filter(|name| !name.is_empty() && !is_templated(name))
         else {
             continue;
         };
@@ -59,7 +68,11 @@ fn find_pods_pinned_to_one_node(files: &View<'_>, findings: &mut Vec<Diagnostic>
             continue;
         }
         let alone = workload.max_replicas().is_some_and(|most| most.count == 1);
-        let level = if alone && keeps_data(workload) { Level::Info } else { RULE.level };
+        let level = if alone && keeps_data(workload) {
+            Level::Info
+        } else {
+            RULE.level
+        };
         findings.push(
             RULE.finding_as(
                 level,
@@ -83,7 +96,10 @@ pub(super) fn pinned_host(template: &Node) -> Option<&Node> {
 
 /// The only value of a node label that a template allows.
 pub(super) fn pinned_value(template: &Node, label: NodeLabel) -> Option<&Node> {
-    let selection = NodeSelection::new(template.at("spec.nodeSelector"), template.at("spec.affinity.nodeAffinity"));
+    let selection = NodeSelection::new(
+        template.at("spec.nodeSelector"),
+        template.at("spec.affinity.nodeAffinity"),
+    );
     selection.pinned_value(label).map(|(value, _)| value)
 }
 

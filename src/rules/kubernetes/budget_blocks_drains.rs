@@ -54,8 +54,10 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(|view, findings| check_with(PREMISES, find_budgets_that_block_drains, view, findings)),
 };
 
-const PREMISES: &[Premise] =
-    &[Premise::SeveralObjects, Premise::Fields(&["maxUnavailable", "minAvailable", "minReplicas", "selector"])];
+const PREMISES: &[Premise] = &[
+    Premise::SeveralObjects,
+    Premise::Fields(&["maxUnavailable", "minAvailable", "minReplicas", "selector"]),
+];
 
 const FIX: &str = "write `maxUnavailable: 1`, and run one pod more than must stay available";
 
@@ -79,10 +81,15 @@ fn find_budgets_that_block_drains(files: &View<'_>, findings: &mut Vec<Diagnosti
         } else if check_absolute_block(*budget).is_none()
             && picked.iter().any(|own| is_raised(files, &patches, *budget, own))
         {
-            files.mark_doubted(&mut found, "a patch raises the minimum of an autoscaler that is not among the files");
+            files.mark_doubted(
+                &mut found,
+                "a patch raises the minimum of an autoscaler that is not among the files",
+            );
         } else if !files.is_complete() && guards_one_pod(*budget, &picked) {
-            files
-                .mark_doubted(&mut found, "Kubernetes documents this budget for a single pod that people move by hand");
+            files.mark_doubted(
+                &mut found,
+                "Kubernetes documents this budget for a single pod that people move by hand",
+            );
         }
         findings.push(found);
     }
@@ -129,17 +136,27 @@ fn selector_of(budget: Object<'_>) -> Option<&Node> {
 fn budgets_by_workload(budgets: &[Object<'_>], all: &[ManifestWorkload<'_>]) -> Vec<Vec<usize>> {
     let mut by_namespace: BTreeMap<&str, Vec<(usize, &Node)>> = BTreeMap::new();
     for (number, budget) in budgets.iter().enumerate() {
-        by_namespace.entry(budget.namespace()).or_default().extend(selector_of(*budget).map(|own| (number, own)));
+        by_namespace
+            .entry(budget.namespace())
+            .or_default()
+            .extend(selector_of(*budget).map(|own| (number, own)));
     }
     let indexed = by_namespace.into_iter().map(|(namespace, here)| {
-        let selectors: Vec<_> = here.iter().map(|(_, selector)| Some(Selector::Labels(selector))).collect();
+        let selectors: Vec<_> = here
+            .iter()
+            .map(|(_, selector)| Some(Selector::Labels(selector)))
+            .collect();
         (namespace, (BySelector::new(&selectors), here))
     });
     let indexed: BTreeMap<_, _> = indexed.collect();
     let numbers = |workload: &ManifestWorkload<'_>| {
-        let Some((index, here)) = indexed.get(workload.object.namespace()) else { return Vec::new() };
+        let Some((index, here)) = indexed.get(workload.object.namespace()) else {
+            return Vec::new();
+        };
         let near = index.candidates(&workload.labels).into_iter().map(|at| here[at]);
-        near.filter(|(_, selector)| workload.is_selected_by(selector)).map(|(number, _)| number).collect()
+        near.filter(|(_, selector)| workload.is_selected_by(selector))
+            .map(|(number, _)| number)
+            .collect()
     };
     all.iter().map(numbers).collect()
 }
@@ -165,7 +182,10 @@ fn find_overlapping_budgets(
                 continue;
             }
             let mut found = RULE
-                .finding(second.place(), format!("two budgets select the pods of `{}`", object_label(workload.object)))
+                .finding(
+                    second.place(),
+                    format!("two budgets select the pods of `{}`", object_label(workload.object)),
+                )
                 .label("the second one")
                 .also(first.place(), "the first one")
                 .also(workload.object.place(), "both select its pods")
@@ -177,10 +197,15 @@ fn find_overlapping_budgets(
             let [first_file, other] = [first, second].map(|budget| budget.node.span.file);
             let is_apart = || {
                 view.places().are_apart(first_file, other)
-                    || scopes.iter().any(|files| files.contains(&first_file) != files.contains(&other))
+                    || scopes
+                        .iter()
+                        .any(|files| files.contains(&first_file) != files.contains(&other))
             };
             if !view.is_complete() && is_apart() {
-                view.mark_doubted(&mut found, "the budgets may get different namespaces, labels or clusters");
+                view.mark_doubted(
+                    &mut found,
+                    "the budgets may get different namespaces, labels or clusters",
+                );
             }
             findings.push(found);
         }
@@ -193,13 +218,17 @@ fn check_absolute_block(budget: Object<'_>) -> Option<Diagnostic> {
     let zero = written("maxUnavailable")
         .filter(|(_, share)| matches!(share, IntOrPercent::Count(0) | IntOrPercent::Percent(0)));
     let all = written("minAvailable").filter(|(_, share)| matches!(share, IntOrPercent::Percent(100..)));
-    let (node, label) =
-        zero.map(|(node, _)| (node, "no pod may be evicted")).or(all.map(|(node, _)| (node, "all must stay")))?;
+    let (node, label) = zero
+        .map(|(node, _)| (node, "no pod may be evicted"))
+        .or(all.map(|(node, _)| (node, "all must stay")))?;
     Some(
-        RULE.finding(Place::Span(node.span), format!("budget `{}` allows no eviction", object_label(budget)))
-            .label(label)
-            .because("a node that runs one of its pods can never be drained (X-K8-10)")
-            .fix(FIX),
+        RULE.finding(
+            Place::Span(node.span),
+            format!("budget `{}` allows no eviction", object_label(budget)),
+        )
+        .label(label)
+        .because("a node that runs one of its pods can never be drained (X-K8-10)")
+        .fix(FIX),
     )
 }
 
@@ -210,15 +239,26 @@ fn check_minimum_replicas(
     picked: &[&ManifestWorkload<'_>],
 ) -> Option<Diagnostic> {
     // `check_overlay_replicas` judges those, each with the budget of its own build.
-    if picked.iter().any(|own| files.workloads().patches.may_write(own.object, &["replicas"])) {
+    if picked
+        .iter()
+        .any(|own| files.workloads().patches.may_write(own.object, &["replicas"]))
+    {
         return None;
     }
-    let least: Vec<ManifestReplicas> = picked.iter().map(|workload| workload.min_replicas()).collect::<Option<_>>()?;
+    let least: Vec<ManifestReplicas> = picked
+        .iter()
+        .map(|workload| workload.min_replicas())
+        .collect::<Option<_>>()?;
     let mut found = check_min_available(budget, least)?;
     if !files.is_complete()
-        && picked.iter().any(|own| own.scaler.is_none() && node_at(own.object.node, &["spec", "replicas"]).is_none())
+        && picked
+            .iter()
+            .any(|own| own.scaler.is_none() && node_at(own.object.node, &["spec", "replicas"]).is_none())
     {
-        files.mark_doubted(&mut found, "without `replicas`, something else may set the number of pods");
+        files.mark_doubted(
+            &mut found,
+            "without `replicas`, something else may set the number of pods",
+        );
     }
     Some(found)
 }
@@ -242,8 +282,16 @@ fn check_overlay_replicas(view: &View<'_>, budget: Object<'_>, picked: &[&Manife
             return None;
         }
         let least = match sized.range {
-            Some([(count, place), _]) => ManifestReplicas { count, place, label: "the autoscaler's minimum" },
-            None => ManifestReplicas { count: value, place: Place::Span(span), label: "the overlay's replica count" },
+            Some([(count, place), _]) => ManifestReplicas {
+                count,
+                place,
+                label: "the autoscaler's minimum",
+            },
+            None => ManifestReplicas {
+                count: value,
+                place: Place::Span(span),
+                label: "the overlay's replica count",
+            },
         };
         // Report in the overlay, so that its levels and waivers apply.
         let is_in_overlay = matches!(least.place, Place::Span(own) if !files.contains(&own.file) || own == span);
@@ -254,7 +302,10 @@ fn check_overlay_replicas(view: &View<'_>, budget: Object<'_>, picked: &[&Manife
         }
         Some(found)
     };
-    overlay_sizes(all, places, workload).into_iter().filter_map(finding).collect()
+    overlay_sizes(all, places, workload)
+        .into_iter()
+        .filter_map(finding)
+        .collect()
 }
 
 /// The finding for a budget that requires all of these pods.
@@ -267,13 +318,22 @@ fn check_min_available(budget: Object<'_>, least: Vec<ManifestReplicas>) -> Opti
         return None;
     }
     let found = RULE
-        .finding(Place::Span(node.span), format!("budget `{}` allows no eviction", object_label(budget)))
-        .label(if left == count { "all of them must stay".to_owned() } else { format!("{left} must stay") })
+        .finding(
+            Place::Span(node.span),
+            format!("budget `{}` allows no eviction", object_label(budget)),
+        )
+        .label(if left == count {
+            "all of them must stay".to_owned()
+        } else {
+            format!("{left} must stay")
+        })
         .because(format!(
             "{count} healthy − {left} required leaves no pod to evict, so the drain of their nodes never ends \
              (X-K8-10)"
         ))
         .fix(FIX);
-    let found = least.into_iter().fold(found, |found, own| found.also(own.place, own.label));
+    let found = least
+        .into_iter()
+        .fold(found, |found, own| found.also(own.place, own.label));
     Some(found)
 }

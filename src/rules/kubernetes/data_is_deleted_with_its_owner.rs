@@ -46,11 +46,17 @@ fn find_cascading_deletions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let stores = || files.stores().iter().filter_map(|store| store.object);
     let kinds = ["Namespace", "PersistentVolume", "PersistentVolumeClaim"];
     findings.extend(
-        kinds.into_iter().flat_map(|kind| objects_of_kind(files, kind)).chain(stores()).filter_map(check_sync_options),
+        kinds
+            .into_iter()
+            .flat_map(|kind| objects_of_kind(files, kind))
+            .chain(stores())
+            .filter_map(check_sync_options),
     );
     let mut databases = BTreeMap::new();
     for store in stores() {
-        let class = ["storage", "volume"].iter().find_map(|key| text_at(store.node, &["spec", key, "storageClass"]));
+        let class = ["storage", "volume"]
+            .iter()
+            .find_map(|key| text_at(store.node, &["spec", key, "storageClass"]));
         databases.extend(class.map(|class| (class, store)));
     }
     for workload in workloads(files).iter().filter(|workload| workload.has_own_volumes()) {
@@ -69,7 +75,10 @@ fn find_cascading_deletions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 policy,
-                format!("database volumes of class `{}` are deleted with their claims", object_label(class)),
+                format!(
+                    "database volumes of class `{}` are deleted with their claims",
+                    object_label(class)
+                ),
             )
             .label("deletes the disk")
             .also(database.place(), "keeps its data there")
@@ -80,18 +89,27 @@ fn find_cascading_deletions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 fn delete_policy(parent: &Node, key: &str) -> Option<Place> {
-    parent.get(key).filter(|node| text_at(node, &[]) == Some("Delete")).map(|node| Place::Span(node.span))
+    parent
+        .get(key)
+        .filter(|node| text_at(node, &[]) == Some("Delete"))
+        .map(|node| Place::Span(node.span))
 }
 
 fn check_sync_options(object: Object<'_>) -> Option<Diagnostic> {
     let node = annotation(object, "argocd.argoproj.io/sync-options")?;
     let options = text_at(node, &[])?;
     let guards = |action: &str| {
-        options.split(',').any(|own| matches!(own.trim().strip_prefix(action), Some("=false" | "=confirm")))
+        options
+            .split(',')
+            .any(|own| matches!(own.trim().strip_prefix(action), Some("=false" | "=confirm")))
     };
     let is_kept = text_at(object.node, &["metadata", "annotations", "helm.sh/resource-policy"]) == Some("keep");
     (guards("Prune") && !guards("Delete") && !is_kept).then(|| {
-        let title = format!("{} `{}` is deleted with its Argo CD Application", object.kind(), object_label(object));
+        let title = format!(
+            "{} `{}` is deleted with its Argo CD Application",
+            object.kind(),
+            object_label(object)
+        );
         RULE.finding(Place::Span(node.span), title)
             .label("protects it only during a sync")
             .because("a cascading deletion of the Application ignores `Prune`")
@@ -102,11 +120,16 @@ fn check_sync_options(object: Object<'_>) -> Option<Diagnostic> {
 fn check_retention(set: Object<'_>) -> Option<Diagnostic> {
     let policy = node_at(set.node, &["spec", "persistentVolumeClaimRetentionPolicy"])?;
     let events = [("whenDeleted", "deleting"), ("whenScaled", "scaling down")];
-    let (place, event) = events.into_iter().find_map(|(key, event)| Some((delete_policy(policy, key)?, event)))?;
+    let (place, event) = events
+        .into_iter()
+        .find_map(|(key, event)| Some((delete_policy(policy, key)?, event)))?;
     Some(
-        RULE.finding(place, format!("{event} `{}` deletes its volume claims", object_label(set)))
-            .label("the claims go with the pods")
-            .because("the pods come back with empty volumes")
-            .fix("write `Retain`, unless the data can be rebuilt"),
+        RULE.finding(
+            place,
+            format!("{event} `{}` deletes its volume claims", object_label(set)),
+        )
+        .label("the claims go with the pods")
+        .because("the pods come back with empty volumes")
+        .fix("write `Retain`, unless the data can be rebuilt"),
     )
 }

@@ -53,13 +53,19 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(|view, findings| check_with(PREMISES, find_databases_without_volumes, view, findings)),
 };
 
-const PREMISES: &[Premise] =
-    &[Premise::WholeObject, Premise::WorkloadFields(&["volumes", "volumeMounts", "volumeClaimTemplates"])];
+const PREMISES: &[Premise] = &[
+    Premise::WholeObject,
+    Premise::WorkloadFields(&["volumes", "volumeMounts", "volumeClaimTemplates"]),
+];
 
 fn check_listed_store(store: &DataStore<'_>) -> Option<Diagnostic> {
-    let volume =
-        store.volume.filter(|volume| volume.value == StoreVolume::Ephemeral && store.runner == StoreRunner::Listed)?;
-    let title = format!("the members of `{}` have no persistent volume", store.name.escape_debug());
+    let volume = store
+        .volume
+        .filter(|volume| volume.value == StoreVolume::Ephemeral && store.runner == StoreRunner::Listed)?;
+    let title = format!(
+        "the members of `{}` have no persistent volume",
+        store.name.escape_debug()
+    );
     Some(
         RULE.finding_as(Level::Warning, volume.place(), title)
             .because("a pod that is replaced starts empty, and all data is gone if all pods are")
@@ -68,20 +74,38 @@ fn check_listed_store(store: &DataStore<'_>) -> Option<Diagnostic> {
 }
 
 fn find_databases_without_volumes(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    check_stores(files, &["storage", "volumeSpec", "persistence"], findings, check_listed_store);
+    check_stores(
+        files,
+        &["storage", "volumeSpec", "persistence"],
+        findings,
+        check_listed_store,
+    );
     let servers_of = |workload: &ManifestWorkload<'_>| -> Vec<_> {
-        containers(workload.template).filter_map(|container| files.server_in(container)).collect()
+        containers(workload.template)
+            .filter_map(|container| files.server_in(container))
+            .collect()
     };
-    let lasting =
-        workloads(files).iter().flat_map(servers_of).filter(|server| server.pod.lasting_volumes().count() > 0);
+    let lasting = workloads(files)
+        .iter()
+        .flat_map(servers_of)
+        .filter(|server| server.pod.lasting_volumes().count() > 0);
     let lasting = BTreeSet::from_iter(lasting.map(|server| (server.pod.namespace, &server.engine.name)));
     // Only `rs.addArb` makes a plain MongoDB an arbiter, so its name is all that the files show.
-    for workload in workloads(files).iter().filter(|workload| !workload.object.name().contains("arbiter")) {
+    for workload in workloads(files)
+        .iter()
+        .filter(|workload| !workload.object.name().contains("arbiter"))
+    {
         for server in servers_of(workload) {
-            let Some(mut finding) = check_server(files, workload, server) else { continue };
+            let Some(mut finding) = check_server(files, workload, server) else {
+                continue;
+            };
             let may_route = server.engine.family == EngineFamily::Other && server.pod.lasting_volumes().count() == 0;
             if may_route && lasting.contains(&(server.pod.namespace, &server.engine.name)) {
-                lower(&mut finding, Level::Info, "it may only route to the nodes that have volumes");
+                lower(
+                    &mut finding,
+                    Level::Info,
+                    "it may only route to the nodes that have volumes",
+                );
             } else if server.engine.runs_in_memory {
                 lower(&mut finding, Level::Info, "this engine usually keeps nothing");
             }
@@ -96,11 +120,17 @@ fn check_server(files: &View<'_>, workload: &ManifestWorkload<'_>, server: &Serv
     let has_claim = main.mounts().any(|(name, _)| pod.outlives_pod(name));
     let is_cache = engine.family == EngineFamily::Redis && !has_claim && server.appends_to_log() != Some(true);
     let empty_dir = data.intended.and_then(|name| pod.volume(name).entry("emptyDir"));
-    let is_incomplete = main.mounts().any(|(name, path)| !pod.volume(name).is_set() || is_templated(path));
+    let is_incomplete = main
+        .mounts()
+        .any(|(name, path)| !pod.volume(name).is_set() || is_templated(path));
     if !data.lasting.is_empty() || is_cache || is_incomplete && empty_dir.is_none() {
         return None;
     }
-    let title = format!("{} of `{}` loses its data with its pod", engine.title, object_label(workload.object));
+    let title = format!(
+        "{} of `{}` loses its data with its pod",
+        engine.title,
+        object_label(workload.object)
+    );
     let finding = match empty_dir {
         Some(entry) => RULE
             .finding(Place::Span(entry.key_span), title)
@@ -111,7 +141,9 @@ fn check_server(files: &View<'_>, workload: &ManifestWorkload<'_>, server: &Serv
             .label("no volume for its data")
             .because("data outside a volume is lost with the container, even after a crash"),
     };
-    let directory = data.mount_path.map_or_else(|| "the data directory".to_owned(), |path| format!("`{path}`"));
+    let directory = data
+        .mount_path
+        .map_or_else(|| "the data directory".to_owned(), |path| format!("`{path}`"));
     let mut finding = finding.fix(match pod.kind {
         _ if pod.lasting_volumes().count() > 0 => format!("mount a claim at exactly {directory}"),
         "StatefulSet" => format!("add `volumeClaimTemplates`, and mount the claim at {directory}"),

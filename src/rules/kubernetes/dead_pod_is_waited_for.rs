@@ -42,11 +42,23 @@ const DEFAULT_TRIES: i64 = 3;
 fn find_long_connect_timeouts(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for ingress in objects_of_kind(files, "Ingress") {
         let tries = nginx_annotation(ingress, "proxy-next-upstream-tries").and_then(parse_seconds);
-        check_timeout(files, ingress, nginx_annotation(ingress, "proxy-connect-timeout"), tries, findings);
+        check_timeout(
+            files,
+            ingress,
+            nginx_annotation(ingress, "proxy-connect-timeout"),
+            tries,
+            findings,
+        );
     }
     for config in controller_configs(files) {
         let tries = int_at(config.node, &["data", "proxy-next-upstream-tries"]);
-        check_timeout(files, config, node_at(config.node, &["data", "proxy-connect-timeout"]), tries, findings);
+        check_timeout(
+            files,
+            config,
+            node_at(config.node, &["data", "proxy-connect-timeout"]),
+            tries,
+            findings,
+        );
     }
 }
 
@@ -58,12 +70,17 @@ fn check_timeout(
     findings: &mut Vec<Diagnostic>,
 ) {
     let Some(node) = timeout else { return };
-    let Some(seconds) = parse_seconds(node).filter(|seconds| *seconds > DEFAULT_TIMEOUT) else { return };
+    let Some(seconds) = parse_seconds(node).filter(|seconds| *seconds > DEFAULT_TIMEOUT) else {
+        return;
+    };
     let tries = tries.filter(|tries| *tries > 0).unwrap_or(DEFAULT_TRIES);
     let mut found = RULE
         .finding(
             Place::Span(node.span),
-            format!("`{}` waits {seconds} s to connect to a lost pod", object.name().escape_debug()),
+            format!(
+                "`{}` waits {seconds} s to connect to a lost pod",
+                object.name().escape_debug()
+            ),
         )
         .label(format!("{seconds} s > {DEFAULT_TIMEOUT} s"))
         .because(format!(

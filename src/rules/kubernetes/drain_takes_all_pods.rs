@@ -75,8 +75,13 @@ fn drain_loss(pods: i64, evictable: i64, needs_majority: bool) -> Option<DrainLo
 
 fn find_unprotected_pods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
-        let pods = blueprint.regions.iter().map(|region| (service.replicas(region).0, region));
-        let Some((least, region)) = pods.filter(|(pods, _)| *pods >= 2).min_by_key(|(pods, _)| *pods) else { continue };
+        let pods = blueprint
+            .regions
+            .iter()
+            .map(|region| (service.replicas(region).0, region));
+        let Some((least, region)) = pods.filter(|(pods, _)| *pods >= 2).min_by_key(|(pods, _)| *pods) else {
+            continue;
+        };
         let disruption = service.spec.disruption;
         let at = path!["services", service.name];
         if drain_loss(least.into(), disruption.into(), false).is_none() {
@@ -84,52 +89,87 @@ fn find_unprotected_pods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
         }
         let place = Place::Value(at.key("disruption"));
         findings.push(
-            RULE.finding(place, format!("a node drain may evict all pods of `{}` at once", service.name))
-                .label(format!("{disruption} may be evicted at once"))
-                .also(Place::Value(at.key("replicas").key("min")), format!("{least} always run in {}", region.name))
-                .because(format!(
-                    "the budget allows healthy − (pods − maxUnavailable) = {least} − max(0, {least} − {disruption}) = \
+            RULE.finding(
+                place,
+                format!("a node drain may evict all pods of `{}` at once", service.name),
+            )
+            .label(format!("{disruption} may be evicted at once"))
+            .also(
+                Place::Value(at.key("replicas").key("min")),
+                format!("{least} always run in {}", region.name),
+            )
+            .because(format!(
+                "the budget allows healthy − (pods − maxUnavailable) = {least} − max(0, {least} − {disruption}) = \
                      {least} evictions at once (X-K8-10)"
-                ))
-                .fix("write `disruption: 1`")
-                .edit(at.key("disruption"), 1),
+            ))
+            .fix("write `disruption: 1`")
+            .edit(at.key("disruption"), 1),
         );
     }
 }
 
 fn find_unprotected_pods_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let budgets: Vec<Object<'_>> = objects_of_kind(files, "PodDisruptionBudget").collect();
-    let selectors: Vec<_> = budgets.iter().map(|budget| budget_selector(*budget).map(Selector::Labels)).collect();
+    let selectors: Vec<_> = budgets
+        .iter()
+        .map(|budget| budget_selector(*budget).map(Selector::Labels))
+        .collect();
     let selecting = BySelector::new(&selectors);
     let all = workloads(files);
     let traffic = TrafficIndex::from_view(files);
     let mut labelled = ByLabel::default();
-    all.iter().enumerate().for_each(|(number, workload)| labelled.add(number, &workload.labels));
-    findings.extend(budgets.iter().filter_map(|budget| check_permissive_budget(*budget, all, &labelled)));
+    all.iter()
+        .enumerate()
+        .for_each(|(number, workload)| labelled.add(number, &workload.labels));
+    findings.extend(
+        budgets
+            .iter()
+            .filter_map(|budget| check_permissive_budget(*budget, all, &labelled)),
+    );
     // Only a listing of what runs has pods that a controller owns.
-    let owned = files.objects("Pod").filter(|pod| node_at(pod, &["metadata", "ownerReferences"]).is_some());
+    let owned = files
+        .objects("Pod")
+        .filter(|pod| node_at(pod, &["metadata", "ownerReferences"]).is_some());
     let listings: BTreeSet<u32> = owned.map(|pod| pod.span.file).collect();
-    for workload in all.iter().filter(|workload| !listings.contains(&workload.object.node.span.file)) {
-        let Some(least) = workload.min_replicas().filter(|least| least.count >= 2) else { continue };
+    for workload in all
+        .iter()
+        .filter(|workload| !listings.contains(&workload.object.node.span.file))
+    {
+        let Some(least) = workload.min_replicas().filter(|least| least.count >= 2) else {
+            continue;
+        };
         let matters = || workload.object.kind() == "StatefulSet" || traffic.any_traffic(workload).is_some();
         if !matters() {
             continue;
         }
-        let mut near = selecting.candidates(&workload.labels).into_iter().filter_map(|number| budgets.get(number));
+        let mut near = selecting
+            .candidates(&workload.labels)
+            .into_iter()
+            .filter_map(|number| budgets.get(number));
         if near.any(|budget| may_cover(*budget, workload)) {
             continue;
         }
         let mut found = RULE
             .finding_as(
-                if workload.is_bare() && !may_be_a_store(workload) { Level::Info } else { RULE.level },
+                if workload.is_bare() && !may_be_a_store(workload) {
+                    Level::Info
+                } else {
+                    RULE.level
+                },
                 workload.object.place(),
-                format!("a node drain may evict all pods of `{}` at once", object_label(workload.object)),
+                format!(
+                    "a node drain may evict all pods of `{}` at once",
+                    object_label(workload.object)
+                ),
             )
             .label("no PodDisruptionBudget selects its pods")
             .also(least.place, least.label)
             .because("without a budget, Kubernetes allows every eviction, even when the other pods are down (F-K8-08)")
             .fix("write a PodDisruptionBudget with `maxUnavailable: 1` that selects the labels of its template");
-        if workload.required_anti_affinity().any(|term| workload.is_selected_by_term(term)) {
+        if workload
+            .required_anti_affinity()
+            .any(|term| workload.is_selected_by_term(term))
+        {
             found = found
                 .because("each pod has its own node, but the next drain does not wait for a replacement (F-K8-08)");
         }
@@ -151,7 +191,9 @@ fn check_permissive_budget(
     let mut count = 0i64;
     let mut picked = Vec::new();
     let mut votes = true;
-    let near = labelled.candidates(Selector::Labels(selector)).unwrap_or_else(|| (0..all.len()).collect());
+    let near = labelled
+        .candidates(Selector::Labels(selector))
+        .unwrap_or_else(|| (0..all.len()).collect());
     let here = near.into_iter().filter_map(|number| all.get(number));
     let here = here.filter(|workload| workload.object.namespace() == budget.namespace());
     for workload in here.filter(|workload| workload.is_selected_by(selector)) {
@@ -160,7 +202,11 @@ fn check_permissive_budget(
         picked.push(least);
         votes &= containers(workload.template).any(needs_a_majority);
     }
-    let gone = if may_go.is_some() { share.ceil_of(count) } else { count.saturating_sub(share.ceil_of(count)) };
+    let gone = if may_go.is_some() {
+        share.ceil_of(count)
+    } else {
+        count.saturating_sub(share.ceil_of(count))
+    };
     if drain_loss(count, gone, votes)? == DrainLoss::Quorum {
         return Some(
             RULE.finding(
@@ -175,7 +221,10 @@ fn check_permissive_budget(
     let mut found = RULE
         .finding(
             Place::Span(node.span),
-            format!("budget `{}` lets a node drain evict all pods at once", object_label(budget)),
+            format!(
+                "budget `{}` lets a node drain evict all pods at once",
+                object_label(budget)
+            ),
         )
         .label(if may_go.is_some() {
             format!("{gone} may be evicted at once")
@@ -185,11 +234,16 @@ fn check_permissive_budget(
     for least in picked {
         found = found.also(least.place, least.label);
     }
-    let sum =
-        if may_go.is_some() { format!("{count} − max(0, {count} − {gone})") } else { format!("{count} − 0") };
+    let sum = if may_go.is_some() {
+        format!("{count} − max(0, {count} − {gone})")
+    } else {
+        format!("{count} − 0")
+    };
     Some(
         found
-            .because(format!("the budget allows healthy − desired = {sum} = {count} evictions at once (X-K8-10)"))
+            .because(format!(
+                "the budget allows healthy − desired = {sum} = {count} evictions at once (X-K8-10)"
+            ))
             .fix("write `maxUnavailable: 1`"),
     )
 }
@@ -205,6 +259,8 @@ fn budget_selector(budget: Object<'_>) -> Option<&Node> {
 }
 
 fn needs_a_majority(container: &Node) -> bool {
-    matches!(image_name(container), "consul" | "etcd" | "redis-sentinel" | "zookeeper")
-        || command_words(container).any(|(_, word)| matches!(word, "--sentinel" | "redis-sentinel" | "valkey-sentinel"))
+    matches!(
+        image_name(container),
+        "consul" | "etcd" | "redis-sentinel" | "zookeeper"
+    ) || command_words(container).any(|(_, word)| matches!(word, "--sentinel" | "redis-sentinel" | "valkey-sentinel"))
 }

@@ -41,15 +41,25 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_evictable_jobs(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let Some((autoscaler, key, value)) = find_node_autoscaler(files) else { return };
+    let Some((autoscaler, key, value)) = find_node_autoscaler(files) else {
+        return;
+    };
     let cluster = files.cluster();
     let budgets = objects_of_kind(files, "PodDisruptionBudget").filter_map(|budget| {
-        Some(cluster.candidate_pods(budget.namespace(), Selector::Labels(node_at(budget.node, &["spec", "selector"])?)))
+        Some(cluster.candidate_pods(
+            budget.namespace(),
+            Selector::Labels(node_at(budget.node, &["spec", "selector"])?),
+        ))
     });
-    let guarded: BTreeSet<_> = budgets.flatten().map(|pods| std::ptr::from_ref(pods.template)).collect();
+    let guarded: BTreeSet<_> = budgets
+        .flatten()
+        .map(|pods| std::ptr::from_ref(pods.template))
+        .collect();
     for pods in cluster.all_pods().filter(|pods| pods.object.kind() == "Job") {
         let job = pods.object;
-        let Some(limit) = node_at(job.node, &["spec", "backoffLimit"]) else { continue };
+        let Some(limit) = node_at(job.node, &["spec", "backoffLimit"]) else {
+            continue;
+        };
         if int_at(limit, &[]) != Some(0)
             || text_at(pods.template, &["metadata", "annotations", key]) == Some(value)
             || guarded.contains(&std::ptr::from_ref(pods.template))
@@ -58,12 +68,20 @@ fn find_evictable_jobs(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         }
         let mut found = RULE
-            .finding(Place::Span(limit.span), format!("an eviction fails the Job `{}` halfway", object_label(job)))
+            .finding(
+                Place::Span(limit.span),
+                format!("an eviction fails the Job `{}` halfway", object_label(job)),
+            )
             .label("no second try")
             .also(autoscaler.place(), "evicts running pods to save nodes")
             .because("an evicted pod counts as a failure of the Job")
             .fix(format!("annotate the pod template with `{key}: \"{value}\"`"));
-        doubt_if_patched(files, job, &["annotations", "backoffLimit", "podFailurePolicy"], &mut found);
+        doubt_if_patched(
+            files,
+            job,
+            &["annotations", "backoffLimit", "podFailurePolicy"],
+            &mut found,
+        );
         findings.push(found);
     }
 }
@@ -76,13 +94,14 @@ fn find_node_autoscaler<'v>(files: &'v View<'_>) -> Option<(Object<'v>, &'static
             && setting("consolidationPolicy") != Some("WhenEmpty")
             && setting("consolidateAfter") != Some("Never")
     });
-    pool.map(|pool| (pool, "karpenter.sh/do-not-disrupt", "true")).or_else(|| {
-        let pods = files
-            .cluster()
-            .all_pods()
-            .find(|pods| pods.containers().any(|own| image_name(own) == "cluster-autoscaler"))?;
-        Some((pods.object, "cluster-autoscaler.kubernetes.io/safe-to-evict", "false"))
-    })
+    pool.map(|pool| (pool, "karpenter.sh/do-not-disrupt", "true"))
+        .or_else(|| {
+            let pods = files
+                .cluster()
+                .all_pods()
+                .find(|pods| pods.containers().any(|own| image_name(own) == "cluster-autoscaler"))?;
+            Some((pods.object, "cluster-autoscaler.kubernetes.io/safe-to-evict", "false"))
+        })
 }
 
 fn ignores_disruptions(rule: &Node) -> bool {

@@ -64,36 +64,67 @@ fn find_contradictions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 };
                 report(pods.object, &[key], threshold.map(finding));
             }
-            report(pods.object, &["volumes", "volumeClaimTemplates"], check_mounts(files, &name, pods, container));
+            report(
+                pods.object,
+                &["volumes", "volumeClaimTemplates"],
+                check_mounts(files, &name, pods, container),
+            );
         }
     }
     for workload in workloads(files) {
-        let zero = |key| workload.update_field(key).filter(|node| matches!(text_at(node, &[]), Some("0" | "0%")));
-        let title = || format!("a rollout of `{}` may neither add nor stop a pod", object_label(workload.object));
-        let found =
-            zero("maxUnavailable").and(zero("maxSurge")).map(|node| rejection(node, title(), "write `maxSurge: 1`"));
+        let zero = |key| {
+            workload
+                .update_field(key)
+                .filter(|node| matches!(text_at(node, &[]), Some("0" | "0%")))
+        };
+        let title = || {
+            format!(
+                "a rollout of `{}` may neither add nor stop a pod",
+                object_label(workload.object)
+            )
+        };
+        let found = zero("maxUnavailable")
+            .and(zero("maxSurge"))
+            .map(|node| rejection(node, title(), "write `maxSurge: 1`"));
         report(workload.object, &["strategy"], found);
     }
     for budget in objects_of_kind(files, "PodDisruptionBudget") {
         let keys = ["maxUnavailable", "minAvailable"];
         let [most, least] = keys.map(|key| node_at(budget.node, &["spec", key]).filter(|node| !node.is_null()));
-        let title = || format!("budget `{}` has both `minAvailable` and `maxUnavailable`", object_label(budget));
-        report(budget, &keys, most.and(least).map(|node| rejection(node, title(), "keep only `maxUnavailable`")));
+        let title = || {
+            format!(
+                "budget `{}` has both `minAvailable` and `maxUnavailable`",
+                object_label(budget)
+            )
+        };
+        report(
+            budget,
+            &keys,
+            most.and(least)
+                .map(|node| rejection(node, title(), "keep only `maxUnavailable`")),
+        );
     }
 }
 
 fn rejection(node: &Node, title: String, fix: &str) -> Diagnostic {
-    RULE.finding(Place::Span(node.span), title).because("Kubernetes rejects the object").fix(fix)
+    RULE.finding(Place::Span(node.span), title)
+        .because("Kubernetes rejects the object")
+        .fix(fix)
 }
 
 fn check_limit(name: &str, container: &Node, resource: &str) -> Option<Diagnostic> {
     let limit = node_at(container, &["resources", "limits", resource])?;
-    let thousandths = text_at(limit, &[])?.strip_suffix('m').and_then(|digits| digits.parse::<u16>().ok());
+    let thousandths = text_at(limit, &[])?
+        .strip_suffix('m')
+        .and_then(|digits| digits.parse::<u16>().ok());
     if let Some(number) = thousandths.filter(|_| resource == "memory") {
         return Some(
-            RULE.finding(Place::Span(limit.span), format!("the memory limit of `{name}` is in thousandths of a byte"))
-                .because("`m` means milli, and no container starts with so little memory")
-                .fix(format!("write `{number}Mi`")),
+            RULE.finding(
+                Place::Span(limit.span),
+                format!("the memory limit of `{name}` is in thousandths of a byte"),
+            )
+            .because("`m` means milli, and no container starts with so little memory")
+            .fix(format!("write `{number}Mi`")),
         );
     }
     let request = node_at(container, &["resources", "requests", resource])?;
@@ -109,15 +140,22 @@ fn check_limit(name: &str, container: &Node, resource: &str) -> Option<Diagnosti
 
 fn check_mounts(files: &View<'_>, name: &str, pods: &Pods<'_>, container: &Node) -> Option<Diagnostic> {
     let claims = list_at(pods.object.node, &["spec", "volumeClaimTemplates"]).filter_map(|claim| claim.get("metadata"));
-    let volumes: Vec<_> =
-        list_at(pods.template, &["spec", "volumes"]).chain(claims).map(|own| text_at(own, &["name"])).collect();
+    let volumes: Vec<_> = list_at(pods.template, &["spec", "volumes"])
+        .chain(claims)
+        .map(|own| text_at(own, &["name"]))
+        .collect();
     let exists = |wanted: &str| {
-        is_templated(wanted) || volumes.iter().any(|own| own.is_none_or(|own| own == wanted || is_templated(own)))
+        is_templated(wanted)
+            || volumes
+                .iter()
+                .any(|own| own.is_none_or(|own| own == wanted || is_templated(own)))
     };
     let mut mounts = list_at(container, &["volumeMounts"]).filter_map(|mount| mount.get("name"));
     let node = mounts.find(|node| !text_at(node, &[]).is_none_or(exists))?;
-    let title =
-        format!("`{name}` mounts the volume `{}`, which its pod does not have", text_at(node, &[])?.escape_debug());
+    let title = format!(
+        "`{name}` mounts the volume `{}`, which its pod does not have",
+        text_at(node, &[])?.escape_debug()
+    );
     let mut found = rejection(node, title, "add the volume to `volumes`, or correct the name");
     if pods.labels.is_empty() && matches!(pods.object.kind(), "Deployment" | "StatefulSet" | "DaemonSet") {
         files.mark_doubted(&mut found, "a workload without labels may be a patch");

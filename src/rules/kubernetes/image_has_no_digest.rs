@@ -36,15 +36,26 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_images_without_digest(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let is_adopted = |at: &crate::document::Path| at.steps().get(2..3) == Some(path!["adopted"].steps());
-    let mut loose =
-        Vec::from_iter(blueprint.all_images().filter(|(image, at)| !image.contains('@') && !is_adopted(at)));
+    let mut loose = Vec::from_iter(
+        blueprint
+            .all_images()
+            .filter(|(image, at)| !image.contains('@') && !is_adopted(at)),
+    );
     // The operator chooses the image of a pool that names none.
-    for cluster in blueprint.postgres.iter().filter(|cluster| cluster.spec.pool.image.is_none()) {
+    for cluster in blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| cluster.spec.pool.image.is_none())
+    {
         loose.retain(|(_, at)| *at != path!["postgres", cluster.name, "pool", "image"]);
     }
     let Some((_, first)) = loose.first() else { return };
     let count = BTreeSet::from_iter(loose.iter().map(|(image, _)| image)).len();
-    let label = if count == 1 { "only this image".to_owned() } else { format!("the first of {count} such images") };
+    let label = if count == 1 {
+        "only this image".to_owned()
+    } else {
+        format!("the first of {count} such images")
+    };
     findings.push(
         RULE.finding(Place::Value(first.clone()), "an image has no digest")
             .label(label)

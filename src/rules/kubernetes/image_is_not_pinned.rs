@@ -55,17 +55,24 @@ fn find_unpinned_images(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let once = |object: &Object<'_>| matches!(object.kind(), "Job" | "Pod") && !files.is_complete();
     let candidates = all_objects(files).filter(|object| !once(object));
     let start = |object: Object<'_>| (object.node.span.file, object.node.span.start);
-    let known: BTreeMap<_, _> = workloads(files).iter().map(|workload| (start(workload.object), workload)).collect();
+    let known: BTreeMap<_, _> = workloads(files)
+        .iter()
+        .map(|workload| (start(workload.object), workload))
+        .collect();
     let commands = image_commands(files);
     let mut reported = BTreeSet::new();
     for object in candidates {
         let Some(template) = object.template() else { continue };
-        let all = ["initContainers", "containers"].into_iter().flat_map(|key| list_at(template, &["spec", key]));
+        let all = ["initContainers", "containers"]
+            .into_iter()
+            .flat_map(|key| list_at(template, &["spec", key]));
         // An image that is never pulled is preloaded on the node.
         let pulled = all.filter(|container| text_at(container, &["imagePullPolicy"]) != Some("Never"));
         let pulled = pulled.filter(|container| files.is_complete() || !only_waits(container));
         for image in pulled.filter_map(|container| container.get("image")) {
-            let Some(mut found) = check_image(object, image, &replaced, files) else { continue };
+            let Some(mut found) = check_image(object, image, &replaced, files) else {
+                continue;
+            };
             let workload = known.get(&start(object)).copied();
             if !files.is_complete() && is_switched_off(object, workload) {
                 lower(&mut found, Level::Info, "the workload is switched off");
@@ -90,12 +97,15 @@ fn image_commands(files: &FileSet) -> Vec<String> {
     };
     // The variable may follow a word: `api:main-$COMMIT`.
     let has_variable_tag = |line: &str| {
-        line.split([':', '@'])
-            .skip(1)
-            .any(|tag| tag.trim_start_matches(|c: char| c.is_alphanumeric() || c == '-').starts_with('$'))
+        line.split([':', '@']).skip(1).any(|tag| {
+            tag.trim_start_matches(|c: char| c.is_alphanumeric() || c == '-')
+                .starts_with('$')
+        })
     };
     let has_variable_image = |line: &str| {
-        let image = line.split_once("set image ").and_then(|(_, rest)| Some(rest.split_once('=')?.1));
+        let image = line
+            .split_once("set image ")
+            .and_then(|(_, rest)| Some(rest.split_once('=')?.1));
         image.is_some_and(|image| image.trim_start_matches(['"', '\\']).starts_with('$') && !image.contains(':'))
     };
     let pins = |line: &&str| {
@@ -106,14 +116,27 @@ fn image_commands(files: &FileSet) -> Vec<String> {
         // The action takes its images as an input, on a line of their own.
         let deploys = text.to_ascii_lowercase().contains("azure/k8s-deploy");
         let joined = text.replace("\\\n", " ");
-        joined.lines().filter(pins).filter(|line| deploys || sets(line)).map(str::to_owned).collect()
+        joined
+            .lines()
+            .filter(pins)
+            .filter(|line| deploys || sets(line))
+            .map(str::to_owned)
+            .collect()
     };
-    files.deploying_texts().into_iter().filter(|text| text.contains('$')).flat_map(commands).collect()
+    files
+        .deploying_texts()
+        .into_iter()
+        .filter(|text| text.contains('$'))
+        .flat_map(commands)
+        .collect()
 }
 
 /// Whether `sed` puts a variable in place of the word `latest`.
 fn replaces_latest(line: &str) -> bool {
-    line.contains("sed ") && ["s/latest/$", "s|latest|$", "s#latest#$"].iter().any(|script| line.contains(script))
+    line.contains("sed ")
+        && ["s/latest/$", "s|latest|$", "s#latest#$"]
+            .iter()
+            .any(|script| line.contains(script))
 }
 
 /// Whether a command sets the image of a Deployment whose name is a variable.
@@ -124,7 +147,11 @@ fn names_by_variable(line: &str) -> bool {
 /// Whether one of these commands may name the workload or its image.
 fn is_set_by(files: &FileSet, commands: &[String], object: Object<'_>, image: &Node) -> bool {
     let whole = text_at(image, &[]).unwrap_or_default();
-    let name = whole.rsplit('/').next().and_then(|last| last.split(':').next()).unwrap_or_default();
+    let name = whole
+        .rsplit('/')
+        .next()
+        .and_then(|last| last.split(':').next())
+        .unwrap_or_default();
     // A pipeline deploys the images that it builds, and not the official ones.
     let may_be_built = || {
         object.kind() == "Deployment"
@@ -134,14 +161,24 @@ fn is_set_by(files: &FileSet, commands: &[String], object: Object<'_>, image: &N
     let image = format!("/{name}:");
     let workload = format!("/{} ", object.name());
     // `kustomize edit set image` writes the old name before `=`.
-    let old =
-        format!(" {}=", whole.rsplit_once(':').filter(|(_, tag)| !tag.contains('/')).map_or(whole, |(old, _)| old));
-    let file = files.sources.get(object.node.span.file as usize).map_or("", |source| split_path(&source.name).1);
+    let old = format!(
+        " {}=",
+        whole
+            .rsplit_once(':')
+            .filter(|(_, tag)| !tag.contains('/'))
+            .map_or(whole, |(old, _)| old)
+    );
+    let file = files
+        .sources
+        .get(object.node.span.file as usize)
+        .map_or("", |source| split_path(&source.name).1);
     let edits = |line: &str| {
         line.contains("edit set image") && line.contains(&old)
             || replaces_latest(line) && line.split([' ', '/', '"', '\'']).any(|word| word == file)
     };
-    commands.iter().any(|line| line.contains(&image) || line.contains(&workload) || edits(line))
+    commands
+        .iter()
+        .any(|line| line.contains(&image) || line.contains(&workload) || edits(line))
         || commands.iter().any(|line| names_by_variable(line)) && may_be_built()
 }
 
@@ -152,8 +189,13 @@ fn is_switched_off(object: Object<'_>, workload: Option<&ManifestWorkload<'_>>) 
 
 /// Whether all that a container does is `kubectl wait`, which any version can.
 fn only_waits(container: &Node) -> bool {
-    let words = ["command", "args"].into_iter().flat_map(|key| list_at(container, &[key]));
-    words.filter_map(|word| text_at(word, &[])).take(2).eq(["kubectl", "wait"])
+    let words = ["command", "args"]
+        .into_iter()
+        .flat_map(|key| list_at(container, &[key]));
+    words
+        .filter_map(|word| text_at(word, &[]))
+        .take(2)
+        .eq(["kubectl", "wait"])
 }
 
 /// Official images of long-running services. Other names without a registry or owner are placeholders that a tool
@@ -211,19 +253,34 @@ const OFFICIAL: [&str; 46] = [
 const MOVING_TAGS: [&str; 7] = ["develop", "edge", "main", "master", "nightly", "prod", "stable"];
 
 /// Utility images whose version does not matter.
-const TOOLS: [&str; 9] =
-    ["alpine", "busybox", "curl", "debian", "dnsutils", "netshoot", "network-multitool", "ubuntu", "utils"];
+const TOOLS: [&str; 9] = [
+    "alpine",
+    "busybox",
+    "curl",
+    "debian",
+    "dnsutils",
+    "netshoot",
+    "network-multitool",
+    "ubuntu",
+    "utils",
+];
 
 /// The image names that Kustomize, Skaffold or Argo CD Image Updater replace.
 fn replaced_images(files: &FileSet) -> Vec<&str> {
-    let kustomized = ["Kustomization", "Component"].into_iter().flat_map(|kind| objects_of_kind(files, kind));
-    let kustomized =
-        kustomized.flat_map(|object| list_at(object.node, &["images"])).filter_map(|image| text_at(image, &["name"]));
+    let kustomized = ["Kustomization", "Component"]
+        .into_iter()
+        .flat_map(|kind| objects_of_kind(files, kind));
+    let kustomized = kustomized
+        .flat_map(|object| list_at(object.node, &["images"]))
+        .filter_map(|image| text_at(image, &["name"]));
     let skaffold = objects_of_kind(files, "Config")
         .filter(|object| text_at(object.node, &["apiVersion"]).is_some_and(|version| version.starts_with("skaffold/")));
     let profiles = skaffold.flat_map(|object| list_at(object.node, &["profiles"]).chain([object.node]));
     let built = profiles.flat_map(|profile| list_at(profile, &["build", "artifacts"]));
-    kustomized.chain(updater_images(files)).chain(built.filter_map(|artifact| text_at(artifact, &["image"]))).collect()
+    kustomized
+        .chain(updater_images(files))
+        .chain(built.filter_map(|artifact| text_at(artifact, &["image"])))
+        .collect()
 }
 
 fn check_image(object: Object<'_>, image: &Node, replaced: &[&str], files: &View<'_>) -> Option<Diagnostic> {
@@ -241,7 +298,10 @@ fn check_image(object: Object<'_>, image: &Node, replaced: &[&str], files: &View
         return None;
     }
     let after = text.rfind('/').map_or(0, |slash| slash + 1);
-    let colon = text.get(after..).and_then(|name| name.rfind(':')).map(|colon| after + colon);
+    let colon = text
+        .get(after..)
+        .and_then(|name| name.rfind(':'))
+        .map(|colon| after + colon);
     let (name, tag) = match colon {
         Some(colon) => (text.get(..colon)?, text.get(colon + 1..)),
         None => (text, None),
@@ -260,26 +320,41 @@ fn check_image(object: Object<'_>, image: &Node, replaced: &[&str], files: &View
         return None;
     }
     let (label, why) = match tag {
-        Some(tag) if tag != "latest" => {
-            ("changes with every build", "the tag names a branch or channel, not a release")
-        }
-        Some(_) => ("changes with every build", "`latest` is the most recent push, not a release"),
-        None => ("no tag: `latest`", "an image without tag or digest defaults to `latest`, the most recent push"),
+        Some(tag) if tag != "latest" => (
+            "changes with every build",
+            "the tag names a branch or channel, not a release",
+        ),
+        Some(_) => (
+            "changes with every build",
+            "`latest` is the most recent push, not a release",
+        ),
+        None => (
+            "no tag: `latest`",
+            "an image without tag or digest defaults to `latest`, the most recent push",
+        ),
     };
     Some(
         RULE.finding(
             Place::Span(image.span),
-            format!("`{}` uses the image `{}`, which is not pinned", object_label(object), name.escape_debug()),
+            format!(
+                "`{}` uses the image `{}`, which is not pinned",
+                object_label(object),
+                name.escape_debug()
+            ),
         )
         .label(label)
-        .because(format!("{why}; a rollback or rebuild does not restore the previous image (R-K8-02)"))
+        .because(format!(
+            "{why}; a rollback or rebuild does not restore the previous image (R-K8-02)"
+        ))
         .fix("write a release tag and its digest"),
     )
 }
 
 /// The names of the images that Argo CD Image Updater sets, from entries such as `api=shop/api:1.x`.
 fn updater_images(files: &FileSet) -> impl Iterator<Item = &str> {
-    let templates = files.objects("ApplicationSet").filter_map(|set| node_at(set, &["spec", "template"]));
+    let templates = files
+        .objects("ApplicationSet")
+        .filter_map(|set| node_at(set, &["spec", "template"]));
     let lists = files.objects("Application").chain(templates).filter_map(|application| {
         string_map(node_at(application, &["metadata", "annotations"]))
             .get("argocd-image-updater.argoproj.io/image-list")
@@ -287,6 +362,9 @@ fn updater_images(files: &FileSet) -> impl Iterator<Item = &str> {
     });
     lists.flat_map(|list| list.split(',')).map(|entry| {
         let image = entry.split_once('=').map_or(entry, |(_, image)| image).trim();
-        image.rsplit_once(':').filter(|(_, tag)| !tag.contains('/')).map_or(image, |(name, _)| name)
+        image
+            .rsplit_once(':')
+            .filter(|(_, tag)| !tag.contains('/'))
+            .map_or(image, |(name, _)| name)
     })
 }

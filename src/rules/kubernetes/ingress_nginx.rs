@@ -14,7 +14,9 @@ const CONTROLLER: &str = "k8s.io/ingress-nginx";
 
 /// The annotations of an Ingress that ingress-nginx reads, without their prefix.
 pub(crate) fn nginx_annotations<'a>(ingress: Object<'a>) -> impl Iterator<Item = (&'a str, &'a Entry)> {
-    annotations(ingress).iter().filter_map(|entry| Some((entry.key.strip_prefix(PREFIX)?, entry)))
+    annotations(ingress)
+        .iter()
+        .filter_map(|entry| Some((entry.key.strip_prefix(PREFIX)?, entry)))
 }
 
 pub(crate) fn nginx_annotation<'a>(ingress: Object<'a>, name: &str) -> Option<&'a Node> {
@@ -30,7 +32,9 @@ pub(crate) fn find_nginx_marker<'a>(files: &'a FileSet, ingress: Object<'a>) -> 
     let name = &*class.scalar()?.text;
     let declared = objects_of_kind(files, "IngressClass").find(|declared| declared.name() == name);
     let controller = declared.and_then(|declared| text_at(declared.node, &["spec", "controller"]));
-    let others = annotations(ingress).iter().any(|entry| entry.key.starts_with("nginx.org/"));
+    let others = annotations(ingress)
+        .iter()
+        .any(|entry| entry.key.starts_with("nginx.org/"));
     let served = controller.map_or(name == "nginx" && !others, |controller| controller == CONTROLLER);
     served.then_some(class.span)
 }
@@ -38,7 +42,10 @@ pub(crate) fn find_nginx_marker<'a>(files: &'a FileSet, ingress: Object<'a>) -> 
 /// The containers that run its controller, each with what it belongs to.
 pub(crate) fn controller_images(files: &FileSet) -> impl Iterator<Item = (Object<'_>, &Node)> {
     all_objects(files).flat_map(|object| {
-        let containers = object.template().into_iter().flat_map(|template| list_at(template, &["spec", "containers"]));
+        let containers = object
+            .template()
+            .into_iter()
+            .flat_map(|template| list_at(template, &["spec", "containers"]));
         containers.filter_map(move |container| {
             let image = container.get("image")?;
             is_controller(&image.scalar()?.text).then_some((object, image))

@@ -43,15 +43,24 @@ const WHY: &str = "ingress-nginx has received no fixes since March 2026, securit
 const FIX: &str = "move to a maintained controller, preferably one for the Gateway API: the routes become HTTPRoutes";
 
 fn find_ingress_nginx(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let mut level = if controller_images(files).next().is_some() { Level::Info } else { RULE.level };
+    let mut level = if controller_images(files).next().is_some() {
+        Level::Info
+    } else {
+        RULE.level
+    };
     for ingress in objects_of_kind(files, "Ingress") {
-        let Some(span) = find_nginx_marker(files, ingress) else { continue };
+        let Some(span) = find_nginx_marker(files, ingress) else {
+            continue;
+        };
         findings.push(
             Diagnostic::new(
                 RULE.id,
                 std::mem::replace(&mut level, Level::Info),
                 Place::Span(span),
-                format!("`{}` is served by ingress-nginx, which is retired", ingress.name().escape_debug()),
+                format!(
+                    "`{}` is served by ingress-nginx, which is retired",
+                    ingress.name().escape_debug()
+                ),
             )
             .label("ingress-nginx")
             .because(WHY)
@@ -62,7 +71,10 @@ fn find_ingress_nginx(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Span(image.span),
-                format!("`{}` runs the controller of ingress-nginx, which is retired", object.name().escape_debug()),
+                format!(
+                    "`{}` runs the controller of ingress-nginx, which is retired",
+                    object.name().escape_debug()
+                ),
             )
             .label("no release will follow")
             .because(WHY)

@@ -58,10 +58,13 @@ fn find_ingresses_without_class(files: &View<'_>, findings: &mut Vec<Diagnostic>
             continue;
         }
         findings.push(
-            RULE.finding(ingress.place(), format!("`{}` has no ingress class", ingress.name().escape_debug()))
-                .label("uses the cluster's default class")
-                .because("another cluster may have a different default class, or none (R-K8-29)")
-                .fix("write `spec.ingressClassName`"),
+            RULE.finding(
+                ingress.place(),
+                format!("`{}` has no ingress class", ingress.name().escape_debug()),
+            )
+            .label("uses the cluster's default class")
+            .because("another cluster may have a different default class, or none (R-K8-29)")
+            .fix("write `spec.ingressClassName`"),
         );
     }
 }

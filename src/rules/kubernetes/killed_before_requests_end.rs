@@ -73,12 +73,22 @@ fn from_secs(seconds: i64) -> Duration {
 }
 
 fn find_short_grace_periods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for service in blueprint.services.iter().filter(|service| service.on_kubernetes() && service.spec.port != 0) {
-        let Some(grace) = service.spec.shutdown.grace else { continue };
+    for service in blueprint
+        .services
+        .iter()
+        .filter(|service| service.on_kubernetes() && service.spec.port != 0)
+    {
+        let Some(grace) = service.spec.shutdown.grace else {
+            continue;
+        };
         let drain = service.spec.shutdown.drain;
         let longest = service.longest_request;
-        let Some(needed) = needed_grace(grace, drain, longest) else { continue };
-        let Some((place, whose)) = longest_request_source(blueprint, service) else { continue };
+        let Some(needed) = needed_grace(grace, drain, longest) else {
+            continue;
+        };
+        let Some((place, whose)) = longest_request_source(blueprint, service) else {
+            continue;
+        };
         let at = path!["services", service.name, "shutdown"];
         findings.push(
             RULE.finding(
@@ -86,10 +96,18 @@ fn find_short_grace_periods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
                 format!("`{}` is killed before its requests have ended", service.name),
             )
             .label(format!("{grace:#} and then SIGKILL"))
-            .also(Place::Value(at.key("drain")), format!("requests still arrive for {drain:#}"))
+            .also(
+                Place::Value(at.key("drain")),
+                format!("requests still arrive for {drain:#}"),
+            )
             .also(place, format!("{whose} {longest:#}"))
-            .because(format!("drain {drain:#} + longest request {longest:#} = {needed:#} > {grace:#} (X-K8-9)"))
-            .fix(format!("remove `grace`, or write `{}` or more", Duration::from_secs(needed.secs() + 5))),
+            .because(format!(
+                "drain {drain:#} + longest request {longest:#} = {needed:#} > {grace:#} (X-K8-9)"
+            ))
+            .fix(format!(
+                "remove `grace`, or write `{}` or more",
+                Duration::from_secs(needed.secs() + 5)
+            )),
         );
     }
 }
@@ -98,7 +116,12 @@ fn find_short_grace_periods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
 fn longest_request_source(blueprint: &Blueprint, service: &Service) -> Option<(Place, &'static str)> {
     let at = path!["services", service.name];
     let longest = service.longest_request;
-    if service.spec.route.as_ref().is_some_and(|route| route.timeout == longest) {
+    if service
+        .spec
+        .route
+        .as_ref()
+        .is_some_and(|route| route.timeout == longest)
+    {
         return Some((Place::Value(at.key("route").key("timeout")), "its route waits"));
     }
     if let Some(need) = service.needs.iter().find(|need| need.spec.timeout == Some(longest)) {
@@ -126,14 +149,21 @@ fn find_short_grace_periods_in_files(files: &View<'_>, findings: &mut Vec<Diagno
         let chosen = |timeout: i64, kind: &str| {
             timeout <= MAX_REQUEST_SECS && (timeout != NGINX_DEFAULT_SECS || kind != "Ingress")
         };
-        let timed = traffic.routes_to(workload).filter_map(|route| Some((route, route.timeout.clone()?)));
+        let timed = traffic
+            .routes_to(workload)
+            .filter_map(|route| Some((route, route.timeout.clone()?)));
         let slowest = timed
             .filter(|(route, (timeout, _))| chosen(*timeout, route.object.kind()))
             .max_by_key(|(_, (timeout, _))| *timeout);
         let path = ["spec", "terminationGracePeriodSeconds"];
-        let Some(grace) = number_at_or(workload.template, &path, 30) else { continue };
+        let Some(grace) = number_at_or(workload.template, &path, 30) else {
+            continue;
+        };
         let hooks = pre_stops(workload.template);
-        let slept = hooks.iter().filter_map(|hook| Some((hook.sleeps?, hook))).max_by_key(|(seconds, _)| *seconds);
+        let slept = hooks
+            .iter()
+            .filter_map(|hook| Some((hook.sleeps?, hook)))
+            .max_by_key(|(seconds, _)| *seconds);
         let Some((route, (longest, place))) = slowest else {
             let is_abrupt =
                 grace <= 1 && slept.is_none() && (is_store(workload) || traffic.any_traffic(workload).is_some());
@@ -146,25 +176,35 @@ fn find_short_grace_periods_in_files(files: &View<'_>, findings: &mut Vec<Diagno
                 .fix("remove it to get the default of 30 s")
             }));
             findings.extend(slept.filter(|(seconds, _)| *seconds >= grace).map(|(seconds, hook)| {
-                let title =
-                    format!("`{}` is killed before its `preStop` hook has ended", object_label(workload.object));
+                let title = format!(
+                    "`{}` is killed before its `preStop` hook has ended",
+                    object_label(workload.object)
+                );
                 RULE.finding(Place::Span(hook.node.span), title)
                     .label(format!("sleeps for {seconds} s"))
                     .because(format!(
                         "the grace period of {grace} s includes the hook, so no time is left to shut down (X-K8-9)"
                     ))
-                    .fix(format!("write `terminationGracePeriodSeconds: {}` or more", seconds + 30))
+                    .fix(format!(
+                        "write `terminationGracePeriodSeconds: {}` or more",
+                        seconds + 30
+                    ))
             }));
             continue;
         };
         let drain = slept.map_or(0, |(seconds, _)| seconds);
-        let Some(needed) = needed_grace(from_secs(grace), from_secs(drain), from_secs(longest)) else { continue };
+        let Some(needed) = needed_grace(from_secs(grace), from_secs(drain), from_secs(longest)) else {
+            continue;
+        };
         let needed = needed.secs();
         let written = node_at(workload.template, &path).filter(|node| !node.is_null());
         let mut found = RULE
             .finding(
                 written.map_or_else(|| workload.object.place(), |node| Place::Span(node.span)),
-                format!("`{}` is killed before its requests have ended", object_label(workload.object)),
+                format!(
+                    "`{}` is killed before its requests have ended",
+                    object_label(workload.object)
+                ),
             )
             .label(if written.is_some() {
                 format!("{grace} s and then SIGKILL")
@@ -174,19 +214,33 @@ fn find_short_grace_periods_in_files(files: &View<'_>, findings: &mut Vec<Diagno
             .also(place, format!("a request may take {longest} s"))
             .also(route.place.clone(), route.description());
         if let Some((seconds, hook)) = slept {
-            found = found.also(Place::Span(hook.node.span), format!("requests still arrive for {seconds} s"));
+            found = found.also(
+                Place::Span(hook.node.span),
+                format!("requests still arrive for {seconds} s"),
+            );
         }
-        let services: Vec<_> =
-            ingress_backends(route.object).into_iter().map(|backend| text_at(backend, &["name"])).collect();
+        let services: Vec<_> = ingress_backends(route.object)
+            .into_iter()
+            .map(|backend| text_at(backend, &["name"]))
+            .collect();
         let mut found = found
-            .because(format!("preStop {drain} s + longest request {longest} s = {needed} s > {grace} s (X-K8-9)"))
+            .because(format!(
+                "preStop {drain} s + longest request {longest} s = {needed} s > {grace} s (X-K8-9)"
+            ))
             .fix(format!("write `terminationGracePeriodSeconds: {}` or more", needed + 5));
         if services.iter().any(|name| Some(name) != services.first()) {
             files.mark_doubted(&mut found, "the Ingress has one timeout for several Services");
         } else if !files.is_complete() && workload.max_replicas().is_some_and(|most| most.count == 1) {
-            lower(&mut found, Level::Info, "a workload with one pod loses requests in each drain anyway");
+            lower(
+                &mut found,
+                Level::Info,
+                "a workload with one pod loses requests in each drain anyway",
+            );
         } else if route.object.kind() == "Ingress" && !files.is_complete() {
-            files.mark_doubted(&mut found, "the timeout of an Ingress is a ceiling, and requests may be shorter");
+            files.mark_doubted(
+                &mut found,
+                "the timeout of an Ingress is a ceiling, and requests may be shorter",
+            );
         }
         findings.push(found);
     }

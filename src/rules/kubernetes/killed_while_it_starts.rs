@@ -53,25 +53,47 @@ pub(crate) static RULE: Rule = Rule {
     }),
 };
 
-const PREMISES: &[Premise] = &[Premise::WorkloadFields(&["livenessProbe", "readinessProbe", "startupProbe"])];
+const PREMISES: &[Premise] = &[Premise::WorkloadFields(&[
+    "livenessProbe",
+    "readinessProbe",
+    "startupProbe",
+])];
 
 fn find_short_startup_limits(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in &blueprint.services {
-        let Some((start, limit)) = service.spec.start.zip(StartupLimit::exceeded_by(service)) else { continue };
+        let Some((start, limit)) = service.spec.start.zip(StartupLimit::exceeded_by(service)) else {
+            continue;
+        };
         let written = service.spec.probes.startup.as_ref();
-        let StartupLimit { delay, period, failures } = limit;
+        let StartupLimit {
+            delay,
+            period,
+            failures,
+        } = limit;
         let startup_limit = limit.seconds();
-        let needed = start.secs().saturating_sub(written.map_or(0, |_| delay)).div_ceil(period);
+        let needed = start
+            .secs()
+            .saturating_sub(written.map_or(0, |_| delay))
+            .div_ceil(period);
         let at = path!["services", service.name];
         let startup = at.key("probes").key("startup");
-        let place = if written.is_some() { startup.key("failures") } else { at.key("start") };
+        let place = if written.is_some() {
+            startup.key("failures")
+        } else {
+            at.key("start")
+        };
         let mut finding = RULE
-            .finding(Place::Value(place), format!("`{}` may be killed during startup", service.name))
+            .finding(
+                Place::Value(place),
+                format!("`{}` may be killed during startup", service.name),
+            )
             .label(format!("gives up after {startup_limit} s"))
             .because(format!(
                 "{delay} s + {failures} × {period} s = {startup_limit} s, and startup takes up to {start:#} (X-K8-1)"
             ))
-            .fix(format!("write `startup: {{period: {period}s, failures: {needed}}}` or more"));
+            .fix(format!(
+                "write `startup: {{period: {period}s, failures: {needed}}}` or more"
+            ));
         if written.is_some() {
             finding = finding
                 .also(Place::Value(at.key("start")), format!("takes up to {start:#}"))
@@ -110,8 +132,14 @@ fn find_short_startup_limits_in_files(files: &View<'_>, findings: &mut Vec<Diagn
             } else {
                 QUICK_START_SECS
             };
-            let Some(limit) = live.startup_limit().filter(|limit| limit.ends_before(start)) else { continue };
-            let StartupLimit { delay, period, failures } = limit;
+            let Some(limit) = live.startup_limit().filter(|limit| limit.ends_before(start)) else {
+                continue;
+            };
+            let StartupLimit {
+                delay,
+                period,
+                failures,
+            } = limit;
             let startup_limit = limit.seconds();
             let container_name = container_label(object, container);
             let why = match store {
@@ -125,9 +153,15 @@ fn find_short_startup_limits_in_files(files: &View<'_>, findings: &mut Vec<Diagn
                 .finding(live.place(), format!("`{container_name}` may be killed during startup"))
                 .label(format!(
                     "gives up after {startup_limit} s{}",
-                    if startup.is_some() { "" } else { ", and there is no startup probe" }
+                    if startup.is_some() {
+                        ""
+                    } else {
+                        ", and there is no startup probe"
+                    }
                 ))
-                .because(format!("{delay} s + {failures} × {period} s = {startup_limit} s; {why} (X-K8-1)"))
+                .because(format!(
+                    "{delay} s + {failures} × {period} s = {startup_limit} s; {why} (X-K8-1)"
+                ))
                 .fix(format!(
                     "write a `startupProbe` with `periodSeconds: {}` and `failureThreshold: {}`: it costs nothing if \
                      startup is fast",
@@ -138,7 +172,11 @@ fn find_short_startup_limits_in_files(files: &View<'_>, findings: &mut Vec<Diagn
                 && container.get("volumeMounts").is_none()
                 && !files.workloads().patches.may_write(object, &["volumeMounts"])
             {
-                lower(&mut found, Level::Info, "without a volume, the database starts empty and has no log to replay");
+                lower(
+                    &mut found,
+                    Level::Info,
+                    "without a volume, the database starts empty and has no log to replay",
+                );
             }
             findings.push(found);
         }

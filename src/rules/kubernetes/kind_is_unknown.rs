@@ -51,14 +51,23 @@ fn check_kind(object: Object<'_>) -> Option<Diagnostic> {
         return None;
     }
     let finding = |place: Place, label: String, fix: String| {
-        RULE.finding(place, format!("Kubernetes rejects `{}`: its kind is unknown", object_label(object)))
-            .label(label)
-            .because("kind and version must match exactly, or the API server returns `no matches for kind`")
-            .fix(fix)
+        RULE.finding(
+            place,
+            format!("Kubernetes rejects `{}`: its kind is unknown", object_label(object)),
+        )
+        .label(label)
+        .because("kind and version must match exactly, or the API server returns `no matches for kind`")
+        .fix(fix)
     };
     let Some((version, kinds)) = SERVED.iter().find(|(version, _)| *version == written) else {
-        let (version, _) = SERVED.iter().find(|(version, _)| version.eq_ignore_ascii_case(written))?;
-        return Some(finding(place("apiVersion")?, "wrong case".to_owned(), format!("write `apiVersion: {version}`")));
+        let (version, _) = SERVED
+            .iter()
+            .find(|(version, _)| version.eq_ignore_ascii_case(written))?;
+        return Some(finding(
+            place("apiVersion")?,
+            "wrong case".to_owned(),
+            format!("write `apiVersion: {version}`"),
+        ));
     };
     if kinds.contains(&kind) {
         return None;
@@ -68,9 +77,17 @@ fn check_kind(object: Object<'_>) -> Option<Diagnostic> {
     let near = same.or_else(|| nearest(kind, kinds.iter().copied().filter(|_| *version != "v1")));
     if let Some(home) = current_version(kind).or((kind == "VerticalPodAutoscaler").then_some("autoscaling.k8s.io/v1")) {
         let label = format!("{kind} belongs to `{home}`");
-        return Some(finding(place("apiVersion")?, label, format!("write `apiVersion: {home}`")));
+        return Some(finding(
+            place("apiVersion")?,
+            label,
+            format!("write `apiVersion: {home}`"),
+        ));
     }
     near.map(|near| (near, place("kind"))).and_then(|(near, place)| {
-        Some(finding(place?, format!("`{written}` has {near}"), format!("write `kind: {near}`")))
+        Some(finding(
+            place?,
+            format!("`{written}` has {near}"),
+            format!("write `kind: {near}`"),
+        ))
     })
 }

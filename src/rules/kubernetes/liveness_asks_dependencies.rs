@@ -51,7 +51,11 @@ pub(crate) static RULE: Rule = Rule {
     }),
 };
 
-const PREMISES: &[Premise] = &[Premise::WorkloadFields(&["livenessProbe", "readinessProbe", "startupProbe"])];
+const PREMISES: &[Premise] = &[Premise::WorkloadFields(&[
+    "livenessProbe",
+    "readinessProbe",
+    "startupProbe",
+])];
 
 fn find_liveness_dependencies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
@@ -94,8 +98,14 @@ fn check_shared_path(blueprint: &Blueprint, service: &Service) -> Option<Diagnos
             format!("liveness and readiness of `{}` use the same path", service.name),
         )
         .label("controls restarts")
-        .also(Place::Value(at.key("probes").key("readiness").key("http")), "controls traffic")
-        .also(Place::Key(at.key("needs").key(&need.reference)), "readiness may check this dependency")
+        .also(
+            Place::Value(at.key("probes").key("readiness").key("http")),
+            "controls traffic",
+        )
+        .also(
+            Place::Key(at.key("needs").key(&need.reference)),
+            "readiness may check this dependency",
+        )
         .because(format!(
             "if `{live}` checks a dependency for readiness, an outage of that dependency also restarts every pod \
              (X-K8-11)"
@@ -113,10 +123,15 @@ fn find_liveness_dependencies_in_files(files: &View<'_>, findings: &mut Vec<Diag
                 .filter(|_| uses_store(files, object, container));
             let by_name = probed_dependency(files, object, container, "livenessProbe")
                 .map(|node| (Place::Span(node.span), ("names another system", None)));
-            let Some((place, (what, path))) = by_name.or(by_path) else { continue };
+            let Some((place, (what, path))) = by_name.or(by_path) else {
+                continue;
+            };
             let container_name = container_label(object, container);
             let mut found = RULE
-                .finding(place, format!("the liveness probe of `{container_name}` checks more than its process"))
+                .finding(
+                    place,
+                    format!("the liveness probe of `{container_name}` checks more than its process"),
+                )
                 .label(what)
                 .because(
                     "if the path checks a dependency, an outage of that dependency kills all pods together, and again \

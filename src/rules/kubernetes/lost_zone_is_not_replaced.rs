@@ -44,13 +44,19 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(|view, findings| check_with(PREMISES, find_irreplaceable_zone_pods, view, findings)),
 };
 
-const PREMISES: &[Premise] =
-    &[Premise::Assumed("the files do not show the number of zones"), Premise::WorkloadFields(&["affinity"])];
+const PREMISES: &[Premise] = &[
+    Premise::Assumed("the files do not show the number of zones"),
+    Premise::WorkloadFields(&["affinity"]),
+];
 
 fn find_irreplaceable_zone_pods(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in workloads(files).iter().filter(|workload| workload.uses_replica_sets()) {
-        let Some(key) = workload.zone_term().and_then(|term| node_at(term, &["topologyKey"])) else { continue };
-        let Some(least) = workload.min_replicas().filter(|least| least.count >= ZONES) else { continue };
+        let Some(key) = workload.zone_term().and_then(|term| node_at(term, &["topologyKey"])) else {
+            continue;
+        };
+        let Some(least) = workload.min_replicas().filter(|least| least.count >= ZONES) else {
+            continue;
+        };
         findings.push(
             RULE.finding(
                 Place::Span(key.span),

@@ -60,7 +60,10 @@ fn check_soft_constraint(workload: &ManifestWorkload<'_>, constraint: &Node) -> 
         return None;
     }
     let mut found = RULE
-        .finding(Place::Span(node.span), format!("`minDomains` of `{}` is rejected", object_label(workload.object)))
+        .finding(
+            Place::Span(node.span),
+            format!("`minDomains` of `{}` is rejected", object_label(workload.object)),
+        )
         .label("requires `DoNotSchedule`");
     if let Some(action) = action {
         found = found.also(Place::Span(action.span), "a soft constraint");
@@ -82,11 +85,16 @@ fn check_zone_count(workload: &ManifestWorkload<'_>, constraint: &Node) -> Optio
         return None;
     }
     let left = ZONES - 1;
-    let most = workload.max_replicas().filter(|most| most.count > left.saturating_mul(skew))?;
+    let most = workload
+        .max_replicas()
+        .filter(|most| most.count > left.saturating_mul(skew))?;
     Some(
         RULE.finding(
             Place::Span(node.span),
-            format!("pods of `{}` stay Pending after the loss of a zone", object_label(workload.object)),
+            format!(
+                "pods of `{}` stay Pending after the loss of a zone",
+                object_label(workload.object)
+            ),
         )
         .label(format!("{domains} zones are needed"))
         .also(most.place, most.label)

@@ -170,7 +170,12 @@ pub(super) fn check_references(
     if blueprint.all_images().all(|(image, _)| image.contains('@')) {
         rules.push(&image_is_not_pinned::RULE);
     }
-    if blueprint.services.iter().chain(&blueprint.jobs).all(|service| service.block.is_none()) {
+    if blueprint
+        .services
+        .iter()
+        .chain(&blueprint.jobs)
+        .all(|service| service.block.is_none())
+    {
         rules.push(&affinity_selects_nothing::RULE);
     }
     for rule in rules {

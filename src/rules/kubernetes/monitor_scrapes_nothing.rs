@@ -57,7 +57,9 @@ fn find_idle_monitors(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     }
     let selection = OperatorSelection::new(view, view.places());
     for (kind, prefix) in [("ServiceMonitor", "serviceMonitor"), ("PodMonitor", "podMonitor")] {
-        let targets: Vec<_> = all_objects(view).filter_map(|object| read_target(&selection, kind, object)).collect();
+        let targets: Vec<_> = all_objects(view)
+            .filter_map(|object| read_target(&selection, kind, object))
+            .collect();
         let mut by_label = ByLabel::default();
         let mut by_name = BTreeMap::new();
         for (at, target) in targets.iter().enumerate() {
@@ -73,11 +75,18 @@ fn find_idle_monitors(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             };
             if let Some(miss) = selection.find_miss(monitor, prefix) {
                 let found = RULE.finding(miss.place, format!("no Prometheus selects {subject}"));
-                report(found.also(miss.selector, "this selects the monitors").fix(miss.fix), miss.doubt);
+                report(
+                    found.also(miss.selector, "this selects the monitors").fix(miss.fix),
+                    miss.doubt,
+                );
             }
-            let Some(written) = node_at(monitor.node, &["spec", "selector"]) else { continue };
+            let Some(written) = node_at(monitor.node, &["spec", "selector"]) else {
+                continue;
+            };
             let selector = Selector::Labels(written);
-            let Some(candidates) = by_label.candidates(selector) else { continue };
+            let Some(candidates) = by_label.candidates(selector) else {
+                continue;
+            };
             let mut selected: Vec<_> = candidates.into_iter().map(|at| &targets[at]).collect();
             selected.retain(|target| selector.matches(&target.labels) && is_in_scope(monitor, target.object));
             if let Some(first) = selected.first() {
@@ -85,7 +94,10 @@ fn find_idle_monitors(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     scraped_ports(monitor).filter(|(_, name)| !selected.iter().any(|own| own.ports.contains(name)))
                 {
                     let found = RULE
-                        .finding(Place::Span(port.span), format!("{subject} scrapes the unknown port `{name}`"))
+                        .finding(
+                            Place::Span(port.span),
+                            format!("{subject} scrapes the unknown port `{name}`"),
+                        )
                         .also(first.object.place(), "has no port of this name")
                         .fix("use the `name` of one of its ports");
                     report(found, Some("a patch or an injected container may add the port"));
@@ -102,18 +114,30 @@ fn find_idle_monitors(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 fn read_target<'a>(selection: &OperatorSelection<'a>, monitor: &str, object: Object<'a>) -> Option<MonitorTarget<'a>> {
-    let node =
-        if monitor == "PodMonitor" { object.template() } else { (object.kind() == "Service").then_some(object.node) }?;
-    let owners = ["containers", "initContainers"].into_iter().flat_map(|key| list_at(node, &["spec", key]));
-    let ports = owners.chain(node.get("spec")).flat_map(|owner| list_at(owner, &["ports"]));
+    let node = if monitor == "PodMonitor" {
+        object.template()
+    } else {
+        (object.kind() == "Service").then_some(object.node)
+    }?;
+    let owners = ["containers", "initContainers"]
+        .into_iter()
+        .flat_map(|key| list_at(node, &["spec", key]));
+    let ports = owners
+        .chain(node.get("spec"))
+        .flat_map(|owner| list_at(owner, &["ports"]));
     let mut labels = string_map(node_at(node, &["metadata", "labels"]));
     labels.extend(selection.added_labels(object));
-    Some(MonitorTarget { object, labels, ports: ports.filter_map(|port| text_at(port, &["name"])).collect() })
+    Some(MonitorTarget {
+        object,
+        labels,
+        ports: ports.filter_map(|port| text_at(port, &["name"])).collect(),
+    })
 }
 
 fn scraped_ports(monitor: Object<'_>) -> impl Iterator<Item = (&Node, &str)> {
-    let endpoints =
-        ["endpoints", "podMetricsEndpoints"].into_iter().flat_map(move |key| list_at(monitor.node, &["spec", key]));
+    let endpoints = ["endpoints", "podMetricsEndpoints"]
+        .into_iter()
+        .flat_map(move |key| list_at(monitor.node, &["spec", key]));
     let ports = endpoints.filter_map(|endpoint| endpoint.get("port").zip(text_at(endpoint, &["port"])));
     ports.filter(|(_, name)| !has_template_marker(name))
 }

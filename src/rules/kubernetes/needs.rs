@@ -30,35 +30,65 @@ pub(crate) fn find_scrapes<'c, 'a>(files: &'a FileSet, cluster: &'c Cluster<'a>)
         .map(|service| (service, string_map(node_at(service.node, &["metadata", "labels"]))))
         .collect();
     let mut labelled = ByLabel::default();
-    services.iter().enumerate().for_each(|(number, (_, labels))| labelled.add(number, labels));
+    services
+        .iter()
+        .enumerate()
+        .for_each(|(number, (_, labels))| labelled.add(number, labels));
     for monitor in objects_of_kind(files, "ServiceMonitor") {
         let namespaces = monitored_namespaces(monitor);
-        let Some(wanted) = node_at(monitor.node, &["spec", "selector"]).map(Selector::Labels) else { continue };
-        let numbers = labelled.candidates(wanted).unwrap_or_else(|| (0..services.len()).collect());
-        let selected = numbers.into_iter().filter_map(|number| services.get(number)).filter(|(service, labels)| {
-            namespaces.as_ref().is_none_or(|known| known.contains(service.namespace())) && wanted.may_match(labels)
-        });
+        let Some(wanted) = node_at(monitor.node, &["spec", "selector"]).map(Selector::Labels) else {
+            continue;
+        };
+        let numbers = labelled
+            .candidates(wanted)
+            .unwrap_or_else(|| (0..services.len()).collect());
+        let selected = numbers
+            .into_iter()
+            .filter_map(|number| services.get(number))
+            .filter(|(service, labels)| {
+                namespaces
+                    .as_ref()
+                    .is_none_or(|known| known.contains(service.namespace()))
+                    && wanted.may_match(labels)
+            });
         for (service, _) in selected {
             let service = *service;
             for pods in service_pods(cluster, service) {
                 scrapes.extend(list_at(monitor.node, &["spec", "endpoints"]).filter_map(|endpoint| {
                     let of_service = || target_port(find_port(service, text_at(endpoint, &["port"])?)?);
                     let text = text_at(endpoint, &["targetPort"]).or_else(of_service)?;
-                    Some(Scrape { monitor, at: endpoint, pods, number: pods.port_number(text)? })
+                    Some(Scrape {
+                        monitor,
+                        at: endpoint,
+                        pods,
+                        number: pods.port_number(text)?,
+                    })
                 }));
             }
         }
     }
     for monitor in objects_of_kind(files, "PodMonitor") {
         let namespaces = monitored_namespaces(monitor);
-        let Some(wanted) = node_at(monitor.node, &["spec", "selector"]).map(Selector::Labels) else { continue };
-        let selected = cluster.namespaces().filter(|name| namespaces.as_ref().is_none_or(|known| known.contains(name)));
+        let Some(wanted) = node_at(monitor.node, &["spec", "selector"]).map(Selector::Labels) else {
+            continue;
+        };
+        let selected = cluster
+            .namespaces()
+            .filter(|name| namespaces.as_ref().is_none_or(|known| known.contains(name)));
         for pods in selected.flat_map(|namespace| cluster.candidate_pods(namespace, wanted)) {
-            scrapes.extend(list_at(monitor.node, &["spec", "podMetricsEndpoints"]).filter_map(|endpoint| {
-                let text =
-                    ["portNumber", "port", "targetPort"].into_iter().find_map(|key| text_at(endpoint, &[key]))?;
-                Some(Scrape { monitor, at: endpoint, pods, number: pods.port_number(text)? })
-            }));
+            scrapes.extend(
+                list_at(monitor.node, &["spec", "podMetricsEndpoints"]).filter_map(|endpoint| {
+                    let text = ["portNumber", "port", "targetPort"]
+                        .into_iter()
+                        .find_map(|key| text_at(endpoint, &[key]))?;
+                    Some(Scrape {
+                        monitor,
+                        at: endpoint,
+                        pods,
+                        number: pods.port_number(text)?,
+                    })
+                }),
+            );
         }
     }
     scrapes
@@ -72,7 +102,11 @@ fn monitored_namespaces(monitor: Object<'_>) -> Option<BTreeSet<&str>> {
     }
     let names = list_at(monitor.node, &["spec", "namespaceSelector", "matchNames"]);
     let names: BTreeSet<&str> = names.filter_map(|name| Some(&*name.scalar()?.text)).collect();
-    Some(if names.is_empty() { BTreeSet::from([monitor.namespace()]) } else { names })
+    Some(if names.is_empty() {
+        BTreeSet::from([monitor.namespace()])
+    } else {
+        names
+    })
 }
 
 /// The pods that a Service leads to.
@@ -106,7 +140,9 @@ pub(crate) fn find_calls<'c, 'a>(files: &'a FileSet, cluster: &'c Cluster<'a>) -
         for (name, node) in variables.environment(caller) {
             let Some(scalar) = node.scalar() else { continue };
             for address in parse_addresses(name, &scalar.text) {
-                let Some(call) = resolve_call(&services, cluster, caller, node, &address) else { continue };
+                let Some(call) = resolve_call(&services, cluster, caller, node, &address) else {
+                    continue;
+                };
                 let own = caller.object.node.span;
                 // A URL and a host name may mean the same port.
                 let ports: Vec<i64> = call.callees.iter().map(|(_, port)| *port).collect();
@@ -139,8 +175,16 @@ fn resolve_call<'c, 'a>(
     if pods.iter().any(is_caller) {
         return None;
     }
-    let callees: Vec<_> = pods.into_iter().filter_map(|pods| Some((pods, pods.port_number(text)?))).collect();
-    (!callees.is_empty()).then_some(ServiceCall { caller, at, service, callees })
+    let callees: Vec<_> = pods
+        .into_iter()
+        .filter_map(|pods| Some((pods, pods.port_number(text)?)))
+        .collect();
+    (!callees.is_empty()).then_some(ServiceCall {
+        caller,
+        at,
+        service,
+        callees,
+    })
 }
 
 /// The ConfigMaps among the files, by namespace and name.
@@ -195,7 +239,10 @@ impl<'a> HostAndPort<'a> {
 /// The addresses in the value of a variable.
 pub(crate) fn parse_addresses<'a>(variable: &str, text: &'a str) -> Vec<HostAndPort<'a>> {
     // Bundlers copy these into the page, so the browser makes the call.
-    if ["REACT_APP_", "VITE_", "VUE_APP_"].iter().any(|start| variable.starts_with(start)) {
+    if ["REACT_APP_", "VITE_", "VUE_APP_"]
+        .iter()
+        .any(|start| variable.starts_with(start))
+    {
         return Vec::new();
     }
     let is_host = variable.to_ascii_uppercase().ends_with("HOST");
@@ -221,7 +268,9 @@ fn parse_address(part: &str, is_host: bool) -> Option<HostAndPort<'_>> {
         None => known,
     };
     let is_name = host.starts_with(|c: char| c.is_ascii_alphabetic())
-        && host.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '.'))
+        && host
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '.'))
         && host != "localhost";
     let meant = !scheme.is_empty() || written.is_some() || host.contains(".svc") || is_host;
     (is_name && meant && !is_templated(part)).then_some(HostAndPort { host, port })
@@ -232,21 +281,35 @@ mod tests {
     use super::parse_addresses;
 
     fn hosts_and_ports(variable: &str, text: &str) -> Vec<(String, Option<i64>)> {
-        parse_addresses(variable, text).into_iter().map(|address| (address.host.to_owned(), address.port)).collect()
+        parse_addresses(variable, text)
+            .into_iter()
+            .map(|address| (address.host.to_owned(), address.port))
+            .collect()
     }
 
     #[test]
     fn an_address_is_a_name_with_a_scheme_or_a_port() {
-        assert_eq!(hosts_and_ports("URL", "http://orders/v1"), [("orders".to_owned(), Some(80))]);
+        assert_eq!(
+            hosts_and_ports("URL", "http://orders/v1"),
+            [("orders".to_owned(), Some(80))]
+        );
         assert_eq!(
             hosts_and_ports("DSN", "postgresql://app:x@db.shop.svc:5433/o"),
             [("db.shop.svc".to_owned(), Some(5433))]
         );
         assert_eq!(hosts_and_ports("NODES", "a:1,b:2").len(), 2);
         assert_eq!(hosts_and_ports("REDIS_HOST", "cache"), [("cache".to_owned(), None)]);
-        for plain in
-            ["orders", "10.0.0.1:80", "http://127.0.0.1:80", "localhost:80", "http://${HOST}", "a:b", "", "://", "@:"]
-        {
+        for plain in [
+            "orders",
+            "10.0.0.1:80",
+            "http://127.0.0.1:80",
+            "localhost:80",
+            "http://${HOST}",
+            "a:b",
+            "",
+            "://",
+            "@:",
+        ] {
             assert!(hosts_and_ports("NAME", plain).is_empty(), "{plain}");
         }
     }

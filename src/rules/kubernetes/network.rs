@@ -56,7 +56,9 @@ pub(crate) fn network_policies(files: &FileSet) -> impl Iterator<Item = Object<'
 pub(crate) fn foreign_policy_namespaces(files: &FileSet) -> BTreeSet<Option<&str>> {
     let policies = all_objects(files)
         .filter(|own| own.kind().ends_with("NetworkPolicy") && own.api_group() != "networking.k8s.io");
-    policies.map(|policy| text_at(policy.node, &["metadata", "namespace"])).collect()
+    policies
+        .map(|policy| text_at(policy.node, &["metadata", "namespace"]))
+        .collect()
 }
 
 /// The policies of a namespace that are about a direction.
@@ -74,13 +76,19 @@ impl<'a> NetworkPolicyIndex<'a> {
         for policy in network_policies(files) {
             for direction in [Direction::Ingress, Direction::Egress] {
                 if covers_direction(policy, direction) {
-                    found.entry((direction == Direction::Egress, policy.namespace())).or_default().push(policy);
+                    found
+                        .entry((direction == Direction::Egress, policy.namespace()))
+                        .or_default()
+                        .push(policy);
                 }
             }
         }
         let indexed = |all: Vec<Object<'a>>| {
             let selectors: Vec<_> = all.iter().map(|policy| pod_selector(*policy)).collect();
-            NamespacePolicies { selecting: BySelector::new(&selectors), all }
+            NamespacePolicies {
+                selecting: BySelector::new(&selectors),
+                all,
+            }
         };
         Self(found.into_iter().map(|(key, all)| (key, indexed(all))).collect())
     }
@@ -97,7 +105,11 @@ impl<'a> NetworkPolicyIndex<'a> {
         let selects =
             |policy: &Object<'_>| pod_selector(*policy).is_none_or(|selector| selector.may_match(&pods.labels));
         let numbers = known.selecting.candidates(&pods.labels).into_iter();
-        let all: Vec<_> = numbers.filter_map(|number| known.all.get(number)).copied().filter(selects).collect();
+        let all: Vec<_> = numbers
+            .filter_map(|number| known.all.get(number))
+            .copied()
+            .filter(selects)
+            .collect();
         // A policy that asks only for the labels of an operator may open a way, but does not prove that these pods are
         // isolated.
         let is_sure = |policy: &Object<'_>| {
@@ -117,7 +129,11 @@ fn pod_selector(policy: Object<'_>) -> Option<Selector<'_>> {
 /// namespace.
 pub(crate) fn policy_to_report<'a>(restricting: &[Object<'a>]) -> Option<Object<'a>> {
     let is_specific = |policy: &&Object<'_>| pod_selector(**policy).is_some_and(|selector| !selector.is_empty());
-    restricting.iter().find(is_specific).or_else(|| restricting.first()).copied()
+    restricting
+        .iter()
+        .find(is_specific)
+        .or_else(|| restricting.first())
+        .copied()
 }
 
 /// Whether a policy is about a direction: without `policyTypes`, always about ingress, and about egress if it has such
@@ -150,12 +166,16 @@ fn matches_port(entry: &Node, port: DestinationPort<'_>) -> bool {
     if text_at(entry, &["protocol"]).unwrap_or("TCP") != port.protocol {
         return false;
     }
-    let Some(text) = text_at(entry, &["port"]) else { return true };
+    let Some(text) = text_at(entry, &["port"]) else {
+        return true;
+    };
     match (text.parse::<i64>(), int_at(entry, &["endPort"])) {
         (Ok(first), Some(last)) => (first..=last).contains(&port.number),
         (Ok(number), None) => number == port.number,
         // A name is what the pods at the other end give to a port.
-        (Err(_), _) => port.owner.is_none_or(|pods| pods.port_number(text).is_none_or(|number| number == port.number)),
+        (Err(_), _) => port
+            .owner
+            .is_none_or(|pods| pods.port_number(text).is_none_or(|number| number == port.number)),
     }
 }
 
@@ -167,8 +187,10 @@ pub(crate) fn peer_may_match(peer: &Node, policy: Object<'_>, cluster: &Cluster<
         return true;
     }
     let own = pods.object.namespace();
-    let place =
-        namespace.map_or_else(|| own == policy.namespace(), |selector| may_select_namespace(selector, cluster, own));
+    let place = namespace.map_or_else(
+        || own == policy.namespace(),
+        |selector| may_select_namespace(selector, cluster, own),
+    );
     place && selector.is_none_or(|selector| Selector::Labels(selector).may_match(&pods.labels))
 }
 
@@ -194,10 +216,12 @@ pub(crate) fn allows_traffic(
 ) -> bool {
     policies.is_empty()
         || policies.iter().any(|policy| {
-            policy_rules(*policy, direction).filter(|rule| opens_port(rule, port)).any(|rule| {
-                let peers = rule_peers(rule, direction);
-                peers.is_empty() || peers.into_iter().any(|peer| matches_peer(*policy, peer))
-            })
+            policy_rules(*policy, direction)
+                .filter(|rule| opens_port(rule, port))
+                .any(|rule| {
+                    let peers = rule_peers(rule, direction);
+                    peers.is_empty() || peers.into_iter().any(|peer| matches_peer(*policy, peer))
+                })
         })
 }
 
@@ -223,7 +247,10 @@ impl<'a> Callers<'a> {
                 (peers, BySelector::new(&selectors))
             });
             peers.is_empty()
-                || index.candidates(&pods.labels).into_iter().any(|at| peer_may_match(peers[at], policy, cluster, pods))
+                || index
+                    .candidates(&pods.labels)
+                    .into_iter()
+                    .any(|at| peer_may_match(peers[at], policy, cluster, pods))
         };
         policies.is_empty()
             || policies.iter().any(|&policy| {

@@ -73,7 +73,10 @@ fn find_missing_requests(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             None => {
                 let found = RULE.finding(
                     object.place(),
-                    format!("pods of `{}` are the first to be killed when memory runs out", object_label(object)),
+                    format!(
+                        "pods of `{}` are the first to be killed when memory runs out",
+                        object_label(object)
+                    ),
                 );
                 let found = found.label("no container has `resources`");
                 match traffic.outside_traffic(workload) {
@@ -101,8 +104,12 @@ fn find_missing_requests(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
 
 /// Whether something has requests or limits, or a text in their place.
 fn has_resources(node: Option<&Node>) -> bool {
-    let resources = node.and_then(|node| node.get("resources")).filter(|node| !node.is_null());
+    let resources = node
+        .and_then(|node| node.get("resources"))
+        .filter(|node| !node.is_null());
     resources.is_some_and(|resources| {
-        resources.map().is_none_or(|entries| entries.iter().any(|entry| !entry.value.is_null()))
+        resources
+            .map()
+            .is_none_or(|entries| entries.iter().any(|entry| !entry.value.is_null()))
     })
 }

@@ -40,17 +40,34 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_integers_written_as_floats(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for object in all_objects(files) {
-        let data =
-            object.node.get("data").filter(|_| object.kind() == "ConfigMap").and_then(Node::map).unwrap_or_default();
+        let data = object
+            .node
+            .get("data")
+            .filter(|_| object.kind() == "ConfigMap")
+            .and_then(Node::map)
+            .unwrap_or_default();
         for entry in data.iter().filter(|entry| !accepts_floats(&entry.key)) {
-            findings
-                .extend(entry.value.scalar().and_then(|value| check_text(files, object, &entry.value, &value.text)));
+            findings.extend(
+                entry
+                    .value
+                    .scalar()
+                    .and_then(|value| check_text(files, object, &entry.value, &value.text)),
+            );
         }
         let Some(template) = object.template() else { continue };
-        for container in ["initContainers", "containers"].iter().flat_map(|key| list_at(template, &["spec", key])) {
+        for container in ["initContainers", "containers"]
+            .iter()
+            .flat_map(|key| list_at(template, &["spec", key]))
+        {
             let values = list_at(container, &["env"]).filter_map(|variable| variable.get("value"));
-            for node in values.chain(list_at(container, &["args"])).chain(list_at(container, &["command"])) {
-                findings.extend(node.scalar().and_then(|value| check_text(files, object, node, &value.text)));
+            for node in values
+                .chain(list_at(container, &["args"]))
+                .chain(list_at(container, &["command"]))
+            {
+                findings.extend(
+                    node.scalar()
+                        .and_then(|value| check_text(files, object, node, &value.text)),
+                );
             }
         }
     }
@@ -59,7 +76,10 @@ fn find_integers_written_as_floats(files: &View<'_>, findings: &mut Vec<Diagnost
 /// Whether the file extension is that of a format that accepts floats.
 fn accepts_floats(name: &str) -> bool {
     let end = name.rsplit('.').next().unwrap_or_default();
-    matches!(end, "yaml" | "yml" | "json" | "toml" | "lua" | "py" | "js" | "sql" | "rules")
+    matches!(
+        end,
+        "yaml" | "yml" | "json" | "toml" | "lua" | "py" | "js" | "sql" | "rules"
+    )
 }
 
 /// The first line of a text whose value is a whole number in the form of a float.
@@ -77,16 +97,23 @@ fn check_text(files: &FileSet, object: Object<'_>, node: &Node, text: &str) -> O
     let inside = source.and_then(|source| source.text.get(node.span.start as usize..)?.find(value));
     let span = inside.map_or(node.span, |at| {
         let start = node.span.start + at as u32;
-        Span { start, end: start + value.len() as u32, ..node.span }
+        Span {
+            start,
+            end: start + value.len() as u32,
+            ..node.span
+        }
     });
     Some(
-        RULE.finding(Place::Span(span), format!("a number in `{}` has become a float", object_label(object)))
-            .label(format!("should be {number}"))
-            .because("most programs reject an exponent in an integer and fail to start")
-            .fix(format!(
-                "quote the number in the values, or write `{{{{ int64 … }}}}` in the template: it must come out as \
+        RULE.finding(
+            Place::Span(span),
+            format!("a number in `{}` has become a float", object_label(object)),
+        )
+        .label(format!("should be {number}"))
+        .because("most programs reject an exponent in an integer and fail to start")
+        .fix(format!(
+            "quote the number in the values, or write `{{{{ int64 … }}}}` in the template: it must come out as \
                  {number}"
-            )),
+        )),
     )
 }
 
@@ -96,7 +123,9 @@ fn parse_scientific(text: &str) -> Option<u64> {
     let (first, rest) = digits.split_once('.').unwrap_or((digits, ""));
     let exponent: usize = exponent.parse().ok().filter(|exponent| (6..=18).contains(exponent))?;
     let plain = first.len() == 1 && rest.len() <= exponent && digits.bytes().all(|b| b.is_ascii_digit() || b == b'.');
-    plain.then(|| format!("{first}{rest:0<exponent$}").parse().ok()).flatten()
+    plain
+        .then(|| format!("{first}{rest:0<exponent$}").parse().ok())
+        .flatten()
 }
 
 #[cfg(test)]

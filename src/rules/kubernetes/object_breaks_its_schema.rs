@@ -68,8 +68,13 @@ const DEFINING_FIELDS: [&str; 9] = [
 ];
 
 /// The schemas have only the standard channel of Gateway API.
-const EXPERIMENTAL_GATEWAY_FIELDS: [&str; 5] =
-    ["defaultScope", "externalAuth", "retry", "sessionPersistence", "useDefaultGateways"];
+const EXPERIMENTAL_GATEWAY_FIELDS: [&str; 5] = [
+    "defaultScope",
+    "externalAuth",
+    "retry",
+    "sessionPersistence",
+    "useDefaultGateways",
+];
 
 fn find_schema_violations(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // `verify` has validated rendered objects.
@@ -89,14 +94,19 @@ fn find_schema_violations(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         violations.retain(|found| !is_accepted(object, found) && !is_filled_in_later(view, found));
         let misspelt = remove_misspelt(&mut violations);
         let lacks = |fields: &[&str]| {
-            violations.iter().any(|found| matches!(found.breach, Breach::Missing(name) if fields.contains(&name)))
+            violations
+                .iter()
+                .any(|found| matches!(found.breach, Breach::Missing(name) if fields.contains(&name)))
         };
         let may_be_patch = lacks(&DEFINING_FIELDS) && !view.places().is_built(file);
         // K8001 tells a workload without a selector from a patch. A duplicate key hides its second value.
         let is_partial = patch_files.contains(&file)
             || view.has_problem_in(file)
             || matches!(object.kind(), "DaemonSet" | "Deployment" | "StatefulSet") && lacks(&["selector"])
-            || may_be_patch && definitions.get(&(object.kind(), object.name())).is_some_and(|count| *count > 1);
+            || may_be_patch
+                && definitions
+                    .get(&(object.kind(), object.name()))
+                    .is_some_and(|count| *count > 1);
         for violation in violations.iter().filter(|found| !has_own_rule(object, found)) {
             let (field, is_missing) = match violation.breach {
                 Breach::Missing(_) if is_partial => continue,
@@ -146,11 +156,15 @@ fn remove_misspelt(violations: &mut Vec<ObjectViolation<'_>>) -> BTreeSet<String
         Breach::Unknown(Some(FieldHint::Place(path))) => Some(path.clone()),
         _ => None,
     };
-    let mut unknown: BTreeMap<String, String> =
-        violations.iter().filter_map(|found| Some((intended_path(found)?, found.path.clone()))).collect();
+    let mut unknown: BTreeMap<String, String> = violations
+        .iter()
+        .filter_map(|found| Some((intended_path(found)?, found.path.clone())))
+        .collect();
     let mut misspelt = BTreeSet::new();
     violations.retain(|found| {
-        let Breach::Missing(name) = found.breach else { return true };
+        let Breach::Missing(name) = found.breach else {
+            return true;
+        };
         let Some(written) = unknown.remove(format!("{}.{name}", found.path).trim_start_matches('.')) else {
             return true;
         };
@@ -184,9 +198,15 @@ fn is_filled_in_later(view: &View<'_>, violation: &ObjectViolation<'_>) -> bool 
     if matches!(violation.breach, Breach::Unknown(_)) {
         return has_template_marker(last_key(violation));
     }
-    let source = view.sources.get(node.span.file as usize).map_or("", |source| &source.text);
+    let source = view
+        .sources
+        .get(node.span.file as usize)
+        .map_or("", |source| &source.text);
     let (before, from) = source.split_at_checked(node.span.start as usize).unwrap_or_default();
-    let has_tag = before.split_whitespace().next_back().is_some_and(|word| word.starts_with('!'));
+    let has_tag = before
+        .split_whitespace()
+        .next_back()
+        .is_some_and(|word| word.starts_with('!'));
     let is_braced_name = from.starts_with('{') && matches!(node.map(), Some([only]) if only.value.is_null());
     let has_gap = match violation.breach {
         // A placeholder cannot turn a command line into a list.
@@ -250,7 +270,10 @@ fn describe_violation(object: Object<'_>, violation: &ObjectViolation<'_>) -> Di
     let path = violation.path.escape_debug();
     let subject = format!("{} `{}`", object.kind(), object_label(object));
     let invalid = format!("{subject} has an invalid `{key}`");
-    let explain = format!("look up the field with `kubectl explain {} --recursive`", object.kind().to_lowercase());
+    let explain = format!(
+        "look up the field with `kubectl explain {} --recursive`",
+        object.kind().to_lowercase()
+    );
     let mut reason = "the API server rejects the object";
     let (title, fix) = match &violation.breach {
         Breach::Unknown(hint) => {
@@ -262,13 +285,19 @@ fn describe_violation(object: Object<'_>, violation: &ObjectViolation<'_>) -> Di
             };
             (format!("{subject} has the unknown field `{key}`"), fix)
         }
-        Breach::Missing(name) => (format!("{subject} lacks the required field `{name}`"), format!("add `{name}`")),
+        Breach::Missing(name) => (
+            format!("{subject} lacks the required field `{name}`"),
+            format!("add `{name}`"),
+        ),
         Breach::Type { found, expected, .. } => {
             let fix = match node.input_value() {
                 Some(InputValue::Map | InputValue::List(_)) => "check the indentation and each `-`",
                 _ => "quotes make a value a text",
             };
-            (format!("`{key}` of {subject} is {found}, but must be {expected}"), format!("write {expected}; {fix}"))
+            (
+                format!("`{key}` of {subject} is {found}, but must be {expected}"),
+                format!("write {expected}; {fix}"),
+            )
         }
         Breach::Choice(choices) => {
             let all = || choices.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
@@ -284,7 +313,14 @@ fn describe_violation(object: Object<'_>, violation: &ObjectViolation<'_>) -> Di
     let place = match violation.key {
         None => object.place(),
         Some((_, at)) if node.scalar().is_none() && !violation.path.ends_with(']') => Place::Span(at),
-        Some(_) => Place::Span(node.map().and_then(<[_]>::first).map_or(violation.position, |first| first.key_span)),
+        Some(_) => Place::Span(
+            node.map()
+                .and_then(<[_]>::first)
+                .map_or(violation.position, |first| first.key_span),
+        ),
     };
-    RULE.finding(place, title).label(path.to_string()).because(reason).fix(fix)
+    RULE.finding(place, title)
+        .label(path.to_string())
+        .because(reason)
+        .fix(fix)
 }

@@ -55,7 +55,9 @@ fn find_spreads_that_count_old_pods(files: &View<'_>, findings: &mut Vec<Diagnos
                 && text_at(constraint, &["whenUnsatisfiable"]) == Some("DoNotSchedule")
                 && !by_revision(constraint)
         });
-        let Some(key) = strict.and_then(|constraint| node_at(constraint, &["topologyKey"])) else { continue };
+        let Some(key) = strict.and_then(|constraint| node_at(constraint, &["topologyKey"])) else {
+            continue;
+        };
         findings.push(
             RULE.finding(
                 Place::Span(key.span),
@@ -65,7 +67,10 @@ fn find_spreads_that_count_old_pods(files: &View<'_>, findings: &mut Vec<Diagnos
             .because(
                 "the scheduler places new pods in zones with few old pods, so most new pods may end up in one zone",
             )
-            .fix(format!("write `matchLabelKeys: [{}]` in this constraint", workload.revision_label())),
+            .fix(format!(
+                "write `matchLabelKeys: [{}]` in this constraint",
+                workload.revision_label()
+            )),
         );
     }
 }

@@ -120,7 +120,11 @@ enum RequestPathStore<'a> {
 /// Returns the services reachable from public ones, the stores that they need, and the stores that no service needs.
 fn request_path(blueprint: &Blueprint) -> (Vec<&Service>, Vec<RequestPathStore<'_>>) {
     let mut seen: BTreeSet<&str> = BTreeSet::new();
-    let mut ahead: Vec<&Service> = blueprint.services.iter().filter(|service| service.is_public()).collect();
+    let mut ahead: Vec<&Service> = blueprint
+        .services
+        .iter()
+        .filter(|service| service.is_public())
+        .collect();
     let mut services = Vec::new();
     let mut needed: BTreeMap<&str, bool> = BTreeMap::new();
     for need in blueprint.services.iter().flat_map(|service| &service.needs) {
@@ -140,13 +144,27 @@ fn request_path(blueprint: &Blueprint) -> (Vec<&Service>, Vec<RequestPathStore<'
     }
     services.sort_by(|a, b| a.name.cmp(&b.name));
     let counts = |reference: String| needed.get(reference.as_str()).copied().unwrap_or(true);
-    let postgres = blueprint.postgres.iter().filter(|store| counts(ItemRef::Postgres(&store.name).to_string()));
-    let redis = blueprint.redis.iter().filter(|store| counts(ItemRef::Redis(&store.name).to_string()));
-    (services, postgres.map(RequestPathStore::Postgres).chain(redis.map(RequestPathStore::Redis)).collect())
+    let postgres = blueprint
+        .postgres
+        .iter()
+        .filter(|store| counts(ItemRef::Postgres(&store.name).to_string()));
+    let redis = blueprint
+        .redis
+        .iter()
+        .filter(|store| counts(ItemRef::Redis(&store.name).to_string()));
+    (
+        services,
+        postgres
+            .map(RequestPathStore::Postgres)
+            .chain(redis.map(RequestPathStore::Redis))
+            .collect(),
+    )
 }
 
 fn single_point_finding(at: Path, title: String, why: &str, fix: &str) -> Diagnostic {
-    RULE.finding(Place::Value(at), title).because(format!("{why} (R-K8-24)")).fix(fix)
+    RULE.finding(Place::Value(at), title)
+        .because(format!("{why} (R-K8-24)"))
+        .fix(fix)
 }
 
 fn check_service(service: &Service, region: &Region, findings: &mut Vec<Diagnostic>) {
@@ -189,7 +207,11 @@ fn check_postgres(cluster: &Postgres, plan: &RegionPlan<'_>, findings: &mut Vec<
     let instances = |kind| parts(kind).map(Component::instances).sum::<usize>();
     let members = instances(Part::Member);
     if members == 1 {
-        let place = if cluster.on_kubernetes() { at.key("members") } else { at.key("hosts") };
+        let place = if cluster.on_kubernetes() {
+            at.key("members")
+        } else {
+            at.key("hosts")
+        };
         findings.push(single_point_finding(
             place,
             format!("PostgreSQL `{name}` has one member"),
@@ -263,12 +285,19 @@ fn find_single_points_of_failure_in_files(files: &View<'_>, findings: &mut Vec<D
     let mut report = |workload: &ManifestWorkload<'_>, who: &str, sender: Option<(Place, String)>| {
         let Some(least) = workload.min_replicas() else { return };
         let mut found = RULE
-            .finding(least.place, format!("{who} depend on the only pod of `{}`", object_label(workload.object)))
+            .finding(
+                least.place,
+                format!("{who} depend on the only pod of `{}`", object_label(workload.object)),
+            )
             .label(least.label);
         if let Some((place, label)) = sender {
             found = found.also(place, label);
         }
-        found.level = if workload.is_bare() { Level::Info } else { Level::Warning };
+        found.level = if workload.is_bare() {
+            Level::Info
+        } else {
+            Level::Warning
+        };
         findings.push(
             found
                 .because(
@@ -285,7 +314,11 @@ fn find_single_points_of_failure_in_files(files: &View<'_>, findings: &mut Vec<D
     for call in find_calls(files, files.cluster()) {
         if workload_of(call.caller).is_some_and(|caller| traffic.outside_traffic(caller).is_some()) {
             let reached = call.callees.iter().filter_map(|(pods, _)| workload_of(pods)).collect();
-            entries.push((call.caller.object.place(), "serves outside requests and calls it".to_owned(), reached));
+            entries.push((
+                call.caller.object.place(),
+                "serves outside requests and calls it".to_owned(),
+                reached,
+            ));
         }
     }
     for (place, label, reached) in entries {
@@ -297,7 +330,10 @@ fn find_single_points_of_failure_in_files(files: &View<'_>, findings: &mut Vec<D
             && reported.insert((only.object.namespace(), only.object.kind(), only.object.name()))
         {
             let mut found = RULE
-                .finding(least.place, format!("requests may find no pod of `{}`", object_label(only.object)))
+                .finding(
+                    least.place,
+                    format!("requests may find no pod of `{}`", object_label(only.object)),
+                )
                 .label(least.label)
                 .also(place.clone(), label.clone())
                 .because("a request does not start a pod, so it fails while there is none (R-K8-24)")
@@ -306,11 +342,16 @@ fn find_single_points_of_failure_in_files(files: &View<'_>, findings: &mut Vec<D
             others.push(found);
         }
         // Skip routes that reach several pods or an unknown number.
-        let counts: Option<Vec<i64>> = reached.iter().map(|workload| Some(workload.min_replicas()?.count)).collect();
+        let counts: Option<Vec<i64>> = reached
+            .iter()
+            .map(|workload| Some(workload.min_replicas()?.count))
+            .collect();
         let is_single =
             counts.is_some_and(|counts| counts.iter().fold(0i64, |sum, count| sum.saturating_add(*count)) == 1);
-        let single =
-            reached.iter().filter(|_| is_single).find(|workload| workload.min_replicas().is_some_and(|l| l.count == 1));
+        let single = reached
+            .iter()
+            .filter(|_| is_single)
+            .find(|workload| workload.min_replicas().is_some_and(|l| l.count == 1));
         let Some(workload) = single else { continue };
         let object = workload.object;
         if is_store(workload) || keeps_data(workload) && !has_shared_claim(files, workload) || is_console(workload) {
@@ -333,8 +374,12 @@ fn find_single_points_of_failure_in_files(files: &View<'_>, findings: &mut Vec<D
 /// Reports serving workloads without a zone spread, where another one shows that the cluster has zones.
 fn find_unspread_workloads(all: &[ManifestWorkload<'_>], traffic: &TrafficIndex<'_>) -> Vec<Diagnostic> {
     let is_spread = |workload: &&ManifestWorkload<'_>| {
-        let terms = workload.required_anti_affinity().chain(workload.preferred_anti_affinity());
-        terms.chain(workload.spread_constraints()).any(|term| text_at(term, &["topologyKey"]).is_some_and(is_zone))
+        let terms = workload
+            .required_anti_affinity()
+            .chain(workload.preferred_anti_affinity());
+        terms
+            .chain(workload.spread_constraints())
+            .any(|term| text_at(term, &["topologyKey"]).is_some_and(is_zone))
     };
     let (spread, others): (Vec<_>, Vec<_>) = all.iter().partition(is_spread);
     let zonal: BTreeSet<&str> = spread.iter().map(|own| own.object.namespace()).collect();

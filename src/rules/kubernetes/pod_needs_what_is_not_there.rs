@@ -47,7 +47,9 @@ fn find_missing_pod_inputs(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let generated = generated_names(files);
     for pods in files.cluster().all_pods() {
         for input in pod_inputs(pods) {
-            let Some(name) = text_at(input.name, &[]).filter(|name| !is_templated(name)) else { continue };
+            let Some(name) = text_at(input.name, &[]).filter(|name| !is_templated(name)) else {
+                continue;
+            };
             if !(matches!(input.kind, "ConfigMap" | "Secret") && generated.contains(name)) {
                 findings.extend(check_input(files, names, pods.object, &input, name));
             }
@@ -65,13 +67,22 @@ struct PodInput<'a> {
 fn pod_inputs<'a>(pods: &Pods<'a>) -> Vec<PodInput<'a>> {
     let mut inputs = Vec::new();
     let mut add = |kind, parent: Option<&'a Node>, field: &str| {
-        let Some(parent) = parent.filter(|parent| text_at(parent, &["optional"]) != Some("true")) else { return };
-        let keys = list_at(parent, &["items"]).chain([parent]).filter_map(|item| item.get("key")).collect();
+        let Some(parent) = parent.filter(|parent| text_at(parent, &["optional"]) != Some("true")) else {
+            return;
+        };
+        let keys = list_at(parent, &["items"])
+            .chain([parent])
+            .filter_map(|item| item.get("key"))
+            .collect();
         inputs.extend(parent.get(field).map(|name| PodInput { kind, name, keys }));
     };
     for container in pods.all_containers() {
         for variable in list_at(container, &["env"]) {
-            add("ConfigMap", node_at(variable, &["valueFrom", "configMapKeyRef"]), "name");
+            add(
+                "ConfigMap",
+                node_at(variable, &["valueFrom", "configMapKeyRef"]),
+                "name",
+            );
             add("Secret", node_at(variable, &["valueFrom", "secretKeyRef"]), "name");
         }
         for source in list_at(container, &["envFrom"]) {
@@ -82,7 +93,11 @@ fn pod_inputs<'a>(pods: &Pods<'a>) -> Vec<PodInput<'a>> {
     for volume in list_at(pods.template, &["spec", "volumes"]) {
         add("ConfigMap", volume.get("configMap"), "name");
         add("Secret", volume.get("secret"), "secretName");
-        add("PersistentVolumeClaim", volume.get("persistentVolumeClaim"), "claimName");
+        add(
+            "PersistentVolumeClaim",
+            volume.get("persistentVolumeClaim"),
+            "claimName",
+        );
     }
     for claim in list_at(pods.object.node, &["spec", "volumeClaimTemplates"]) {
         add("StorageClass", claim.get("spec"), "storageClassName");
@@ -122,14 +137,21 @@ fn check_input(
 ) -> Option<Diagnostic> {
     let kind = input.kind;
     let shown = name.escape_debug();
-    let namespace = if kind.ends_with("Class") { "default" } else { owner.namespace() };
+    let namespace = if kind.ends_with("Class") {
+        "default"
+    } else {
+        owner.namespace()
+    };
     let named = names.find(kind, namespace, name);
     if named.is_empty() {
         let near = names.mistyped(kind, namespace, name)?;
         let mut found = RULE
             .finding(
                 Place::Span(input.name.span),
-                format!("`{}` needs the {kind} `{shown}`, which is not in the files", object_label(owner)),
+                format!(
+                    "`{}` needs the {kind} `{shown}`, which is not in the files",
+                    object_label(owner)
+                ),
             )
             .label("not found")
             .because(if kind == "Service" {
@@ -143,10 +165,21 @@ fn check_input(
     }
     let data = ["data", "stringData", "binaryData"];
     let is_filled = |own: &Object<'_>| {
-        data.iter().any(|part| own.node.get(part).and_then(Node::map).is_some_and(|map| !map.is_empty()))
+        data.iter().any(|part| {
+            own.node
+                .get(part)
+                .and_then(Node::map)
+                .is_some_and(|map| !map.is_empty())
+        })
     };
-    let source = named.iter().find(|own| is_filled(own) && are_together(files, **own, owner))?;
-    let has = |key: &str| named.iter().any(|own| data.iter().any(|part| node_at(own.node, &[part, key]).is_some()));
+    let source = named
+        .iter()
+        .find(|own| is_filled(own) && are_together(files, **own, owner))?;
+    let has = |key: &str| {
+        named
+            .iter()
+            .any(|own| data.iter().any(|part| node_at(own.node, &[part, key]).is_some()))
+    };
     let mut keys = input.keys.iter().filter_map(|node| Some((node, text_at(node, &[])?)));
     let (node, key) = keys.find(|(_, key)| !is_templated(key) && !has(key))?;
     let title = format!(

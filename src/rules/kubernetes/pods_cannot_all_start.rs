@@ -46,7 +46,12 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Kubernetes,
     level: Level::Error,
     security: false,
-    fields: &["services.*.replicas", "services.*.volumes", "services.*.kubernetes", "regions.*.nodes"],
+    fields: &[
+        "services.*.replicas",
+        "services.*.volumes",
+        "services.*.kubernetes",
+        "regions.*.nodes",
+    ],
     check: Check::Blueprint(find_pods_without_a_place),
 };
 
@@ -76,9 +81,17 @@ fn find_pods_without_a_place(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
         all.retain(|pods| pods.most > 0 && pods.profile.kind != WorkloadKind::DaemonSet);
         let mut pools = BTreeMap::<_, Vec<_>>::new();
         for pods in &all {
-            match pods.limits().into_iter().filter(|limit| limit.pods < pods.most).min_by_key(|limit| limit.pods) {
+            match pods
+                .limits()
+                .into_iter()
+                .filter(|limit| limit.pods < pods.most)
+                .min_by_key(|limit| limit.pods)
+            {
                 Some(limit) => drop(found.entry(&pods.service.name).or_insert_with(|| pods.describe(limit))),
-                None => pods.pool_selector().into_iter().for_each(|key| pools.entry(key).or_default().push(pods)),
+                None => pods
+                    .pool_selector()
+                    .into_iter()
+                    .for_each(|key| pools.entry(key).or_default().push(pods)),
             }
         }
         findings.extend(pools.values().filter_map(|pool| check_pool(pool)));
@@ -91,33 +104,66 @@ fn find_pods_without_a_place(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
 
 impl<'a> StartingPods<'a> {
     fn new(blueprint: &Blueprint, service: &'a Service, region: &'a Region) -> Self {
-        let (least, most) = if service.spec.is_job() { (1, 1) } else { service.replicas(region) };
+        let (least, most) = if service.spec.is_job() {
+            (1, 1)
+        } else {
+            service.replicas(region)
+        };
         let most = if service.autoscaled(region) { most } else { least };
-        let most = if service.spec.is_job() && !region.is_primary() { 0 } else { most };
+        let most = if service.spec.is_job() && !region.is_primary() {
+            0
+        } else {
+            most
+        };
         let profile = PodProfile::new(blueprint, service, region);
-        Self { service, region, profile, least: least.into(), most: most.into() }
+        Self {
+            service,
+            region,
+            profile,
+            least: least.into(),
+            most: most.into(),
+        }
     }
 
     fn nodes(&self) -> Option<u64> {
-        self.profile.nodes_in(self.region, self.profile.usable_zones(self.region))
+        self.profile
+            .nodes_in(self.region, self.profile.usable_zones(self.region))
     }
 
     /// A text that is equal for the services on one counted node pool.
     fn pool_selector(&self) -> Option<String> {
-        let fields = self.service.block_fields(Some(self.region)).filter(|_| !self.service.spec.is_job())?;
-        let counts = &self.profile.subset.as_ref().filter(|subset| subset.missing.is_none())?.zones;
+        let fields = self
+            .service
+            .block_fields(Some(self.region))
+            .filter(|_| !self.service.spec.is_job())?;
+        let counts = &self
+            .profile
+            .subset
+            .as_ref()
+            .filter(|subset| subset.missing.is_none())?
+            .zones;
         let affinity = &fields.pod.field("affinity")["nodeAffinity"][REQUIRED];
         Some(format!("{} {affinity} {counts:?}", fields.pod.field("nodeSelector")))
     }
 
     fn stays_on_one_node(&self) -> bool {
         self.nodes() == Some(1)
-            || self.profile.rules.iter().any(|it| it.kind == DomainRuleKind::Beside && it.domain == PodDomain::Node)
+            || self
+                .profile
+                .rules
+                .iter()
+                .any(|it| it.kind == DomainRuleKind::Beside && it.domain == PodDomain::Node)
     }
 
     fn volume_limit(&self, volume: &PodVolume) -> Option<StartLimit> {
         let spread = &self.service.spec.spread;
-        let zones = self.region.spec.zones.iter().filter(|zone| self.profile.selects(zone)).count();
+        let zones = self
+            .region
+            .spec
+            .zones
+            .iter()
+            .filter(|zone| self.profile.selects(zone))
+            .count();
         let leaves_zone = spread.zone == SpreadMode::Hard && zones > 1;
         let leaves_node = leaves_zone || (spread.node == SpreadMode::Hard && self.nodes() != Some(1));
         // The scheduler knows the node of a local volume, but not the node to which a disk is attached.
@@ -139,7 +185,12 @@ impl<'a> StartingPods<'a> {
     fn limits(&self) -> Vec<StartLimit> {
         let volumes = self.profile.volumes.iter().filter(|volume| volume.is_common());
         let mut limits = Vec::from_iter(volumes.filter_map(|volume| self.volume_limit(volume)));
-        for rule in self.profile.rules.iter().filter(|rule| rule.kind == DomainRuleKind::Exclusive) {
+        for rule in self
+            .profile
+            .rules
+            .iter()
+            .filter(|rule| rule.kind == DomainRuleKind::Exclusive)
+        {
             let (place, count) = match rule.domain {
                 PodDomain::Node => ("node", self.nodes()),
                 // K8003 reports these.
@@ -149,7 +200,10 @@ impl<'a> StartingPods<'a> {
             limits.extend(count.map(|pods| StartLimit {
                 pods,
                 at: rule.at.clone(),
-                why: format!("each pod needs a {place} of its own, and {} has {pods} for them", self.region.name),
+                why: format!(
+                    "each pod needs a {place} of its own, and {} has {pods} for them",
+                    self.region.name
+                ),
                 fix: "remove this limit and rely on `spread`, or run fewer pods",
             }));
         }
@@ -160,7 +214,10 @@ impl<'a> StartingPods<'a> {
             limits.extend((each == 0 || self.profile.subset.is_some()).then(|| StartLimit {
                 pods: each.saturating_mul(count),
                 at: path!["regions", self.region.name, "nodes"],
-                why: format!("each of its {count} nodes in {} has room for {each} of these pods", self.region.name),
+                why: format!(
+                    "each of its {count} nodes in {} has room for {each} of these pods",
+                    self.region.name
+                ),
                 fix: "use more or larger nodes, or lower the requests of the service and its sidecars",
             }));
         }
@@ -172,7 +229,12 @@ impl<'a> StartingPods<'a> {
         let is_certain = limit.pods < self.least && self.service.spec.adopted.is_none();
         let level = if is_certain { Level::Error } else { Level::Warning };
         let title = format!("the pods of `{name}` cannot all start");
-        let count = path!["services", name, "replicas", if limit.pods < self.least { "min" } else { "max" }];
+        let count = path![
+            "services",
+            name,
+            "replicas",
+            if limit.pods < self.least { "min" } else { "max" }
+        ];
         RULE.finding_as(level, Place::Value(count), title)
             .label(format!("a sure place for {} of {}", limit.pods, self.most))
             .also(Place::Key(limit.at), "the limit")
@@ -187,16 +249,26 @@ fn check_pool(pool: &[&StartingPods<'_>]) -> Option<Diagnostic> {
     let region = first.region;
     let size = region.spec.nodes?;
     let count = first.nodes()?;
-    let wanted: ResourceRequest =
-        pool.iter().map(|it| (it.least, ResourceRequest::for_service(it.service, region))).sum();
-    let needed = wanted.cpu.div_ceil(size.cpu.millis().max(1)).max(wanted.memory.div_ceil(size.memory.get().max(1)));
+    let wanted: ResourceRequest = pool
+        .iter()
+        .map(|it| (it.least, ResourceRequest::for_service(it.service, region)))
+        .sum();
+    let needed = wanted
+        .cpu
+        .div_ceil(size.cpu.millis().max(1))
+        .max(wanted.memory.div_ceil(size.memory.get().max(1)));
     let at = first.profile.subset.as_ref()?.at.clone();
     (needed > count).then(|| {
-        RULE.finding(Place::Key(at), format!("the pods of this node pool cannot all start in {}", region.name))
-            .label(format!("{} services select it", pool.len()))
-            .also(Place::Key(path!["regions", region.name, "nodes"]), "the size of a node")
-            .because(format!("their minimum pods request {needed} nodes, and the pool has {count}"))
-            .fix("add nodes and count them in `eligibleNodes`, or lower the requests")
+        RULE.finding(
+            Place::Key(at),
+            format!("the pods of this node pool cannot all start in {}", region.name),
+        )
+        .label(format!("{} services select it", pool.len()))
+        .also(Place::Key(path!["regions", region.name, "nodes"]), "the size of a node")
+        .because(format!(
+            "their minimum pods request {needed} nodes, and the pool has {count}"
+        ))
+        .fix("add nodes and count them in `eligibleNodes`, or lower the requests")
     })
 }
 
@@ -204,7 +276,12 @@ fn find_shared_claims(all: &[StartingPods<'_>], findings: &mut Vec<Diagnostic>) 
     // Services come first, and jobs may take turns with each other.
     let mut holders = BTreeMap::<&str, &StartingPods<'_>>::new();
     for pods in all {
-        for volume in pods.profile.volumes.iter().filter(|it| it.origin == VolumeOrigin::Claim) {
+        for volume in pods
+            .profile
+            .volumes
+            .iter()
+            .filter(|it| it.origin == VolumeOrigin::Claim)
+        {
             let holder = *holders.entry(&volume.name).or_insert(pods);
             let may_share = match volume.claim.access_mode {
                 Some(VolumeAccess::OnePod) => false,
@@ -216,11 +293,17 @@ fn find_shared_claims(all: &[StartingPods<'_>], findings: &mut Vec<Diagnostic>) 
             if may_share || holder.service.name == pods.service.name || holder.service.spec.is_job() {
                 continue;
             }
-            let title = format!("`{}` may wait for a volume that `{}` holds", pods.service.name, holder.service.name);
+            let title = format!(
+                "`{}` may wait for a volume that `{}` holds",
+                pods.service.name, holder.service.name
+            );
             findings.push(
                 RULE.finding_as(Level::Warning, Place::Key(path!["services", pods.service.name]), title)
                     .also(Place::Key(volume.field_path("accessMode")), "the limit")
-                    .because(format!("both mount the claim `{}`, and nothing puts them on one node", volume.name))
+                    .because(format!(
+                        "both mount the claim `{}`, and nothing puts them on one node",
+                        volume.name
+                    ))
                     .fix(
                         "require a `podAffinity` to the other pods by `kubernetes.io/hostname`, or use `ReadWriteMany`",
                     ),

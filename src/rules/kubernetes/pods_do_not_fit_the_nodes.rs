@@ -73,8 +73,20 @@ fn find_insufficient_node_capacity(blueprint: &Blueprint, findings: &mut Vec<Dia
         let count = u64::from(nodes.count);
         let zones = region.spec.zones.len() as u64;
         let kinds = [
-            ("CPU", "cores", [least.cpu, most.cpu, stores.cpu], nodes.cpu.millis(), 1000),
-            ("memory", "GiB", [least.memory, most.memory, stores.memory], nodes.memory.get(), 1 << 30),
+            (
+                "CPU",
+                "cores",
+                [least.cpu, most.cpu, stores.cpu],
+                nodes.cpu.millis(),
+                1000,
+            ),
+            (
+                "memory",
+                "GiB",
+                [least.memory, most.memory, stores.memory],
+                nodes.memory.get(),
+                1 << 30,
+            ),
         ];
         for (what, unit, [least, most, stores], of_node, unit_size) in kinds {
             let all = count.saturating_mul(of_node);
@@ -85,19 +97,22 @@ fn find_insufficient_node_capacity(blueprint: &Blueprint, findings: &mut Vec<Dia
             };
             if most.saturating_add(stores) > all {
                 findings.push(
-                    finding(format!("the pods of {} may request more {what} than its nodes have", region.name))
-                        .because(format!(
-                            "services at their maximum request {} {unit} and data stores request {}: {} of {} \
+                    finding(format!(
+                        "the pods of {} may request more {what} than its nodes have",
+                        region.name
+                    ))
+                    .because(format!(
+                        "services at their maximum request {} {unit} and data stores request {}: {} of {} \
                              (R-K8-14)",
-                            shown(most),
-                            shown(stores),
-                            shown(most.saturating_add(stores)),
-                            shown(all)
-                        ))
-                        .fix(format!(
-                            "provide nodes for {} {unit} plus the system pods, or lower `replicas.max`",
-                            shown(most.saturating_add(stores))
-                        )),
+                        shown(most),
+                        shown(stores),
+                        shown(most.saturating_add(stores)),
+                        shown(all)
+                    ))
+                    .fix(format!(
+                        "provide nodes for {} {unit} plus the system pods, or lower `replicas.max`",
+                        shown(most.saturating_add(stores))
+                    )),
                 );
                 continue;
             }
@@ -106,21 +121,24 @@ fn find_insufficient_node_capacity(blueprint: &Blueprint, findings: &mut Vec<Dia
             let bound = stores / zones * (zones - 1);
             if zones > 1 && least.saturating_add(bound) > left {
                 findings.push(
-                    finding(format!("the pods of {} do not fit after the loss of one zone", region.name))
-                        .also(
-                            Place::Value(path!["regions", region.name, "zones"]),
-                            format!("{} of {zones} are left", zones - 1),
-                        )
-                        .because(format!(
-                            "services at their minimum request {} {unit} and the remaining data stores request {}; \
+                    finding(format!(
+                        "the pods of {} do not fit after the loss of one zone",
+                        region.name
+                    ))
+                    .also(
+                        Place::Value(path!["regions", region.name, "zones"]),
+                        format!("{} of {zones} are left", zones - 1),
+                    )
+                    .because(format!(
+                        "services at their minimum request {} {unit} and the remaining data stores request {}; \
                              {}/{zones} of {} is {} (R-K8-14)",
-                            shown(least),
-                            shown(bound),
-                            zones - 1,
-                            shown(all),
-                            shown(left)
-                        ))
-                        .fix("add nodes until the remaining zones can hold all these pods"),
+                        shown(least),
+                        shown(bound),
+                        zones - 1,
+                        shown(all),
+                        shown(left)
+                    ))
+                    .fix("add nodes until the remaining zones can hold all these pods"),
                 );
             }
         }
@@ -129,11 +147,17 @@ fn find_insufficient_node_capacity(blueprint: &Blueprint, findings: &mut Vec<Dia
 
 fn store_requests(blueprint: &Blueprint, region: &Region) -> ResourceRequest {
     let mut need = ResourceRequest::default();
-    let postgres = blueprint.postgres.iter().filter(|cluster| cluster.on_kubernetes() && cluster.is_self_hosted());
+    let postgres = blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| cluster.on_kubernetes() && cluster.is_self_hosted());
     for cluster in postgres.filter(|cluster| cluster.role(region).is_some()) {
         let spec = &cluster.spec;
         if let Some(resources) = &spec.resources {
-            need.add(cluster.member_count(region) as u64, ResourceRequest::new(resources.cpu, resources.memory));
+            need.add(
+                cluster.member_count(region) as u64,
+                ResourceRequest::new(resources.cpu, resources.memory),
+            );
         }
         if spec.pool.image.is_some() || cluster.uses_cnpg() && cluster.has_pool() {
             need.add(
@@ -142,7 +166,11 @@ fn store_requests(blueprint: &Blueprint, region: &Region) -> ResourceRequest {
             );
         }
     }
-    for redis in blueprint.redis.iter().filter(|redis| redis.on_kubernetes() && redis.in_region(region)) {
+    for redis in blueprint
+        .redis
+        .iter()
+        .filter(|redis| redis.on_kubernetes() && redis.in_region(region))
+    {
         need.add(redis.node_count() as u64, ResourceRequest::for_redis(redis));
     }
     need
@@ -151,16 +179,25 @@ fn store_requests(blueprint: &Blueprint, region: &Region) -> ResourceRequest {
 /// An amount in units, with one decimal where it is not whole: `52.5`.
 fn format_amount(amount: u64, unit_size: u64) -> String {
     let tenths = u128::from(amount) * 10 / u128::from(unit_size);
-    if tenths.is_multiple_of(10) { (tenths / 10).to_string() } else { format!("{}.{}", tenths / 10, tenths % 10) }
+    if tenths.is_multiple_of(10) {
+        (tenths / 10).to_string()
+    } else {
+        format!("{}.{}", tenths / 10, tenths % 10)
+    }
 }
 
 fn find_exceeded_quotas(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut by_namespace = BTreeMap::<&str, Vec<_>>::new();
     for workload in workloads(files) {
-        by_namespace.entry(workload.object.namespace()).or_default().push(workload);
+        by_namespace
+            .entry(workload.object.namespace())
+            .or_default()
+            .push(workload);
     }
     let counts_all = |quota: &Object<'_>| {
-        ["scopes", "scopeSelector"].iter().all(|key| node_at(quota.node, &["spec", key]).is_none())
+        ["scopes", "scopeSelector"]
+            .iter()
+            .all(|key| node_at(quota.node, &["spec", key]).is_none())
     };
     for quota in objects_of_kind(files, "ResourceQuota").filter(counts_all) {
         let here = by_namespace
@@ -170,8 +207,13 @@ fn find_exceeded_quotas(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             .filter(|own| are_together(files, own.object, quota));
         // Two definitions of one workload count once.
         let here: BTreeMap<_, _> = here.map(|own| ((own.object.kind(), own.object.name()), *own)).collect();
-        for entry in node_at(quota.node, &["spec", "hard"]).and_then(Node::map).unwrap_or_default() {
-            let Some(allowed) = quantity(&entry.value) else { continue };
+        for entry in node_at(quota.node, &["spec", "hard"])
+            .and_then(Node::map)
+            .unwrap_or_default()
+        {
+            let Some(allowed) = quantity(&entry.value) else {
+                continue;
+            };
             let [least, most] = [ManifestWorkload::min_replicas, ManifestWorkload::max_replicas].map(|replicas| {
                 let each = here.values().filter_map(|own| {
                     Some(pod_amount(own.template.at("spec"), &entry.key).saturating_mul(replicas(own)?.count.into()))
@@ -181,12 +223,22 @@ fn find_exceeded_quotas(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             if most <= allowed {
                 continue;
             }
-            let (level, needed, size) =
-                if least > allowed { (Level::Error, least, "minimum") } else { (Level::Warning, most, "maximum") };
-            let (unit, unit_size) = if entry.key.ends_with("memory") { ("Gi", 1000 << 30) } else { ("", 1000) };
+            let (level, needed, size) = if least > allowed {
+                (Level::Error, least, "minimum")
+            } else {
+                (Level::Warning, most, "maximum")
+            };
+            let (unit, unit_size) = if entry.key.ends_with("memory") {
+                ("Gi", 1000 << 30)
+            } else {
+                ("", 1000)
+            };
             let needed = format_amount(u64::try_from(needed / (ONE / 1000)).unwrap_or(u64::MAX), unit_size);
-            let title =
-                format!("the pods exceed `{}` of the quota `{}`", entry.key.escape_debug(), object_label(quota));
+            let title = format!(
+                "the pods exceed `{}` of the quota `{}`",
+                entry.key.escape_debug(),
+                object_label(quota)
+            );
             let mut found = RULE
                 .finding_as(level, Place::Span(entry.value.span), title)
                 .label(format!("the workloads need {needed}{unit} at their {size}"))

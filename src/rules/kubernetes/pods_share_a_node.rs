@@ -58,12 +58,17 @@ fn find_missing_node_spreads(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
         let are_apart = spread.node != SpreadMode::None || spread.zone == SpreadMode::Hard && min as usize <= zones;
         let at = path!["services", service.name];
         let place = Place::Value(at.key("spread").key("node"));
-        let Some(finding) = check_spread(&service.name, place, min.into(), are_apart) else { continue };
+        let Some(finding) = check_spread(&service.name, place, min.into(), are_apart) else {
+            continue;
+        };
         findings.push(
             finding
                 .label("not spread")
                 .also(Place::Value(at.key("replicas").key("min")), format!("{min} pods"))
-                .also(Place::Value(path!["regions", primary.name, "zones"]), format!("in {zones} zones"))
+                .also(
+                    Place::Value(path!["regions", primary.name, "zones"]),
+                    format!("in {zones} zones"),
+                )
                 .because(if spread.zone == SpreadMode::Hard {
                     format!("with {min} pods in {zones} zones, two share a zone and may run on the same node (F-K8-09)")
                 } else {
@@ -78,10 +83,14 @@ fn find_missing_node_spreads(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
 fn find_missing_node_spreads_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in workloads(files) {
         let Some(least) = workload.min_replicas() else { continue };
-        let has_default_spread = !workload.spread_constraints().any(|term| workload.is_selected_by_term(term));
+        let has_default_spread = !workload
+            .spread_constraints()
+            .any(|term| workload.is_selected_by_term(term));
         let are_apart = has_default_spread || keeps_apart(workload);
         let name = object_label(workload.object);
-        let Some(finding) = check_spread(&name, workload.object.place(), least.count, are_apart) else { continue };
+        let Some(finding) = check_spread(&name, workload.object.place(), least.count, are_apart) else {
+            continue;
+        };
         findings.push(
             finding
                 .label("not spread over nodes")

@@ -95,7 +95,10 @@ fn find_network_policy_faults(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
         || network_policies(files).any(|own| foreign.contains(&Some(own.namespace())))
     {
         for found in &mut findings[first..] {
-            files.mark_doubted(found, "a policy of another API, or one that Kyverno generates, may allow the traffic");
+            files.mark_doubted(
+                found,
+                "a policy of another API, or one that Kyverno generates, may allow the traffic",
+            );
         }
     }
 }
@@ -109,7 +112,9 @@ fn are_generated(files: &FileSet) -> bool {
 pub(super) fn find_unmatched_policies(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let references = References::new(files);
     for policy in network_policies(files) {
-        let Some(entry) = node_at(policy.node, &["spec"]).and_then(|spec| spec.entry("podSelector")) else { continue };
+        let Some(entry) = node_at(policy.node, &["spec"]).and_then(|spec| spec.entry("podSelector")) else {
+            continue;
+        };
         let namespace = policy.namespace();
         let selector = Selector::Labels(&entry.value);
         // An empty one is for all pods, however many there are. So is hagen's default for its own pods.
@@ -141,8 +146,14 @@ fn find_blocked_dns(
     let variables = Variables::from_files(files);
     for pods in cluster.all_pods() {
         let restricting = policies.restricting_policies(pods, Direction::Egress);
-        let Some(first) = policy_to_report(&restricting) else { continue };
-        let port = |number| DestinationPort { protocol: "UDP", number, owner: None };
+        let Some(first) = policy_to_report(&restricting) else {
+            continue;
+        };
+        let port = |number| DestinationPort {
+            protocol: "UDP",
+            number,
+            owner: None,
+        };
         let serves = |policy: Object<'_>, peer: &Node| may_serve_dns(cluster, policy, peer);
         if DNS.into_iter().any(|number| allows_traffic(&restricting, Direction::Egress, port(number), serves))
             || !calls_by_name(&variables, pods, &restricting)
@@ -161,17 +172,20 @@ fn find_blocked_dns(
     for (policy, names) in cut {
         let all: Vec<String> = names.iter().map(|name| format!("`{}`", name.escape_debug())).collect();
         findings.push(
-            RULE.finding(policy.place(), format!("no NetworkPolicy lets {} query DNS", all.join(", ")))
-                .label("restricts egress")
-                .because(
-                    "a pod selected for egress may send only what a NetworkPolicy allows, and none allows UDP port 53 \
+            RULE.finding(
+                policy.place(),
+                format!("no NetworkPolicy lets {} query DNS", all.join(", ")),
+            )
+            .label("restricts egress")
+            .because(
+                "a pod selected for egress may send only what a NetworkPolicy allows, and none allows UDP port 53 \
                      to the DNS server (R-K8-39)",
-                )
-                .fix(
-                    "open UDP and TCP 53 to namespaceSelector kubernetes.io/metadata.name: kube-system with \
+            )
+            .fix(
+                "open UDP and TCP 53 to namespaceSelector kubernetes.io/metadata.name: kube-system with \
                      podSelector k8s-app: kube-dns; if the node itself serves DNS (EKS Auto Mode, GKE with Cloud \
                      DNS), open them to its address (F-K8-17)",
-                ),
+            ),
         );
     }
 }
@@ -195,20 +209,29 @@ fn may_serve_dns(cluster: &Cluster<'_>, policy: Object<'_>, peer: &Node) -> bool
 fn calls_by_name(variables: &Variables<'_>, pods: &Pods<'_>, restricting: &[Object<'_>]) -> bool {
     let everywhere =
         |peer: &Node| text_at(peer, &["ipBlock", "cidr"]).is_none_or(|range| matches!(range, "0.0.0.0/0" | "::/0"));
-    let mut all = restricting.iter().flat_map(|policy| policy_rules(*policy, Direction::Egress));
+    let mut all = restricting
+        .iter()
+        .flat_map(|policy| policy_rules(*policy, Direction::Egress));
     all.any(|rule| {
         let peers = rule_peers(rule, Direction::Egress);
         // A DNS rule is not a call, even if it opens only TCP. Pods reach the API server by address.
-        let for_names =
-            DNS.into_iter().any(|number| opens_port(rule, DestinationPort { protocol: "UDP", number, owner: None }))
-                || list_at(rule, &["ports"]).next().is_some()
-                    && list_at(rule, &["ports"]).all(|port| matches!(text_at(port, &["port"]), Some("53" | "6443")));
+        let for_names = DNS.into_iter().any(|number| {
+            opens_port(
+                rule,
+                DestinationPort {
+                    protocol: "UDP",
+                    number,
+                    owner: None,
+                },
+            )
+        }) || list_at(rule, &["ports"]).next().is_some()
+            && list_at(rule, &["ports"]).all(|port| matches!(text_at(port, &["port"]), Some("53" | "6443")));
         let all_ports = rule.get("ports").is_none();
         (all_ports || !for_names) && (peers.is_empty() || peers.into_iter().any(everywhere))
-    }) || variables
-        .environment(pods)
-        .into_iter()
-        .any(|(name, node)| node.scalar().is_some_and(|scalar| !parse_addresses(name, &scalar.text).is_empty()))
+    }) || variables.environment(pods).into_iter().any(|(name, node)| {
+        node.scalar()
+            .is_some_and(|scalar| !parse_addresses(name, &scalar.text).is_empty())
+    })
 }
 
 fn find_blocked_scrapes(
@@ -219,8 +242,14 @@ fn find_blocked_scrapes(
 ) {
     for scrape in find_scrapes(files, cluster) {
         let restricting = policies.restricting_policies(scrape.pods, Direction::Ingress);
-        let Some(first) = policy_to_report(&restricting) else { continue };
-        let port = DestinationPort { protocol: "TCP", number: scrape.number, owner: Some(scrape.pods) };
+        let Some(first) = policy_to_report(&restricting) else {
+            continue;
+        };
+        let port = DestinationPort {
+            protocol: "TCP",
+            number: scrape.number,
+            owner: Some(scrape.pods),
+        };
         if allows_traffic(&restricting, Direction::Ingress, port, |policy, peer| {
             may_run(&SCRAPERS, cluster, policy, peer)
         }) {
@@ -240,7 +269,10 @@ fn find_blocked_scrapes(
             .because(
                 "no NetworkPolicy that selects these pods opens the port to a peer that could be Prometheus (R-K8-39)",
             )
-            .fix(format!("open TCP {} to the namespace that Prometheus runs in", scrape.number)),
+            .fix(format!(
+                "open TCP {} to the namespace that Prometheus runs in",
+                scrape.number
+            )),
         );
     }
 }
@@ -253,7 +285,9 @@ fn may_run(programs: &[&str], cluster: &Cluster<'_>, policy: Object<'_>, peer: &
     }
     // An empty selector picks every pod of the namespace, and a chart may put the program there.
     let names_pods = |selector: &&Node| selector.map().is_some_and(|entries| !entries.is_empty());
-    let Some(selector) = peer.get("podSelector").filter(names_pods) else { return true };
+    let Some(selector) = peer.get("podSelector").filter(names_pods) else {
+        return true;
+    };
     let picked = cluster.candidate_pods(own, Selector::Labels(selector));
     let runs_one = |pods: &&Pods<'_>| {
         let mut images = pods.containers().filter_map(|container| text_at(container, &["image"]));
@@ -274,7 +308,10 @@ fn find_blocked_calls(
     let is_built = |node: &Node| files.places().is_built(node.span.file);
     let mut shared: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
     for call in &calls {
-        shared.entry(origin(call.at)).or_default().insert(call.caller.object.name());
+        shared
+            .entry(origin(call.at))
+            .or_default()
+            .insert(call.caller.object.name());
     }
     for call in calls {
         let caller = call.caller;
@@ -283,12 +320,22 @@ fn find_blocked_calls(
         }
         let out = policies.restricting_policies(caller, Direction::Egress);
         let leaves = call.callees.iter().any(|(pods, number)| {
-            let port = DestinationPort { protocol: "TCP", number: *number, owner: Some(pods) };
-            allows_traffic(&out, Direction::Egress, port, |policy, peer| peer_may_match(peer, policy, cluster, pods))
+            let port = DestinationPort {
+                protocol: "TCP",
+                number: *number,
+                owner: Some(pods),
+            };
+            allows_traffic(&out, Direction::Egress, port, |policy, peer| {
+                peer_may_match(peer, policy, cluster, pods)
+            })
         });
         let closed_in = call.callees.iter().map(|(pods, number)| {
             let inward = policies.restricting_policies(pods, Direction::Ingress);
-            let port = DestinationPort { protocol: "TCP", number: *number, owner: Some(pods) };
+            let port = DestinationPort {
+                protocol: "TCP",
+                number: *number,
+                owner: Some(pods),
+            };
             let enters = callers.may_enter(&inward, port, cluster, caller);
             (!enters).then(|| policy_to_report(&inward)).flatten()
         });
@@ -299,7 +346,9 @@ fn find_blocked_calls(
             (true, None) => continue,
         };
         let Some(policy) = policy else { continue };
-        let Some((pods, number)) = call.callees.first() else { continue };
+        let Some((pods, number)) = call.callees.first() else {
+            continue;
+        };
         let blocked = if leaves { pods } else { caller };
         let mut found = RULE
             .finding(
@@ -310,7 +359,10 @@ fn find_blocked_calls(
                     call.service.name().escape_debug()
                 ),
             )
-            .label(format!("restricts traffic {way} `{}`", blocked.object.name().escape_debug()))
+            .label(format!(
+                "restricts traffic {way} `{}`",
+                blocked.object.name().escape_debug()
+            ))
             .also(Place::Span(call.at.span), "the call")
             .because(format!(
                 "the NetworkPolicies that select `{}` do not allow this call on TCP {number}, the pod port of `{}` \
@@ -318,10 +370,19 @@ fn find_blocked_calls(
                 blocked.object.name().escape_debug(),
                 call.service.name().escape_debug()
             ))
-            .fix(format!("allow TCP {number} as egress from the caller and as ingress to the called pods"));
+            .fix(format!(
+                "allow TCP {number} as egress from the caller and as ingress to the called pods"
+            ));
         if shared.get(&origin(call.at)).is_some_and(|callers| callers.len() > 1) {
-            files.mark_doubted(&mut found, "several workloads get this address, and this one may not use it");
-        } else if is_built(policy.node) && ![call.at, caller.object.node, pods.object.node].into_iter().all(is_built) {
+            files.mark_doubted(
+                &mut found,
+                "several workloads get this address, and this one may not use it",
+            );
+        } else if is_built(policy.node)
+            && ![call.at, caller.object.node, pods.object.node]
+                .into_iter()
+                .all(is_built)
+        {
             files.mark_doubted(&mut found, "Kustomize builds the NetworkPolicy, but not both workloads");
         }
         findings.push(found);
@@ -331,7 +392,9 @@ fn find_blocked_calls(
 /// Whether pods are in a mesh in ambient mode: there their traffic has other ports than it seems to.
 fn is_ambient(cluster: &Cluster<'_>, pods: &Pods<'_>) -> bool {
     const MODE: &str = "istio.io/dataplane-mode";
-    let of_namespace = cluster.labels(pods.object.namespace()).and_then(|labels| labels.get(MODE));
+    let of_namespace = cluster
+        .labels(pods.object.namespace())
+        .and_then(|labels| labels.get(MODE));
     pods.labels.get(MODE).or(of_namespace) == Some(&"ambient")
 }
 
@@ -340,11 +403,21 @@ fn find_blocked_routes(files: &View<'_>, policies: &NetworkPolicyIndex<'_>, find
     let cluster = files.cluster();
     let mut reported = BTreeSet::new();
     let check = |backend: Backend<'_>| {
-        let service = *cluster.names().find("Service", backend.namespace, backend.name).first()?;
-        let pods = *cluster.pods_behind(service, files.places()).first().filter(|pods| !is_ambient(cluster, pods))?;
+        let service = *cluster
+            .names()
+            .find("Service", backend.namespace, backend.name)
+            .first()?;
+        let pods = *cluster
+            .pods_behind(service, files.places())
+            .first()
+            .filter(|pods| !is_ambient(cluster, pods))?;
         let number = pods.port_number(target_port(find_port(service, &backend.port.as_ref()?.1)?)?)?;
         let restricting = policies.restricting_policies(pods, Direction::Ingress);
-        let port = DestinationPort { protocol: "TCP", number, owner: Some(pods) };
+        let port = DestinationPort {
+            protocol: "TCP",
+            number,
+            owner: Some(pods),
+        };
         let may_route = |policy: Object<'_>, peer: &Node| may_run(&PROXIES, cluster, policy, peer);
         let policy = policy_to_report(&restricting).filter(|own| are_together(files, *own, pods.object))?;
         let is_open = allows_traffic(&restricting, Direction::Ingress, port, may_route);
@@ -359,7 +432,9 @@ fn find_blocked_routes(files: &View<'_>, policies: &NetworkPolicyIndex<'_>, find
             .label("restricts ingress")
             .also(Place::Span(backend.at.span), "the route")
             .because("the port is open to no peer that could be the ingress controller or load balancer (R-K8-39)")
-            .fix(format!("open TCP {number} to the controller's namespace, or to the load balancer's subnets"))
+            .fix(format!(
+                "open TCP {number} to the controller's namespace, or to the load balancer's subnets"
+            ))
         })
     };
     let is_from_outside = |backend: &Backend<'_>| match backend.route.kind() {
@@ -368,24 +443,45 @@ fn find_blocked_routes(files: &View<'_>, policies: &NetworkPolicyIndex<'_>, find
         }
         kind => matches!(kind, "Ingress" | "IngressRoute"),
     };
-    findings.extend(service_backends(files).into_iter().filter(is_from_outside).filter_map(check));
+    findings.extend(
+        service_backends(files)
+            .into_iter()
+            .filter(is_from_outside)
+            .filter_map(check),
+    );
 }
 
 /// Reports pods that have the address of an operator's store, but may send nothing to its port.
 fn find_blocked_stores(files: &View<'_>, policies: &NetworkPolicyIndex<'_>, findings: &mut Vec<Diagnostic>) {
-    let ports: BTreeMap<&str, u16> =
-        files.stores().iter().flat_map(|own| &own.services).map(|own| (own.name.as_str(), own.port)).collect();
+    let ports: BTreeMap<&str, u16> = files
+        .stores()
+        .iter()
+        .flat_map(|own| &own.services)
+        .map(|own| (own.name.as_str(), own.port))
+        .collect();
     let variables = Variables::from_files(files);
-    for pods in files.cluster().all_pods().filter(|pods| !ports.is_empty() && !is_ambient(files.cluster(), pods)) {
+    for pods in files
+        .cluster()
+        .all_pods()
+        .filter(|pods| !ports.is_empty() && !is_ambient(files.cluster(), pods))
+    {
         let restricting = policies.restricting_policies(pods, Direction::Egress);
-        let Some(policy) = policy_to_report(&restricting) else { continue };
+        let Some(policy) = policy_to_report(&restricting) else {
+            continue;
+        };
         let addresses = variables
             .environment(pods)
             .into_iter()
             .flat_map(|(name, node)| parse_addresses(name, text_at(node, &[]).unwrap_or_default()));
-        let called: BTreeMap<_, _> = addresses.filter_map(|own| ports.get_key_value(own.service("")?.0)).collect();
+        let called: BTreeMap<_, _> = addresses
+            .filter_map(|own| ports.get_key_value(own.service("")?.0))
+            .collect();
         for (service, number) in called {
-            let port = DestinationPort { protocol: "TCP", number: i64::from(*number), owner: None };
+            let port = DestinationPort {
+                protocol: "TCP",
+                number: i64::from(*number),
+                owner: None,
+            };
             if !allows_traffic(&restricting, Direction::Egress, port, |_, _| true) {
                 findings.push(
                     RULE.finding(

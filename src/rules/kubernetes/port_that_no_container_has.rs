@@ -46,9 +46,17 @@ fn find_missing_ports(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let pods = files.cluster().pods_behind(service, files.places());
         findings.extend(service_ports(service).filter_map(|port| check_target(files, service, port, &pods)));
     }
-    for pods in files.cluster().all_pods().filter(|pods| !files.workloads().patches.has_file(pods.template.span.file)) {
+    for pods in files
+        .cluster()
+        .all_pods()
+        .filter(|pods| !files.workloads().patches.has_file(pods.template.span.file))
+    {
         for container in pods.containers() {
-            findings.extend(PROBES.into_iter().filter_map(|key| check_probe(files, pods, container, key)));
+            findings.extend(
+                PROBES
+                    .into_iter()
+                    .filter_map(|key| check_probe(files, pods, container, key)),
+            );
         }
     }
 }
@@ -57,11 +65,18 @@ fn find_missing_ports(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
 const MESH_PORTS: [&str; 6] = ["15020", "15021", "15090", "4191", "http-envoy-prom", "linkerd-admin"];
 
 fn check_target(files: &View<'_>, service: Object<'_>, port: &Node, behind: &[&Pods<'_>]) -> Option<Diagnostic> {
-    let node = port.get("targetPort").filter(|node| !node.is_null()).or_else(|| port.get("port"))?;
+    let node = port
+        .get("targetPort")
+        .filter(|node| !node.is_null())
+        .or_else(|| port.get("port"))?;
     let wanted = text_at(node, &[])?;
     let first = behind.first()?;
     let may_listen = |pods: &&Pods<'_>| {
-        let is_probed = |own: &Node| PROBES.iter().any(|key| probe_port(own, key).is_some_and(|port| port.same(node)));
+        let is_probed = |own: &Node| {
+            PROBES
+                .iter()
+                .any(|key| probe_port(own, key).is_some_and(|port| port.same(node)))
+        };
         pods.all_containers().any(|container| declares(container, wanted))
             || is_number(wanted)
                 && (pods.containers().next().is_some_and(|main| main.get("ports").is_none())
@@ -77,7 +92,13 @@ fn check_target(files: &View<'_>, service: Object<'_>, port: &Node, behind: &[&P
         object_label(service),
         wanted.escape_debug()
     );
-    let mut found = port_finding(files, first, node, title, "connections to this port of the Service fail")?;
+    let mut found = port_finding(
+        files,
+        first,
+        node,
+        title,
+        "connections to this port of the Service fail",
+    )?;
     doubt_if_patched(files, service, &["ports", "selector"], &mut found);
     Some(found)
 }
@@ -85,13 +106,21 @@ fn check_target(files: &View<'_>, service: Object<'_>, port: &Node, behind: &[&P
 fn check_probe(files: &View<'_>, pods: &Pods<'_>, container: &Node, key: &str) -> Option<Diagnostic> {
     let node = probe_port(container, key)?;
     let wanted = text_at(node, &[])?;
-    let is_remote = ["httpGet", "tcpSocket"].iter().any(|kind| node_at(container, &[key, kind, "host"]).is_some());
+    let is_remote = ["httpGet", "tcpSocket"]
+        .iter()
+        .any(|kind| node_at(container, &[key, kind, "host"]).is_some());
     // Probes that agree on a number show a port for health checks, which needs no declaration.
-    let agreeing = PROBES.iter().filter_map(|key| probe_port(container, key)).filter(|port| port.same(node)).count();
+    let agreeing = PROBES
+        .iter()
+        .filter_map(|key| probe_port(container, key))
+        .filter(|port| port.same(node))
+        .count();
     let may_listen = is_remote
         || agreeing > 1
         || container.get("ports").is_none()
-        || pods.all_containers().any(|own| declares(own, wanted) || mentions(own, wanted));
+        || pods
+            .all_containers()
+            .any(|own| declares(own, wanted) || mentions(own, wanted));
     if declares(container, wanted) || is_number(wanted) && may_listen {
         return None;
     }
@@ -112,7 +141,11 @@ fn port_finding(files: &View<'_>, pods: &Pods<'_>, node: &Node, title: String, w
         name => format!("{number} ({})", name.escape_debug()),
     };
     let ports: Vec<String> = pods.ports().into_iter().map(describe).collect();
-    let ports = if ports.is_empty() { "no port".to_owned() } else { ports.join(", ") };
+    let ports = if ports.is_empty() {
+        "no port".to_owned()
+    } else {
+        ports.join(", ")
+    };
     let mut found = RULE
         .finding(Place::Span(node.span), title)
         .label("no such port")
@@ -146,6 +179,9 @@ fn mentions(container: &Node, number: &str) -> bool {
     let words = command_words(container).map(|(_, word)| word).chain(values);
     let mut fronts = words.filter_map(|word| word.strip_suffix(number));
     fronts.any(|front| {
-        matches!(front, "" | ":") || ["=", "=:", "0.0.0.0:", "]:", "+:", "*:"].iter().any(|end| front.ends_with(end))
+        matches!(front, "" | ":")
+            || ["=", "=:", "0.0.0.0:", "]:", "+:", "*:"]
+                .iter()
+                .any(|end| front.ends_with(end))
     })
 }

@@ -57,29 +57,47 @@ pub(crate) static RULE: Rule = Rule {
     }),
 };
 
-const PREMISES: &[Premise] = &[Premise::WorkloadFields(&["livenessProbe", "readinessProbe", "startupProbe"])];
+const PREMISES: &[Premise] = &[Premise::WorkloadFields(&[
+    "livenessProbe",
+    "readinessProbe",
+    "startupProbe",
+])];
 
 fn find_bad_probe_timeouts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
         let probes = &service.spec.probes;
-        let configured = [("readiness", &probes.readiness, READINESS), ("liveness", &probes.liveness, LIVENESS)];
+        let configured = [
+            ("readiness", &probes.readiness, READINESS),
+            ("liveness", &probes.liveness, LIVENESS),
+        ];
         for (name, probe, default) in configured {
-            let Some(probe) = probe.as_ref().filter(|probe| probe.timeout >= probe.period) else { continue };
+            let Some(probe) = probe.as_ref().filter(|probe| probe.timeout >= probe.period) else {
+                continue;
+            };
             let at = path!["services", service.name, "probes", name];
             let failures = probe.failures.unwrap_or(default.failures);
             findings.push(
                 RULE.finding(
                     Place::Value(at.key("timeout")),
-                    format!("the {name} probe of `{}` has a timeout at least as long as its period", service.name),
+                    format!(
+                        "the {name} probe of `{}` has a timeout at least as long as its period",
+                        service.name
+                    ),
                 )
                 .label(format!("waits {:#}", probe.timeout))
-                .also(Place::Value(at.key("period")), format!("probes every {:#}", probe.period))
+                .also(
+                    Place::Value(at.key("period")),
+                    format!("probes every {:#}", probe.period),
+                )
                 .because(format!(
                     "{:#} ≥ {:#}: each probe delays the next, so {failures} failures take longer than {failures} × \
                      {:#} (F-K8-04)",
                     probe.timeout, probe.period, probe.period
                 ))
-                .fix(format!("set a period longer than {:#}, or shorten the timeout", probe.timeout)),
+                .fix(format!(
+                    "set a period longer than {:#}, or shorten the timeout",
+                    probe.timeout
+                )),
             );
         }
     }
@@ -109,7 +127,9 @@ fn find_bad_probe_timeouts_in_files(files: &View<'_>, findings: &mut Vec<Diagnos
 fn check_liveness_timeout(container_name: &str, container: &Node) -> Option<Diagnostic> {
     let probe = ProbeEntry::from_container(container, "livenessProbe")?;
     let timings = probe.timings()?;
-    let needs_response = ["exec", "grpc", "httpGet"].iter().any(|key| probe.entry.value.get(key).is_some());
+    let needs_response = ["exec", "grpc", "httpGet"]
+        .iter()
+        .any(|key| probe.entry.value.get(key).is_some());
     // A probe with its own grace period fences a process that must stop at once.
     if timings.failures == 1
         && probe.explicit_field("timeoutSeconds").is_some()

@@ -37,7 +37,8 @@ impl<'a> ProbeEntry<'a> {
 
     /// The place of a field, or of the probe if the field has its default.
     pub(crate) fn place_of(self, key: &str) -> Place {
-        self.explicit_field(key).map_or_else(|| self.place(), |node| Place::Span(node.span))
+        self.explicit_field(key)
+            .map_or_else(|| self.place(), |node| Place::Span(node.span))
     }
 
     /// A field that is set explicitly. Zero also means the default.
@@ -89,7 +90,9 @@ pub(super) struct PreStop<'a> {
 impl PreStop<'_> {
     /// How long it runs, if that is known.
     pub(super) fn duration(&self) -> Option<Duration> {
-        self.sleeps.filter(|_| self.only_sleeps).map(|seconds| Duration::from_secs(seconds.unsigned_abs()))
+        self.sleeps
+            .filter(|_| self.only_sleeps)
+            .map(|seconds| Duration::from_secs(seconds.unsigned_abs()))
     }
 }
 
@@ -100,10 +103,15 @@ pub(super) fn pre_stops(template: &Node) -> Vec<PreStop<'_>> {
 
 fn parse_pre_stop(node: &Node) -> PreStop<'_> {
     if let Some(seconds) = int_at(node, &["sleep", "seconds"]).filter(|s| (0..=i64::from(i32::MAX)).contains(s)) {
-        return PreStop { node, sleeps: Some(seconds), only_sleeps: true };
+        return PreStop {
+            node,
+            sleeps: Some(seconds),
+            only_sleeps: true,
+        };
     }
-    let words: Vec<&str> =
-        list_at(node, &["exec", "command"]).filter_map(|word| word.scalar().map(|word| &*word.text)).collect();
+    let words: Vec<&str> = list_at(node, &["exec", "command"])
+        .filter_map(|word| word.scalar().map(|word| &*word.text))
+        .collect();
     let sleep = match words.as_slice() {
         [program, seconds] if program.rsplit('/').next() == Some("sleep") => parse_sleep(seconds, true),
         [shell, flag, script]
@@ -113,11 +121,16 @@ fn parse_pre_stop(node: &Node) -> PreStop<'_> {
         {
             let line = script.trim_start();
             let rest = line.strip_prefix("/bin/").unwrap_or(line).strip_prefix("sleep");
-            rest.filter(|rest| rest.starts_with(char::is_whitespace)).and_then(|rest| parse_sleep(rest.trim(), false))
+            rest.filter(|rest| rest.starts_with(char::is_whitespace))
+                .and_then(|rest| parse_sleep(rest.trim(), false))
         }
         _ => None,
     };
-    PreStop { node, sleeps: sleep.map(|(seconds, _)| seconds), only_sleeps: sleep.is_some_and(|(_, only)| only) }
+    PreStop {
+        node,
+        sleeps: sleep.map(|(seconds, _)| seconds),
+        only_sleeps: sleep.is_some_and(|(_, only)| only),
+    }
 }
 
 /// Parses the leading seconds, and returns whether nothing follows them.
@@ -134,18 +147,29 @@ pub(super) const PROBES: [&str; 3] = ["readinessProbe", "livenessProbe", "startu
 
 /// The port that a container's probe connects to.
 pub(super) fn probe_port<'a>(container: &'a Node, key: &str) -> Option<&'a Node> {
-    ["httpGet", "tcpSocket", "grpc"].into_iter().find_map(|kind| node_at(container, &[key, kind, "port"]))
+    ["httpGet", "tcpSocket", "grpc"]
+        .into_iter()
+        .find_map(|kind| node_at(container, &[key, kind, "port"]))
 }
 
 /// Whether a variable gives a container a store. Without one, the name of a probe's path is no sign of a dependency.
 pub(super) fn uses_store(files: &View<'_>, workload: Object<'_>, container: &Node) -> bool {
-    let Some(template) = workload.template() else { return false };
+    let Some(template) = workload.template() else {
+        return false;
+    };
     let find = |kind: &str, name: &str| files.referenced_by(workload, kind, name);
     let views = ContainerView::read_all(&WorkloadPod::new(workload, template), &find, "containers");
-    let Some(view) = views.iter().find(|view| std::ptr::eq(view.container, container)) else { return false };
+    let Some(view) = views.iter().find(|view| std::ptr::eq(view.container, container)) else {
+        return false;
+    };
     // Secrets are rarely among the files, so the name of one stands for its variables.
-    view.missing.iter().any(|source| source.mount_path.is_empty() && mentions_store(source.name))
-        || view.variables.iter().any(|(name, value)| selects_store(name, value.as_deref().unwrap_or_default()))
+    view.missing
+        .iter()
+        .any(|source| source.mount_path.is_empty() && mentions_store(source.name))
+        || view
+            .variables
+            .iter()
+            .any(|(name, value)| selects_store(name, value.as_deref().unwrap_or_default()))
 }
 
 /// The part of a probe that names another system: a host, or a health path for a store.
@@ -161,17 +185,29 @@ pub(super) fn probed_dependency<'a>(
         let host = host.trim_matches(['"', '\'']);
         host.starts_with(|c: char| c.is_ascii_lowercase()) && !host.starts_with("localhost") && !host.contains('$')
     };
-    let host = ["httpGet", "tcpSocket"].into_iter().find_map(|kind| node_at(probe, &[kind, "host"]));
+    let host = ["httpGet", "tcpSocket"]
+        .into_iter()
+        .find_map(|kind| node_at(probe, &[kind, "host"]));
     let path = node_at(probe, &["httpGet", "path"]).filter(|path| {
-        text_at(path, &[])
-            .is_some_and(|path| path.split(['/', '?', '=', ',']).skip(2).any(|part| STORES.contains(&part)))
-            && uses_store(files, workload, container)
+        text_at(path, &[]).is_some_and(|path| {
+            path.split(['/', '?', '=', ','])
+                .skip(2)
+                .any(|part| STORES.contains(&part))
+        }) && uses_store(files, workload, container)
     });
     let command = node_at(probe, &["exec", "command"]).filter(|command| {
-        let words: Vec<&str> =
-            list_at(command, &[]).filter_map(|word| text_at(word, &[])).flat_map(str::split_whitespace).collect();
-        words.iter().any(|word| matches!(*word, "mysqladmin" | "pg_isready" | "psql" | "redis-cli"))
-            && words.windows(2).any(|pair| matches!(pair, ["-h" | "--host", host] if is_remote(host)))
+        let words: Vec<&str> = list_at(command, &[])
+            .filter_map(|word| text_at(word, &[]))
+            .flat_map(str::split_whitespace)
+            .collect();
+        words
+            .iter()
+            .any(|word| matches!(*word, "mysqladmin" | "pg_isready" | "psql" | "redis-cli"))
+            && words
+                .windows(2)
+                .any(|pair| matches!(pair, ["-h" | "--host", host] if is_remote(host)))
     });
-    host.filter(|host| text_at(host, &[]).is_some_and(is_remote)).or(path).or(command)
+    host.filter(|host| text_at(host, &[]).is_some_and(is_remote))
+        .or(path)
+        .or(command)
 }

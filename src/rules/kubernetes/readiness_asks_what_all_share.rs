@@ -41,7 +41,10 @@ pub(crate) static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["services.*.probes.readiness.asks"],
-    check: Check::Both(find_shared_readiness_dependencies, find_shared_readiness_dependencies_in_files),
+    check: Check::Both(
+        find_shared_readiness_dependencies,
+        find_shared_readiness_dependencies_in_files,
+    ),
 };
 
 fn find_shared_readiness_dependencies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
@@ -52,7 +55,10 @@ fn find_shared_readiness_dependencies(blueprint: &Blueprint, findings: &mut Vec<
             findings.push(
                 RULE.finding(
                     Place::Value(probed.field(&service.name)),
-                    format!("an outage of `{reference}` makes all pods of `{}` unready at once", service.name),
+                    format!(
+                        "an outage of `{reference}` makes all pods of `{}` unready at once",
+                        service.name
+                    ),
                 )
                 .label("every pod checks this dependency")
                 .because(format!(
@@ -75,7 +81,10 @@ fn find_shared_readiness_dependencies_in_files(files: &View<'_>, findings: &mut 
             let mut found = RULE
                 .finding(
                     Place::Span(node.span),
-                    format!("an outage of a dependency makes all pods of `{}` unready at once", object_label(object)),
+                    format!(
+                        "an outage of a dependency makes all pods of `{}` unready at once",
+                        object_label(object)
+                    ),
                 )
                 .label("names another system")
                 .because("all pods fail the probe together, so even requests that do not need it fail (X-K8-11)")

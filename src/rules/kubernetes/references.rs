@@ -43,17 +43,27 @@ struct PodIndex<'v> {
 
 impl<'v> PodIndex<'v> {
     fn new(view: &'v View<'_>) -> Self {
-        let mut index = Self { namespaced: Kustomize::from_files(view).namespaced_files(), ..Self::default() };
+        let mut index = Self {
+            namespaced: Kustomize::from_files(view).namespaced_files(),
+            ..Self::default()
+        };
         for (number, pods) in view.cluster().all_pods().enumerate() {
             index.all.push(pods);
             index.by_label.add(number, &pods.labels);
-            index.by_stem.entry((pods.object.namespace(), name_stem(pods.object))).or_insert(number);
+            index
+                .by_stem
+                .entry((pods.object.namespace(), name_stem(pods.object)))
+                .or_insert(number);
         }
         let read: BTreeSet<u32> = view.files.iter().map(|file| file.index).collect();
         let others = view.sources_containing("containers:").into_iter();
         for (source, file) in others.filter(|(_, file)| !read.contains(file)) {
             for (key, value) in source.text.lines().filter_map(|line| line.trim().split_once(": ")) {
-                index.unread.entry((key, value.trim_matches(['"', '\'']))).or_default().insert(file);
+                index
+                    .unread
+                    .entry((key, value.trim_matches(['"', '\''])))
+                    .or_default()
+                    .insert(file);
             }
         }
         for (object, store) in view.stores().iter().filter_map(|store| Some((store.object?, store))) {
@@ -80,11 +90,14 @@ impl<'v> PodIndex<'v> {
     /// Whether a selector picks pods of an operator; `None` if it asks for labels that no such pod has.
     fn selects_operated(&self, namespace: &str, wanted: &[Requirement<'_>]) -> Option<bool> {
         let verdict = |pods: &&StorePods<'_>| {
-            wanted.iter().filter(|own| own.is_positive()).try_fold(true, |all, own| {
-                let (key, value) = pods.labels.iter().find(|(key, _)| *key == own.key)?;
-                let fits = |value: &str| is_templated(value) || own.matches(&BTreeMap::from([(*key, value)]));
-                Some(all && value.as_deref().is_none_or(fits))
-            })
+            wanted
+                .iter()
+                .filter(|own| own.is_positive())
+                .try_fold(true, |all, own| {
+                    let (key, value) = pods.labels.iter().find(|(key, _)| *key == own.key)?;
+                    let fits = |value: &str| is_templated(value) || own.matches(&BTreeMap::from([(*key, value)]));
+                    Some(all && value.as_deref().is_none_or(fits))
+                })
         };
         self.operated.get(namespace)?.iter().filter_map(verdict).max()
     }
@@ -92,7 +105,11 @@ impl<'v> PodIndex<'v> {
 
 impl<'v, 'a> References<'v, 'a> {
     pub(super) const fn new(view: &'v View<'a>) -> Self {
-        Self { view, makers: OnceCell::new(), pods: OnceCell::new() }
+        Self {
+            view,
+            makers: OnceCell::new(),
+            pods: OnceCell::new(),
+        }
     }
 
     /// States the doubt about a missing object with one of these names. Returns `None` if a maker accounts for it.
@@ -100,15 +117,22 @@ impl<'v, 'a> References<'v, 'a> {
         if self.view.is_complete() {
             return Some(found);
         }
-        let makers = self.makers.get_or_init(|| Makers::from_files(self.view, self.view.stores()));
+        let makers = self
+            .makers
+            .get_or_init(|| Makers::from_files(self.view, self.view.stores()));
         match (names.iter().find_map(|name| makers.find(name)), is_near_miss) {
             (Some(_), false) => return None,
             (Some(maker), true) => {
-                let reason =
-                    format!("{} `{}` may create what is missing", maker.kind().escape_debug(), object_label(maker));
+                let reason = format!(
+                    "{} `{}` may create what is missing",
+                    maker.kind().escape_debug(),
+                    object_label(maker)
+                );
                 self.view.mark_doubted(&mut found, &reason);
             }
-            (None, false) => self.view.mark_doubted(&mut found, "what is missing may be defined elsewhere"),
+            (None, false) => self
+                .view
+                .mark_doubted(&mut found, "what is missing may be defined elsewhere"),
             (None, true) => {}
         }
         Some(found)
@@ -135,10 +159,16 @@ impl<'v, 'a> References<'v, 'a> {
             return None;
         }
         let is_related = |pods: &&Pods<'_>| !view.places().are_apart(pods.template.span.file, object.node.span.file);
-        let sharing = selector.match_labels().flat_map(|(key, value)| index.by_label.near(key, value, CANDIDATES));
+        let sharing = selector
+            .match_labels()
+            .flat_map(|(key, value)| index.by_label.near(key, value, CANDIDATES));
         let namesake = index.by_stem.get(&(namespace, name_stem(object))).copied();
-        let candidates: Vec<&Pods<'_>> =
-            namesake.into_iter().chain(sharing).map(|at| index.all[at]).filter(is_related).collect();
+        let candidates: Vec<&Pods<'_>> = namesake
+            .into_iter()
+            .chain(sharing)
+            .map(|at| index.all[at])
+            .filter(is_related)
+            .collect();
         let is_namesake = |pods: &Pods<'_>| name_stem(pods.object) == name_stem(object);
         let misplaced = candidates.iter().find(|pods| selector.matches(&pods.labels));
         if misplaced.is_some_and(|pods| index.are_moved_together(object, pods.object)) {
@@ -151,14 +181,23 @@ impl<'v, 'a> References<'v, 'a> {
         if matches!(picked, Picked::Unknown) && !is_astray && !misses_store {
             return None;
         }
-        let mut found = finding().label("no template has these labels").fix("select the labels that the template has");
+        let mut found = finding()
+            .label("no template has these labels")
+            .fix("select the labels that the template has");
         if let Some(pods) = misplaced {
-            let label = format!("these pods match, but in namespace `{}`", pods.object.namespace().escape_debug());
-            found = found
-                .also(pods.object.place(), label)
-                .fix(format!("give the {} and the workload the same `metadata.namespace`", object.kind()));
+            let label = format!(
+                "these pods match, but in namespace `{}`",
+                pods.object.namespace().escape_debug()
+            );
+            found = found.also(pods.object.place(), label).fix(format!(
+                "give the {} and the workload the same `metadata.namespace`",
+                object.kind()
+            ));
             if !view.is_complete() && may_share_namespace(object, pods.object) {
-                view.mark_doubted(&mut found, "`kubectl --namespace` or Argo CD may supply the missing namespace");
+                view.mark_doubted(
+                    &mut found,
+                    "`kubectl --namespace` or Argo CD may supply the missing namespace",
+                );
                 return Some(found);
             }
             return self.weigh(found, &values, is_namesake(pods) && !is_empty);
@@ -186,23 +225,38 @@ impl<'v, 'a> References<'v, 'a> {
 /// A name without the suffix that only repeats the kind.
 fn name_stem(object: Object<'_>) -> &str {
     let suffixes = ["-deployment", "-headless", "-pdb", "-service", "-svc"];
-    suffixes.iter().fold(object.name(), |name, suffix| name.strip_suffix(suffix).unwrap_or(name))
+    suffixes
+        .iter()
+        .fold(object.name(), |name, suffix| name.strip_suffix(suffix).unwrap_or(name))
 }
 
 fn wanted_values<'r, 'a>(requirement: &'r Requirement<'a>) -> &'r [&'a str] {
-    if let Test::In(values) = &requirement.test { values } else { &[] }
+    if let Test::In(values) = &requirement.test {
+        values
+    } else {
+        &[]
+    }
 }
 
 fn is_typo(requirement: &Requirement<'_>, pods: &Pods<'_>) -> bool {
     pods.labels.get(requirement.key).is_some_and(|has| {
-        wanted_values(requirement).iter().any(|value| is_mistyped(value, has) && nearest(value, [*has]).is_some())
+        wanted_values(requirement)
+            .iter()
+            .any(|value| is_mistyped(value, has) && nearest(value, [*has]).is_some())
     })
 }
 
 fn describe_mismatch(wanted: &[Requirement<'_>], pods: &Pods<'_>) -> String {
-    let key = wanted.iter().find(|own| !own.matches(&pods.labels)).map_or("", |own| own.key);
+    let key = wanted
+        .iter()
+        .find(|own| !own.matches(&pods.labels))
+        .map_or("", |own| own.key);
     match pods.labels.get(key) {
-        Some(value) => format!("the closest match: it has `{}: {}`", key.escape_debug(), value.escape_debug()),
+        Some(value) => format!(
+            "the closest match: it has `{}: {}`",
+            key.escape_debug(),
+            value.escape_debug()
+        ),
         None => format!("the closest match: it has no label `{}`", key.escape_debug()),
     }
 }

@@ -66,8 +66,12 @@ fn find_missing_readiness_probes(files: &View<'_>, findings: &mut Vec<Diagnostic
         let matters = workload.max_replicas().map_or(outside.is_some(), |most| {
             most.count > 1 && (outside.is_some() || workload.uses_replica_sets() || may_be_a_store(workload))
         });
-        let Some((sender, label)) = traffic.any_traffic(workload) else { continue };
-        let Some(container) = containers(workload.template).next() else { continue };
+        let Some((sender, label)) = traffic.any_traffic(workload) else {
+            continue;
+        };
+        let Some(container) = containers(workload.template).next() else {
+            continue;
+        };
         let port = list_at(container, &["ports"]).find_map(|port| text_at(port, &["containerPort"]));
         let place = node_at(container, &["name"]).unwrap_or(container);
         let name = object_label(workload.object);
@@ -104,11 +108,18 @@ fn find_missing_readiness_probes(files: &View<'_>, findings: &mut Vec<Diagnostic
 fn check_service(service: Object<'_>) -> Option<Diagnostic> {
     let node = node_at(service.node, &["spec", "publishNotReadyAddresses"])?;
     let is_for_members = text_at(service.node, &["spec", "clusterIP"]) == Some("None")
-        || node_at(service.node, &["spec", "selector", "statefulset.kubernetes.io/pod-name"]).is_some();
+        || node_at(
+            service.node,
+            &["spec", "selector", "statefulset.kubernetes.io/pod-name"],
+        )
+        .is_some();
     (text_at(node, &[]) == Some("true") && !is_for_members).then(|| {
         RULE.finding(
             Place::Span(node.span),
-            format!("the Service `{}` sends requests to pods that are not ready", object_label(service)),
+            format!(
+                "the Service `{}` sends requests to pods that are not ready",
+                object_label(service)
+            ),
         )
         .because("it ignores readiness probes, so starting, stopping and broken pods get their share")
         .fix("remove `publishNotReadyAddresses`, and give peers a headless Service that has it")

@@ -45,19 +45,28 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(|view, findings| check_with(PREMISES, find_replicas_capped_by_affinity, view, findings)),
 };
 
-const PREMISES: &[Premise] =
-    &[Premise::Assumed("the files do not show the number of zones"), Premise::WorkloadFields(&["affinity"])];
+const PREMISES: &[Premise] = &[
+    Premise::Assumed("the files do not show the number of zones"),
+    Premise::WorkloadFields(&["affinity"]),
+];
 
 fn find_replicas_capped_by_affinity(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in workloads(files) {
-        let Some(key) = workload.zone_term().and_then(|term| node_at(term, &["topologyKey"])) else { continue };
-        let Some(most) = workload.max_replicas().filter(|most| most.count > ZONES) else { continue };
+        let Some(key) = workload.zone_term().and_then(|term| node_at(term, &["topologyKey"])) else {
+            continue;
+        };
+        let Some(most) = workload.max_replicas().filter(|most| most.count > ZONES) else {
+            continue;
+        };
         let count = most.count;
         let beyond = most.count - ZONES;
         findings.push(
             RULE.finding(
                 Place::Span(key.span),
-                format!("`{}` may have {count} pods, and each needs a zone of its own", object_label(workload.object)),
+                format!(
+                    "`{}` may have {count} pods, and each needs a zone of its own",
+                    object_label(workload.object)
+                ),
             )
             .label("one pod in each zone")
             .also(most.place, most.label)

@@ -48,7 +48,11 @@ pub(crate) static RULE: Rule = Rule {
     }),
 };
 
-const PREMISES: &[Premise] = &[Premise::WorkloadFields(&["livenessProbe", "readinessProbe", "startupProbe"])];
+const PREMISES: &[Premise] = &[Premise::WorkloadFields(&[
+    "livenessProbe",
+    "readinessProbe",
+    "startupProbe",
+])];
 
 /// How often liveness fails before readiness. Pods that hagen designs are reported for both, manifests for `Always`.
 enum EarlyRestart {
@@ -66,27 +70,44 @@ fn early_restart(ready: ProbeTimings, live: ProbeTimings) -> Option<(EarlyRestar
 }
 
 fn find_early_restarts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for service in blueprint.services.iter().filter(|service| service.on_kubernetes() && service.spec.port != 0) {
+    for service in blueprint
+        .services
+        .iter()
+        .filter(|service| service.on_kubernetes() && service.spec.port != 0)
+    {
         let probes = &service.spec.probes;
         if service.keeps(KeptPart::Probes) && (probes.readiness.is_none() || probes.liveness.is_none()) {
             continue;
         }
         let ready = ProbeTimings::readiness(service);
         let live = ProbeTimings::liveness(service);
-        let Some((_, failures)) = early_restart(ready, live) else { continue };
+        let Some((_, failures)) = early_restart(ready, live) else {
+            continue;
+        };
         let at = path!["services", service.name, "probes"];
         let written = service.spec.probes.liveness.is_some();
         // If only readiness is configured, blame it for being slower than the default liveness probe.
-        let (here, other) = if written { ("liveness", "readiness") } else { ("readiness", "liveness") };
+        let (here, other) = if written {
+            ("liveness", "readiness")
+        } else {
+            ("readiness", "liveness")
+        };
         let words = [
             format!("killed after {} s at the earliest", live.earliest_failure()),
             format!("removed after {} s at the latest", ready.latest_failure()),
         ];
-        let (label, also) = if written { (&words[0], &words[1]) } else { (&words[1], &words[0]) };
+        let (label, also) = if written {
+            (&words[0], &words[1])
+        } else {
+            (&words[1], &words[0])
+        };
         let finding = RULE
             .finding(
                 Place::Value(at.key(here).key(if written { "failures" } else { "period" })),
-                format!("`{}` may be restarted before it is removed from the load balancer", service.name),
+                format!(
+                    "`{}` may be restarted before it is removed from the load balancer",
+                    service.name
+                ),
             )
             .label(label)
             .also(Place::Value(at.key(other)), also)
@@ -101,28 +122,48 @@ fn find_early_restarts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 ready.timeout,
                 ready.latest_failure()
             ))
-            .fix(format!("write `failures: {failures}` for liveness, or probe readiness more often"));
-        findings.push(if written { finding.edit(at.key(here).key("failures"), failures) } else { finding });
+            .fix(format!(
+                "write `failures: {failures}` for liveness, or probe readiness more often"
+            ));
+        findings.push(if written {
+            finding.edit(at.key(here).key("failures"), failures)
+        } else {
+            finding
+        });
     }
 }
 
 fn find_early_restarts_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (object, template) in long_running_pods(files) {
         for container in containers(template) {
-            let Some(ready) = ProbeEntry::from_container(container, "readinessProbe") else { continue };
-            let Some(live) = ProbeEntry::from_container(container, "livenessProbe") else { continue };
+            let Some(ready) = ProbeEntry::from_container(container, "readinessProbe") else {
+                continue;
+            };
+            let Some(live) = ProbeEntry::from_container(container, "livenessProbe") else {
+                continue;
+            };
             if live.explicit_field("terminationGracePeriodSeconds").is_some() {
                 continue;
             }
-            let Some(mut found) = check_probe_order(&container_label(object, container), ready, live) else { continue };
-            let workload = workloads(files).iter().find(|workload| std::ptr::eq(workload.template, template));
-            if workload.and_then(ManifestWorkload::max_replicas).is_some_and(|most| most.count <= 1) {
+            let Some(mut found) = check_probe_order(&container_label(object, container), ready, live) else {
+                continue;
+            };
+            let workload = workloads(files)
+                .iter()
+                .find(|workload| std::ptr::eq(workload.template, template));
+            if workload
+                .and_then(ManifestWorkload::max_replicas)
+                .is_some_and(|most| most.count <= 1)
+            {
                 lower(&mut found, Level::Info, "no other pod can take the requests");
             } else if live
                 .explicit_field("exec")
                 .is_some_and(|command| ready.explicit_field("exec").is_none_or(|other| !other.same(command)))
             {
-                files.mark_doubted(&mut found, "the command of the liveness probe may still succeed in a slow pod");
+                files.mark_doubted(
+                    &mut found,
+                    "the command of the liveness probe may still succeed in a slow pod",
+                );
             }
             findings.push(found);
         }
@@ -132,7 +173,9 @@ fn find_early_restarts_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>
 fn check_probe_order(container_name: &str, ready: ProbeEntry<'_>, live: ProbeEntry<'_>) -> Option<Diagnostic> {
     let readiness = ready.timings()?;
     let liveness = live.timings()?;
-    let (EarlyRestart::Always, needed) = early_restart(readiness, liveness)? else { return None };
+    let (EarlyRestart::Always, needed) = early_restart(readiness, liveness)? else {
+        return None;
+    };
     let killed = liveness.latest_failure();
     let out = readiness.earliest_failure();
     Some(
@@ -147,6 +190,8 @@ fn check_probe_order(container_name: &str, ready: ProbeEntry<'_>, live: ProbeEnt
              (X-K8-2, X-K8-3)",
             liveness.failures, liveness.period, liveness.timeout, readiness.failures, readiness.period
         ))
-        .fix(format!("write `failureThreshold: {needed}` for liveness, or probe readiness more often")),
+        .fix(format!(
+            "write `failureThreshold: {needed}` for liveness, or probe readiness more often"
+        )),
     )
 }

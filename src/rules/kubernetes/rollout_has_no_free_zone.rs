@@ -50,15 +50,23 @@ const PREMISES: &[Premise] = &[
 
 fn find_blocked_rollouts(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let all = workloads(files).iter();
-    findings.extend(all.filter(|workload| workload.uses_replica_sets()).filter_map(check_rollout));
+    findings.extend(
+        all.filter(|workload| workload.uses_replica_sets())
+            .filter_map(check_rollout),
+    );
 }
 
 fn check_rollout(workload: &ManifestWorkload<'_>) -> Option<Diagnostic> {
     let term = workload.zone_term()?;
     let revisions = list_at(term, &["matchLabelKeys"])
         .any(|key| key.scalar().is_some_and(|key| &*key.text == workload.revision_label()));
-    let least = workload.min_replicas().filter(|least| least.count >= ZONES && !revisions)?;
-    let UpdateStep { surge, unavailable: gone } = workload.update_step(least.count)?;
+    let least = workload
+        .min_replicas()
+        .filter(|least| least.count >= ZONES && !revisions)?;
+    let UpdateStep {
+        surge,
+        unavailable: gone,
+    } = workload.update_step(least.count)?;
     if surge == 0 {
         return None;
     }
@@ -68,13 +76,19 @@ fn check_rollout(workload: &ManifestWorkload<'_>) -> Option<Diagnostic> {
     let title = if deadlock {
         format!("a rollout of `{}` can never begin", object_label(workload.object))
     } else {
-        format!("a rollout of `{}` creates pods that fit in no zone", object_label(workload.object))
+        format!(
+            "a rollout of `{}` creates pods that fit in no zone",
+            object_label(workload.object)
+        )
     };
     let left = (least.count.min(ZONES) - gone).max(0);
     let ends = if deadlock {
         "it stays Pending, and no old pod stops before it is ready".to_owned()
     } else {
-        format!("it stays Pending, and the rollout continues with {left} of {} pods", least.count)
+        format!(
+            "it stays Pending, and the rollout continues with {left} of {} pods",
+            least.count
+        )
     };
     let mut found = RULE
         .finding(place("maxSurge").unwrap_or(Place::Span(key.span)), title)

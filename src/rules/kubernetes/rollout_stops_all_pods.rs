@@ -39,14 +39,24 @@ pub(crate) static RULE: Rule = Rule {
 fn find_rollouts_without_pods(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let traffic = TrafficIndex::from_view(files);
     for workload in workloads(files) {
-        let Some(least) = workload.min_replicas().filter(|least| least.count >= 2) else { continue };
-        if workload.update_step(least.count).is_none_or(|step| step.unavailable < least.count) {
+        let Some(least) = workload.min_replicas().filter(|least| least.count >= 2) else {
+            continue;
+        };
+        if workload
+            .update_step(least.count)
+            .is_none_or(|step| step.unavailable < least.count)
+        {
             continue;
         }
         let setting = workload.update_field("maxUnavailable");
         let setting = setting.or_else(|| node_at(workload.object.node, &["spec", "strategy", "type"]));
-        let Some((setting, (sender, label))) = setting.zip(traffic.any_traffic(workload)) else { continue };
-        let title = format!("a rollout of `{}` stops all of its pods at once", object_label(workload.object));
+        let Some((setting, (sender, label))) = setting.zip(traffic.any_traffic(workload)) else {
+            continue;
+        };
+        let title = format!(
+            "a rollout of `{}` stops all of its pods at once",
+            object_label(workload.object)
+        );
         let mut found = RULE
             .finding(Place::Span(setting.span), title)
             .label(format!("all {} pods may stop before a new one is ready", least.count))

@@ -50,13 +50,20 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(|view, findings| check_with(PREMISES, find_missing_targets, view, findings)),
 };
 
-const PREMISES: &[Premise] =
-    &[Premise::MissingObject, Premise::WholeObject, Premise::Labels, Premise::Fields(&["scaleTargetRef", "selector"])];
+const PREMISES: &[Premise] = &[
+    Premise::MissingObject,
+    Premise::WholeObject,
+    Premise::Labels,
+    Premise::Fields(&["scaleTargetRef", "selector"]),
+];
 
 fn find_missing_targets(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let references = References::new(files);
     let aliases = LazyCell::new(|| Aliases::from_files(files));
-    let running: BTreeSet<_> = workloads(files).iter().map(|own| (own.object.kind(), own.object.name())).collect();
+    let running: BTreeSet<_> = workloads(files)
+        .iter()
+        .map(|own| (own.object.kind(), own.object.name()))
+        .collect();
     let names = files.cluster().names();
     let mut lent = BTreeMap::new();
     let check_target = |owner: Object<'_>, kind: &str, reference: &Node| {
@@ -70,36 +77,58 @@ fn find_missing_targets(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         missing_target_finding(files, &references, owner, kind, reference.get("name")?)
     };
     for rollout in objects_of_kind(files, "Rollout").filter(|own| own.is_rollout()) {
-        let Some(reference) = node_at(rollout.node, &["spec", "workloadRef"]) else { continue };
+        let Some(reference) = node_at(rollout.node, &["spec", "workloadRef"]) else {
+            continue;
+        };
         let kind = text_at(reference, &["kind"]).unwrap_or("Deployment");
         findings.extend(check_target(rollout, kind, reference));
         let name = text_at(reference, &["name"]).filter(|name| !running.contains(&(kind, *name)));
         lent.extend(name.map(|name| ((rollout.namespace(), kind, name), rollout)));
     }
     for scaler in Scaler::find_all(files).filter(|scaler| SCALABLE.contains(&scaler.kind)) {
-        let Some(reference) = node_at(scaler.object.node, &["spec", "scaleTargetRef"]) else { continue };
-        let default = if scaler.object.kind() == "ScaledObject" { "apps/v1" } else { "" };
-        let group = text_at(reference, &["apiVersion"]).unwrap_or(default).split('/').next().unwrap_or_default();
-        let (home, version) = if scaler.kind == "Rollout" { ("argoproj.io", "v1alpha1") } else { ("apps", "v1") };
+        let Some(reference) = node_at(scaler.object.node, &["spec", "scaleTargetRef"]) else {
+            continue;
+        };
+        let default = if scaler.object.kind() == "ScaledObject" {
+            "apps/v1"
+        } else {
+            ""
+        };
+        let group = text_at(reference, &["apiVersion"])
+            .unwrap_or(default)
+            .split('/')
+            .next()
+            .unwrap_or_default();
+        let (home, version) = if scaler.kind == "Rollout" {
+            ("argoproj.io", "v1alpha1")
+        } else {
+            ("apps", "v1")
+        };
         let title = |what: String| format!("`{}` scales nothing: {what}", scaler.object.name().escape_debug());
         // OpenKruise has a StatefulSet of its own.
         let is_foreign = group.contains('.') && !group.ends_with(".k8s.io") && group != "argoproj.io";
         if let Some(rollout) = lent.get(&(scaler.object.namespace(), scaler.kind, scaler.name)) {
             findings.push(
-                RULE.finding(Place::Span(reference.span), title("a Rollout runs the pods of its target".to_owned()))
-                    .also(rollout.place(), "takes only the template")
-                    .because("the autoscaler does not change the Rollout's number of pods (R-K8-38)")
-                    .fix("name the Rollout in `scaleTargetRef`, with `apiVersion: argoproj.io/v1alpha1`"),
+                RULE.finding(
+                    Place::Span(reference.span),
+                    title("a Rollout runs the pods of its target".to_owned()),
+                )
+                .also(rollout.place(), "takes only the template")
+                .because("the autoscaler does not change the Rollout's number of pods (R-K8-38)")
+                .fix("name the Rollout in `scaleTargetRef`, with `apiVersion: argoproj.io/v1alpha1`"),
             );
         } else if group == home {
             findings.extend(check_target(scaler.object, scaler.kind, reference));
         } else if !is_foreign && !is_templated(group) {
             let place = Place::Span(reference.get("apiVersion").unwrap_or(reference).span);
             findings.push(
-                RULE.finding(place, title(format!("a {} belongs to the API group {home}", scaler.kind)))
-                    .label("wrong API group")
-                    .because("the autoscaler looks for this kind in this group and finds none (R-K8-38)")
-                    .fix(format!("write `apiVersion: {home}/{version}`")),
+                RULE.finding(
+                    place,
+                    title(format!("a {} belongs to the API group {home}", scaler.kind)),
+                )
+                .label("wrong API group")
+                .because("the autoscaler looks for this kind in this group and finds none (R-K8-38)")
+                .fix(format!("write `apiVersion: {home}/{version}`")),
             );
         }
     }
@@ -119,21 +148,32 @@ fn missing_target_finding(
     let names = files.cluster().names();
     let namespace = owner.namespace();
     let name = text_at(node, &[]).filter(|_| files.cluster().shows_pods(namespace))?;
-    let other_kind =
-        SCALABLE.into_iter().find(|own| *own != owner.kind() && !names.find(own, namespace, name).is_empty());
+    let other_kind = SCALABLE
+        .into_iter()
+        .find(|own| *own != owner.kind() && !names.find(own, namespace, name).is_empty());
     let fix = match (other_kind, names.nearest(kind, namespace, name)) {
         (Some(kind), _) => format!("write `kind: {kind}` and its `apiVersion`"),
         (None, Some(near)) => format!("did you mean `{}`?", near.escape_debug()),
         (None, None) => format!("name the {kind} to scale"),
     };
-    let title =
-        format!("`{}` scales nothing: there is no {kind} `{}`", owner.name().escape_debug(), name.escape_debug());
+    let title = format!(
+        "`{}` scales nothing: there is no {kind} `{}`",
+        owner.name().escape_debug(),
+        name.escape_debug()
+    );
     let found = RULE
         .finding(Place::Span(node.span), title)
         .label("not found")
-        .because(format!("namespace `{}` has no such {kind} among these files (R-K8-38)", namespace.escape_debug()))
+        .because(format!(
+            "namespace `{}` has no such {kind} among these files (R-K8-38)",
+            namespace.escape_debug()
+        ))
         .fix(fix);
-    references.weigh(found, &[name], other_kind.is_some() || names.mistyped(kind, namespace, name).is_some())
+    references.weigh(
+        found,
+        &[name],
+        other_kind.is_some() || names.mistyped(kind, namespace, name).is_some(),
+    )
 }
 
 fn check_budget(files: &View<'_>, references: &References<'_, '_>, budget: Object<'_>) -> Option<Diagnostic> {
@@ -141,22 +181,38 @@ fn check_budget(files: &View<'_>, references: &References<'_, '_>, budget: Objec
     let name = budget.name().escape_debug();
     let Some(entry) = budget.node.get("spec")?.entry("selector") else {
         // A patch contains only the fields that it changes.
-        let is_patch = files.cluster().names().find(budget.kind(), namespace, budget.name()).len() > 1
+        let is_patch = files
+            .cluster()
+            .names()
+            .find(budget.kind(), namespace, budget.name())
+            .len()
+            > 1
             || files.workloads().patches.has_file(budget.node.span.file);
         // Like a missing budget, it breaks nothing by itself.
-        let level = if files.is_complete() { RULE.level } else { Level::Warning };
+        let level = if files.is_complete() {
+            RULE.level
+        } else {
+            Level::Warning
+        };
         return (!is_patch).then(|| {
-            RULE.finding_as(level, budget.place(), format!("`{name}` protects nothing: it has no selector"))
-                .label("no spec.selector")
-                .because("a budget without a selector covers no pod (R-K8-38)")
-                .fix("write `spec.selector.matchLabels` with the workload's labels")
+            RULE.finding_as(
+                level,
+                budget.place(),
+                format!("`{name}` protects nothing: it has no selector"),
+            )
+            .label("no spec.selector")
+            .because("a budget without a selector covers no pod (R-K8-38)")
+            .fix("write `spec.selector.matchLabels` with the workload's labels")
         });
     };
     references.check_selector(budget, Selector::Labels(&entry.value), || {
-        RULE.finding(Place::Span(entry.key_span), format!("`{name}` protects nothing: its selector matches no pod"))
-            .because(format!(
-                "no pod template in namespace `{}` has these labels, so a drain may evict all pods at once (R-K8-38)",
-                namespace.escape_debug()
-            ))
+        RULE.finding(
+            Place::Span(entry.key_span),
+            format!("`{name}` protects nothing: its selector matches no pod"),
+        )
+        .because(format!(
+            "no pod template in namespace `{}` has these labels, so a drain may evict all pods at once (R-K8-38)",
+            namespace.escape_debug()
+        ))
     })
 }

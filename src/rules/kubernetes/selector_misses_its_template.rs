@@ -48,7 +48,11 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(|view, findings| check_with(PREMISES, find_bad_workload_selectors, view, findings)),
 };
 
-const PREMISES: &[Premise] = &[Premise::WholeObject, Premise::Labels, Premise::WorkloadFields(&["labels", "selector"])];
+const PREMISES: &[Premise] = &[
+    Premise::WholeObject,
+    Premise::Labels,
+    Premise::WorkloadFields(&["labels", "selector"]),
+];
 
 fn find_bad_workload_selectors(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let labelled = Kustomize::from_files(files).relabelled_files();
@@ -67,14 +71,23 @@ fn check_selector(object: Object<'_>, template: &Node) -> Option<Diagnostic> {
     let kind = object.kind();
     let name = object_label(object);
     let Some(selector) = node_at(object.node, &["spec", "selector"]).filter(|node| !node.is_null()) else {
-        let written =
-            labels.iter().next().map_or_else(|| format!("app: {name}"), |(key, value)| format!("{key}: {value}"));
-        let also = if labels.is_empty() { ", and the same labels in `template.metadata.labels`" } else { "" };
+        let written = labels
+            .iter()
+            .next()
+            .map_or_else(|| format!("app: {name}"), |(key, value)| format!("{key}: {value}"));
+        let also = if labels.is_empty() {
+            ", and the same labels in `template.metadata.labels`"
+        } else {
+            ""
+        };
         return Some(
             RULE.finding(object.place(), format!("{kind} `{name}` has no selector"))
                 .label("`spec.selector` is missing")
                 .because("the API server rejects a workload without a selector (F-K8-07)")
-                .fix(format!("write `selector: {{matchLabels: {{{}}}}}`{also}", written.escape_debug())),
+                .fix(format!(
+                    "write `selector: {{matchLabels: {{{}}}}}`{also}",
+                    written.escape_debug()
+                )),
         );
     };
     // A placeholder for the whole selector cannot be checked.
@@ -82,16 +95,22 @@ fn check_selector(object: Object<'_>, template: &Node) -> Option<Diagnostic> {
     let constrains = |key: &str| selector.get(key).is_some_and(|node| !node.is_null());
     if !constrains("matchLabels") && !constrains("matchExpressions") {
         return Some(
-            RULE.finding(Place::Span(selector.span), format!("the selector of {kind} `{name}` is empty"))
-                .label("would match every pod in the namespace")
-                .because("the API server rejects a workload with an empty selector (F-K8-07)")
-                .fix("write the labels of the template below `matchLabels`"),
+            RULE.finding(
+                Place::Span(selector.span),
+                format!("the selector of {kind} `{name}` is empty"),
+            )
+            .label("would match every pod in the namespace")
+            .because("the API server rejects a workload with an empty selector (F-K8-07)")
+            .fix("write the labels of the template below `matchLabels`"),
         );
     }
     // A placeholder on one side may get the value of the other.
     let mut filled = labels.clone();
     for (key, value) in string_map(selector.get("matchLabels")) {
-        if let Some(own) = filled.get_mut(key).filter(|own| is_templated(own) != is_templated(value)) {
+        if let Some(own) = filled
+            .get_mut(key)
+            .filter(|own| is_templated(own) != is_templated(value))
+        {
             *own = value;
         }
     }
@@ -105,19 +124,27 @@ fn check_selector(object: Object<'_>, template: &Node) -> Option<Diagnostic> {
         )
         .because("the API server rejects a selector that does not match the template's labels (F-K8-07)")
         .fix("write the same labels in `selector.matchLabels` and `template.metadata.labels`");
-    Some(match node_at(template, &["metadata", "labels"]).filter(|node| !node.is_null()) {
-        Some(node) => {
-            found.label("does not match the template's labels").also(Place::Span(node.span), "the labels of its pods")
-        }
-        None => found.label("the template has no labels"),
-    })
+    Some(
+        match node_at(template, &["metadata", "labels"]).filter(|node| !node.is_null()) {
+            Some(node) => found
+                .label("does not match the template's labels")
+                .also(Place::Span(node.span), "the labels of its pods"),
+            None => found.label("the template has no labels"),
+        },
+    )
 }
 
 /// The first unmatched `matchLabels` entry, else the first expression, else the selector.
 fn unmatched_requirement<'a>(selector: &'a Node, labels: &BTreeMap<&str, &str>) -> &'a Node {
-    let equal = selector.get("matchLabels").and_then(Node::map).unwrap_or_default().iter();
+    let equal = selector
+        .get("matchLabels")
+        .and_then(Node::map)
+        .unwrap_or_default()
+        .iter();
     let mut missed = equal.filter(|entry| {
-        labels.get(&*entry.key).is_none_or(|value| entry.value.scalar().is_none_or(|s| &*s.text != *value))
+        labels
+            .get(&*entry.key)
+            .is_none_or(|value| entry.value.scalar().is_none_or(|s| &*s.text != *value))
     });
     let whole = list_at(selector, &["matchExpressions"]).next().unwrap_or(selector);
     missed.next().map_or(whole, |entry| &entry.value)

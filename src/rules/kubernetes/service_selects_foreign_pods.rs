@@ -41,7 +41,9 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_foreign_endpoints(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // Argo Rollouts narrows the selectors of the Services that it names.
-    let managed = service_backends(files).into_iter().filter(|backend| backend.route.is_rollout());
+    let managed = service_backends(files)
+        .into_iter()
+        .filter(|backend| backend.route.is_rollout());
     let managed: BTreeSet<(&str, &str)> = managed.map(|backend| (backend.namespace, backend.name)).collect();
     for service in core_services(files).filter(|own| text_at(own.node, &["spec", "clusterIP"]) != Some("None")) {
         if managed.contains(&(service.namespace(), service.name())) {
@@ -58,7 +60,9 @@ fn find_foreign_endpoints(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             };
             Some((server, behind.iter().find(is_foreign)?))
         });
-        let Some(((server, other), selector)) = pair.zip(service_selector(service)) else { continue };
+        let Some(((server, other), selector)) = pair.zip(service_selector(service)) else {
+            continue;
+        };
         let title = format!(
             "the Service `{}` also selects the pods of `{}`",
             object_label(service),
@@ -70,14 +74,19 @@ fn find_foreign_endpoints(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             .also(server.object.place(), "serves the port")
             .also(other.object.place(), "gets a share of the requests")
             .because("a Service spreads connections over all ready pods that have its labels")
-            .fix(format!("select a label that only the pods of `{}` have", object_label(server.object)));
+            .fix(format!(
+                "select a label that only the pods of `{}` have",
+                object_label(server.object)
+            ));
         doubt_if_patched(files, service, &["selector"], &mut found);
         findings.push(found);
     }
 }
 
 fn has_port(pods: &Pods<'_>, port: &str) -> bool {
-    pods.ports().iter().any(|(name, number)| *name == port || port.parse() == Ok(*number))
+    pods.ports()
+        .iter()
+        .any(|(name, number)| *name == port || port.parse() == Ok(*number))
 }
 
 fn is_other_program(server: &Pods<'_>, other: &Pods<'_>, port: &str) -> bool {
@@ -89,5 +98,7 @@ fn is_other_program(server: &Pods<'_>, other: &Pods<'_>, port: &str) -> bool {
         return port.parse::<u16>().is_ok();
     }
     server.containers().next().map(image_name) != other.containers().next().map(image_name)
-        && ["app", "app.kubernetes.io/name"].iter().any(|key| server.labels.get(key) != other.labels.get(key))
+        && ["app", "app.kubernetes.io/name"]
+            .iter()
+            .any(|key| server.labels.get(key) != other.labels.get(key))
 }

@@ -46,15 +46,24 @@ const PREMISES: &[Premise] = &[Premise::MissingObject, Premise::Labels, Premise:
 fn find_services_without_pods(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let references = References::new(files);
     for service in core_services(files).filter(|service| service_selector(*service).is_some()) {
-        let Some(entry) = service.node.get("spec").and_then(|spec| spec.entry("selector")) else { continue };
+        let Some(entry) = service.node.get("spec").and_then(|spec| spec.entry("selector")) else {
+            continue;
+        };
         let selector = Selector::Map(&entry.value);
-        let finding =
-            || {
-                RULE.finding(Place::Span(entry.key_span), format!("`{}` selects no pod", service.name().escape_debug()))
-.because(format!("no pod template of namespace `{}` has all labels of the selector: the Service has no endpoints \
-                     (R-K8-37)", service.namespace().escape_debug()))
-            };
-        let Some(mut found) = references.check_selector(service, selector, finding) else { continue };
+        let finding = || {
+            RULE.finding(
+                Place::Span(entry.key_span),
+                format!("`{}` selects no pod", service.name().escape_debug()),
+            )
+            .because(format!(
+                "no pod template of namespace `{}` has all labels of the selector: the Service has no endpoints \
+                     (R-K8-37)",
+                service.namespace().escape_debug()
+            ))
+        };
+        let Some(mut found) = references.check_selector(service, selector, finding) else {
+            continue;
+        };
         let is_headless = text_at(service.node, &["spec", "clusterIP"]) == Some("None");
         if !files.is_complete() && is_headless && service_ports(service).next().is_none() {
             files.mark_doubted(&mut found, "the Service has no port, so it may have no callers");
@@ -67,6 +76,9 @@ fn find_services_without_pods(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
 
 fn is_set_by_a_script(files: &FileSet, selector: Selector<'_>) -> bool {
     let mut scripts = files.sources_containing(" label pod").into_iter();
-    scripts
-        .any(|(source, _)| selector.match_labels().any(|(key, value)| source.text.contains(&format!("{key}={value}"))))
+    scripts.any(|(source, _)| {
+        selector
+            .match_labels()
+            .any(|(key, value)| source.text.contains(&format!("{key}={value}")))
+    })
 }

@@ -52,15 +52,23 @@ fn find_spreads_that_count_lost_zones(files: &View<'_>, findings: &mut Vec<Diagn
             }
             let hard = node_at(constraint, &["whenUnsatisfiable"])
                 .filter(|_| text_at(constraint, &["whenUnsatisfiable"]) == Some("DoNotSchedule"));
-            let Some((hard, skew)) = hard.zip(number_at_or(constraint, &["maxSkew"], 1)) else { continue };
+            let Some((hard, skew)) = hard.zip(number_at_or(constraint, &["maxSkew"], 1)) else {
+                continue;
+            };
             let skew = skew.max(1);
-            let Some(most) = workload.max_replicas().filter(|most| most.count > left.saturating_mul(skew)) else {
+            let Some(most) = workload
+                .max_replicas()
+                .filter(|most| most.count > left.saturating_mul(skew))
+            else {
                 continue;
             };
             findings.push(
                 RULE.finding(
                     Place::Span(hard.span),
-                    format!("pods of `{}` in a lost zone are not started in the others", object_label(workload.object)),
+                    format!(
+                        "pods of `{}` in a lost zone are not started in the others",
+                        object_label(workload.object)
+                    ),
                 )
                 .label("waits for the zone to come back")
                 .also(most.place, most.label)

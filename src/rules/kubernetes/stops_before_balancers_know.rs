@@ -67,7 +67,9 @@ fn is_too_short(drain: Option<Duration>) -> bool {
 fn find_short_drains(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
         let drain = service.spec.shutdown.drain;
-        let hooks = service.block_fields(None).map(|fields| fields.container.field("lifecycle"));
+        let hooks = service
+            .block_fields(None)
+            .map(|fields| fields.container.field("lifecycle"));
         let has_hook = hooks.is_some_and(|hooks| hooks["preStop"].is_object());
         if !is_too_short((!has_hook).then_some(drain)) {
             continue;
@@ -76,11 +78,17 @@ fn find_short_drains(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let callers = blueprint.callers.get(&ItemRef::Service(&service.name).to_string());
         let caller = callers.and_then(|callers| blueprint.services.get(*callers.first()?));
         let (place, who) = match caller {
-            _ if service.is_public() => {
-                (Place::Value(at.key("exposure")), "load balancers send requests to it".to_owned())
-            }
+            _ if service.is_public() => (
+                Place::Value(at.key("exposure")),
+                "load balancers send requests to it".to_owned(),
+            ),
             Some(caller) => (
-                Place::Key(path!["services", caller.name, "needs", ItemRef::Service(&service.name).to_string()]),
+                Place::Key(path![
+                    "services",
+                    caller.name,
+                    "needs",
+                    ItemRef::Service(&service.name).to_string()
+                ]),
                 format!("`{}` calls it", caller.name),
             ),
             None => continue,
@@ -111,16 +119,23 @@ fn find_short_drains_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
         if !several || is_console(workload) {
             continue;
         }
-        let Some((sender, sender_label)) = traffic.outside_traffic(workload) else { continue };
+        let Some((sender, sender_label)) = traffic.outside_traffic(workload) else {
+            continue;
+        };
         let hooks = pre_stops(workload.template);
         if !hooks.iter().map(PreStop::duration).all(is_too_short) {
             continue;
         }
         let path = ["spec", "terminationGracePeriodSeconds"];
-        let Some(grace) = number_at_or(workload.template, &path, 30) else { continue };
+        let Some(grace) = number_at_or(workload.template, &path, 30) else {
+            continue;
+        };
         let written = node_at(workload.template, &path).filter(|node| !node.is_null());
         let (place, label) = match (hooks.first(), written) {
-            (Some(hook), _) => (Place::Span(hook.node.span), format!("sleeps for less than {MIN_DRAIN:#}")),
+            (Some(hook), _) => (
+                Place::Span(hook.node.span),
+                format!("sleeps for less than {MIN_DRAIN:#}"),
+            ),
             (None, Some(node)) => (Place::Span(node.span), "no `preStop` before it".to_owned()),
             (None, None) => (workload.object.place(), "no `preStop`".to_owned()),
         };
@@ -137,7 +152,10 @@ fn find_short_drains_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
             RULE.finding_as(
                 if workload.is_bare() { Level::Info } else { RULE.level },
                 place,
-                format!("`{}` stops while it still receives requests", object_label(workload.object)),
+                format!(
+                    "`{}` stops while it still receives requests",
+                    object_label(workload.object)
+                ),
             )
             .label(label)
             .also(sender, sender_label)

@@ -72,13 +72,22 @@ impl<'a> TrafficIndex<'a> {
             leading.entry(route.service).or_default().push(number);
         }
         let selecting = by_rarest_label(&services);
-        Self { places: Arc::clone(files.places()), services, selecting, routes, routes_by_service: leading }
+        Self {
+            places: Arc::clone(files.places()),
+            services,
+            selecting,
+            routes,
+            routes_by_service: leading,
+        }
     }
 
     /// The names of the Services that may select the pods of a workload: those that ask for one of its labels.
     fn candidate_services<'s>(&'s self, workload: &ManifestWorkload<'_>) -> BTreeSet<&'s str> {
         let namespace = workload.object.namespace();
-        let matching = workload.labels.iter().filter_map(|(key, value)| self.selecting.get(&(namespace, *key, *value)));
+        let matching = workload
+            .labels
+            .iter()
+            .filter_map(|(key, value)| self.selecting.get(&(namespace, *key, *value)));
         matching.flatten().copied().collect()
     }
 
@@ -104,15 +113,21 @@ impl<'a> TrafficIndex<'a> {
         let namespace = workload.object.namespace();
         let own = workload.object.name();
         let names = self.candidate_services(workload).into_iter().chain([own]);
-        let numbers: BTreeSet<usize> =
-            names.filter_map(|name| self.routes_by_service.get(&(namespace, name))).flatten().copied().collect();
+        let numbers: BTreeSet<usize> = names
+            .filter_map(|name| self.routes_by_service.get(&(namespace, name)))
+            .flatten()
+            .copied()
+            .collect();
         let routes = numbers.into_iter().filter_map(|number| self.routes.get(number));
         routes.filter(move |route| self.route_reaches(route, workload))
     }
 
     /// Finds a route or LoadBalancer Service that sends external requests to a workload.
     pub(crate) fn outside_traffic(&self, workload: &ManifestWorkload<'_>) -> Option<(Place, String)> {
-        let by_route = self.routes_to(workload).next().map(|route| (route.place.clone(), route.description()));
+        let by_route = self
+            .routes_to(workload)
+            .next()
+            .map(|route| (route.place.clone(), route.description()));
         let outside = |service: &Object<'_>| text_at(service.node, &["spec", "type"]) == Some("LoadBalancer");
         let by_service = || {
             self.services_for(workload)
@@ -126,7 +141,10 @@ impl<'a> TrafficIndex<'a> {
     pub(crate) fn any_traffic(&self, workload: &ManifestWorkload<'_>) -> Option<(Place, String)> {
         self.outside_traffic(workload).or_else(|| {
             let service = self.services_for(workload).next()?;
-            Some((service.place(), format!("Service `{}` routes to it", object_label(service))))
+            Some((
+                service.place(),
+                format!("Service `{}` routes to it", object_label(service)),
+            ))
         })
     }
 
@@ -160,21 +178,35 @@ impl<'a> TrafficIndex<'a> {
             let mut names = self.candidate_services(workload);
             names.insert(workload.object.name());
             for name in names {
-                behind.entry((workload.object.namespace(), name)).or_default().push(workload);
+                behind
+                    .entry((workload.object.namespace(), name))
+                    .or_default()
+                    .push(workload);
             }
         }
         let candidates = |service: (&'a str, &'a str)| behind.get(&service).into_iter().flatten().copied();
         let mut ways = Vec::new();
         for route in self.routes.iter().filter(|route| route.is_sole_backend) {
-            let reached: Vec<_> =
-                candidates(route.service).filter(|workload| self.route_reaches(route, workload)).collect();
+            let reached: Vec<_> = candidates(route.service)
+                .filter(|workload| self.route_reaches(route, workload))
+                .collect();
             ways.push((route.place.clone(), route.description(), reached));
         }
-        for service in self.services.values().flatten().filter(|service| service.service_type() == Some("LoadBalancer"))
+        for service in self
+            .services
+            .values()
+            .flatten()
+            .filter(|service| service.service_type() == Some("LoadBalancer"))
         {
             let name = (service.object.namespace(), service.object.name());
-            let reached: Vec<_> = candidates(name).filter(|workload| self.serves_workload(service, workload)).collect();
-            ways.push((service.object.place(), describe_external_service(service.object), reached));
+            let reached: Vec<_> = candidates(name)
+                .filter(|workload| self.serves_workload(service, workload))
+                .collect();
+            ways.push((
+                service.object.place(),
+                describe_external_service(service.object),
+                reached,
+            ));
         }
         ways
     }
@@ -185,7 +217,11 @@ impl<'a> TrafficIndex<'a> {
 fn by_rarest_label<'a>(
     services: &BTreeMap<(&'a str, &'a str), Vec<ServiceWithSelector<'a>>>,
 ) -> BTreeMap<NamespacedLabel<'a>, BTreeSet<&'a str>> {
-    let all = || services.iter().flat_map(|(place, services)| services.iter().map(move |service| (place, service)));
+    let all = || {
+        services
+            .iter()
+            .flat_map(|(place, services)| services.iter().map(move |service| (place, service)))
+    };
     let labels = |service: &ServiceWithSelector<'a>| service.selector.into_iter().flat_map(Selector::match_labels);
     let mut counts = BTreeMap::<NamespacedLabel<'a>, usize>::new();
     for ((namespace, _), service) in all() {
@@ -234,19 +270,28 @@ impl ServiceWithSelector<'_> {
     /// Whether its selector picks the pods of a workload; an empty one picks none.
     fn selects_workload(&self, workload: &ManifestWorkload<'_>) -> bool {
         self.object.namespace() == workload.object.namespace()
-            && self.selector.is_some_and(|selector| !selector.is_empty() && selector.matches(&workload.labels))
+            && self
+                .selector
+                .is_some_and(|selector| !selector.is_empty() && selector.matches(&workload.labels))
             && self.matches_port(workload)
     }
 
     /// Whether a target port matches a container port. A pod that declares no ports may listen on any.
     fn matches_port(&self, workload: &ManifestWorkload<'_>) -> bool {
-        let containers =
-            ["containers", "initContainers"].into_iter().flat_map(|key| list_at(workload.template, &["spec", key]));
-        let listed: Vec<&Node> = containers.flat_map(|container| list_at(container, &["ports"])).collect();
+        let containers = ["containers", "initContainers"]
+            .into_iter()
+            .flat_map(|key| list_at(workload.template, &["spec", key]));
+        let listed: Vec<&Node> = containers
+            .flat_map(|container| list_at(container, &["ports"]))
+            .collect();
         let is = |port: &Node, wanted: &str| {
-            ["containerPort", "name"].iter().any(|key| text_at(port, &[key]) == Some(wanted))
+            ["containerPort", "name"]
+                .iter()
+                .any(|key| text_at(port, &[key]) == Some(wanted))
         };
-        let mut targets = list_at(self.object.node, &["spec", "ports"]).filter_map(services::target_port).peekable();
+        let mut targets = list_at(self.object.node, &["spec", "ports"])
+            .filter_map(services::target_port)
+            .peekable();
         listed.is_empty()
             || targets.peek().is_none()
             || targets.any(|target| listed.iter().any(|port| is(port, target)))
@@ -254,17 +299,29 @@ impl ServiceWithSelector<'_> {
 }
 
 fn collect_ingress_routes<'a>(object: Object<'a>, routes: &mut Vec<RouteToService<'a>>) {
-    let path = ["metadata", "annotations", "nginx.ingress.kubernetes.io/proxy-read-timeout"];
+    let path = [
+        "metadata",
+        "annotations",
+        "nginx.ingress.kubernetes.io/proxy-read-timeout",
+    ];
     let timeout = node_at(object.node, &path).and_then(|node| Some((whole_number(node)?, Place::Span(node.span))));
     let paths = list_at(object.node, &["spec", "rules"]).flat_map(|rule| list_at(rule, &["http", "paths"]));
     let default =
         node_at(object.node, &["spec", "defaultBackend"]).or_else(|| node_at(object.node, &["spec", "backend"]));
     for backend in paths.filter_map(|path| path.get("backend")).chain(default) {
         let named = node_at(backend, &["service", "name"]).or_else(|| backend.get("serviceName"));
-        let Some((node, name)) = named.and_then(|node| Some((node, &*node.scalar()?.text))) else { continue };
+        let Some((node, name)) = named.and_then(|node| Some((node, &*node.scalar()?.text))) else {
+            continue;
+        };
         let place = Place::Span(node.span);
         let service = (object.namespace(), name);
-        routes.push(RouteToService { object, place, is_sole_backend: true, timeout: timeout.clone(), service });
+        routes.push(RouteToService {
+            object,
+            place,
+            is_sole_backend: true,
+            timeout: timeout.clone(),
+            service,
+        });
     }
 }
 
@@ -274,25 +331,39 @@ fn collect_gateway_routes<'a>(object: Object<'a>, routes: &mut Vec<RouteToServic
         let timeout = timeout_secs(rule, &["timeouts", "request"]);
         for backend in list_at(rule, &["backendRefs"]) {
             let other = text_at(backend, &["kind"]).is_some_and(|kind| kind != "Service");
-            let Some(node) = backend.get("name").filter(|_| !other) else { continue };
+            let Some(node) = backend.get("name").filter(|_| !other) else {
+                continue;
+            };
             let Some(name) = node.scalar() else { continue };
             let namespace = text_at(backend, &["namespace"]).unwrap_or(object.namespace());
             let place = Place::Span(node.span);
             let service = (namespace, &*name.text);
-            routes.push(RouteToService { object, place, is_sole_backend: is_whole, timeout: timeout.clone(), service });
+            routes.push(RouteToService {
+                object,
+                place,
+                is_sole_backend: is_whole,
+                timeout: timeout.clone(),
+                service,
+            });
         }
     }
 }
 
 fn collect_istio_routes<'a>(object: Object<'a>, routes: &mut Vec<RouteToService<'a>>) {
-    let rules = ["http", "tls", "tcp"].into_iter().flat_map(|key| list_at(object.node, &["spec", key]));
+    let rules = ["http", "tls", "tcp"]
+        .into_iter()
+        .flat_map(|key| list_at(object.node, &["spec", key]));
     for rule in rules {
         let is_whole = list_at(rule, &["route"]).count() == 1;
         let timeout = timeout_secs(rule, &["timeout"]);
         for destination in list_at(rule, &["route"]) {
-            let Some(node) = node_at(destination, &["destination", "host"]) else { continue };
+            let Some(node) = node_at(destination, &["destination", "host"]) else {
+                continue;
+            };
             let Some(host) = node.scalar() else { continue };
-            let Some(service) = parse_service_host(&host.text, object.namespace()) else { continue };
+            let Some(service) = parse_service_host(&host.text, object.namespace()) else {
+                continue;
+            };
             routes.push(RouteToService {
                 object,
                 place: Place::Span(node.span),
@@ -317,5 +388,8 @@ fn parse_service_host<'a>(host: &'a str, namespace: &'a str) -> Option<(&'a str,
 fn timeout_secs(rule: &Node, path: &[&str]) -> Option<(i64, Place)> {
     let node = node_at(rule, path)?;
     let duration = mesh::parse_duration(&node.scalar()?.text)?;
-    Some((i64::try_from(duration.millis().div_ceil(1000)).ok()?, Place::Span(node.span)))
+    Some((
+        i64::try_from(duration.millis().div_ceil(1000)).ok()?,
+        Place::Span(node.span),
+    ))
 }

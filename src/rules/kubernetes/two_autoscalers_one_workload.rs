@@ -46,21 +46,35 @@ pub(crate) static RULE: Rule = Rule {
 fn find_competing_autoscalers(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut by_target = BTreeMap::<_, Vec<Scaler<'_>>>::new();
     for second in Scaler::find_all(files) {
-        let earlier = by_target.entry((second.object.namespace(), second.kind, second.name)).or_default();
+        let earlier = by_target
+            .entry((second.object.namespace(), second.kind, second.name))
+            .or_default();
         let competes = |first: &&Scaler<'_>| {
             first.autoscaler_name() != second.autoscaler_name() && are_together(files, first.object, second.object)
         };
-        findings.extend(earlier.iter().find(competes).map(|first| conflict_finding(files, *first, second)));
+        findings.extend(
+            earlier
+                .iter()
+                .find(competes)
+                .map(|first| conflict_finding(files, *first, second)),
+        );
         earlier.push(second);
     }
     for vertical in objects_of_kind(files, "VerticalPodAutoscaler") {
         let [kind, name] =
             ["kind", "name"].map(|key| text_at(vertical.node, &["spec", "targetRef", key]).unwrap_or_default());
         let scalers = by_target.get(&(vertical.namespace(), kind, name)).into_iter().flatten();
-        let mut metrics = scalers.filter(|own| are_together(files, own.object, vertical)).flat_map(|own| own.metrics());
-        let Some(metric) = metrics.find(|metric| changes_request(vertical, metric.resource)) else { continue };
-        let title =
-            format!("two autoscalers react to the {} of `{}`", metric.resource.escape_debug(), name.escape_debug());
+        let mut metrics = scalers
+            .filter(|own| are_together(files, own.object, vertical))
+            .flat_map(|own| own.metrics());
+        let Some(metric) = metrics.find(|metric| changes_request(vertical, metric.resource)) else {
+            continue;
+        };
+        let title = format!(
+            "two autoscalers react to the {} of `{}`",
+            metric.resource.escape_debug(),
+            name.escape_debug()
+        );
         findings.push(
             RULE.finding_as(Level::Warning, vertical.place(), title)
                 .label("changes the request")
@@ -76,9 +90,15 @@ fn conflict_finding(files: &View<'_>, first: Scaler<'_>, second: Scaler<'_>) -> 
     let mut pair = [first.object, second.object];
     pair.sort_by_key(|object| (object.kind(), object.name()));
     let mut found = RULE
-        .finding(pair[1].place(), format!("two autoscalers scale `{}`", first.name.escape_debug()))
+        .finding(
+            pair[1].place(),
+            format!("two autoscalers scale `{}`", first.name.escape_debug()),
+        )
         .label("the second one")
-        .also(pair[0].place(), format!("{} `{}` has the same target", pair[0].kind(), object_label(pair[0])))
+        .also(
+            pair[0].place(),
+            format!("{} `{}` has the same target", pair[0].kind(), object_label(pair[0])),
+        )
         .because("Kubernetes stops scaling pods that two autoscalers select, and KEDA refuses to be the second")
         .fix("keep one autoscaler, and give it the metrics of both");
     let [is_listed, other_is_listed] = pair.map(|object| files.places().is_built(object.node.span.file));

@@ -38,13 +38,21 @@ pub(crate) static RULE: Rule = Rule {
 fn find_versions_in_selectors(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let lists = objects_of_kind(files, "Kustomization").chain(objects_of_kind(files, "Component"));
     let added = lists.flat_map(|list| label_maps(list, "includeSelectors"));
-    let added = added
-        .map(|map| (map, "move it to an entry of `labels` with `includeTemplates: true` and no `includeSelectors`"));
-    let written =
-        workloads(files).iter().filter_map(|own| node_at(own.object.node, &["spec", "selector", "matchLabels"]));
+    let added = added.map(|map| {
+        (
+            map,
+            "move it to an entry of `labels` with `includeTemplates: true` and no `includeSelectors`",
+        )
+    });
+    let written = workloads(files)
+        .iter()
+        .filter_map(|own| node_at(own.object.node, &["spec", "selector", "matchLabels"]));
     for (labels, fix) in added.chain(written.map(|map| (map, "keep it only in the labels of the template"))) {
         for key in ["app.kubernetes.io/version", "chart", "helm.sh/chart", "version"] {
-            let Some(node) = labels.get(key).filter(|node| text_at(node, &[]).is_some_and(is_release)) else {
+            let Some(node) = labels
+                .get(key)
+                .filter(|node| text_at(node, &[]).is_some_and(is_release))
+            else {
                 continue;
             };
             findings.push(
@@ -61,5 +69,8 @@ fn find_versions_in_selectors(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
 }
 
 fn is_release(value: &str) -> bool {
-    value.as_bytes().windows(3).any(|part| matches!(part, [b'0'..=b'9', b'.', b'0'..=b'9']))
+    value
+        .as_bytes()
+        .windows(3)
+        .any(|part| matches!(part, [b'0'..=b'9', b'.', b'0'..=b'9']))
 }

@@ -60,10 +60,18 @@ const PREMISES: &[Premise] = &[
 
 fn find_shared_single_node_volumes(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in workloads(files).iter().filter(|workload| workload.has_replica_count()) {
-        let Some(single) = single_node_claim(files, workload) else { continue };
+        let Some(single) = single_node_claim(files, workload) else {
+            continue;
+        };
         let is_patched = files.workloads().patches.may_write(workload.object, &["replicas"]);
-        let most = if is_patched { most_in_overlays(files, workload, &single) } else { workload.max_replicas() };
-        let Some(most) = most.filter(|most| most.count > 0) else { continue };
+        let most = if is_patched {
+            most_in_overlays(files, workload, &single)
+        } else {
+            workload.max_replicas()
+        };
+        let Some(most) = most.filter(|most| most.count > 0) else {
+            continue;
+        };
         let store = is_store(workload);
         let by_node = single.mode.scalar().is_some_and(|mode| &*mode.text == "ReadWriteOnce");
         if by_node && !store && (pinned_host(workload.template).is_some() || stays_together(workload)) {
@@ -75,7 +83,11 @@ fn find_shared_single_node_volumes(files: &View<'_>, findings: &mut Vec<Diagnost
                 .finding_as(
                     if doubt { Level::Info } else { RULE.level },
                     Place::Span(single.named.span),
-                    format!("{} pods of `{}` share a single-node volume", most.count, object_label(workload.object)),
+                    format!(
+                        "{} pods of `{}` share a single-node volume",
+                        most.count,
+                        object_label(workload.object)
+                    ),
                 )
                 .label("each of them mounts it")
                 .also(Place::Span(single.mode.span), "only one node can mount it")
@@ -90,7 +102,10 @@ fn find_shared_single_node_volumes(files: &View<'_>, findings: &mut Vec<Diagnost
                 files.mark_doubted(&mut found, "only an overlay runs that many pods");
             }
             findings.push(found);
-        } else if workload.update_step(1).is_some_and(|step| step.surge > 0 && step.unavailable == 0) {
+        } else if workload
+            .update_step(1)
+            .is_some_and(|step| step.surge > 0 && step.unavailable == 0)
+        {
             let mut found = stuck_rollout_finding(workload, &single, store);
             found.level = if doubt { Level::Info } else { Level::Warning };
             findings.push(found);
@@ -104,8 +119,12 @@ fn most_in_overlays(
     workload: &ManifestWorkload<'_>,
     single: &SingleNodeClaim<'_>,
 ) -> Option<ManifestReplicas> {
-    let counts = overlay_sizes(files.workloads(), files.places(), workload).into_iter().map(|size| size.replicas);
-    let most = counts.filter(|count| count.files.contains(&single.mode.span.file)).max_by_key(|count| count.value)?;
+    let counts = overlay_sizes(files.workloads(), files.places(), workload)
+        .into_iter()
+        .map(|size| size.replicas);
+    let most = counts
+        .filter(|count| count.files.contains(&single.mode.span.file))
+        .max_by_key(|count| count.value)?;
     (most.value > 1).then_some(ManifestReplicas {
         count: most.value,
         place: Place::Span(most.span),
@@ -124,7 +143,12 @@ fn stays_together(workload: &ManifestWorkload<'_>) -> bool {
 
 /// The required affinities that put each pod on the node of some other pod.
 fn colocation_terms<'a>(workload: &ManifestWorkload<'a>) -> impl Iterator<Item = &'a Node> {
-    let path = ["spec", "affinity", "podAffinity", "requiredDuringSchedulingIgnoredDuringExecution"];
+    let path = [
+        "spec",
+        "affinity",
+        "podAffinity",
+        "requiredDuringSchedulingIgnoredDuringExecution",
+    ];
     list_at(workload.template, &path).filter(|term| text_at(term, &["topologyKey"]) == Some("kubernetes.io/hostname"))
 }
 
@@ -138,7 +162,11 @@ fn stuck_rollout_finding(workload: &ManifestWorkload<'_>, single: &SingleNodeCla
             object_label(workload.object)
         ),
     )
-    .label(if strategy.is_some() { "the new pod starts first" } else { "no `strategy`: the new pod starts first" })
+    .label(if strategy.is_some() {
+        "the new pod starts first"
+    } else {
+        "no `strategy`: the new pod starts first"
+    })
     .also(Place::Span(single.named.span), "both mount it")
     .also(Place::Span(single.mode.span), "only one node can mount it")
     .because(if store {

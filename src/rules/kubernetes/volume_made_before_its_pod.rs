@@ -62,7 +62,10 @@ fn find_immediate_volume_binding(files: &View<'_>, findings: &mut Vec<Diagnostic
         findings.push(
             RULE.finding(
                 mode.map_or_else(|| class.place(), |node| Place::Span(node.span)),
-                format!("volumes of `{}` may be created in a zone where their pods cannot run", object_label(class)),
+                format!(
+                    "volumes of `{}` may be created in a zone where their pods cannot run",
+                    object_label(class)
+                ),
             )
             .label(if mode.is_some() {
                 "creates the disk at once, in any zone"

@@ -9,11 +9,30 @@ use crate::knowledge::image::image_program;
 use crate::rules::view::View;
 
 /// Programs that take minutes to start: those of a large Java runtime, and those that read all of their data first.
-const SLOW: [&str; 9] =
-    ["cassandra", "cp-kafka", "elasticsearch", "jenkins", "keycloak", "neo4j", "opensearch", "solr", "sonarqube"];
+const SLOW: [&str; 9] = [
+    "cassandra",
+    "cp-kafka",
+    "elasticsearch",
+    "jenkins",
+    "keycloak",
+    "neo4j",
+    "opensearch",
+    "solr",
+    "sonarqube",
+];
 
 /// Programs that are up at once: they have next to nothing to read.
-const QUICK: [&str; 9] = ["caddy", "envoy", "haproxy", "httpd", "memcached", "nginx", "redis", "traefik", "valkey"];
+const QUICK: [&str; 9] = [
+    "caddy",
+    "envoy",
+    "haproxy",
+    "httpd",
+    "memcached",
+    "nginx",
+    "redis",
+    "traefik",
+    "valkey",
+];
 
 /// Administration interfaces that end users do not use.
 const CONSOLES: [&str; 19] = [
@@ -122,11 +141,14 @@ pub(super) fn single_node_claim<'v>(
     view: &'v View<'_>,
     workload: &ManifestWorkload<'v>,
 ) -> Option<SingleNodeClaim<'v>> {
-    pod_volumes(workload).filter_map(|volume| node_at(volume, &["persistentVolumeClaim", "claimName"])).find_map(
-        |named| {
+    pod_volumes(workload)
+        .filter_map(|volume| node_at(volume, &["persistentVolumeClaim", "claimName"]))
+        .find_map(|named| {
             let name = &*named.scalar()?.text;
-            let apart =
-                |claim: &Object<'_>| view.places().are_apart(claim.node.span.file, workload.object.node.span.file);
+            let apart = |claim: &Object<'_>| {
+                view.places()
+                    .are_apart(claim.node.span.file, workload.object.node.span.file)
+            };
             let mut claims = objects_of_kind(view, "PersistentVolumeClaim")
                 .filter(|claim| claim.name() == name && may_share_namespace(*claim, workload.object) && !apart(claim))
                 .peekable();
@@ -141,8 +163,7 @@ pub(super) fn single_node_claim<'v>(
                 });
             }
             found
-        },
-    )
+        })
 }
 
 /// Returns the access mode if it restricts the claim to one node.
@@ -150,7 +171,9 @@ fn single_node_mode(claim: Object<'_>) -> Option<&Node> {
     let class = text_at(claim.node, &["spec", "storageClassName"]).unwrap_or_default();
     let mut modes = list_at(claim.node, &["spec", "accessModes"]);
     let first = modes.next()?;
-    let is_single_node = first.scalar().is_some_and(|mode| matches!(&*mode.text, "ReadWriteOnce" | "ReadWriteOncePod"));
+    let is_single_node = first
+        .scalar()
+        .is_some_and(|mode| matches!(&*mode.text, "ReadWriteOnce" | "ReadWriteOncePod"));
     (is_single_node && modes.next().is_none() && !LOCAL.contains(&class) && !class.contains("local-path"))
         .then_some(first)
 }
@@ -167,7 +190,9 @@ fn may_be_shared(view: &View<'_>, claim: Object<'_>) -> bool {
         }
     };
     let unattached = |volume: Object<'_>| {
-        ["nfs", "hostPath", "local"].iter().any(|key| node_at(volume.node, &["spec", key]).is_some())
+        ["nfs", "hostPath", "local"]
+            .iter()
+            .any(|key| node_at(volume.node, &["spec", key]).is_some())
     };
     if objects_of_kind(view, "PersistentVolume").filter(fits).any(unattached) || is_unattached_class(view, class) {
         return true;
@@ -178,9 +203,18 @@ fn may_be_shared(view: &View<'_>, claim: Object<'_>) -> bool {
 /// Whether the name of a class or a provisioner says that its volumes are file shares, or lie on the disks of one node.
 fn is_unattached(name: &str) -> bool {
     let is_word = |word: &str| matches!(word, "efs" | "file" | "local");
-    ["azurefile", "cephfs", "hostpath", "lvm", "localpv", "nfs", "no-provisioner", "zfs"]
-        .iter()
-        .any(|part| name.contains(part))
+    [
+        "azurefile",
+        "cephfs",
+        "hostpath",
+        "lvm",
+        "localpv",
+        "nfs",
+        "no-provisioner",
+        "zfs",
+    ]
+    .iter()
+    .any(|part| name.contains(part))
         || name.split(['-', '.', '/']).any(is_word)
 }
 
@@ -205,8 +239,11 @@ pub(super) fn may_be_a_store(workload: &ManifestWorkload<'_>) -> bool {
 /// Whether a workload mounts a claim that pods on several nodes can write to.
 pub(super) fn has_shared_claim(view: &View<'_>, workload: &ManifestWorkload<'_>) -> bool {
     let names = pod_volumes(workload).filter_map(|volume| text_at(volume, &["persistentVolumeClaim", "claimName"]));
-    let claims =
-        names.flat_map(|name| view.cluster().names().find("PersistentVolumeClaim", workload.object.namespace(), name));
+    let claims = names.flat_map(|name| {
+        view.cluster()
+            .names()
+            .find("PersistentVolumeClaim", workload.object.namespace(), name)
+    });
     claims
         .flat_map(|claim| list_at(claim.node, &["spec", "accessModes"]))
         .any(|mode| text_at(mode, &[]) == Some("ReadWriteMany"))

@@ -43,8 +43,15 @@ const PREMISES: &[Premise] = &[Premise::Fields(&["webhooks"])];
 const NAME_LABEL: &str = "kubernetes.io/metadata.name";
 
 fn find_webhook_deadlocks(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for object in view.objects("MutatingWebhookConfiguration").chain(view.objects("ValidatingWebhookConfiguration")) {
-        let default = if object.text("apiVersion").ends_with("/v1") { "Fail" } else { "Ignore" };
+    for object in view
+        .objects("MutatingWebhookConfiguration")
+        .chain(view.objects("ValidatingWebhookConfiguration"))
+    {
+        let default = if object.text("apiVersion").ends_with("/v1") {
+            "Fail"
+        } else {
+            "Ignore"
+        };
         for webhook in list_at(object, &["webhooks"]) {
             let must_approve = text_at(webhook, &["failurePolicy"]).unwrap_or(default) == "Fail"
                 && webhook.at("matchConditions").items().is_empty()
@@ -67,7 +74,11 @@ fn covers_new_pods(rule: &Node) -> bool {
 
 fn selects_namespace(view: &View<'_>, selector: Selector<'_>, namespace: &str) -> bool {
     let written = view.cluster().labels(namespace);
-    let is_known = written.is_some() || selector.requirements().iter().all(|condition| condition.key == NAME_LABEL);
+    let is_known = written.is_some()
+        || selector
+            .requirements()
+            .iter()
+            .all(|condition| condition.key == NAME_LABEL);
     let mut labels = written.cloned().unwrap_or_default();
     labels.insert(NAME_LABEL, namespace);
     is_known && selector.matches(&labels)
@@ -76,15 +87,26 @@ fn selects_namespace(view: &View<'_>, selector: Selector<'_>, namespace: &str) -
 fn check_webhook(view: &View<'_>, webhook: &Node) -> Option<Diagnostic> {
     let name = webhook.get("name")?;
     let namespace = text_at(webhook, &["clientConfig", "service", "namespace"])?;
-    let services = view.cluster().names().find("Service", namespace, webhook.text("clientConfig.service.name"));
-    let mut pods = services.into_iter().flat_map(|service| view.cluster().pods_behind(service, view.places()));
+    let services = view
+        .cluster()
+        .names()
+        .find("Service", namespace, webhook.text("clientConfig.service.name"));
+    let mut pods = services
+        .into_iter()
+        .flat_map(|service| view.cluster().pods_behind(service, view.places()));
     let selector = Selector::Labels(webhook.at("objectSelector"));
     let covers_itself = (selector.is_empty() || pods.any(|pods| selector.matches(&pods.labels)))
         && selects_namespace(view, Selector::Labels(webhook.at("namespaceSelector")), namespace);
-    let title = format!("the webhook `{}` must approve its own pods", name.text("").escape_debug());
+    let title = format!(
+        "the webhook `{}` must approve its own pods",
+        name.text("").escape_debug()
+    );
     covers_itself.then(|| {
         RULE.finding(Place::Span(name.span), title)
             .because("once its pods are lost, neither they nor any other pod that it covers can be created")
-            .fix(format!("exempt `{}` with a `namespaceSelector` on `{NAME_LABEL}`", namespace.escape_debug()))
+            .fix(format!(
+                "exempt `{}` with a `namespaceSelector` on `{NAME_LABEL}`",
+                namespace.escape_debug()
+            ))
     })
 }

@@ -23,11 +23,15 @@ pub(super) fn unpatched_workloads<'v, 'a>(
     let places = view.places();
     all.iter().filter(move |workload| {
         let object = workload.object;
-        let patched: BTreeSet<usize> =
-            patches.patching_files(object, keys).flat_map(|list| places.builds(list)).collect();
+        let patched: BTreeSet<usize> = patches
+            .patching_files(object, keys)
+            .flat_map(|list| places.builds(list))
+            .collect();
         !patches.may_write(object, keys)
             || !patches.is_patched_by_flux(object, keys)
-                && places.builds(object.node.span.file).any(|build| !patched.contains(&build))
+                && places
+                    .builds(object.node.span.file)
+                    .any(|build| !patched.contains(&build))
     })
 }
 
@@ -41,7 +45,10 @@ pub(super) fn long_running_pods<'v, 'a>(
 /// States the doubt if a patch may write one of these keys of an object.
 pub(super) fn doubt_if_patched(view: &View<'_>, object: Object<'_>, keys: &[&str], finding: &mut Diagnostic) {
     if view.workloads().patches.may_write(object, keys) {
-        view.mark_doubted(finding, &format!("a patch may change {} `{}`", object.kind(), object_label(object)));
+        view.mark_doubted(
+            finding,
+            &format!("a patch may change {} `{}`", object.kind(), object_label(object)),
+        );
     }
 }
 

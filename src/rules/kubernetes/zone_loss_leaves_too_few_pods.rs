@@ -41,7 +41,9 @@ fn find_too_few_pods_after_zone_loss(blueprint: &Blueprint, findings: &mut Vec<D
         return;
     }
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
-        let Some(load) = service.spec.load.filter(|load| load.per_pod.per_minute() > 0) else { continue };
+        let Some(load) = service.spec.load.filter(|load| load.per_pod.per_minute() > 0) else {
+            continue;
+        };
         let min = u64::from(service.spec.replicas.min);
         let left = min * (zones - 1) / zones;
         if left * load.per_pod.per_minute() >= load.base.per_minute() {
@@ -53,18 +55,30 @@ fn find_too_few_pods_after_zone_loss(blueprint: &Blueprint, findings: &mut Vec<D
         let mut finding = RULE
             .finding(
                 Place::Value(at.key("replicas").key("min")),
-                format!("the loss of one zone leaves too few pods of `{}` for its load", service.name),
+                format!(
+                    "the loss of one zone leaves too few pods of `{}` for its load",
+                    service.name
+                ),
             )
             .label(format!("{left} of {min} are left with {zones} zones"))
-            .also(Place::Value(at.key("load")), format!("{} needs {needed} pods at {} each", load.base, load.per_pod))
-            .also(Place::Value(path!["regions", blueprint.primary().name, "zones"]), format!("{zones} zones"))
+            .also(
+                Place::Value(at.key("load")),
+                format!("{} needs {needed} pods at {} each", load.base, load.per_pod),
+            )
+            .also(
+                Place::Value(path!["regions", blueprint.primary().name, "zones"]),
+                format!("{zones} zones"),
+            )
             .because(format!(
                 "{min} × {}/{zones}, rounded down, is {left} pods; {left} × {} is less than {} (X-K8-6)",
                 zones - 1,
                 load.per_pod,
                 load.base
             ))
-            .fix(format!("write `min: {least}` or more: {needed} × {zones}/{}, rounded up", zones - 1));
+            .fix(format!(
+                "write `min: {least}` or more: {needed} × {zones}/{}, rounded up",
+                zones - 1
+            ));
         if least <= u64::from(service.max()) {
             finding = finding.edit(at.key("replicas").key("min"), least);
         }

@@ -50,7 +50,11 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_unused_zones(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for cluster in blueprint.postgres.iter().filter(|cluster| cluster.uses_patroni() && !cluster.on_kubernetes()) {
+    for cluster in blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| cluster.uses_patroni() && !cluster.on_kubernetes())
+    {
         for region in &blueprint.regions {
             let members = cluster.members(region);
             let zones = &region.spec.zones;
@@ -61,17 +65,30 @@ fn find_unused_zones(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             if members.len() < zones.len() || held.len() == zones.len() {
                 continue;
             }
-            let empty: Vec<&str> = zones.iter().map(String::as_str).filter(|zone| !held.contains_key(zone)).collect();
+            let empty: Vec<&str> = zones
+                .iter()
+                .map(String::as_str)
+                .filter(|zone| !held.contains_key(zone))
+                .collect();
             // The last host of the fullest zone is the one to be moved.
-            let Some((zone, names)) = held.iter().max_by_key(|(_, names)| names.len()) else { continue };
+            let Some((zone, names)) = held.iter().max_by_key(|(_, names)| names.len()) else {
+                continue;
+            };
             let Some(last) = names.last() else { continue };
             findings.push(
                 RULE.finding(
                     Place::Value(path!["postgres", cluster.name, "hosts", last, "zone"]),
-                    format!("PostgreSQL `{}` leaves {} without a member", cluster.name, empty.join(", ")),
+                    format!(
+                        "PostgreSQL `{}` leaves {} without a member",
+                        cluster.name,
+                        empty.join(", ")
+                    ),
                 )
                 .label(format!("{} of {} members are in {zone}", names.len(), members.len()))
-                .also(Place::Value(path!["regions", region.name, "zones"]), format!("{} zones", zones.len()))
+                .also(
+                    Place::Value(path!["regions", region.name, "zones"]),
+                    format!("{} zones", zones.len()),
+                )
                 .because(format!(
                     "{} members are in {} of {} zones: the loss of {zone} takes down {} of them at once",
                     members.len(),
@@ -91,23 +108,39 @@ fn find_unused_zones_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
     for workload in workloads(files) {
         let image = containers(workload.template).next().map(image_name);
         let pin = pinned_value(workload.template, NodeLabel::Zone).map(|zone| (workload, zone));
-        groups.entry((workload.object.namespace(), image)).or_default().extend(pin);
+        groups
+            .entry((workload.object.namespace(), image))
+            .or_default()
+            .extend(pin);
     }
-    for group in groups.values().filter(|group| group.iter().all(|(_, zone)| zone.same(group[0].1))) {
-        let several = group.iter().filter(|(own, _)| own.max_replicas().is_some_and(|most| most.count > 1));
+    for group in groups
+        .values()
+        .filter(|group| group.iter().all(|(_, zone)| zone.same(group[0].1)))
+    {
+        let several = group
+            .iter()
+            .filter(|(own, _)| own.max_replicas().is_some_and(|most| most.count > 1));
         findings.extend(several.map(|(own, zone)| one_zone_finding("pods", own.object, zone)));
     }
-    let pools = objects_of_kind(files, "NodePool")
-        .map(|pool| (pool, list_at(pool.node, &["spec", "template", "spec", "requirements"]).collect()));
+    let pools = objects_of_kind(files, "NodePool").map(|pool| {
+        (
+            pool,
+            list_at(pool.node, &["spec", "template", "spec", "requirements"]).collect(),
+        )
+    });
     findings.extend(check_allowed_zones("nodes", pools));
     let claims = workloads(files)
         .iter()
         .filter(|own| own.max_replicas().is_some_and(|most| most.count > 1))
         .flat_map(|own| list_at(own.object.node, &["spec", "volumeClaimTemplates"]));
-    let stores =
-        files.stores().iter().filter_map(|own| text_at(own.object?.node, &["spec", "storage", "storageClass"]));
-    let used: BTreeSet<&str> =
-        claims.filter_map(|own| text_at(own, &["spec", "storageClassName"])).chain(stores).collect();
+    let stores = files
+        .stores()
+        .iter()
+        .filter_map(|own| text_at(own.object?.node, &["spec", "storage", "storageClass"]));
+    let used: BTreeSet<&str> = claims
+        .filter_map(|own| text_at(own, &["spec", "storageClassName"]))
+        .chain(stores)
+        .collect();
     for class in objects_of_kind(files, "StorageClass").filter(|class| used.contains(class.name())) {
         let terms = list_at(class.node, &["allowedTopologies"])
             .map(|term| (class, list_at(term, &["matchLabelExpressions"]).collect()));
@@ -128,12 +161,18 @@ fn check_allowed_zones<'a>(
         zones.extend(list_at(limit, &["values"]).map(|zone| (object, zone)));
     }
     let (object, first) = *zones.first()?;
-    zones.iter().all(|(_, zone)| zone.same(first)).then(|| one_zone_finding(things, object, first))
+    zones
+        .iter()
+        .all(|(_, zone)| zone.same(first))
+        .then(|| one_zone_finding(things, object, first))
 }
 
 fn one_zone_finding(things: &str, object: Object<'_>, zone: &Node) -> Diagnostic {
-    RULE.finding(Place::Span(zone.span), format!("all {things} of `{}` are bound to one zone", object_label(object)))
-        .label("the only zone")
-        .because("the loss of that zone takes them all, and no other zone may replace them")
-        .fix("allow all zones of the region")
+    RULE.finding(
+        Place::Span(zone.span),
+        format!("all {things} of `{}` are bound to one zone", object_label(object)),
+    )
+    .label("the only zone")
+    .because("the loss of that zone takes them all, and no other zone may replace them")
+    .fix("allow all zones of the region")
 }

@@ -42,17 +42,30 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(find_remote_trust_logins),
 };
 
-const PATRONI_HBA_PATHS: [&[&str]; 3] =
-    [&["bootstrap", "pg_hba"], &["postgresql", "pg_hba"], &["bootstrap", "dcs", "postgresql", "pg_hba"]];
+const PATRONI_HBA_PATHS: [&[&str]; 3] = [
+    &["bootstrap", "pg_hba"],
+    &["postgresql", "pg_hba"],
+    &["bootstrap", "dcs", "postgresql", "pg_hba"],
+];
 
 fn find_remote_trust_logins(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     findings.extend(files.chain().pools.iter().filter_map(|pool| check_pool(files, pool)));
-    for entry in files.written_settings(Kind::PgHba).flat_map(|tree| tree.map().unwrap_or_default()) {
+    for entry in files
+        .written_settings(Kind::PgHba)
+        .flat_map(|tree| tree.map().unwrap_or_default())
+    {
         let Some(rest) = entry.value.scalar() else { continue };
-        findings.extend(check_hba_line(files, &entry.value, &format!("{} {}", entry.key, rest.text)));
+        findings.extend(check_hba_line(
+            files,
+            &entry.value,
+            &format!("{} {}", entry.key, rest.text),
+        ));
     }
     for tree in files.of(Kind::Patroni) {
-        let lines = PATRONI_HBA_PATHS.iter().filter_map(|path| node_at(tree, path)).flat_map(list_items);
+        let lines = PATRONI_HBA_PATHS
+            .iter()
+            .filter_map(|path| node_at(tree, path))
+            .flat_map(list_items);
         findings.extend(lines.filter_map(|line| check_hba_line(files, line, &line.scalar()?.text)));
     }
 }
@@ -71,16 +84,25 @@ fn check_hba_line(files: &View<'_>, line: &Node, text: &str) -> Option<Diagnosti
         _ => "a client can log in as any user, including `postgres`".to_owned(),
     };
     let mut finding = RULE
-        .finding_as(level, Place::Span(line.span), "PostgreSQL accepts remote logins without a password")
+        .finding_as(
+            level,
+            Place::Span(line.span),
+            "PostgreSQL accepts remote logins without a password",
+        )
         .label("`trust` asks for no password")
         .because(why)
         .fix("write `scram-sha-256` instead of `trust`");
     if (has_template_marker(address) || is_variable_name(address))
-        && !["/", "CIDR", "NET", "cidr", "net"].iter().any(|range| address.contains(range))
+        && !["/", "CIDR", "NET", "cidr", "net"]
+            .iter()
+            .any(|range| address.contains(range))
     {
         files.mark_doubted(&mut finding, "the address is a placeholder, and may be a local one");
     } else if has("clientcert=verify-ca") || has("clientcert=1") {
-        files.mark_doubted(&mut finding, "the client needs a certificate, though not one for that user");
+        files.mark_doubted(
+            &mut finding,
+            "the client needs a certificate, though not one for that user",
+        );
     }
     Some(finding)
 }
@@ -94,7 +116,9 @@ fn is_one_host(address: &str) -> bool {
 
 fn trusts_remote_hosts(line: &str) -> bool {
     let words = split_words(line);
-    let [kind, _, _, address, rest @ ..] = &words[..] else { return false };
+    let [kind, _, _, address, rest @ ..] = &words[..] else {
+        return false;
+    };
     if !kind.starts_with("host") {
         return false;
     }
@@ -105,21 +129,36 @@ fn trusts_remote_hosts(line: &str) -> bool {
         [] => return false,
     };
     let host = address.split('/').next().unwrap_or_default();
-    let local = matches!(host, "localhost" | "localhost.localdomain" | "ip6-localhost" | "samehost")
-        || host.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback());
+    let local = matches!(
+        host,
+        "localhost" | "localhost.localdomain" | "ip6-localhost" | "samehost"
+    ) || host
+        .parse::<std::net::IpAddr>()
+        .is_ok_and(|address| address.is_loopback());
     method == "trust" && !local
 }
 
 fn check_pool(view: &View<'_>, pool: &BouncerConfig<'_>) -> Option<Diagnostic> {
-    pool.setting("listen_addr").filter(|hosts| !hosts.is_empty() && !is_local_host(hosts))?;
-    let method = pool.setting("auth_type").filter(|method| matches!(*method, "trust" | "any"))?;
+    pool.setting("listen_addr")
+        .filter(|hosts| !hosts.is_empty() && !is_local_host(hosts))?;
+    let method = pool
+        .setting("auth_type")
+        .filter(|method| matches!(*method, "trust" | "any"))?;
     let at = node_at(pool.tree, &["pgbouncer", "auth_type"])?.span;
     let mut finding = RULE
         .finding(Place::Span(at), "PgBouncer accepts remote logins without a password")
-        .because(format!("`{method}` admits the client unchecked, and the pool logs in to the server for it"))
+        .because(format!(
+            "`{method}` admits the client unchecked, and the pool logs in to the server for it"
+        ))
         .fix("write `auth_type = scram-sha-256`");
-    if pool.setting("client_tls_sslmode").is_some_and(|mode| mode.starts_with("verify")) {
-        view.mark_doubted(&mut finding, "the client needs a certificate, though not one for that user");
+    if pool
+        .setting("client_tls_sslmode")
+        .is_some_and(|mode| mode.starts_with("verify"))
+    {
+        view.mark_doubted(
+            &mut finding,
+            "the client needs a certificate, though not one for that user",
+        );
     }
     Some(finding)
 }

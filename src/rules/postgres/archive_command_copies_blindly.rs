@@ -40,24 +40,44 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_plain_copy_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for cluster in blueprint.postgres.iter().filter(|cluster| cluster.uses_patroni() && cluster.spec.backup.is_none()) {
-        let Some(command) = parameter_value(cluster, "archive_command") else { continue };
+    for cluster in blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| cluster.uses_patroni() && cluster.spec.backup.is_none())
+    {
+        let Some(command) = parameter_value(cluster, "archive_command") else {
+            continue;
+        };
         let place = Place::Value(parameter_path(cluster, "archive_command"));
         let fix = "declare `backup` and leave `archive_command` out: pgBackRest checks what it archives";
-        findings.extend(check_command(command, place, &format!("WAL of `{}`", cluster.name), fix));
+        findings.extend(check_command(
+            command,
+            place,
+            &format!("WAL of `{}`", cluster.name),
+            fix,
+        ));
     }
 }
 
 fn find_plain_copy_archiving_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for command in all_server_configs(files).into_iter().filter_map(|server| server.setting("archive_command")) {
+    for command in all_server_configs(files)
+        .into_iter()
+        .filter_map(|server| server.setting("archive_command"))
+    {
         let fix = "use an archiver that checks what it writes: pgBackRest, WAL-G or Barman";
         findings.extend(check_command(command.text, command.place(), "WAL", fix));
     }
 }
 
 fn check_command(command: &str, place: Place, wal: &str, fix: &str) -> Option<Diagnostic> {
-    let Archiver::Copy(program) = parse_archiver(command) else { return None };
+    let Archiver::Copy(program) = parse_archiver(command) else {
+        return None;
+    };
     let why = "two servers can archive segments with the same name during a failover, and a truncated copy counts as \
                archived (F-PG-15)";
-    Some(RULE.finding(place, format!("`{program}` may overwrite {wal} that a recovery needs")).because(why).fix(fix))
+    Some(
+        RULE.finding(place, format!("`{program}` may overwrite {wal} that a recovery needs"))
+            .because(why)
+            .fix(fix),
+    )
 }

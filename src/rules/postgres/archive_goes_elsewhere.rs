@@ -51,7 +51,10 @@ fn find_mismatched_archives(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
                 Place::Value(parameter_path(cluster, "archive_command")),
                 format!("WAL of `{}` goes to {what}, but its backups go elsewhere", cluster.name),
             )
-            .also(Place::Key(path!["postgres", cluster.name, "backup"]), format!("pgBackRest, stanza `{own}`"))
+            .also(
+                Place::Key(path!["postgres", cluster.name, "backup"]),
+                format!("pgBackRest, stanza `{own}`"),
+            )
             .because("a backup needs its WAL, and pgBackRest looks for it only in its own stanza (R-PG-42)")
             .fix("leave `archive_command` out: hagen writes the matching command"),
         );
@@ -64,8 +67,12 @@ fn find_mismatched_archives_in_files(files: &View<'_>, findings: &mut Vec<Diagno
             continue;
         };
         let stanza = &files.chain().stanzas[link.to];
-        let differs =
-            |named: &str| files.chain().stanzas_of(member).all(|own| literal(own.name).is_some_and(|own| own != named));
+        let differs = |named: &str| {
+            files
+                .chain()
+                .stanzas_of(member)
+                .all(|own| literal(own.name).is_some_and(|own| own != named))
+        };
         let what = match parse_archiver(command.text) {
             Archiver::Pgbackrest(Some(named)) if literal(named).is_some_and(differs) => {
                 format!("stanza `{}`", named.escape_debug())
@@ -75,7 +82,10 @@ fn find_mismatched_archives_in_files(files: &View<'_>, findings: &mut Vec<Diagno
         };
         let own = stanza.name.escape_debug();
         let mut finding = RULE
-            .finding(command.place(), format!("WAL goes to {what}, but the backups go elsewhere"))
+            .finding(
+                command.place(),
+                format!("WAL goes to {what}, but the backups go elsewhere"),
+            )
             .also(Place::Span(stanza.span), format!("pgBackRest, stanza `{own}`"))
             .because("a backup needs its WAL, and pgBackRest looks for it only in its own stanza (R-PG-42)")
             .fix(format!("write `pgbackrest --stanza={own} archive-push %p`"));

@@ -40,22 +40,33 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_oversized_archive_queues(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in files.of(Kind::Pgbackrest) {
-        let Some((entry, most)) = find_option(tree, "archive-push-queue-max") else { continue };
-        let Some(most) = most.parse::<Bytes>().ok() else { continue };
-        let Some((_, data)) = find_option(tree, "pg1-path") else { continue };
-        let sizes = mounting_containers(files, tree).into_iter().filter_map(|reader| volume_size(files, reader, data));
+        let Some((entry, most)) = find_option(tree, "archive-push-queue-max") else {
+            continue;
+        };
+        let Some(most) = most.parse::<Bytes>().ok() else {
+            continue;
+        };
+        let Some((_, data)) = find_option(tree, "pg1-path") else {
+            continue;
+        };
+        let sizes = mounting_containers(files, tree)
+            .into_iter()
+            .filter_map(|reader| volume_size(files, reader, data));
         let Some((size, place)) = sizes.max_by_key(|(size, _)| *size).filter(|(size, _)| most >= *size) else {
             continue;
         };
         findings.push(
-            RULE.finding(Place::Span(entry.value.span), "the disk is full before the limit is reached")
-                .label(format!("up to {most} of WAL can be queued"))
-                .also(place, format!("on a volume of {size}"))
-                .because(
-                    "pgBackRest drops WAL at the limit to protect the disk; with a limit above the disk size, \
+            RULE.finding(
+                Place::Span(entry.value.span),
+                "the disk is full before the limit is reached",
+            )
+            .label(format!("up to {most} of WAL can be queued"))
+            .also(place, format!("on a volume of {size}"))
+            .because(
+                "pgBackRest drops WAL at the limit to protect the disk; with a limit above the disk size, \
                      PostgreSQL stops first",
-                )
-                .fix("write a limit well below the free space of the volume"),
+            )
+            .fix("write a limit well below the free space of the volume"),
         );
     }
 }
@@ -71,7 +82,9 @@ fn find_option<'a>(tree: &'a Node, name: &str) -> Option<(&'a Entry, &'a str)> {
 fn volume_size<'a>(files: &'a FileSet, reader: MountingContainer<'a>, path: &str) -> Option<(Bytes, Place)> {
     let mounts = list_at(reader.container, &["volumeMounts"]).filter_map(|mount| {
         let at = text_at(mount, &["mountPath"])?.trim_end_matches('/');
-        let holds = path.strip_prefix(at).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
+        let holds = path
+            .strip_prefix(at)
+            .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
         holds.then_some((at.len(), text_at(mount, &["name"])?))
     });
     let (_, name) = mounts.max()?;
@@ -82,7 +95,9 @@ fn volume_size<'a>(files: &'a FileSet, reader: MountingContainer<'a>, path: &str
         let volume = volumes.find(|volume| text_at(volume, &["name"]) == Some(name))?;
         let claim = text_at(volume, &["persistentVolumeClaim", "claimName"])?;
         let mut claims = objects_of_kind(files, "PersistentVolumeClaim");
-        claims.find(|object| object.name() == claim && object.namespace() == reader.object.namespace()).map(|c| c.node)
+        claims
+            .find(|object| object.name() == claim && object.namespace() == reader.object.namespace())
+            .map(|c| c.node)
     })?;
     let size = node_at(claim, &["spec", "resources", "requests", "storage"])?;
     Some((size.scalar()?.text.parse().ok()?, Place::Span(size.span)))

@@ -48,7 +48,12 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Postgres,
     level: Level::Warning,
     security: false,
-    fields: &["postgres.*.backup.archiveTimeout", "postgres.*.parameters", "postgres.*.crossRegion", "objectives.rpo"],
+    fields: &[
+        "postgres.*.backup.archiveTimeout",
+        "postgres.*.parameters",
+        "postgres.*.crossRegion",
+        "objectives.rpo",
+    ],
     check: Check::Both(find_slow_archiving, find_slow_archiving_in_files),
 };
 
@@ -65,10 +70,17 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let rpo = strictest_target(blueprint, &*cluster, ObjectiveKind::Rpo, &scenarios);
         // The parameter wins over the field, so a change of the field would have no effect.
         let is_parameter = at.starts_with(&cluster.field_path("parameters"));
-        let key = if is_parameter { "archive_timeout" } else { "archiveTimeout" };
+        let key = if is_parameter {
+            "archive_timeout"
+        } else {
+            "archiveTimeout"
+        };
         if timeout == Duration::from_secs(0) {
             let mut finding = RULE
-                .finding(Place::Value(at), format!("WAL of `{}` may stay unarchived indefinitely", cluster.name))
+                .finding(
+                    Place::Value(at),
+                    format!("WAL of `{}` may stay unarchived indefinitely", cluster.name),
+                )
                 .because(
                     "with 0, a segment is archived only when it is full, which takes days on a quiet database (X-PG-1)",
                 )
@@ -81,7 +93,9 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             findings.push(finding);
             continue;
         }
-        let Some(rpo) = rpo.filter(|rpo| loss.exceeds_by("archive", rpo.time)) else { continue };
+        let Some(rpo) = rpo.filter(|rpo| loss.exceeds_by("archive", rpo.time)) else {
+            continue;
+        };
         let (title, fix) = if rpo.time == Duration::from_secs(0) {
             let none = format!("a restore of `{}` loses unarchived WAL, but the RPO is 0", cluster.name);
             let loss = scenario_name(rpo.scenario);
@@ -100,7 +114,10 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding_as(Level::Error, Place::Value(at), title)
                 .label(format!("{timeout:#} until a segment is closed"))
-                .also(Place::Value(rpo.at), format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario)))
+                .also(
+                    Place::Value(rpo.at),
+                    format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario)),
+                )
                 .because(format!(
                     "{timeout:#} + the upload of a segment = {:#} > {:#} (X-PG-1)",
                     loss.worst(),
@@ -117,9 +134,14 @@ fn find_slow_archiving_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>
         server_configs(files).filter(|server| !server.is_partial() || server.setting("archive_timeout").is_some())
     {
         let archives = |text: &str| parse_bool(text) == Some(true) || text == "always";
-        let Some(mode) = server.setting("archive_mode").filter(|mode| archives(mode.text)) else { continue };
+        let Some(mode) = server.setting("archive_mode").filter(|mode| archives(mode.text)) else {
+            continue;
+        };
         // PG014 reports a missing or useless command.
-        if server.setting("archive_command").or_else(|| server.setting("archive_library")).is_none()
+        if server
+            .setting("archive_command")
+            .or_else(|| server.setting("archive_library"))
+            .is_none()
             || server
                 .setting("archive_command")
                 .is_some_and(|command| !command.text.is_empty() && parse_archiver(command.text) == Archiver::Nothing)
@@ -135,7 +157,11 @@ fn find_slow_archiving_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>
         let place = timeout.map_or_else(|| mode.place(), super::config_files::PgFileSetting::place);
         let finding = RULE
             .finding(place, "WAL may stay unarchived indefinitely")
-            .label(if timeout.is_some() { "never" } else { "no `archive_timeout`, which is 0 by default: never" })
+            .label(if timeout.is_some() {
+                "never"
+            } else {
+                "no `archive_timeout`, which is 0 by default: never"
+            })
             .because(
                 "with 0, a segment is archived only when it is full, which takes days on a quiet database (X-PG-1)",
             )
@@ -165,9 +191,17 @@ fn check_long_timeout(timeout: super::config_files::PgFileSetting<'_>) -> Option
 }
 fn find_slow_archiving_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     check_stores(view, &["archive_timeout"], findings, |store| {
-        let timeout = store.parameter("archive_timeout").filter(|_| store.is_partial || !store.archives.is_empty())?;
-        let wait = time(timeout.value, 1000)?.ok().filter(|wait| !(1..3600).contains(&wait.secs()))?;
-        let period = if wait.secs() == 0 { "indefinitely".to_owned() } else { format!("for {wait:#}") };
+        let timeout = store
+            .parameter("archive_timeout")
+            .filter(|_| store.is_partial || !store.archives.is_empty())?;
+        let wait = time(timeout.value, 1000)?
+            .ok()
+            .filter(|wait| !(1..3600).contains(&wait.secs()))?;
+        let period = if wait.secs() == 0 {
+            "indefinitely".to_owned()
+        } else {
+            format!("for {wait:#}")
+        };
         Some(
             RULE.finding(timeout.place(), format!("WAL may stay unarchived {period}"))
                 .because("on a quiet database, a restore from the archive loses the writes of that time (X-PG-1)")

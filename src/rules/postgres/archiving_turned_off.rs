@@ -56,13 +56,18 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_disabled_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in &blueprint.postgres {
-        let Some((name, why)) = disabled_archiving(cluster) else { continue };
+        let Some((name, why)) = disabled_archiving(cluster) else {
+            continue;
+        };
         findings.push(
             RULE.finding(
                 Place::Value(parameter_path(cluster, name)),
                 format!("WAL of `{}` is not archived", cluster.name),
             )
-            .also(Place::Key(path!["postgres", cluster.name, "backup"]), "these backups need it")
+            .also(
+                Place::Key(path!["postgres", cluster.name, "backup"]),
+                "these backups need it",
+            )
             .because(format!("{why} (F-PG-01)"))
             .fix(format!("leave `{name}` out: hagen sets it from `backup`")),
         );
@@ -74,7 +79,9 @@ fn find_disabled_archiving_in_files(view: &View<'_>, findings: &mut Vec<Diagnost
     for member in view.chain().members() {
         let server = member.config;
         findings.extend(
-            check_missing_archiver(view, server).or_else(|| check_gap(view, member)).or_else(|| check_command(server)),
+            check_missing_archiver(view, server)
+                .or_else(|| check_gap(view, member))
+                .or_else(|| check_command(server)),
         );
         findings.extend(check_wal_level(server));
     }
@@ -100,17 +107,29 @@ fn check_missing_archiver(view: &View<'_>, server: PgServerConfig<'_>) -> Option
 fn check_gap(view: &View<'_>, member: &DatabaseMember<'_>) -> Option<Diagnostic> {
     let server = member.config;
     let (place, why) = find_archiving_gap(server).filter(|_| !is_overridden(server, view))?;
-    let Some(link) = member.stanzas.first() else { return check_discarded_wal(view, server) };
+    let Some(link) = member.stanzas.first() else {
+        return check_discarded_wal(view, server);
+    };
     let mut finding = RULE
-        .finding(place, format!("WAL of `{}` is not archived", server.name().escape_debug()))
+        .finding(
+            place,
+            format!("WAL of `{}` is not archived", server.name().escape_debug()),
+        )
         .also(Place::Span(view.chain().stanzas[link.to].span), "these backups need it")
         .because(format!("{why} (F-PG-01)"))
         .fix("write `archive_mode: on` and `archive_command: pgbackrest --stanza=… archive-push %p`");
     if !link.is_proven {
-        view.mark_doubted(&mut finding, "the stanza may be for another server, or the setting may be changed later");
+        view.mark_doubted(
+            &mut finding,
+            "the stanza may be for another server, or the setting may be changed later",
+        );
     } else if server.setting("archive_mode").is_none() {
         view.mark_doubted(&mut finding, "`patronictl edit-config` may have turned it on");
-    } else if is_off(server) && server.setting("primary_conninfo").is_some_and(|primary| !is_empty(primary)) {
+    } else if is_off(server)
+        && server
+            .setting("primary_conninfo")
+            .is_some_and(|primary| !is_empty(primary))
+    {
         view.mark_doubted(&mut finding, "a standby needs to archive only once it is promoted");
     }
     Some(finding)
@@ -124,12 +143,17 @@ fn check_discarded_wal(view: &View<'_>, server: PgServerConfig<'_>) -> Option<Di
         .label("reports success and stores nothing")
         .because("the archive looks healthy, but point-in-time recovery is impossible (F-PG-01)")
         .fix("write `archive_command: pgbackrest --stanza=… archive-push %p`, or `archive_mode: off`");
-    view.mark_doubted(&mut finding, "no backup in these files needs it, and the command may be replaced later");
+    view.mark_doubted(
+        &mut finding,
+        "no backup in these files needs it, and the command may be replaced later",
+    );
     Some(finding)
 }
 
 fn active_command(server: PgServerConfig<'_>) -> Option<PgFileSetting<'_>> {
-    server.setting("archive_mode").filter(|mode| parse_bool(mode.text) != Some(false))?;
+    server
+        .setting("archive_mode")
+        .filter(|mode| parse_bool(mode.text) != Some(false))?;
     server.setting("archive_command").filter(|command| !is_empty(*command))
 }
 
@@ -154,7 +178,9 @@ fn check_command(server: PgServerConfig<'_>) -> Option<Diagnostic> {
 
 /// Patroni does not accept this level (PG003).
 fn check_wal_level(server: PgServerConfig<'_>) -> Option<Diagnostic> {
-    let level = server.setting("wal_level").filter(|level| level.text == "minimal" && !server.patroni)?;
+    let level = server
+        .setting("wal_level")
+        .filter(|level| level.text == "minimal" && !server.patroni)?;
     Some(
         RULE.finding(level.place(), "WAL of this level cannot be archived")
             .also(active_command(server)?.place(), "archiving is on")
@@ -164,18 +190,26 @@ fn check_wal_level(server: PgServerConfig<'_>) -> Option<Diagnostic> {
 }
 
 fn file_name<'a>(files: &'a FileSet, tree: &Node) -> &'a str {
-    files.sources.get(tree.span.file as usize).map_or("", |source| &source.name)
+    files
+        .sources
+        .get(tree.span.file as usize)
+        .map_or("", |source| &source.name)
 }
 
 /// Whether a postgresql.conf turns archiving off.
 fn is_off(server: PgServerConfig<'_>) -> bool {
-    !server.patroni && server.setting("archive_mode").is_some_and(|mode| parse_bool(mode.text) == Some(false))
+    !server.patroni
+        && server
+            .setting("archive_mode")
+            .is_some_and(|mode| parse_bool(mode.text) == Some(false))
 }
 
 /// Whether a file that PostgreSQL reads later turns archiving on: postgresql.auto.conf, or one that is included further
 /// down.
 fn is_overridden(server: PgServerConfig<'_>, files: &FileSet) -> bool {
-    let Some(mode) = server.setting("archive_mode").filter(|_| is_off(server)) else { return false };
+    let Some(mode) = server.setting("archive_mode").filter(|_| is_off(server)) else {
+        return false;
+    };
     let own = file_name(files, server.tree);
     let directory = own.rfind('/').map_or("", |end| &own[..=end]);
     let entries = server.tree.map().unwrap_or_default().iter();
@@ -212,7 +246,9 @@ fn find_archiving_gap(server: PgServerConfig<'_>) -> Option<(Place, &'static str
 fn missing_archiver(server: PgServerConfig<'_>) -> Option<PgFileSetting<'_>> {
     let mode = server.setting("archive_mode")?;
     let on = parse_bool(mode.text) == Some(true) || mode.text.eq_ignore_ascii_case("always");
-    let library = server.setting("archive_library").is_some_and(|library| !is_empty(library));
+    let library = server
+        .setting("archive_library")
+        .is_some_and(|library| !is_empty(library));
     let command = server.setting("archive_command");
     (on && !library && command.is_none_or(is_empty)).then_some(command.unwrap_or(mode))
 }
@@ -233,23 +269,37 @@ fn is_set_elsewhere(server: PgServerConfig<'_>, files: &FileSet) -> bool {
             .iter()
             .any(|name| other.setting(name).is_some_and(|setting| !is_empty(setting)))
     };
-    let mut others = files.of(Kind::Postgres).filter(|tree| file(tree) != own && file(tree).starts_with(directory));
+    let mut others = files
+        .of(Kind::Postgres)
+        .filter(|tree| file(tree) != own && file(tree).starts_with(directory));
     (!server.patroni || patroni_option(server.tree, "custom_conf").is_some()) && others.any(sets_archiver)
 }
 
 fn find_stores_without_an_archive(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    check_stores(view, &["cnpg.io/skipWalArchiving", "archive_mode", "backup", "plugins"], findings, |store| {
-        let title = format!("WAL of `{}` is not archived", store.name.escape_debug());
-        let why = "a restore loses everything since the last backup, and a base backup needs WAL to start (F-PG-01)";
-        if let Some(switch) = store.switch(StoreDuty::Archiving) {
-            // Nothing depends on an archive that is not configured.
-            let level = if store.archives.is_empty() { Level::Warning } else { RULE.level };
-            let fix = format!("change `{}` so that WAL is archived", switch.field);
-            return Some(RULE.finding_as(level, switch.place(), title).because(why).fix(fix));
-        }
-        let has_snapshots = store.backups.iter().any(|backup| backup.method == BackupForm::Snapshot);
-        (has_snapshots && store.object.is_some() && store.archives.is_empty() && !store.is_partial).then(|| {
-            RULE.finding_as(Level::Warning, store.place(), title).because(why).fix("add an archive in an object store")
-        })
-    });
+    check_stores(
+        view,
+        &["cnpg.io/skipWalArchiving", "archive_mode", "backup", "plugins"],
+        findings,
+        |store| {
+            let title = format!("WAL of `{}` is not archived", store.name.escape_debug());
+            let why =
+                "a restore loses everything since the last backup, and a base backup needs WAL to start (F-PG-01)";
+            if let Some(switch) = store.switch(StoreDuty::Archiving) {
+                // Nothing depends on an archive that is not configured.
+                let level = if store.archives.is_empty() {
+                    Level::Warning
+                } else {
+                    RULE.level
+                };
+                let fix = format!("change `{}` so that WAL is archived", switch.field);
+                return Some(RULE.finding_as(level, switch.place(), title).because(why).fix(fix));
+            }
+            let has_snapshots = store.backups.iter().any(|backup| backup.method == BackupForm::Snapshot);
+            (has_snapshots && store.object.is_some() && store.archives.is_empty() && !store.is_partial).then(|| {
+                RULE.finding_as(Level::Warning, store.place(), title)
+                    .because(why)
+                    .fix("add an archive in an object store")
+            })
+        },
+    );
 }

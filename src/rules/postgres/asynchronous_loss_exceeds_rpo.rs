@@ -59,13 +59,24 @@ fn find_asynchronous_loss_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Di
             continue;
         }
         let rpo = strictest_target(blueprint, &*cluster, ObjectiveKind::Rpo, &FAILOVER);
-        let Some(rpo) = rpo.filter(|rpo| rpo.time > Duration::from_secs(0)) else { continue };
+        let Some(rpo) = rpo.filter(|rpo| rpo.time > Duration::from_secs(0)) else {
+            continue;
+        };
         let ttl = cluster.spec.failover.ttl;
         let guard = cluster.spec.failover.maximum_lag;
-        let rate = cluster.spec.data.as_ref().and_then(|data| data.wal_per_hour).filter(|wal| wal.get() > 0);
+        let rate = cluster
+            .spec
+            .data
+            .as_ref()
+            .and_then(|data| data.wal_per_hour)
+            .filter(|wal| wal.get() > 0);
         let derivation = figures::postgres_failover_loss(&cluster);
         let behind = derivation.worst_of("lag").millis();
-        let loss = if rate.is_some() { derivation.worst() } else { derivation.worst_of("unpublished") };
+        let loss = if rate.is_some() {
+            derivation.worst()
+        } else {
+            derivation.worst_of("unpublished")
+        };
         if loss <= rpo.time {
             continue;
         }
@@ -82,17 +93,30 @@ fn find_asynchronous_loss_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Di
         let fits = rate.and_then(|wal| {
             let left = rpo.time.millis().checked_sub(ttl.millis())?;
             let bytes = u128::from(wal.get()) * u128::from(left) / 3_600_000;
-            u64::try_from(bytes).ok().map(|bytes| bytes >> 20).filter(|mebibytes| *mebibytes > 0)
+            u64::try_from(bytes)
+                .ok()
+                .map(|bytes| bytes >> 20)
+                .filter(|mebibytes| *mebibytes > 0)
         });
         let mut finding = RULE
             .finding(
                 Place::Value(at.key("failover").key(field)),
-                format!("a failover of `{}` may lose {:#}", cluster.name, ceil_to_secs(loss.millis())),
+                format!(
+                    "a failover of `{}` may lose {:#}",
+                    cluster.name,
+                    ceil_to_secs(loss.millis())
+                ),
             )
-            .also(Place::Value(rpo.at), format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario)))
+            .also(
+                Place::Value(rpo.at),
+                format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario)),
+            )
             .because(format!("{sum} > {:#} (X-PT-10)", rpo.time))
             .fix(match fits {
-                Some(fits) => format!("write `maximumLag: {}`, or `replication: synchronous`", Bytes::new(fits << 20)),
+                Some(fits) => format!(
+                    "write `maximumLag: {}`, or `replication: synchronous`",
+                    Bytes::new(fits << 20)
+                ),
                 None => "write `replication: synchronous`, or an achievable objective".to_owned(),
             });
         if let Some(wal) = rate
@@ -115,7 +139,10 @@ fn find_loose_lag_limits_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic
             .finding(at, format!("a failover may lose {} GiB of commits", bytes >> 30))
             .because("Patroni promotes an asynchronous replica that lacks this much WAL (X-PT-10)")
             .fix("write a few seconds of WAL in bytes, such as 16777216, or `synchronous_mode: true`");
-        view.mark_doubted(&mut finding, "the files show neither the rate of writes nor the loss that is acceptable");
+        view.mark_doubted(
+            &mut finding,
+            "the files show neither the rate of writes nor the loss that is acceptable",
+        );
         findings.push(finding);
     }
 }

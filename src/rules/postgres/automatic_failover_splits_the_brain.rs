@@ -34,11 +34,20 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_automatic_failover(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let Some(cluster) = blueprint.postgres.iter().find(|cluster| risks_split_brain(blueprint, cluster)) else { return };
+    let Some(cluster) = blueprint
+        .postgres
+        .iter()
+        .find(|cluster| risks_split_brain(blueprint, cluster))
+    else {
+        return;
+    };
     findings.push(
         RULE.finding(
             Place::Key(crate::path!["operations", "decision", "regionFailover"]),
-            format!("a total partition of {} gives `{}` two primaries", cluster.primary_region, cluster.name),
+            format!(
+                "a total partition of {} gives `{}` two primaries",
+                cluster.primary_region, cluster.name
+            ),
         )
         .because("a region that is cut off looks dead, and what it writes after the automatic promotion is lost")
         .fix("let a person decide: write `regionFailover: 5m`"),

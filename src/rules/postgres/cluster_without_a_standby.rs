@@ -44,11 +44,17 @@ fn find_single_instances(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     check_stores(view, &["instances", "numberOfInstances"], findings, check_members);
     check_stores(view, &["proxy", "connectionPooler"], findings, |store| {
         let has_standbys = store.members.is_some_and(|members| members.value > 1);
-        store.pod_counts(StorePodRole::Pooler).filter(move |pods| has_standbys && pods.value == 1).map(move |pods| {
-            RULE.finding(pods.place(), format!("the pooler of `{}` has one pod", store.name.escape_debug()))
+        store
+            .pod_counts(StorePodRole::Pooler)
+            .filter(move |pods| has_standbys && pods.value == 1)
+            .map(move |pods| {
+                RULE.finding(
+                    pods.place(),
+                    format!("the pooler of `{}` has one pod", store.name.escape_debug()),
+                )
                 .because("its clients lose the database whenever that pod restarts, although the members are healthy")
                 .fix(format!("set `{}` to 2 or more", pods.field))
-        })
+            })
     });
 }
 
@@ -56,22 +62,34 @@ fn check_members(store: &DataStore<'_>) -> Option<Diagnostic> {
     let takes_writes = store.engine != StoreEngine::Redis && !store.is_standby && !store.is_restore_form;
     let members = store.members.filter(|members| members.value == 1 && takes_writes)?;
     Some(
-        RULE.finding(members.place(), format!("`{}` has one instance and cannot fail over", store.name.escape_debug()))
-            .because("the database is down whenever that instance, its node or its zone is")
-            .fix(format!("add a standby in another zone with `{}`", members.field)),
+        RULE.finding(
+            members.place(),
+            format!("`{}` has one instance and cannot fail over", store.name.escape_debug()),
+        )
+        .because("the database is down whenever that instance, its node or its zone is")
+        .fix(format!("add a standby in another zone with `{}`", members.field)),
     )
 }
 
 fn find_lone_patroni_members(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let chain = view.chain();
-    for cluster in chain.patroni_clusters().filter(|it| chain.confirmed_size(it) == Some(1) && !it.is_standby()) {
-        let title = format!("`{}` has one instance and cannot fail over", cluster.config().name().escape_debug());
+    for cluster in chain
+        .patroni_clusters()
+        .filter(|it| chain.confirmed_size(it) == Some(1) && !it.is_standby())
+    {
+        let title = format!(
+            "`{}` has one instance and cannot fail over",
+            cluster.config().name().escape_debug()
+        );
         let mut finding = RULE
             .finding(key_place(cluster.config().tree, &["scope"]), title)
             .because("the database is down whenever that instance, its node or its zone is")
             .fix("run a standby in another zone, and route to it");
         if let Some(backend) = chain.backends_of(cluster).next().filter(|_| cluster.replicas.is_none()) {
-            finding = finding.also(Place::Span(backend.section.entry.key_span), "the router knows one server");
+            finding = finding.also(
+                Place::Span(backend.section.entry.key_span),
+                "the router knows one server",
+            );
         }
         findings.push(finding);
     }

@@ -40,8 +40,15 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Postgres,
     level: Level::Warning,
     security: false,
-    fields: &["postgres.*.parameters", "postgres.*.replication", "services.*.needs.*.timeout"],
-    check: Check::Both(find_commits_blocked_by_queries, find_commits_blocked_by_queries_in_files),
+    fields: &[
+        "postgres.*.parameters",
+        "postgres.*.replication",
+        "services.*.needs.*.timeout",
+    ],
+    check: Check::Both(
+        find_commits_blocked_by_queries,
+        find_commits_blocked_by_queries_in_files,
+    ),
 };
 
 const DELAY: &str = "max_standby_streaming_delay";
@@ -58,20 +65,31 @@ fn blocking_time(commit: &str, delay: Option<&str>, timeout: Option<Duration>) -
 fn find_commits_blocked_by_queries(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
         let commit = parameter_value(cluster, "synchronous_commit");
-        let Some(commit) = commit.filter(|_| cluster.spec.replication.is_synchronous()) else { continue };
+        let Some(commit) = commit.filter(|_| cluster.spec.replication.is_synchronous()) else {
+            continue;
+        };
         let written = parameter_value(cluster, DELAY);
         let shortest = shortest_caller_timeout(blueprint, cluster);
-        let Some(delay) = blocking_time(commit, written, shortest.map(|(_, timeout)| timeout)) else { continue };
-        let duration_text =
-            delay.map_or_else(|_| "without any limit".to_owned(), |delay| format!("for up to {delay:#}"));
+        let Some(delay) = blocking_time(commit, written, shortest.map(|(_, timeout)| timeout)) else {
+            continue;
+        };
+        let duration_text = delay.map_or_else(
+            |_| "without any limit".to_owned(),
+            |delay| format!("for up to {delay:#}"),
+        );
         let at = parameter_path(cluster, if written.is_some() { DELAY } else { "synchronous_commit" });
         let mut finding = RULE.finding(
             Place::Value(at),
-            format!("a query on a standby may block commits of `{}` {duration_text}", cluster.name),
+            format!(
+                "a query on a standby may block commits of `{}` {duration_text}",
+                cluster.name
+            ),
         );
         if written.is_some() {
-            finding =
-                finding.also(Place::Value(parameter_path(cluster, "synchronous_commit")), "commits wait for replay");
+            finding = finding.also(
+                Place::Value(parameter_path(cluster, "synchronous_commit")),
+                "commits wait for replay",
+            );
         }
         let why = match shortest.zip(delay.ok()) {
             Some(((service, timeout), delay)) => {
@@ -86,7 +104,10 @@ fn find_commits_blocked_by_queries(blueprint: &Blueprint, findings: &mut Vec<Dia
         };
         let fix = match &shortest {
             Some((_, timeout)) => {
-                format!("leave `remote_apply` out, or write `{DELAY}: {}ms` or less", timeout.millis() / 2)
+                format!(
+                    "leave `remote_apply` out, or write `{DELAY}: {}ms` or less",
+                    timeout.millis() / 2
+                )
             }
             None => format!("leave `remote_apply` out, or limit `{DELAY}`"),
         };
@@ -99,7 +120,10 @@ fn shortest_caller_timeout<'a>(blueprint: &'a Blueprint, cluster: &Postgres) -> 
     let callers = blueprint.callers.get(&ItemRef::Postgres(&cluster.name).to_string())?;
     let services = callers.iter().filter_map(|at| blueprint.services.get(*at));
     let timeout = |service: &'a crate::blueprint::Service| {
-        let need = service.needs.iter().find(|n| n.target == NeedTarget::Postgres && n.name == cluster.name)?;
+        let need = service
+            .needs
+            .iter()
+            .find(|n| n.target == NeedTarget::Postgres && n.name == cluster.name)?;
         Some((service.name.as_str(), need.spec.timeout?))
     };
     services.filter_map(timeout).min_by_key(|(_, timeout)| *timeout)
@@ -107,17 +131,24 @@ fn shortest_caller_timeout<'a>(blueprint: &'a Blueprint, cluster: &Postgres) -> 
 
 fn find_commits_blocked_by_queries_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for server in all_server_configs(files) {
-        let named = server.setting("synchronous_standby_names").is_some_and(|names| !names.text.is_empty());
+        let named = server
+            .setting("synchronous_standby_names")
+            .is_some_and(|names| !names.text.is_empty());
         let waits = named || server.patroni && is_synchronous(server.tree);
-        let Some((commit, delay)) = server.setting("synchronous_commit").zip(server.setting(DELAY)) else { continue };
+        let Some((commit, delay)) = server.setting("synchronous_commit").zip(server.setting(DELAY)) else {
+            continue;
+        };
         if !waits || blocking_time(commit.text, Some(delay.text), None).is_none() {
             continue;
         }
         findings.push(
-            RULE.finding(delay.place(), "a query on a standby may block commits without any limit")
-                .also(commit.place(), "commits wait for replay")
-                .because("replay may pause for as long as the query runs (F-PG-04)")
-                .fix(format!("write `synchronous_commit: on`, or limit `{DELAY}`")),
+            RULE.finding(
+                delay.place(),
+                "a query on a standby may block commits without any limit",
+            )
+            .also(commit.place(), "commits wait for replay")
+            .because("replay may pause for as long as the query runs (F-PG-04)")
+            .fix(format!("write `synchronous_commit: on`, or limit `{DELAY}`")),
         );
     }
 }

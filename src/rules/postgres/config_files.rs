@@ -34,12 +34,21 @@ pub(crate) fn nofailover_tag(tree: &Node) -> Option<&Node> {
 
 /// The bytes that a promoted replica may lack, if no synchronous standby is promoted instead.
 pub(crate) fn asynchronous_lag_limit(tree: &Node) -> Option<(Place, i64)> {
-    let limit = bootstrap_dcs(tree)?.get("maximum_lag_on_failover").filter(|_| !is_synchronous(tree))?;
+    let limit = bootstrap_dcs(tree)?
+        .get("maximum_lag_on_failover")
+        .filter(|_| !is_synchronous(tree))?;
     Some((Place::Span(limit.span), limit.scalar()?.text.parse().ok()?))
 }
 
 /// The servers of plain files and of stores, for a rule that judges only the values that are written.
 pub(crate) fn all_server_configs<'v>(view: &'v View<'_>) -> Vec<PgServerConfig<'v>> {
-    let plain = view.written_settings(Kind::Postgres).map(|tree| PgServerConfig { tree, patroni: false });
-    plain.chain(view.written_settings(Kind::Patroni).map(|tree| PgServerConfig { tree, patroni: true })).collect()
+    let plain = view
+        .written_settings(Kind::Postgres)
+        .map(|tree| PgServerConfig { tree, patroni: false });
+    plain
+        .chain(
+            view.written_settings(Kind::Patroni)
+                .map(|tree| PgServerConfig { tree, patroni: true }),
+        )
+        .collect()
 }

@@ -40,7 +40,9 @@ pub(crate) static RULE: Rule = Rule {
 fn find_duplicate_consensus_hosts(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in files.of(Kind::Patroni) {
         for store in ["etcd3", "etcd", "zookeeper"] {
-            let Some(hosts) = node_at(tree, &[store, "hosts"]) else { continue };
+            let Some(hosts) = node_at(tree, &[store, "hosts"]) else {
+                continue;
+            };
             if let Some((span, host)) = first_duplicate(split_items(hosts)) {
                 findings.push(
                     RULE.finding(Place::Span(span), format!("`{}` is listed twice", host.escape_debug()))
@@ -52,17 +54,27 @@ fn find_duplicate_consensus_hosts(files: &View<'_>, findings: &mut Vec<Diagnosti
         }
     }
     for tree in files.of(Kind::Etcd) {
-        let Some(cluster) = tree.get("initial-cluster") else { continue };
+        let Some(cluster) = tree.get("initial-cluster") else {
+            continue;
+        };
         // A member may have several addresses, each prefixed with its name.
-        let members = split_items(cluster).into_iter().filter_map(|(span, text)| Some((span, text.split_once('=')?)));
+        let members = split_items(cluster)
+            .into_iter()
+            .filter_map(|(span, text)| Some((span, text.split_once('=')?)));
         let mut owners: BTreeMap<&str, &str> = BTreeMap::new();
         for (span, (name, address)) in members {
             let other = owners.insert(address.trim_end_matches('/'), name);
-            let Some(other) = other.filter(|other| *other != name && !is_placeholder(address)) else { continue };
+            let Some(other) = other.filter(|other| *other != name && !is_placeholder(address)) else {
+                continue;
+            };
             let mut finding = RULE
                 .finding(
                     Place::Span(span),
-                    format!("`{}` and `{}` have the same address", other.escape_debug(), name.escape_debug()),
+                    format!(
+                        "`{}` and `{}` have the same address",
+                        other.escape_debug(),
+                        name.escape_debug()
+                    ),
                 )
                 .label(address.escape_debug().to_string())
                 .because("etcd does not start if two members have the same address")
@@ -75,15 +87,18 @@ fn find_duplicate_consensus_hosts(files: &View<'_>, findings: &mut Vec<Diagnosti
 
 /// The parts of a list, or of a text with commas between them, each with its place.
 fn split_items(node: &Node) -> Vec<(Span, &str)> {
-    let texts =
-        std::iter::once(node).chain(list_items(node)).filter_map(|node| Some((node.span, &*node.scalar()?.text)));
+    let texts = std::iter::once(node)
+        .chain(list_items(node))
+        .filter_map(|node| Some((node.span, &*node.scalar()?.text)));
     let parts = texts.flat_map(|(span, text)| text.split(',').map(move |part| (span, part.trim())));
     parts.filter(|(_, part)| !part.is_empty()).collect()
 }
 
 fn first_duplicate(items: Vec<(Span, &str)>) -> Option<(Span, &str)> {
     let mut seen = std::collections::BTreeSet::new();
-    items.into_iter().find(|(_, text)| !is_placeholder(text) && !seen.insert(*text))
+    items
+        .into_iter()
+        .find(|(_, text)| !is_placeholder(text) && !seen.insert(*text))
 }
 
 fn is_placeholder(text: &str) -> bool {

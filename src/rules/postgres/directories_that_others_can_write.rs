@@ -45,18 +45,28 @@ pub(crate) static RULE: Rule = Rule {
         "postgres.*.consensus.data",
         "postgres.*.consensus.hosts.*.data",
     ],
-    check: Check::Both(find_world_writable_directories, find_world_writable_directories_in_files),
+    check: Check::Both(
+        find_world_writable_directories,
+        find_world_writable_directories_in_files,
+    ),
 };
 
 fn find_world_writable_directories(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for cluster in blueprint.postgres.iter().filter(|cluster| cluster.uses_patroni() && !cluster.on_kubernetes()) {
+    for cluster in blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| cluster.uses_patroni() && !cluster.on_kubernetes())
+    {
         let shared = candidate_directories(cluster)
             .into_iter()
             .filter(|(_, _, directory)| is_world_writable(directory.as_str()));
         let mut shared = shared.map(|(at, what, _)| (Place::Value(at), what));
         let Some((at, what)) = shared.next() else { continue };
         let finding = RULE
-            .finding(at, format!("directories of `{}` are in a world-writable location", cluster.name))
+            .finding(
+                at,
+                format!("directories of `{}` are in a world-writable location", cluster.name),
+            )
             .label(what)
             .because("any user can create such a directory first and control its content, and the system cleans it up")
             .fix("remove these settings, or use dedicated directories under /var/lib, /etc or /run");
@@ -70,19 +80,29 @@ fn candidate_directories(cluster: &Postgres) -> Vec<(Path, &'static str, &Absolu
     let at = path!["postgres", cluster.name];
     let mut blocks = vec![(at.key("directories"), Some(&spec.directories))];
     blocks.extend(
-        spec.hosts.iter().map(|(name, host)| (at.key("hosts").key(name).key("directories"), host.directories.as_ref())),
+        spec.hosts
+            .iter()
+            .map(|(name, host)| (at.key("hosts").key(name).key("directories"), host.directories.as_ref())),
     );
-    blocks.extend(
-        spec.router.hosts.iter().map(|(name, host)| {
-            (at.key("router").key("hosts").key(name).key("directories"), host.directories.as_ref())
-        }),
-    );
-    let mut places: Vec<_> = blocks.into_iter().filter_map(|(at, block)| first_world_writable(at, block?)).collect();
+    blocks.extend(spec.router.hosts.iter().map(|(name, host)| {
+        (
+            at.key("router").key("hosts").key(name).key("directories"),
+            host.directories.as_ref(),
+        )
+    }));
+    let mut places: Vec<_> = blocks
+        .into_iter()
+        .filter_map(|(at, block)| first_world_writable(at, block?))
+        .collect();
     let consensus = at.key("consensus");
     places.push((consensus.key("data"), "the data of etcd", &spec.consensus.data));
     for (name, host) in &spec.consensus.hosts {
         let at = consensus.key("hosts").key(name);
-        places.extend(host.data.as_ref().map(|data| (at.key("data"), "the data of etcd", data)));
+        places.extend(
+            host.data
+                .as_ref()
+                .map(|data| (at.key("data"), "the data of etcd", data)),
+        );
     }
     places
 }
@@ -100,21 +120,31 @@ fn first_world_writable(at: Path, block: &PostgresDirectories) -> Option<(Path, 
 }
 
 fn is_world_writable(directory: &str) -> bool {
-    ["/tmp", "/var/tmp", "/dev/shm"]
-        .iter()
-        .any(|shared| directory.strip_prefix(shared).is_some_and(|rest| rest.is_empty() || rest.starts_with('/')))
+    ["/tmp", "/var/tmp", "/dev/shm"].iter().any(|shared| {
+        directory
+            .strip_prefix(shared)
+            .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    })
 }
 
 fn find_world_writable_directories_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for tree in [Kind::Patroni, Kind::Postgres, Kind::Etcd, Kind::Redis].into_iter().flat_map(|kind| files.of(kind)) {
+    for tree in [Kind::Patroni, Kind::Postgres, Kind::Etcd, Kind::Redis]
+        .into_iter()
+        .flat_map(|kind| files.of(kind))
+    {
         let data = ["data_dir", "data_directory", "data-dir", "dir"].map(|name| (name, "the data"));
         for (name, what) in data.into_iter().chain([("pgpass", "the password file")]) {
-            let Some(node) = node_at(tree, &["postgresql", name]).or_else(|| tree.get(name)) else { continue };
+            let Some(node) = node_at(tree, &["postgresql", name]).or_else(|| tree.get(name)) else {
+                continue;
+            };
             if !node.scalar().is_some_and(|scalar| is_world_writable(&scalar.text)) {
                 continue;
             }
             let mut finding = RULE
-                .finding(Place::Span(node.span), format!("`{name}` is in a world-writable location"))
+                .finding(
+                    Place::Span(node.span),
+                    format!("`{name}` is in a world-writable location"),
+                )
                 .label(what)
                 .because("any user can create it first and control its content, and the system cleans it up (R-PG-23)")
                 .fix("use a dedicated directory under /var/lib or /run");

@@ -40,17 +40,40 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 const DANGEROUS: [(&str, bool, &str); 4] = [
-    ("fsync", false, "commits may not be on disk when they are confirmed: a power failure leaves a corrupt database"),
-    ("full_page_writes", false, "a page that was half written at a crash cannot be repaired from the WAL"),
-    ("zero_damaged_pages", true, "a damaged page is replaced by an empty one, and its rows are gone without an error"),
-    ("ignore_checksum_failure", true, "corruption that checksums detect is ignored and spreads to the backups"),
+    (
+        "fsync",
+        false,
+        "commits may not be on disk when they are confirmed: a power failure leaves a corrupt database",
+    ),
+    (
+        "full_page_writes",
+        false,
+        "a page that was half written at a crash cannot be repaired from the WAL",
+    ),
+    (
+        "zero_damaged_pages",
+        true,
+        "a damaged page is replaced by an empty one, and its rows are gone without an error",
+    ),
+    (
+        "ignore_checksum_failure",
+        true,
+        "corruption that checksums detect is ignored and spreads to the backups",
+    ),
 ];
 
 fn find_disabled_durability(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
         for setting @ (name, ..) in DANGEROUS {
-            let Some(text) = parameter_value(cluster, name) else { continue };
-            findings.extend(check_setting(setting, text, Place::Value(parameter_path(cluster, name)), &cluster.name));
+            let Some(text) = parameter_value(cluster, name) else {
+                continue;
+            };
+            findings.extend(check_setting(
+                setting,
+                text,
+                Place::Value(parameter_path(cluster, name)),
+                &cluster.name,
+            ));
         }
     }
 }
@@ -68,7 +91,10 @@ fn find_disabled_durability_in_files(files: &View<'_>, findings: &mut Vec<Diagno
                 continue;
             };
             if name == "full_page_writes" && is_on_zfs(server) {
-                files.mark_doubted(&mut finding, "other settings suggest ZFS, which never writes half a page");
+                files.mark_doubted(
+                    &mut finding,
+                    "other settings suggest ZFS, which never writes half a page",
+                );
             }
             findings.push(finding);
         }
@@ -77,6 +103,10 @@ fn find_disabled_durability_in_files(files: &View<'_>, findings: &mut Vec<Diagno
 
 /// Whether a server has both settings for a file system that copies on write.
 fn is_on_zfs(server: PgServerConfig<'_>) -> bool {
-    let is_off = |name: &&str| server.setting(name).is_some_and(|setting| parse_bool(setting.text) == Some(false));
+    let is_off = |name: &&str| {
+        server
+            .setting(name)
+            .is_some_and(|setting| parse_bool(setting.text) == Some(false))
+    };
     ["wal_init_zero", "wal_recycle"].iter().all(is_off)
 }

@@ -44,7 +44,11 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Postgres,
     level: Level::Error,
     security: false,
-    fields: &["postgres.*.crossRegion.endpoints", "postgres.*.hosts.*.address", "postgres.*.router.hosts.*.address"],
+    fields: &[
+        "postgres.*.crossRegion.endpoints",
+        "postgres.*.hosts.*.address",
+        "postgres.*.router.hosts.*.address",
+    ],
     check: Check::Both(find_single_host_endpoints, |view, findings| {
         check_with(PREMISES, find_single_host_endpoints_in_files, view, findings)
     }),
@@ -79,12 +83,18 @@ fn check_duplicates(cluster: &Postgres, findings: &mut Vec<Diagnostic>) {
 fn check_single_host(blueprint: &Blueprint, cluster: &Postgres, findings: &mut Vec<Diagnostic>) {
     let at = path!["postgres", cluster.name];
     for region in &blueprint.regions {
-        let Some(endpoint) = cluster.endpoint(&region.name) else { continue };
+        let Some(endpoint) = cluster.endpoint(&region.name) else {
+            continue;
+        };
         let routers = cluster.routers(region);
         let members = cluster.members(region);
         let own = &cluster.spec.router.hosts;
         let (of, name, count) = if let Some(router) = routers.iter().find(|router| router.address == endpoint) {
-            let of = if own.is_empty() { at.key("hosts") } else { at.key("router").key("hosts") };
+            let of = if own.is_empty() {
+                at.key("hosts")
+            } else {
+                at.key("router").key("hosts")
+            };
             (of, &router.name, routers.len())
         } else if let Some(member) = members.iter().find(|member| member.address == endpoint) {
             (at.key("hosts"), &member.name, members.len())
@@ -97,9 +107,15 @@ fn check_single_host(blueprint: &Blueprint, cluster: &Postgres, findings: &mut V
         findings.push(
             RULE.finding(
                 Place::Value(at.key("crossRegion").key("endpoints").key(&region.name)),
-                format!("the copies of `{}` in other regions depend on `{name}` alone", cluster.name),
+                format!(
+                    "the copies of `{}` in other regions depend on `{name}` alone",
+                    cluster.name
+                ),
             )
-            .also(Place::Value(of.key(name).key("address")), format!("1 of {count} in `{}`", region.name))
+            .also(
+                Place::Value(of.key(name).key("address")),
+                format!("1 of {count} in `{}`", region.name),
+            )
             .because(format!(
                 "when `{name}` is lost the region fails over, but the other regions still connect to `{name}`"
             ))
@@ -127,15 +143,27 @@ fn find_single_host_endpoints_in_files(files: &View<'_>, findings: &mut Vec<Diag
         }
     }
     for tree in files.of(Kind::Patroni) {
-        let Some(home) = bootstrap_dcs(tree).and_then(|dcs| dcs.get("standby_cluster")) else { continue };
-        let Some(host) = home.get("host").and_then(|host| Some((host, host.scalar()?.text.trim()))) else { continue };
+        let Some(home) = bootstrap_dcs(tree).and_then(|dcs| dcs.get("standby_cluster")) else {
+            continue;
+        };
+        let Some(host) = home
+            .get("host")
+            .and_then(|host| Some((host, host.scalar()?.text.trim())))
+        else {
+            continue;
+        };
         // At another port of the same machine there may be a router, which knows the primary.
         let named = format!("{}:{}", host.1, text_at(home, &["port"]).unwrap_or("5432"));
-        let member = clusters.iter().filter(|(_, members)| members.len() > 1).find_map(|(scope, members)| {
-            let (address, _) = members.iter().find(|(_, address)| *address == named)?;
-            Some((scope, members.len(), address))
-        });
-        let Some((scope, count, address)) = member else { continue };
+        let member = clusters
+            .iter()
+            .filter(|(_, members)| members.len() > 1)
+            .find_map(|(scope, members)| {
+                let (address, _) = members.iter().find(|(_, address)| *address == named)?;
+                Some((scope, members.len(), address))
+            });
+        let Some((scope, count, address)) = member else {
+            continue;
+        };
         findings.push(
             RULE.finding(
                 Place::Span(host.0.span),

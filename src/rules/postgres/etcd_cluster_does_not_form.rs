@@ -69,17 +69,33 @@ fn find_broken_etcd_members(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     }
     let mut seen = BTreeSet::new();
     for hosts in chain.members().filter_map(|member| member.consensus.as_ref()) {
-        let is_peer =
-            |address| chain.etcd.find(address).is_some_and(|list| list.peers.values().any(|it| *it == address));
-        if hosts.addresses.iter().any(|address| address.port.is_some() && is_peer(*address)) {
+        let is_peer = |address| {
+            chain
+                .etcd
+                .find(address)
+                .is_some_and(|list| list.peers.values().any(|it| *it == address))
+        };
+        if hosts
+            .addresses
+            .iter()
+            .any(|address| address.port.is_some() && is_peer(*address))
+        {
             findings.push(
-                RULE.finding(Place::Span(hosts.node.span), "Patroni connects to the peer port of etcd")
-                    .because("that port serves only the other members of etcd, so Patroni cannot take the leader key")
-                    .fix("write the port of `advertise-client-urls`, usually 2379"),
+                RULE.finding(
+                    Place::Span(hosts.node.span),
+                    "Patroni connects to the peer port of etcd",
+                )
+                .because("that port serves only the other members of etcd, so Patroni cannot take the leader key")
+                .fix("write the port of `advertise-client-urls`, usually 2379"),
             );
         } else {
             // The members of a cluster share their list, so an address is reported once.
-            let fresh: Vec<_> = hosts.addresses.iter().copied().filter(|address| seen.insert(*address)).collect();
+            let fresh: Vec<_> = hosts
+                .addresses
+                .iter()
+                .copied()
+                .filter(|address| seen.insert(*address))
+                .collect();
             findings.extend(fresh.into_iter().find_map(|address| {
                 check_client_address(view, hosts.node, address, by_host.get(address.remote_host()?)?)
             }));
@@ -89,7 +105,9 @@ fn find_broken_etcd_members(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 
 fn addresses_at<'a>(tree: &'a Node, key: &'static str) -> impl Iterator<Item = WrittenAddress<'a>> {
     let list = tree.get(key).and_then(Node::scalar);
-    list.into_iter().flat_map(|list| list.text.split(',')).map(|url| WrittenAddress::parse(url, CLIENT_PORT))
+    list.into_iter()
+        .flat_map(|list| list.text.split(','))
+        .map(|url| WrittenAddress::parse(url, CLIENT_PORT))
 }
 
 /// `servers` are the members of etcd that advertise the host of the address.
@@ -101,21 +119,32 @@ fn check_client_address(
 ) -> Option<Diagnostic> {
     let host = address.host?.escape_debug();
     let port = address.port?;
-    let listen = servers.iter().find_map(|tree| tree.get(LISTENING).filter(|node| node.scalar().is_some()))?;
+    let listen = servers
+        .iter()
+        .find_map(|tree| tree.get(LISTENING).filter(|node| node.scalar().is_some()))?;
     let open = servers
         .iter()
         .flat_map(|tree| addresses_at(tree, LISTENING).chain(addresses_at(tree, "listen-client-http-urls")));
-    let ports: Vec<u16> = open.filter(|it| !it.is_local()).map(|it| it.port).collect::<Option<_>>()?;
+    let ports: Vec<u16> = open
+        .filter(|it| !it.is_local())
+        .map(|it| it.port)
+        .collect::<Option<_>>()?;
     if ports.contains(&port) {
         return None;
     }
     let finding = match ports.first() {
         Some(served) => RULE
-            .finding(Place::Span(hosts.span), format!("etcd on `{host}` serves no clients at port {port}"))
+            .finding(
+                Place::Span(hosts.span),
+                format!("etcd on `{host}` serves no clients at port {port}"),
+            )
             .also(Place::Span(listen.span), format!("listens at port {served}"))
             .fix("write the same port in both places"),
         None => RULE
-            .finding(Place::Span(listen.span), format!("etcd on `{host}` serves clients only on loopback"))
+            .finding(
+                Place::Span(listen.span),
+                format!("etcd on `{host}` serves clients only on loopback"),
+            )
             .fix(format!("add the address that Patroni uses, `{host}:{port}`")),
     };
     let mut finding = finding.because("Patroni cannot reach this member, and has no leader key once it reaches none");
@@ -126,36 +155,54 @@ fn check_client_address(
 fn check_start(tree: &Node) -> Option<Diagnostic> {
     if node_as_bool(tree.get("force-new-cluster")) == Some(true) {
         return Some(
-            RULE.finding(key_place(tree, &["force-new-cluster"]), "this member leaves its cluster at the next start")
-                .because("it drops the other members and serves alone, so two primaries can each hold a leader key")
-                .fix("remove it; it is only for one start after the quorum was lost"),
+            RULE.finding(
+                key_place(tree, &["force-new-cluster"]),
+                "this member leaves its cluster at the next start",
+            )
+            .because("it drops the other members and serves alone, so two primaries can each hold a leader key")
+            .fix("remove it; it is only for one start after the quorum was lost"),
         );
     }
     let heartbeat = number_at_or(tree, &["heartbeat-interval"], 100)?;
     let election = number_at_or(tree, &["election-timeout"], 1000)?;
-    let at = tree.get("election-timeout").or_else(|| tree.get("heartbeat-interval"))?;
+    let at = tree
+        .get("election-timeout")
+        .or_else(|| tree.get("heartbeat-interval"))?;
     (election < 5 * heartbeat).then(|| {
         RULE.finding(Place::Span(at.span), "etcd does not start with these times")
-            .because(format!("the election timeout, {election} ms, is below five heartbeats of {heartbeat} ms"))
+            .because(format!(
+                "the election timeout, {election} ms, is below five heartbeats of {heartbeat} ms"
+            ))
             .fix(format!("write `election-timeout: {}`", 10 * heartbeat))
     })
 }
 
 fn check_name(list: &EtcdPeerList<'_>) -> Option<Diagnostic> {
     let name = literal(text_at(list.config?, &["name"])?)?;
-    list.peers.keys().all(|peer| literal(peer).is_some_and(|peer| peer != name)).then(|| {
-        RULE.finding(Place::Span(list.span), format!("`initial-cluster` lacks this member, `{}`", name.escape_debug()))
+    list.peers
+        .keys()
+        .all(|peer| literal(peer).is_some_and(|peer| peer != name))
+        .then(|| {
+            RULE.finding(
+                Place::Span(list.span),
+                format!("`initial-cluster` lacks this member, `{}`", name.escape_debug()),
+            )
             .because("etcd does not start unless it finds its own name in the list")
             .fix("list every member under its `name`")
-    })
+        })
 }
 
 fn check_agreement(list: &EtcdPeerList<'_>, first: &EtcdPeerList<'_>) -> Option<Diagnostic> {
     let own = list.config?;
     let other = first.config?;
     // A member that joins later has a longer list, and other ports on the same hosts are another cluster.
-    if [own, other].iter().any(|tree| text_at(tree, &["initial-cluster-state"]) == Some("existing"))
-        || !list.peers.values().any(|peer| first.peers.values().any(|same| same == peer))
+    if [own, other]
+        .iter()
+        .any(|tree| text_at(tree, &["initial-cluster-state"]) == Some("existing"))
+        || !list
+            .peers
+            .values()
+            .any(|peer| first.peers.values().any(|same| same == peer))
     {
         return None;
     }

@@ -38,14 +38,19 @@ fn find_etcd_v2_api(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let serves_v2 = |etcd: &Node| node_as_bool(etcd.get("enable-v2")) == Some(true);
     for member in files.chain().members() {
         let tree = member.config.tree;
-        let Some(old) = tree.entry("etcd").filter(|_| tree.get("etcd3").is_none()) else { continue };
+        let Some(old) = tree.entry("etcd").filter(|_| tree.get("etcd3").is_none()) else {
+            continue;
+        };
         let mut addresses = member.consensus.iter().flat_map(|hosts| &hosts.addresses);
         let own = addresses.find_map(|address| files.chain().etcd.find(*address)?.config);
         if own.is_some_and(serves_v2) {
             continue;
         }
         let mut finding = RULE
-            .finding(Place::Span(old.key_span), "Patroni uses an API that etcd no longer serves")
+            .finding(
+                Place::Span(old.key_span),
+                "Patroni uses an API that etcd no longer serves",
+            )
             .label("the v2 API")
             .because(
                 "v2 is off by default since etcd 3.4 and removed in 3.6: Patroni cannot connect, so there is no \
@@ -53,7 +58,10 @@ fn find_etcd_v2_api(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             )
             .fix("write `etcd3`; the keys in it stay as they are");
         if own.is_none() {
-            files.mark_doubted(&mut finding, "its etcd may be old or have v2 turned on, and work until an upgrade");
+            files.mark_doubted(
+                &mut finding,
+                "its etcd may be old or have v2 turned on, and work until an upgrade",
+            );
         }
         findings.push(finding);
     }

@@ -39,8 +39,13 @@ const RETENTION: &str = "auto-compaction-retention";
 
 fn find_missing_compaction(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let chain = view.chain();
-    let clients = chain.members().filter_map(|member| member.consensus.as_ref()).filter(|hosts| hosts.store == "etcd3");
-    let used = clients.flat_map(|hosts| &hosts.addresses).filter_map(|address| chain.etcd.find(*address));
+    let clients = chain
+        .members()
+        .filter_map(|member| member.consensus.as_ref())
+        .filter(|hosts| hosts.store == "etcd3");
+    let used = clients
+        .flat_map(|hosts| &hosts.addresses)
+        .filter_map(|address| chain.etcd.find(*address));
     let mut unreported = BTreeSet::from_iter(used.map(|list| &list.peers));
     for list in &chain.etcd.lists {
         let Some(config) = list.config else { continue };

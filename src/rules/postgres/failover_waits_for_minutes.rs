@@ -51,12 +51,20 @@ const WAITS: [(&str, i64, i64, &str); 3] = [
 fn find_long_waits(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     find_delayed_failovers(view, findings);
     // The times of a blueprint are compared with its targets instead.
-    for dcs in view.written_settings(Kind::Patroni).filter_map(bootstrap_dcs).filter(|_| view.is_hand_written()) {
+    for dcs in view
+        .written_settings(Kind::Patroni)
+        .filter_map(bootstrap_dcs)
+        .filter(|_| view.is_hand_written())
+    {
         for (name, least, default, failure) in WAITS {
-            let Some(seconds) = int_at(dcs, &[name]).filter(|seconds| *seconds >= least) else { continue };
+            let Some(seconds) = int_at(dcs, &[name]).filter(|seconds| *seconds >= least) else {
+                continue;
+            };
             findings.push(
                 RULE.finding(key_place(dcs, &[name]), format!("a failover may wait for {seconds} s"))
-                    .because(format!("when {failure}, no standby takes over before `{name}` has passed"))
+                    .because(format!(
+                        "when {failure}, no standby takes over before `{name}` has passed"
+                    ))
                     .fix(format!("write `{name}: {default}`")),
             );
         }

@@ -34,10 +34,14 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_unset_failsafe_mode(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in files.of(Kind::Patroni) {
-        let Some(dcs) = bootstrap_dcs(tree).filter(|dcs| dcs.get("failsafe_mode").is_none()) else { continue };
+        let Some(dcs) = bootstrap_dcs(tree).filter(|dcs| dcs.get("failsafe_mode").is_none()) else {
+            continue;
+        };
         let seconds = |name: &str, default: u64| text_at(dcs, &[name]).map_or(Some(default), |text| text.parse().ok());
         let Some(wait) = seconds("loop_wait", 10) else { continue };
-        let Some(retry) = seconds("retry_timeout", 10) else { continue };
+        let Some(retry) = seconds("retry_timeout", 10) else {
+            continue;
+        };
         let scope = text_at(tree, &["scope"]).unwrap_or("this cluster").escape_debug();
         findings.push(
             RULE.finding(

@@ -54,26 +54,39 @@ const DYNAMIC_SETTINGS: [(&str, &str); 14] = [
 
 fn find_misplaced_cluster_settings(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in files.of(Kind::Patroni) {
-        let blocks = [Some(tree), node_at(tree, &["postgresql"]), node_at(tree, &["bootstrap"])];
+        let blocks = [
+            Some(tree),
+            node_at(tree, &["postgresql"]),
+            node_at(tree, &["bootstrap"]),
+        ];
         for (name, default) in DYNAMIC_SETTINGS {
-            let Some(entry) = blocks.iter().flatten().find_map(|block| block.entry(name)) else { continue };
-            let read = bootstrap_dcs(tree).and_then(|dcs| text_at(dcs, &[name])).unwrap_or(default);
-            let Some(text) = entry.value.scalar().map(|scalar| scalar.text.trim()) else { continue };
+            let Some(entry) = blocks.iter().flatten().find_map(|block| block.entry(name)) else {
+                continue;
+            };
+            let read = bootstrap_dcs(tree)
+                .and_then(|dcs| text_at(dcs, &[name]))
+                .unwrap_or(default);
+            let Some(text) = entry.value.scalar().map(|scalar| scalar.text.trim()) else {
+                continue;
+            };
             if text.eq_ignore_ascii_case(read) || text.is_empty() {
                 continue;
             }
             findings.push(
-                RULE.finding(Place::Span(entry.key_span), format!("Patroni does not read `{name}` here"))
-                    .label("has no effect")
-                    .because(format!(
-                        "Patroni reads it from the shared dynamic configuration, where it is {}",
-                        read.escape_debug()
-                    ))
-                    .fix(format!(
-                        "write it in `bootstrap.dcs`; for an existing cluster, run `patronictl edit-config -s \
+                RULE.finding(
+                    Place::Span(entry.key_span),
+                    format!("Patroni does not read `{name}` here"),
+                )
+                .label("has no effect")
+                .because(format!(
+                    "Patroni reads it from the shared dynamic configuration, where it is {}",
+                    read.escape_debug()
+                ))
+                .fix(format!(
+                    "write it in `bootstrap.dcs`; for an existing cluster, run `patronictl edit-config -s \
                          {name}={}`",
-                        text.escape_debug()
-                    )),
+                    text.escape_debug()
+                )),
             );
         }
     }

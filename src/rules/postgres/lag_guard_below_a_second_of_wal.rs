@@ -38,13 +38,19 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Postgres,
     level: Level::Warning,
     security: false,
-    fields: &["postgres.*.failover.maximumLag", "postgres.*.data.walPerHour", "postgres.*.replication"],
+    fields: &[
+        "postgres.*.failover.maximumLag",
+        "postgres.*.data.walPerHour",
+        "postgres.*.replication",
+    ],
     check: Check::Both(find_tight_lag_limits, find_tight_lag_limits_in_files),
 };
 
 fn find_tight_lag_limits(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.uses_patroni()) {
-        let Some(wal) = cluster.spec.data.as_ref().and_then(|data| data.wal_per_hour) else { continue };
+        let Some(wal) = cluster.spec.data.as_ref().and_then(|data| data.wal_per_hour) else {
+            continue;
+        };
         let guard = cluster.spec.failover.maximum_lag;
         let second = wal.get() / 3600;
         let alone = cluster.member_count(blueprint.primary()) < 2;
@@ -57,7 +63,10 @@ fn find_tight_lag_limits(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
         findings.push(
             RULE.finding(
                 Place::Value(at.key("failover").key("maximumLag")),
-                format!("under load, all replicas of `{}` may lag too much to be promoted", cluster.name),
+                format!(
+                    "under load, all replicas of `{}` may lag too much to be promoted",
+                    cluster.name
+                ),
             )
             .label(format!("allows {guard}B of lag"))
             .also(Place::Value(at.key("data").key("walPerHour")), format!("{wal} an hour"))
@@ -66,13 +75,19 @@ fn find_tight_lag_limits(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
                  prevents the promotion (X-PT-16)",
                 format_size(second)
             ))
-            .fix(format!("write `maximumLag: {wanted}`, ten seconds of WAL, or `replication: synchronous`")),
+            .fix(format!(
+                "write `maximumLag: {wanted}`, ten seconds of WAL, or `replication: synchronous`"
+            )),
         );
     }
 }
 
 fn format_size(bytes: u64) -> String {
-    if bytes >= 1 << 20 { format!("{}MiB", bytes >> 20) } else { format!("{}KiB", bytes >> 10) }
+    if bytes >= 1 << 20 {
+        format!("{}MiB", bytes >> 20)
+    } else {
+        format!("{}KiB", bytes >> 10)
+    }
 }
 
 fn find_tight_lag_limits_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
@@ -83,7 +98,10 @@ fn find_tight_lag_limits_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic
             .label(format!("allows {bytes} bytes of lag"))
             .because("a single transaction writes more, and Patroni promotes no replica that lags more (X-PT-16)")
             .fix("write a few seconds of WAL in bytes, such as 16777216");
-        view.mark_doubted(&mut finding, "the files show neither the rate of writes nor the loss that is acceptable");
+        view.mark_doubted(
+            &mut finding,
+            "the files show neither the rate of writes nor the loss that is acceptable",
+        );
         findings.push(finding);
     }
 }

@@ -44,12 +44,17 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_missing_logical_wal(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in &blueprint.postgres {
-        let Some(level) = insufficient_wal_level(cluster) else { continue };
+        let Some(level) = insufficient_wal_level(cluster) else {
+            continue;
+        };
         let at = parameter_path(cluster, "wal_level");
         findings.push(
             RULE.finding(
                 Place::Value(at.clone()),
-                format!("no region can subscribe to `{}` with `wal_level = {level}`", cluster.name),
+                format!(
+                    "no region can subscribe to `{}` with `wal_level = {level}`",
+                    cluster.name
+                ),
             )
             .also(
                 Place::Value(path!["postgres", cluster.name, "crossRegion", "mode"]),
@@ -64,22 +69,32 @@ fn find_missing_logical_wal(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
 
 fn find_missing_logical_wal_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in files.of(Kind::Patroni) {
-        let slots = bootstrap_dcs(tree).and_then(|dcs| dcs.get("slots")).and_then(Node::map).unwrap_or_default();
-        let logical = slots.iter().find(|slot| text_at(&slot.value, &["type"]) == Some("logical"));
+        let slots = bootstrap_dcs(tree)
+            .and_then(|dcs| dcs.get("slots"))
+            .and_then(Node::map)
+            .unwrap_or_default();
+        let logical = slots
+            .iter()
+            .find(|slot| text_at(&slot.value, &["type"]) == Some("logical"));
         let level = PgServerConfig { tree, patroni: true }.setting("wal_level");
         let Some(slot) =
             logical.filter(|_| level.is_none_or(|level| level.text != "logical" && !has_template_marker(level.text)))
         else {
             continue;
         };
-        let (place, text) =
-            level.map_or_else(|| (key_place(tree, &SHARED), "replica"), |level| (level.place(), level.text));
+        let (place, text) = level.map_or_else(
+            || (key_place(tree, &SHARED), "replica"),
+            |level| (level.place(), level.text),
+        );
         findings.push(
-            RULE.finding(place, format!("the slot `{}` cannot be created", slot.key.escape_debug()))
-                .label(format!("`wal_level` is `{}`", text.escape_debug()))
-                .also(Place::Span(slot.key_span), "a logical slot")
-                .because("a logical slot requires `wal_level = logical` (F-PG-08)")
-                .fix("write `wal_level: logical` in `bootstrap.dcs.postgresql.parameters`"),
+            RULE.finding(
+                place,
+                format!("the slot `{}` cannot be created", slot.key.escape_debug()),
+            )
+            .label(format!("`wal_level` is `{}`", text.escape_debug()))
+            .also(Place::Span(slot.key_span), "a logical slot")
+            .because("a logical slot requires `wal_level = logical` (F-PG-08)")
+            .fix("write `wal_level: logical` in `bootstrap.dcs.postgresql.parameters`"),
         );
     }
 }

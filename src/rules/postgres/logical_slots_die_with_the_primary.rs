@@ -39,17 +39,29 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 /// Words that indicate a logical subscriber.
-const SUBSCRIBERS: [&str; 6] = ["SUBSCRIPTION", "PUBLICATION", "pgoutput", "wal2json", "decoderbufs", "debezium"];
+const SUBSCRIBERS: [&str; 6] = [
+    "SUBSCRIPTION",
+    "PUBLICATION",
+    "pgoutput",
+    "wal2json",
+    "decoderbufs",
+    "debezium",
+];
 
 fn find_undeclared_logical_slots(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // `logical` is often written by way of precaution.
     let subscribed = LazyCell::new(|| files.mentions(&SUBSCRIBERS));
     for tree in files.of(Kind::Patroni) {
-        let level = PgServerConfig { tree, patroni: true }.setting("wal_level").filter(|level| level.text == "logical");
+        let level = PgServerConfig { tree, patroni: true }
+            .setting("wal_level")
+            .filter(|level| level.text == "logical");
         let Some(level) = level else { continue };
         let Some(dcs) = bootstrap_dcs(tree) else { continue };
         let slots = dcs.get("slots").and_then(Node::map).unwrap_or_default();
-        if slots.iter().any(|slot| text_at(&slot.value, &["type"]) == Some("logical")) {
+        if slots
+            .iter()
+            .any(|slot| text_at(&slot.value, &["type"]) == Some("logical"))
+        {
             continue;
         }
         let mut finding = RULE

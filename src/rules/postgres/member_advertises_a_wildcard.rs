@@ -35,27 +35,52 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_wildcard_addresses(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for (cluster, section) in view.chain().patroni_clusters().flat_map(|it| [(it, "restapi"), (it, "postgresql")]) {
+    for (cluster, section) in view
+        .chain()
+        .patroni_clusters()
+        .flat_map(|it| [(it, "restapi"), (it, "postgresql")])
+    {
         let variable = format!("PATRONI_{}_CONNECT_ADDRESS", section.to_ascii_uppercase());
-        let routed = view.chain().backends_of(cluster).flat_map(|backend| &backend.servers).map(|it| it.address);
-        let is_spread = cluster.members.iter().map(|it| it.address).chain(routed).any(|it| it.remote_host().is_some())
+        let routed = view
+            .chain()
+            .backends_of(cluster)
+            .flat_map(|backend| &backend.servers)
+            .map(|it| it.address);
+        let is_spread = cluster
+            .members
+            .iter()
+            .map(|it| it.address)
+            .chain(routed)
+            .any(|it| it.remote_host().is_some())
             || view.chain().backends_of(cluster).any(|backend| !backend.is_complete);
-        for address in cluster.members.iter().filter_map(|it| node_at(it.config.tree, &[section, "connect_address"])) {
+        for address in cluster
+            .members
+            .iter()
+            .filter_map(|it| node_at(it.config.tree, &[section, "connect_address"]))
+        {
             let text = address.scalar().map_or("", |scalar| &scalar.text);
-            let is_host =
-                |host: &&str| text.strip_prefix(*host).is_some_and(|port| port.is_empty() || port.starts_with(':'));
+            let is_host = |host: &&str| {
+                text.strip_prefix(*host)
+                    .is_some_and(|port| port.is_empty() || port.starts_with(':'))
+            };
             let label = match () {
                 () if ["0.0.0.0", "[::]", "*"].iter().any(is_host) => "a wildcard address",
                 () if is_spread && WrittenAddress::parse(text, POSTGRES_PORT).is_local() => "a loopback address",
                 () => continue,
             };
             let mut finding = RULE
-                .finding(Place::Span(address.span), format!("other hosts cannot reach `{section}.connect_address`"))
+                .finding(
+                    Place::Span(address.span),
+                    format!("other hosts cannot reach `{section}.connect_address`"),
+                )
                 .label(label)
                 .because("Patroni publishes this address, and the other members connect to it")
                 .fix("use the member's own host name or IP address");
             if view.mentions(&[&variable]) {
-                view.mark_doubted(&mut finding, &format!("a file names `{variable}`, which may replace it"));
+                view.mark_doubted(
+                    &mut finding,
+                    &format!("a file names `{variable}`, which may replace it"),
+                );
             }
             findings.push(finding);
         }

@@ -46,7 +46,11 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_unrouted_members(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let chain = view.chain();
-    for backend in chain.backends.iter().filter(|it| it.admits == AdmittedMembers::Primary && it.is_complete) {
+    for backend in chain
+        .backends
+        .iter()
+        .filter(|it| it.admits == AdmittedMembers::Primary && it.is_complete)
+    {
         let Some(link) = backend.cluster else { continue };
         let cluster = &chain.clusters[link.to];
         let section = backend.section;
@@ -63,7 +67,10 @@ fn find_unrouted_members(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         }
         let in_file = |other: &&RouterBackend<'_>| other.section.entry.key_span.file == section.entry.key_span.file;
-        let mut others = chain.backends_of(cluster).filter(in_file).flat_map(|other| &other.servers);
+        let mut others = chain
+            .backends_of(cluster)
+            .filter(in_file)
+            .flat_map(|other| &other.servers);
         let is_missing = |other: &&RoutedServer<'_>| {
             other.address.host.is_some()
                 && other.member.is_none_or(|at| cluster.members[at].name.is_none())
@@ -84,17 +91,33 @@ fn check_members(
 ) -> Option<Diagnostic> {
     // If no server is recognised, the router knows the members by other names.
     backend.servers.iter().find_map(|server| server.member)?;
-    let routed = || active.iter().filter_map(|server| Some(&cluster.members[server.member?]));
-    let mut candidates = cluster.members.iter().filter(|member| nofailover_tag(member.config.tree).is_none());
+    let routed = || {
+        active
+            .iter()
+            .filter_map(|server| Some(&cluster.members[server.member?]))
+    };
+    let mut candidates = cluster
+        .members
+        .iter()
+        .filter(|member| nofailover_tag(member.config.tree).is_none());
     let member = candidates.find(|member| routed().all(|other| other.name != member.name))?;
-    Some(missing_finding(backend, member.name?, key_place(member.config.tree, &["name"])))
+    Some(missing_finding(
+        backend,
+        member.name?,
+        key_place(member.config.tree, &["name"]),
+    ))
 }
 
 fn missing_finding(backend: &RouterBackend<'_>, member: &str, defined: Place) -> Diagnostic {
     let name = backend.section.name().escape_debug();
     let member = member.escape_debug();
-    RULE.finding(Place::Span(backend.section.entry.key_span), format!("`{name}` has no active server for `{member}`"))
-        .also(defined, "a member of the cluster")
-        .because("when Patroni promotes that member, no server here passes the check, and all writes stop")
-        .fix(format!("list `{member}` with its address, without `disabled` and `weight 0`"))
+    RULE.finding(
+        Place::Span(backend.section.entry.key_span),
+        format!("`{name}` has no active server for `{member}`"),
+    )
+    .also(defined, "a member of the cluster")
+    .because("when Patroni promotes that member, no server here passes the check, and all writes stop")
+    .fix(format!(
+        "list `{member}` with its address, without `disabled` and `weight 0`"
+    ))
 }

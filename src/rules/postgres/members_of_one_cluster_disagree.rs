@@ -60,9 +60,14 @@ fn find_disagreeing_members(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     findings.extend(whole.iter().filter_map(|cluster| compare_settings(cluster)));
     let mut families: BTreeMap<(&str, &str), &DatabaseCluster<'_>> = BTreeMap::new();
     for cluster in whole.into_iter().chain(lone) {
-        let Some(member) = parse_member(cluster.members[0].config.tree) else { continue };
+        let Some(member) = parse_member(cluster.members[0].config.tree) else {
+            continue;
+        };
         let stem = member.name.trim_end_matches(|c: char| c.is_ascii_digit());
-        let stem = stem.rsplit_once('-').filter(|(_, zone)| zone.len() == 1).map_or(stem, |(stem, _)| stem);
+        let stem = stem
+            .rsplit_once('-')
+            .filter(|(_, zone)| zone.len() == 1)
+            .map_or(stem, |(stem, _)| stem);
         let keys = || member.hosts.iter().chain([&member.scope]).map(|shared| (stem, *shared));
         // The same name in both is another environment.
         let lacks_name = |other: &&&DatabaseCluster<'_>| other.members.iter().all(|it| it.name != Some(member.name));
@@ -76,7 +81,10 @@ fn find_disagreeing_members(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 fn compare_settings(cluster: &DatabaseCluster<'_>) -> Option<Diagnostic> {
-    let mut all = cluster.members.iter().filter_map(|member| bootstrap_dcs(member.config.tree));
+    let mut all = cluster
+        .members
+        .iter()
+        .filter_map(|member| bootstrap_dcs(member.config.tree));
     let first = all.next()?;
     let (other, path) = all.find_map(|other| Some((other, first_difference(first, other)?)))?;
     let title = format!("the members of one cluster differ in `{}`", path.last()?.escape_debug());
@@ -96,7 +104,10 @@ fn first_difference<'a>(first: &'a Node, other: &'a Node) -> Option<Vec<&'a str>
     };
     let keys: BTreeSet<&str> = own.iter().chain(theirs).map(|entry| &*entry.key).collect();
     keys.into_iter().find_map(|key| {
-        let below = first.get(key).zip(other.get(key)).map_or(Some(Vec::new()), |(a, b)| first_difference(a, b))?;
+        let below = first
+            .get(key)
+            .zip(other.get(key))
+            .map_or(Some(Vec::new()), |(a, b)| first_difference(a, b))?;
         Some([vec![key], below].concat())
     })
 }
@@ -115,24 +126,38 @@ fn compare_members(first: &PatroniMemberFile<'_>, other: &PatroniMemberFile<'_>)
     let known = first.name.escape_debug();
     let name = other.name.escape_debug();
     Some(
-        RULE.finding(key_place(other.tree, &[here]), format!("`{known}` and `{name}` are in different clusters"))
-            .label(format!("a different {what}"))
-            .also(key_place(first.tree, &[there]), format!("the {what} of `{known}`"))
-            .because(
-                "members that do not share scope, namespace and consensus store each elect a leader, and both accept \
+        RULE.finding(
+            key_place(other.tree, &[here]),
+            format!("`{known}` and `{name}` are in different clusters"),
+        )
+        .label(format!("a different {what}"))
+        .also(key_place(first.tree, &[there]), format!("the {what} of `{known}`"))
+        .because(
+            "members that do not share scope, namespace and consensus store each elect a leader, and both accept \
                  writes (R-PG-41)",
-            )
-            .fix(format!("give all members the same {what}")),
+        )
+        .fix(format!("give all members the same {what}")),
     )
 }
 
 fn parse_member(tree: &Node) -> Option<PatroniMemberFile<'_>> {
     let stores = ["etcd3", "etcd", "consul", "zookeeper"];
-    let store = stores.into_iter().find(|store| tree.get(store).is_some()).unwrap_or("etcd3");
+    let store = stores
+        .into_iter()
+        .find(|store| tree.get(store).is_some())
+        .unwrap_or("etcd3");
     let mut hosts = BTreeSet::new();
-    for node in ["hosts", "host"].into_iter().filter_map(|name| node_at(tree, &[store, name])) {
+    for node in ["hosts", "host"]
+        .into_iter()
+        .filter_map(|name| node_at(tree, &[store, name]))
+    {
         let texts = std::iter::once(node).chain(list_items(node)).filter_map(Node::scalar);
-        hosts.extend(texts.flat_map(|text| text.text.split(',')).map(str::trim).filter(|host| !host.is_empty()));
+        hosts.extend(
+            texts
+                .flat_map(|text| text.text.split(','))
+                .map(str::trim)
+                .filter(|host| !host.is_empty()),
+        );
     }
     Some(PatroniMemberFile {
         tree,

@@ -35,8 +35,16 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 /// Maps whose keys are names of the user's, or the options of another program.
-const FREE_MAPS: [&str; 8] =
-    ["barman", "labels", "loggers", "parameters", "pgbackrest", "slots", "static_fields", "users"];
+const FREE_MAPS: [&str; 8] = [
+    "barman",
+    "labels",
+    "loggers",
+    "parameters",
+    "pgbackrest",
+    "slots",
+    "static_fields",
+    "users",
+];
 
 fn find_misspelt_settings(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let programs = [
@@ -52,11 +60,18 @@ fn find_misspelt_settings(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 fn check_keys(node: &Node, program: &str, known: &[String], findings: &mut Vec<Diagnostic>) {
-    for entry in node.map().unwrap_or_default().iter().filter(|entry| !FREE_MAPS.contains(&&*entry.key)) {
+    for entry in node
+        .map()
+        .unwrap_or_default()
+        .iter()
+        .filter(|entry| !FREE_MAPS.contains(&&*entry.key))
+    {
         check_keys(&entry.value, program, known, findings);
         let numbered = entry.key.split(['-', '_']).next().unwrap_or_default();
         let stem = numbered.trim_end_matches(|c: char| c.is_ascii_digit());
-        let Some(intended) = intended_key(&entry.key.replacen(numbered, stem, 1), known) else { continue };
+        let Some(intended) = intended_key(&entry.key.replacen(numbered, stem, 1), known) else {
+            continue;
+        };
         let title = format!("{program} has no setting `{}`", entry.key.escape_debug());
         findings.push(
             RULE.finding(Place::Span(entry.key_span), title)

@@ -70,13 +70,18 @@ fn find_unmonitored_standby_loss(blueprint: &Blueprint, findings: &mut Vec<Diagn
             continue;
         }
         let rpo = strictest_target(blueprint, cluster, ObjectiveKind::Rpo, &FAILOVER);
-        let Some(rpo) = rpo.filter(|rpo| rpo.time == Duration::from_secs(0)) else { continue };
+        let Some(rpo) = rpo.filter(|rpo| rpo.time == Duration::from_secs(0)) else {
+            continue;
+        };
         let mut finding = RULE
             .finding(
                 Place::Value(path!["postgres", cluster.name, "replication"]),
                 format!("no alert warns you when `{}` commits without a standby", cluster.name),
             )
-            .also(Place::Value(rpo.at), format!("the RPO is 0 for {}", scenario_name(rpo.scenario)))
+            .also(
+                Place::Value(rpo.at),
+                format!("the RPO is 0 for {}", scenario_name(rpo.scenario)),
+            )
             .because(
                 "without a standby the primary commits alone; if it then fails, no member is promoted, so you must \
                  wait for that host or lose data (X-PT-11)",
@@ -94,15 +99,22 @@ fn find_unmonitored_standby_loss(blueprint: &Blueprint, findings: &mut Vec<Diagn
 }
 
 fn find_unmonitored_standby_loss_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    if !lacks_alert_on(files, &["sync_sta", "sync_rep", "synchronous", "quorum_standby", "\"sync"]) {
+    if !lacks_alert_on(
+        files,
+        &["sync_sta", "sync_rep", "synchronous", "quorum_standby", "\"sync"],
+    ) {
         return;
     }
     for tree in files.of(Kind::Patroni).filter(|tree| is_synchronous(tree)) {
         let strict = node_at(tree, &["bootstrap", "dcs", "synchronous_mode_strict"]);
         let mode = bootstrap_dcs(tree).and_then(|dcs| dcs.get("synchronous_mode"));
-        let Some(mode) = mode.filter(|_| node_as_bool(strict) != Some(true)) else { continue };
-        let mut finding =
-            RULE.finding(Place::Span(mode.span), "no alert warns you when the primary commits without a standby");
+        let Some(mode) = mode.filter(|_| node_as_bool(strict) != Some(true)) else {
+            continue;
+        };
+        let mut finding = RULE.finding(
+            Place::Span(mode.span),
+            "no alert warns you when the primary commits without a standby",
+        );
         if let Some(strict) = strict {
             finding = finding.also(Place::Span(strict.span), "the primary continues without a standby");
         }

@@ -40,7 +40,11 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_zero_rpo_across_regions(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for cluster in blueprint.postgres.iter().filter(|cluster| cluster.spec.cross_region.is_some()) {
+    for cluster in blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| cluster.spec.cross_region.is_some())
+    {
         let why = match (cluster.runtime(), Vendor::for_postgres(&cluster.spec)) {
             (PostgresRuntime::Patroni, _) => "Patroni ignores synchronous modes in a standby cluster (F-PT-17)",
             (PostgresRuntime::Cnpg, _) | (PostgresRuntime::External, None) => {
@@ -50,7 +54,9 @@ fn find_zero_rpo_across_regions(blueprint: &Blueprint, findings: &mut Vec<Diagno
             (PostgresRuntime::External, Some(_)) => "the provider replicates between regions asynchronously",
         };
         let rpo = scenario_target(blueprint, cluster, ObjectiveKind::Rpo, Scenario::RegionLoss);
-        let Some(rpo) = rpo.filter(|rpo| rpo.time == Duration::from_secs(0)) else { continue };
+        let Some(rpo) = rpo.filter(|rpo| rpo.time == Duration::from_secs(0)) else {
+            continue;
+        };
         findings.push(
             RULE.finding(
                 Place::Value(path!["postgres", cluster.name, "crossRegion", "to"].index(0)),

@@ -33,7 +33,12 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Postgres,
     level: Level::Error,
     security: false,
-    fields: &["postgres.*.replication", "postgres.*.members", "postgres.*.hosts", "objectives.rpo"],
+    fields: &[
+        "postgres.*.replication",
+        "postgres.*.members",
+        "postgres.*.hosts",
+        "objectives.rpo",
+    ],
     check: Check::Blueprint(find_zero_rpo_with_asynchronous_replication),
 };
 
@@ -44,7 +49,9 @@ fn find_zero_rpo_with_asynchronous_replication(blueprint: &Blueprint, findings: 
             continue;
         }
         let rpo = strictest_target(blueprint, cluster, ObjectiveKind::Rpo, &FAILOVER);
-        let Some(rpo) = rpo.filter(|rpo| rpo.time == Duration::from_secs(0)) else { continue };
+        let Some(rpo) = rpo.filter(|rpo| rpo.time == Duration::from_secs(0)) else {
+            continue;
+        };
         let lag = cluster.spec.failover.maximum_lag;
         let place = path!["postgres", cluster.name, "replication"];
         findings.push(
@@ -53,7 +60,10 @@ fn find_zero_rpo_with_asynchronous_replication(blueprint: &Blueprint, findings: 
                 format!("`{}` may lose commits in a failover, but its RPO is 0", cluster.name),
             )
             .label("commits do not wait for a standby")
-            .also(Place::Value(rpo.at), format!("the objective for {}", scenario_name(rpo.scenario)))
+            .also(
+                Place::Value(rpo.at),
+                format!("the objective for {}", scenario_name(rpo.scenario)),
+            )
             .because(match cluster.runtime() {
                 PostgresRuntime::Cnpg => {
                     "the operator promotes the most advanced standby, however much it lags (F-CN-122)".to_owned()

@@ -35,7 +35,11 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Postgres,
     level: Level::Warning,
     security: false,
-    fields: &["postgres.*.storage.size", "postgres.*.data.size", "postgres.*.parameters"],
+    fields: &[
+        "postgres.*.storage.size",
+        "postgres.*.data.size",
+        "postgres.*.parameters",
+    ],
     check: Check::Both(find_volumes_too_small_for_wal, find_small_volumes_of_stores),
 };
 
@@ -62,7 +66,11 @@ fn find_volumes_too_small_for_wal(blueprint: &Blueprint, findings: &mut Vec<Diag
         let at = path!["postgres", cluster.name];
         let gibibytes = |bytes: u64| Bytes::new(bytes.div_ceil(1 << 30) << 30);
         // With a fifth for the slots, the data may take four.
-        let enough = if written.is_some() { gibibytes(needed) } else { gibibytes(data.get().saturating_mul(5) / 4) };
+        let enough = if written.is_some() {
+            gibibytes(needed)
+        } else {
+            gibibytes(data.get().saturating_mul(5) / 4)
+        };
         let mut finding = RULE
             .finding(
                 Place::Value(at.key("storage").key("size")),
@@ -77,8 +85,10 @@ fn find_volumes_too_small_for_wal(blueprint: &Blueprint, findings: &mut Vec<Diag
             ))
             .fix(format!("write `storage: {{size: {enough}}}` or more"));
         if written.is_some() {
-            finding = finding
-                .also(Place::Value(parameter_path(cluster, "max_slot_wal_keep_size")), "the WAL that slots may keep");
+            finding = finding.also(
+                Place::Value(parameter_path(cluster, "max_slot_wal_keep_size")),
+                "the WAL that slots may keep",
+            );
         }
         findings.push(finding);
     }
@@ -87,14 +97,19 @@ fn find_volumes_too_small_for_wal(blueprint: &Blueprint, findings: &mut Vec<Diag
 fn find_small_volumes_of_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     check_stores(view, &["storage", "walStorage", "volume"], findings, |store| {
         let volume = wal_volume(store)?;
-        let mut limits = ["max_wal_size", "wal_keep_size"].into_iter().filter_map(|name| store.parameter(name));
+        let mut limits = ["max_wal_size", "wal_keep_size"]
+            .into_iter()
+            .filter_map(|name| store.parameter(name));
         let limit =
             limits.find(|it| matches!(size(it.value, 1 << 20), Some(Ok(kept)) if kept >= volume.value.get()))?;
         Some(
-            RULE.finding(limit.place(), format!("WAL may fill the volume of `{}`", store.name.escape_debug()))
-                .also(volume.place(), format!("a volume of {}", volume.value))
-                .because("PostgreSQL keeps this much WAL, and stops when the disk is full (X-PG-5)")
-                .fix(format!("lower `{}`, or enlarge the volume", limit.field)),
+            RULE.finding(
+                limit.place(),
+                format!("WAL may fill the volume of `{}`", store.name.escape_debug()),
+            )
+            .also(volume.place(), format!("a volume of {}", volume.value))
+            .because("PostgreSQL keeps this much WAL, and stops when the disk is full (X-PG-5)")
+            .fix(format!("lower `{}`, or enlarge the volume", limit.field)),
         )
     });
 }

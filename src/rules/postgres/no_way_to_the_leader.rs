@@ -52,10 +52,11 @@ const LEADER_DISCOVERY_WORDS: [&str; 4] = ["target_session_attrs", "targetServer
 
 fn find_missing_leader_routing(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for section in haproxy_sections(files) {
-        let Some(httpchk) = section
-            .own_lines("option")
-            .find(|entry| line_arguments(entry).split_whitespace().any(|w| unspaced_path(w).is_some()))
-        else {
+        let Some(httpchk) = section.own_lines("option").find(|entry| {
+            line_arguments(entry)
+                .split_whitespace()
+                .any(|w| unspaced_path(w).is_some())
+        }) else {
             continue;
         };
         findings.push(
@@ -75,16 +76,29 @@ fn find_missing_leader_routing(files: &View<'_>, findings: &mut Vec<Diagnostic>)
     let chain = files.chain();
     let selectors =
         objects_of_kind(files, "Service").map(|service| string_map(node_at(service.node, &["spec", "selector"])));
-    let has_role_service = selectors.flatten().any(|(label, _)| label.to_ascii_lowercase().ends_with("role"));
+    let has_role_service = selectors
+        .flatten()
+        .any(|(label, _)| label.to_ascii_lowercase().ends_with("role"));
     // A backend whose servers a template fills in may be for any cluster.
-    let unlinked = || chain.backends.iter().filter(|it| it.cluster.is_none() && it.serves_writers());
+    let unlinked = || {
+        chain
+            .backends
+            .iter()
+            .filter(|it| it.cluster.is_none() && it.serves_writers())
+    };
     let has_open_backend = unlinked().any(|it| !it.is_complete);
     let has_unlinked_backend = unlinked().next().is_some();
     let discovered = LazyCell::new(|| discovered_names(files));
-    for cluster in chain.patroni_clusters().filter(|cluster| !has_open_backend && !cluster.is_standby()) {
+    for cluster in chain
+        .patroni_clusters()
+        .filter(|cluster| !has_open_backend && !cluster.is_standby())
+    {
         let tree = cluster.config().tree;
         let is_discovered = |member: &DatabaseMember<'_>| match member.address.remote_host() {
-            Some(host) => [host, member.config.name()].into_iter().chain(member.name).any(|it| discovered.contains(it)),
+            Some(host) => [host, member.config.name()]
+                .into_iter()
+                .chain(member.name)
+                .any(|it| discovered.contains(it)),
             None => !discovered.is_empty(),
         };
         if chain.backends_of(cluster).any(RouterBackend::serves_writers)
@@ -95,11 +109,16 @@ fn find_missing_leader_routing(files: &View<'_>, findings: &mut Vec<Diagnostic>)
         {
             continue;
         }
-        let Some(scope) = text_at(tree, &["scope"]).filter(|scope| seen.insert(*scope)) else { continue };
+        let Some(scope) = text_at(tree, &["scope"]).filter(|scope| seen.insert(*scope)) else {
+            continue;
+        };
         let mut found = RULE
             .finding(
                 key_place(tree, &["scope"]),
-                format!("nothing in these files routes clients to the leader of `{}`", scope.escape_debug()),
+                format!(
+                    "nothing in these files routes clients to the leader of `{}`",
+                    scope.escape_debug()
+                ),
             )
             .label("its leader can change")
             .because(
@@ -125,7 +144,11 @@ fn updates_own_endpoint(tree: &Node) -> bool {
 
 /// The words of the files that find a leader themselves. They include its hosts or its scope.
 fn discovered_names(files: &FileSet) -> BTreeSet<&str> {
-    let sources = LEADER_DISCOVERY_WORDS.iter().flat_map(|word| files.sources_containing(word));
+    let sources = LEADER_DISCOVERY_WORDS
+        .iter()
+        .flat_map(|word| files.sources_containing(word));
     let texts = sources.map(|(source, _)| source.text.as_str());
-    texts.flat_map(|text| text.split(|c: char| !c.is_alphanumeric() && !matches!(c, '.' | '-' | '_'))).collect()
+    texts
+        .flat_map(|text| text.split(|c: char| !c.is_alphanumeric() && !matches!(c, '.' | '-' | '_')))
+        .collect()
 }

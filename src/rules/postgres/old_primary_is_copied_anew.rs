@@ -45,20 +45,29 @@ fn find_disabled_rewind(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             findings.extend(check_hints(files, tree));
             continue;
         }
-        let place =
-            written.map_or_else(|| key_place(tree, &["bootstrap", "dcs", "postgresql"]), |node| Place::Span(node.span));
+        let place = written.map_or_else(
+            || key_place(tree, &["bootstrap", "dcs", "postgresql"]),
+            |node| Place::Span(node.span),
+        );
         let scope = text_at(tree, &["scope"]).unwrap_or("this cluster").escape_debug();
         findings.push(
-            RULE.finding(place, format!("an old primary of `{scope}` needs a full copy to rejoin"))
-                .label(if written.is_some() { "never rewound" } else { "no `use_pg_rewind` here, so it is off" })
-                .because(
-                    "a member with diverged WAL cannot follow the new primary, and is unavailable until all data is \
+            RULE.finding(
+                place,
+                format!("an old primary of `{scope}` needs a full copy to rejoin"),
+            )
+            .label(if written.is_some() {
+                "never rewound"
+            } else {
+                "no `use_pg_rewind` here, so it is off"
+            })
+            .because(
+                "a member with diverged WAL cannot follow the new primary, and is unavailable until all data is \
                      copied (F-PT-15)",
-                )
-                .fix(
-                    "write `use_pg_rewind: true` below `bootstrap.dcs.postgresql`; it needs data checksums or \
+            )
+            .fix(
+                "write `use_pg_rewind: true` below `bootstrap.dcs.postgresql`; it needs data checksums or \
                      `wal_log_hints`",
-                ),
+            ),
         );
     }
 }
@@ -72,9 +81,15 @@ fn check_hints(view: &View<'_>, tree: &Node) -> Option<Diagnostic> {
         return None;
     }
     let mut finding = RULE
-        .finding(hints.place(), "pg_rewind cannot work, so an old primary needs a full copy to rejoin")
+        .finding(
+            hints.place(),
+            "pg_rewind cannot work, so an old primary needs a full copy to rejoin",
+        )
         .because("it needs `wal_log_hints` or data checksums, and `initdb` has no `data-checksums` (F-PT-15)")
         .fix("write `wal_log_hints: on`");
-    view.mark_doubted(&mut finding, "the data may have checksums anyway, as it does by default from PostgreSQL 18 on");
+    view.mark_doubted(
+        &mut finding,
+        "the data may have checksums anyway, as it does by default from PostgreSQL 18 on",
+    );
     Some(finding)
 }

@@ -43,8 +43,13 @@ pub(crate) static RULE: Rule = Rule {
 fn find_unfenced_primaries(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let unfenced = files.of(Kind::Patroni).filter(|tree| !has_watchdog(tree));
     let ports: BTreeMap<&str, &Node> = unfenced.map(|tree| (postgres_port(tree), tree)).collect();
-    for section in haproxy_sections(files).into_iter().filter(|section| !has_application_check(*section)) {
-        let Some((server, tree)) = find_checked_server(section, &ports) else { continue };
+    for section in haproxy_sections(files)
+        .into_iter()
+        .filter(|section| !has_application_check(*section))
+    {
+        let Some((server, tree)) = find_checked_server(section, &ports) else {
+            continue;
+        };
         findings.push(
             RULE.finding(
                 Place::Span(server.key_span),
@@ -54,7 +59,10 @@ fn find_unfenced_primaries(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 ),
             )
             .label("probes the port, not Patroni")
-            .also(key_place(tree, &["watchdog", "mode"]), "and the watchdog that would reset the host is off")
+            .also(
+                key_place(tree, &["watchdog", "mode"]),
+                "and the watchdog that would reset the host is off",
+            )
             .because(
                 "PostgreSQL still accepts connections after another member is promoted, so both receive writes \
                  (X-PT-4)",
@@ -69,21 +77,28 @@ fn has_application_check(section: HaproxySection<'_>) -> bool {
     let script = section
         .all_lines("option")
         .any(|entry| line_arguments(entry).split_whitespace().next() == Some("external-check"));
-    let agent = section.own_lines("server").any(|server| section.has_server_flag(server, "agent-check"));
+    let agent = section
+        .own_lines("server")
+        .any(|server| section.has_server_flag(server, "agent-check"));
     section.http_check().is_some() || script || agent
 }
 
 /// Whether a watchdog, where there is one, resets the machine of a member that hangs. Patroni takes a mode that it does
 /// not know for `off`.
 fn has_watchdog(tree: &Node) -> bool {
-    let known =
-        |mode: &str| ["automatic", "auto", "required", "require"].iter().any(|on| mode.eq_ignore_ascii_case(on));
+    let known = |mode: &str| {
+        ["automatic", "auto", "required", "require"]
+            .iter()
+            .any(|on| mode.eq_ignore_ascii_case(on))
+    };
     text_at(tree, &["watchdog", "mode"]).is_none_or(known)
 }
 
 fn postgres_port(tree: &Node) -> &str {
     let address = patroni_option(tree, "connect_address").or_else(|| patroni_option(tree, "listen"));
-    let written = address.and_then(Node::scalar).and_then(|address| address.text.rsplit_once(':'));
+    let written = address
+        .and_then(Node::scalar)
+        .and_then(|address| address.text.rsplit_once(':'));
     written.map_or("5432", |(_, port)| port)
 }
 

@@ -43,10 +43,16 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_single_zone_clusters(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for cluster in blueprint.postgres.iter().filter(|cluster| cluster.uses_patroni() && !cluster.on_kubernetes()) {
+    for cluster in blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| cluster.uses_patroni() && !cluster.on_kubernetes())
+    {
         for region in blueprint.regions.iter().filter(|region| region.spec.zones.len() > 1) {
             let members = cluster.members(region);
-            let [first, others @ ..] = members.as_slice() else { continue };
+            let [first, others @ ..] = members.as_slice() else {
+                continue;
+            };
             if others.is_empty() || others.iter().any(|member| member.zone != first.zone) {
                 continue;
             }
@@ -54,9 +60,17 @@ fn find_single_zone_clusters(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
             findings.push(
                 RULE.finding(
                     Place::Key(path!["postgres", cluster.name, "hosts"]),
-                    format!("all {} members of `{}` are in zone `{}`", members.len(), cluster.name, first.zone),
+                    format!(
+                        "all {} members of `{}` are in zone `{}`",
+                        members.len(),
+                        cluster.name,
+                        first.zone
+                    ),
                 )
-                .also(zones, format!("`{}` has {} zones", region.name, region.spec.zones.len()))
+                .also(
+                    zones,
+                    format!("`{}` has {} zones", region.name, region.spec.zones.len()),
+                )
                 .because("the loss of that zone removes every copy at once, so you must restore a backup (F-PT-14)")
                 .fix("put one member into each zone"),
             );

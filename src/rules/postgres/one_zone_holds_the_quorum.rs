@@ -49,7 +49,12 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Postgres,
     level: Level::Error,
     security: false,
-    fields: &["postgres.*.consensus.members", "postgres.*.consensus.hosts", "postgres.*.hosts", "regions.*.zones"],
+    fields: &[
+        "postgres.*.consensus.members",
+        "postgres.*.consensus.hosts",
+        "postgres.*.hosts",
+        "regions.*.zones",
+    ],
     check: Check::Both(find_fragile_etcd_quorums, find_fragile_etcd_quorums_in_files),
 };
 
@@ -86,7 +91,11 @@ fn check_member_count(cluster: &Postgres, region: &Region) -> Option<Diagnostic>
         2 => "the majority of two is two: replication and promotion work while both hosts run; when one is lost, \
               there is no failover and no promotion, and a primary stops taking writes"
             .to_owned(),
-        _ => format!("the majority of {n} is {}: they survive no more losses than {} do", majority(n), n - 1),
+        _ => format!(
+            "the majority of {n} is {}: they survive no more losses than {} do",
+            majority(n),
+            n - 1
+        ),
     };
     let fix = match n {
         1 | 2 => {
@@ -97,9 +106,12 @@ fn check_member_count(cluster: &Postgres, region: &Region) -> Option<Diagnostic>
         _ => "name 3 hosts, or 5, under `consensus: {hosts: …}`, in three zones",
     };
     Some(
-        RULE.finding(members_place(cluster), format!("`{}` has {n} etcd members in `{}`", cluster.name, region.name))
-            .because(format!("{why} (R-PG-05)"))
-            .fix(fix),
+        RULE.finding(
+            members_place(cluster),
+            format!("`{}` has {n} etcd members in `{}`", cluster.name, region.name),
+        )
+        .because(format!("{why} (R-PG-05)"))
+        .fix(fix),
     )
 }
 
@@ -126,25 +138,39 @@ fn check_zone_spread(cluster: &Postgres, region: &Region) -> Option<Diagnostic> 
     if region.spec.zones.len() < 2 || n < 3 {
         return None;
     }
-    let (zone, held) = members_by_zone(cluster, region).into_iter().max_by_key(|(_, held)| *held)?;
+    let (zone, held) = members_by_zone(cluster, region)
+        .into_iter()
+        .max_by_key(|(_, held)| *held)?;
     let all_there = !cluster.on_kubernetes() && cluster.members(region).iter().all(|member| member.zone == zone);
     if n - held >= majority || all_there {
         return None;
     }
     let z = region.spec.zones.len();
     let fix = if cluster.on_kubernetes() && z == 2 {
-        format!("give `{}` a third zone; an etcd member is all that has to run there", region.name)
+        format!(
+            "give `{}` a third zone; an etcd member is all that has to run there",
+            region.name
+        )
     } else {
         "spread 3 etcd members over 3 zones, or 5 as 2-2-1".to_owned()
     };
     let title = if cluster.on_kubernetes() {
-        format!("one zone of `{}` holds {held} of the {n} etcd members of `{}`", region.name, cluster.name)
+        format!(
+            "one zone of `{}` holds {held} of the {n} etcd members of `{}`",
+            region.name, cluster.name
+        )
     } else {
-        format!("zone `{zone}` holds {held} of the {n} etcd members of `{}`", cluster.name)
+        format!(
+            "zone `{zone}` holds {held} of the {n} etcd members of `{}`",
+            cluster.name
+        )
     };
     Some(
         RULE.finding(members_place(cluster), title)
-            .also(Place::Value(path!["regions", region.name, "zones"]), format!("{z} zones"))
+            .also(
+                Place::Value(path!["regions", region.name, "zones"]),
+                format!("{z} zones"),
+            )
             .because(format!(
                 "without that zone {} of {n} are left, and a majority is {n} / 2 + 1 = {majority}: no member may \
                  become primary until the zone is back (R-PG-05)",
@@ -165,31 +191,45 @@ fn find_fragile_etcd_quorums_in_files(files: &View<'_>, findings: &mut Vec<Diagn
             continue;
         }
         findings.push(
-            RULE.finding_as(Level::Warning, Place::Span(list.span), "etcd loses its quorum too easily")
-                .label(format!("{n} members"))
-                .because(format!(
-                    "{n} / 2 + 1 = {majority} must be there: {} may be away, as with {} (R-PG-05)",
-                    n - majority,
-                    if n < 3 { 1 } else { n - 1 }
-                ))
-                .fix(if n < 3 {
-                    "use three members, in three zones"
-                } else {
-                    "use one member less or one more, in three zones"
-                }),
+            RULE.finding_as(
+                Level::Warning,
+                Place::Span(list.span),
+                "etcd loses its quorum too easily",
+            )
+            .label(format!("{n} members"))
+            .because(format!(
+                "{n} / 2 + 1 = {majority} must be there: {} may be away, as with {} (R-PG-05)",
+                n - majority,
+                if n < 3 { 1 } else { n - 1 }
+            ))
+            .fix(if n < 3 {
+                "use three members, in three zones"
+            } else {
+                "use one member less or one more, in three zones"
+            }),
         );
     }
 }
 
 fn check_listed_hosts(view: &View<'_>, member: &DatabaseMember<'_>) -> Option<Diagnostic> {
     let hosts = member.consensus.as_ref().filter(|hosts| hosts.store != "consul")?;
-    let listed: Vec<&str> = hosts.addresses.iter().map(|address| address.remote_host()).collect::<Option<_>>()?;
-    let known = hosts.addresses.iter().find_map(|address| view.chain().etcd.find(*address));
+    let listed: Vec<&str> = hosts
+        .addresses
+        .iter()
+        .map(|address| address.remote_host())
+        .collect::<Option<_>>()?;
+    let known = hosts
+        .addresses
+        .iter()
+        .find_map(|address| view.chain().etcd.find(*address));
     let is_fragile = match (&listed[..], known) {
         // A member and the etcd on its own host fail together.
         ([only], Some(list)) => list.peers.len() >= 3 && Some(*only) != member.address.host,
         // A name without a number is that of a Service or a load balancer.
-        ([only], None) => only.split('.').next().is_some_and(|first| first.contains(|c: char| c.is_ascii_digit())),
+        ([only], None) => only
+            .split('.')
+            .next()
+            .is_some_and(|first| first.contains(|c: char| c.is_ascii_digit())),
         ([_, _], None) => true,
         _ => false,
     };

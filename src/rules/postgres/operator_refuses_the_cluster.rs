@@ -56,7 +56,14 @@ const DEFAULTED: [(&str, &str); 8] = [
 ];
 
 fn find_refused_settings(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let keys = ["instances", "postgresql", "resources", "externalClusters", "backup", "plugins"];
+    let keys = [
+        "instances",
+        "postgresql",
+        "resources",
+        "externalClusters",
+        "backup",
+        "plugins",
+    ];
     check_stores(view, &keys, findings, |store| match (store.runner, store.object) {
         (StoreRunner::CloudNativePg, Some(object)) => {
             [check_parameters(store), check_fields(store, object.node)].concat()
@@ -65,7 +72,11 @@ fn find_refused_settings(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         _ => Vec::new(),
     });
     let effect = "the operator starts no pooler, so its clients reach no database";
-    findings.extend(unresolved_for_poolers(view).iter().map(|name| unresolved_finding(&RULE, name, effect)));
+    findings.extend(
+        unresolved_for_poolers(view)
+            .iter()
+            .map(|name| unresolved_finding(&RULE, name, effect)),
+    );
 }
 
 fn refusal(span: Span, what: &str, fix: &str) -> Diagnostic {
@@ -79,57 +90,104 @@ fn check_parameters(store: &DataStore<'_>) -> Vec<Diagnostic> {
     let mut findings: Vec<Diagnostic> = reserved
         .filter(|it| !DEFAULTED.contains(&(it.field, it.value)))
         .filter(|it| !(store.is_standby && (it.field, it.value) == ("archive_mode", "always")))
-        .map(|it| refusal(it.span, &format!("the parameter `{}`", it.field), "remove it: the operator sets it"))
+        .map(|it| {
+            refusal(
+                it.span,
+                &format!("the parameter `{}`", it.field),
+                "remove it: the operator sets it",
+            )
+        })
         .collect();
     let Some(members) = store.members else { return findings };
-    let hints = store.parameter("wal_log_hints").filter(|it| members.value > 1 && parse_bool(it.value) == Some(false));
+    let hints = store
+        .parameter("wal_log_hints")
+        .filter(|it| members.value > 1 && parse_bool(it.value) == Some(false));
     findings.extend(hints.map(|it| refusal(it.span, "`wal_log_hints: off` with standbys", "remove it")));
     let needs_wal = members.value > 1 || store.switch(StoreDuty::Archiving).is_none();
-    let level = store.parameter("wal_level").filter(|level| level.value == "minimal" && needs_wal);
+    let level = store
+        .parameter("wal_level")
+        .filter(|level| level.value == "minimal" && needs_wal);
     findings.extend(level.map(|it| refusal(it.span, "`wal_level: minimal` with standbys or an archive", "remove it")));
     // PG008 reports strict replication.
     if let Some(mode) = store.replication
         && matches!(mode.value, StoreReplication::Synchronous { standbys, strict: false } if standbys >= members.value)
     {
-        findings.push(refusal(mode.span, "more synchronous standbys than there are", "lower it, or add instances"));
+        findings.push(refusal(
+            mode.span,
+            "more synchronous standbys than there are",
+            "lower it, or add instances",
+        ));
     }
     findings
 }
 
 fn check_fields(store: &DataStore<'_>, cluster: &Node) -> Vec<Diagnostic> {
     let mut findings = Vec::new();
-    let Some(spec) = cluster.get("spec").filter(|_| !store.is_partial) else { return findings };
+    let Some(spec) = cluster.get("spec").filter(|_| !store.is_partial) else {
+        return findings;
+    };
     let request = text_at(spec, &["resources", "requests", "memory"]).and_then(|text| text.parse::<Bytes>().ok());
     if let Some((buffers, request)) = store.parameter("shared_buffers").zip(request)
-        && size(buffers.value, 8 << 10).and_then(Result::ok).is_some_and(|bytes| bytes > request.get())
+        && size(buffers.value, 8 << 10)
+            .and_then(Result::ok)
+            .is_some_and(|bytes| bytes > request.get())
     {
-        findings.push(refusal(buffers.span, "`shared_buffers` above the memory request", "lower it, or request more"));
+        findings.push(refusal(
+            buffers.span,
+            "`shared_buffers` above the memory request",
+            "lower it, or request more",
+        ));
     }
     if let Some(least) = spec.get("minSyncReplicas")
         && int_at(least, &[]) > int_at(spec, &["maxSyncReplicas"]).or(Some(0))
     {
-        findings.push(refusal(least.span, "`minSyncReplicas` above `maxSyncReplicas`", "raise `maxSyncReplicas`"));
+        findings.push(refusal(
+            least.span,
+            "`minSyncReplicas` above `maxSyncReplicas`",
+            "raise `maxSyncReplicas`",
+        ));
     }
     let plugins = list_at(spec, &["plugins"]).filter(|plugin| text_at(plugin, &["enabled"]) != Some("false"));
-    let archivers = plugins.filter_map(|it| it.get("isWALArchiver")).filter(|it| text_at(it, &[]) == Some("true"));
-    let second = node_at(spec, &["backup", "barmanObjectStore"]).into_iter().chain(archivers).nth(1);
+    let archivers = plugins
+        .filter_map(|it| it.get("isWALArchiver"))
+        .filter(|it| text_at(it, &[]) == Some("true"));
+    let second = node_at(spec, &["backup", "barmanObjectStore"])
+        .into_iter()
+        .chain(archivers)
+        .nth(1);
     findings.extend(second.map(|it| refusal(it.span, "a second WAL archiver", "keep one archiver")));
-    let users: [&[&str]; 3] = [&["replica"], &["bootstrap", "recovery"], &["bootstrap", "pg_basebackup"]];
+    let users: [&[&str]; 3] = [
+        &["replica"],
+        &["bootstrap", "recovery"],
+        &["bootstrap", "pg_basebackup"],
+    ];
     for source in users.iter().filter_map(|path| node_at(spec, path)?.get("source")) {
         if !list_at(spec, &["externalClusters"]).any(|other| text_at(other, &["name"]) == text_at(source, &[])) {
-            findings.push(refusal(source.span, "a `source` that is not defined", "add it to `externalClusters`"));
+            findings.push(refusal(
+                source.span,
+                "a `source` that is not defined",
+                "add it to `externalClusters`",
+            ));
         }
     }
     findings
 }
 
 fn check_overridden(store: &DataStore<'_>) -> Vec<Diagnostic> {
-    let mode = store.parameter("archive_mode").filter(|mode| parse_bool(mode.value) == Some(false));
-    let command = store.parameter("archive_command").filter(|command| !command.value.contains("archive-push"));
+    let mode = store
+        .parameter("archive_mode")
+        .filter(|mode| parse_bool(mode.value) == Some(false));
+    let command = store
+        .parameter("archive_command")
+        .filter(|command| !command.value.contains("archive-push"));
     let findings = mode.into_iter().chain(command).map(|parameter| {
-        RULE.finding_as(Level::Warning, parameter.place(), format!("`{}` has no effect", parameter.field))
-            .because("the operator sets it itself, for pgBackRest")
-            .fix("remove it, and configure the archive in `spec.backups`")
+        RULE.finding_as(
+            Level::Warning,
+            parameter.place(),
+            format!("`{}` has no effect", parameter.field),
+        )
+        .because("the operator sets it itself, for pgBackRest")
+        .fix("remove it, and configure the archive in `spec.backups`")
     });
     findings.collect()
 }

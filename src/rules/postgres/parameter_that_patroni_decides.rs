@@ -80,7 +80,10 @@ fn find_ignored_parameters(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
 }
 
 fn ignored_finding(at: &Path, name: &str, cluster: &Postgres) -> Diagnostic {
-    RULE.finding(Place::Value(at.clone()), format!("`{name}` has no effect on `{}`", cluster.name))
+    RULE.finding(
+        Place::Value(at.clone()),
+        format!("`{name}` has no effect on `{}`", cluster.name),
+    )
 }
 
 /// Completes the finding if a value is below Patroni's minimum.
@@ -93,7 +96,9 @@ fn check_floor(name: &str, text: &str, ignored: Diagnostic) -> Option<Diagnostic
     Some(
         ignored
             .label(format!("below {least}"))
-            .because(format!("Patroni ignores a value below {least} and uses its default, {default} (R-PG-03)"))
+            .because(format!(
+                "Patroni ignores a value below {least} and uses its default, {default} (R-PG-03)"
+            ))
             .fix(format!("write {least} or more, or leave it out")),
     )
 }
@@ -103,9 +108,10 @@ fn patroni_override(cluster: &Postgres, name: &str, text: &str) -> Option<(Strin
     let port = cluster.spec.ports.postgres;
     let out = || "remove it".to_owned();
     Some(match name {
-        "port" if text != port.to_string() => {
-            (format!("the member's port, {port}"), format!("write `ports: {{postgres: {text}}}` instead"))
-        }
+        "port" if text != port.to_string() => (
+            format!("the member's port, {port}"),
+            format!("write `ports: {{postgres: {text}}}` instead"),
+        ),
         "listen_addresses" => ("the member's address".to_owned(), out()),
         "cluster_name" if text != cluster.scope() => (format!("the scope, `{}`", cluster.scope()), out()),
         "hot_standby" | "wal_log_hints" if parse_bool(text) == Some(false) => ("`on`".to_owned(), out()),
@@ -122,7 +128,9 @@ const MANAGED_PARAMETERS: [&str; 4] = ["listen_addresses", "port", "cluster_name
 
 fn find_ignored_parameters_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in files.written_settings(Kind::Patroni) {
-        let local = node_at(tree, &["postgresql", "parameters"]).and_then(Node::map).unwrap_or_default();
+        let local = node_at(tree, &["postgresql", "parameters"])
+            .and_then(Node::map)
+            .unwrap_or_default();
         let ignored = |entry: &&Entry| DYNAMIC.contains(&&*entry.key) || MANAGED_PARAMETERS.contains(&&*entry.key);
         let mut ignored = local.iter().filter(ignored);
         let lost = ignored.clone().find(|entry| !is_met(tree, entry));
@@ -132,7 +140,12 @@ fn find_ignored_parameters_in_files(files: &View<'_>, findings: &mut Vec<Diagnos
             let name = first.key.escape_debug();
             let title = lost.filter(|lost| lost.key != first.key).map_or_else(
                 || format!("`{name}` has no effect here"),
-                |lost| format!("`{}` has no effect here, and `{name}` is redundant", lost.key.escape_debug()),
+                |lost| {
+                    format!(
+                        "`{}` has no effect here, and `{name}` is redundant",
+                        lost.key.escape_debug()
+                    )
+                },
             );
             let mut finding = RULE
                 .finding(Place::Span(first.key_span), title)
@@ -146,10 +159,17 @@ fn find_ignored_parameters_in_files(files: &View<'_>, findings: &mut Vec<Diagnos
                      edit-config`",
                 );
             if lost.is_none() {
-                lower(&mut finding, Level::Info, "the server's values already meet these settings");
+                lower(
+                    &mut finding,
+                    Level::Info,
+                    "the server's values already meet these settings",
+                );
             }
             findings.push(ignored.fold(finding, |finding, entry| {
-                finding.also(Place::Span(entry.key_span), format!("`{}` is also ignored", entry.key.escape_debug()))
+                finding.also(
+                    Place::Span(entry.key_span),
+                    format!("`{}` is also ignored", entry.key.escape_debug()),
+                )
             }));
         }
         let shared = node_at(tree, &SHARED).and_then(Node::map).unwrap_or_default();
@@ -160,7 +180,10 @@ fn find_ignored_parameters_in_files(files: &View<'_>, findings: &mut Vec<Diagnos
 /// A value that Patroni drops.
 fn check_minimum(entry: &Entry) -> Option<Diagnostic> {
     let text = entry.value.scalar()?.text.trim();
-    let ignored = RULE.finding(Place::Span(entry.value.span), format!("`{}` has no effect", entry.key.escape_debug()));
+    let ignored = RULE.finding(
+        Place::Span(entry.value.span),
+        format!("`{}` has no effect", entry.key.escape_debug()),
+    );
     if &*entry.key == "wal_level" && text == "minimal"
         || &*entry.key == "hot_standby" && parse_bool(text) == Some(false)
     {
@@ -176,9 +199,18 @@ fn check_minimum(entry: &Entry) -> Option<Diagnostic> {
 /// Whether the dynamic configuration or Patroni's default gives a member what it asks for in an ignored parameter.
 fn is_met(tree: &Node, entry: &Entry) -> bool {
     let name = &*entry.key;
-    let Some(requested) = entry.value.scalar().map(|value| &*value.text) else { return false };
-    let shared = node_at(tree, &SHARED).and_then(|all| all.get(name)?.scalar()).map(|value| &*value.text);
-    let actual = shared.or_else(|| FLOORS.into_iter().find(|(known, ..)| *known == name).map(|(.., default)| default));
+    let Some(requested) = entry.value.scalar().map(|value| &*value.text) else {
+        return false;
+    };
+    let shared = node_at(tree, &SHARED)
+        .and_then(|all| all.get(name)?.scalar())
+        .map(|value| &*value.text);
+    let actual = shared.or_else(|| {
+        FLOORS
+            .into_iter()
+            .find(|(known, ..)| *known == name)
+            .map(|(.., default)| default)
+    });
     let number = |text: &str| text.parse::<u64>().ok();
     match name {
         "hot_standby" => parse_bool(requested) == Some(true),

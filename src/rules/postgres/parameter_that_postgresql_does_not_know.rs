@@ -79,16 +79,22 @@ fn find_unknown_parameters_in_files(files: &View<'_>, findings: &mut Vec<Diagnos
     let known: BTreeSet<&str> = KNOWN.lines().collect();
     // A store's object names the version. A provider has parameters of its own.
     let of_stores = files.stores().iter().filter_map(|store| {
-        Some((store.parameters.clone(), store.configs_of(Kind::Patroni).next().is_some(), store.object?.node))
+        Some((
+            store.parameters.clone(),
+            store.configs_of(Kind::Patroni).next().is_some(),
+            store.object?.node,
+        ))
     });
     let plain = server_configs(files).map(|server| (configured_parameters(server), server.patroni, server.tree));
     for (all, patroni, tree) in plain.chain(of_stores) {
         let version = detect_version(tree);
         findings.extend(
-            all.iter().filter_map(|entry| check_removed(Place::Span(entry.key_span), &entry.key, patroni, version)),
+            all.iter()
+                .filter_map(|entry| check_removed(Place::Span(entry.key_span), &entry.key, patroni, version)),
         );
-        let (mut unknown, rest): (Vec<&Entry>, Vec<&Entry>) =
-            all.into_iter().partition(|entry| is_unknown(&entry.key, &known) && !ALIASES.contains(&&*entry.key));
+        let (mut unknown, rest): (Vec<&Entry>, Vec<&Entry>) = all
+            .into_iter()
+            .partition(|entry| is_unknown(&entry.key, &known) && !ALIASES.contains(&&*entry.key));
         // The list of known names begins with 9.3, and the releases of 9 are not told apart.
         if version == Some(9) {
             continue;
@@ -103,7 +109,10 @@ fn find_unknown_parameters_in_files(files: &View<'_>, findings: &mut Vec<Diagnos
             let name = entry.key.to_ascii_lowercase();
             // People also cut a name short, or write it in the singular.
             let stem = name.strip_suffix('y').unwrap_or(&name);
-            if !known.iter().any(|other| other.starts_with(stem) || is_within(name.as_bytes(), other.as_bytes(), 2)) {
+            if !known
+                .iter()
+                .any(|other| other.starts_with(stem) || is_within(name.as_bytes(), other.as_bytes(), 2))
+            {
                 files.mark_doubted(&mut finding, "a fork or a later release may have this parameter");
             }
             findings.push(finding);
@@ -116,22 +125,37 @@ fn is_within(word: &[u8], other: &[u8], edits: usize) -> bool {
     let same = word.iter().zip(other).take_while(|(a, b)| a == b).count();
     let word = &word[same..];
     let other = &other[same..];
-    let [a, left @ ..] = word else { return other.len() <= edits };
-    let [b, right @ ..] = other else { return word.len() <= edits };
-    let Some(edits) = edits.checked_sub(1) else { return false };
+    let [a, left @ ..] = word else {
+        return other.len() <= edits;
+    };
+    let [b, right @ ..] = other else {
+        return word.len() <= edits;
+    };
+    let Some(edits) = edits.checked_sub(1) else {
+        return false;
+    };
     let is_swapped = left.first() == Some(b) && right.first() == Some(a);
-    [(left, right), (left, other), (word, right)].iter().any(|(word, other)| is_within(word, other, edits))
+    [(left, right), (left, other), (word, right)]
+        .iter()
+        .any(|(word, other)| is_within(word, other, edits))
         || is_swapped && is_within(&left[1..], &right[1..], edits)
 }
 
 /// The parameters that a file writes.
 fn configured_parameters(server: PgServerConfig<'_>) -> Vec<&Entry> {
     let blocks = if server.patroni {
-        [node_at(server.tree, &["postgresql", "parameters"]), node_at(server.tree, &SHARED)]
+        [
+            node_at(server.tree, &["postgresql", "parameters"]),
+            node_at(server.tree, &SHARED),
+        ]
     } else {
         [Some(server.tree), None]
     };
-    blocks.into_iter().flatten().flat_map(|block| block.map().unwrap_or_default()).collect()
+    blocks
+        .into_iter()
+        .flatten()
+        .flat_map(|block| block.map().unwrap_or_default())
+        .collect()
 }
 
 /// Whether a name looks like a built-in parameter but is not one.
@@ -163,11 +187,26 @@ fn unknown_finding(at: Place, name: &str, patroni: bool, known: &BTreeSet<&str>)
 /// A parameter that the release of a server no longer has.
 fn check_removed(at: Place, name: &str, patroni: bool, version: Option<u32>) -> Option<Diagnostic> {
     let (release, instead) = find_removal(name, version).filter(|_| !(patroni && name == "wal_keep_segments"))?;
-    let level = if patroni || version.is_none() { Level::Warning } else { RULE.level };
-    let why = if patroni { "Patroni skips it, so it has no effect" } else { "the server does not start with it" };
+    let level = if patroni || version.is_none() {
+        Level::Warning
+    } else {
+        RULE.level
+    };
+    let why = if patroni {
+        "Patroni skips it, so it has no effect"
+    } else {
+        "the server does not start with it"
+    };
     Some(
-        RULE.finding_as(level, at, format!("PostgreSQL {release} has removed the parameter `{name}`"))
-            .because(format!("from that release on, {why}"))
-            .fix(instead.map_or_else(|| "remove it".to_owned(), |instead| format!("set `{instead}` in its place"))),
+        RULE.finding_as(
+            level,
+            at,
+            format!("PostgreSQL {release} has removed the parameter `{name}`"),
+        )
+        .because(format!("from that release on, {why}"))
+        .fix(instead.map_or_else(
+            || "remove it".to_owned(),
+            |instead| format!("set `{instead}` in its place"),
+        )),
     )
 }

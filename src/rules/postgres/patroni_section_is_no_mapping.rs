@@ -48,15 +48,23 @@ const MAPPINGS: [&[&str]; 5] = [
 ];
 
 fn find_malformed_sections(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for (tree, path) in view.of(Kind::Patroni).flat_map(|tree| MAPPINGS.map(|path| (tree, path))) {
-        let Some(node) = node_at(tree, path).filter(|node| !node.is_null()) else { continue };
+    for (tree, path) in view
+        .of(Kind::Patroni)
+        .flat_map(|tree| MAPPINGS.map(|path| (tree, path)))
+    {
+        let Some(node) = node_at(tree, path).filter(|node| !node.is_null()) else {
+            continue;
+        };
         let first_word = text_at(node, &[]).and_then(|text| text.split([' ', '=']).next());
         if first_word.and_then(literal).is_some() || list_items(node).next().is_some() {
             findings.push(
-                RULE.finding(key_place(tree, path), format!("Patroni cannot read `{}`", path.join(".")))
-                    .label("not a mapping")
-                    .because("YAML finds no keys here, so none of these settings takes effect")
-                    .fix("write each setting as `name: value`, without `=` and without a dash"),
+                RULE.finding(
+                    key_place(tree, path),
+                    format!("Patroni cannot read `{}`", path.join(".")),
+                )
+                .label("not a mapping")
+                .because("YAML finds no keys here, so none of these settings takes effect")
+                .fix("write each setting as `name: value`, without `=` and without a dash"),
             );
         }
     }

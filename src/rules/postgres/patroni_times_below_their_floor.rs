@@ -42,14 +42,19 @@ fn find_timings_below_minimum(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
         for (name, least) in MINIMUMS {
             let Some(node) = dcs.get(name) else { continue };
             let seconds = node.scalar().and_then(|scalar| scalar.text.parse::<i64>().ok());
-            let Some(seconds) = seconds.filter(|seconds| *seconds < least) else { continue };
+            let Some(seconds) = seconds.filter(|seconds| *seconds < least) else {
+                continue;
+            };
             findings.push(
-                RULE.finding(Place::Span(node.span), format!("Patroni does not accept `{name}: {seconds}`"))
-                    .label(format!("below {least}"))
-                    .because(format!(
-                        "{seconds} < {least}: it is refused or replaced, depending on the version (F-PT-01)"
-                    ))
-                    .fix(format!("write `{name}: {least}` or more")),
+                RULE.finding(
+                    Place::Span(node.span),
+                    format!("Patroni does not accept `{name}: {seconds}`"),
+                )
+                .label(format!("below {least}"))
+                .because(format!(
+                    "{seconds} < {least}: it is refused or replaced, depending on the version (F-PT-01)"
+                ))
+                .fix(format!("write `{name}: {least}` or more")),
             );
         }
     }

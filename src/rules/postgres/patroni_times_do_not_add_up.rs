@@ -54,7 +54,9 @@ fn find_inconsistent_timings(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let finding = RULE
             .finding(place, "the leader may lose its key while it still tries to renew it")
             .because(format!("{wait} s + 2 × {retry} s = {needs} s > {ttl} s (F-PT-02)"))
-            .fix(format!("write `ttl: {needs}`, or a shorter `loop_wait` or `retry_timeout`"));
+            .fix(format!(
+                "write `ttl: {needs}`, or a shorter `loop_wait` or `retry_timeout`"
+            ));
         findings.push(written.fold(finding, |finding, (place, name)| finding.also(place, name)));
     }
 }

@@ -53,15 +53,24 @@ fn find_missing_hba_rules(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         // A fragment that an image merges into its own configuration has no `postgresql`.
         if tree.get("bootstrap").is_some() && tree.get("postgresql").is_some() && !ruled {
             let mut found = RULE
-                .finding(key_place(tree, &["bootstrap"]), "no `pg_hba` entry lets standbys and clients log in")
+                .finding(
+                    key_place(tree, &["bootstrap"]),
+                    "no `pg_hba` entry lets standbys and clients log in",
+                )
                 .label("no `pg_hba`, here or below `postgresql`")
                 .because("the defaults from initdb reject all remote logins, including replication (R-PG-17)")
                 .fix("write `pg_hba` below `bootstrap.dcs.postgresql`, with a line for replication from each member");
             if let Some(misplaced) = tree.entry("pg_hba") {
-                found = found.also(Place::Span(misplaced.key_span), "Patroni does not read `pg_hba` at the top level");
+                found = found.also(
+                    Place::Span(misplaced.key_span),
+                    "Patroni does not read `pg_hba` at the top level",
+                );
             }
             if let Some(misplaced) = node_at(tree, &["bootstrap", "dcs"]).and_then(|dcs| dcs.entry("pg_hba")) {
-                found = found.also(Place::Span(misplaced.key_span), "Patroni reads this only below `postgresql`");
+                found = found.also(
+                    Place::Span(misplaced.key_span),
+                    "Patroni reads this only below `postgresql`",
+                );
             }
             findings.push(found);
         }

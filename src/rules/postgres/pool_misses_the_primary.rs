@@ -46,9 +46,20 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_misdirected_pools(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let chain = view.chain();
-    let primaries = chain.pools.iter().flat_map(|pool| &pool.databases).filter_map(|it| chain.primary_backend(it));
-    let pooled: BTreeSet<usize> = primaries.filter_map(|backend| backend.cluster).map(|link| link.to).collect();
-    let has_writer_pool = |backend: usize| chain.backends[backend].cluster.is_some_and(|it| pooled.contains(&it.to));
+    let primaries = chain
+        .pools
+        .iter()
+        .flat_map(|pool| &pool.databases)
+        .filter_map(|it| chain.primary_backend(it));
+    let pooled: BTreeSet<usize> = primaries
+        .filter_map(|backend| backend.cluster)
+        .map(|link| link.to)
+        .collect();
+    let has_writer_pool = |backend: usize| {
+        chain.backends[backend]
+            .cluster
+            .is_some_and(|it| pooled.contains(&it.to))
+    };
     for pool in &chain.pools {
         let writable = pool
             .databases
@@ -91,7 +102,10 @@ fn pool_finding(database: &BouncerDatabase<'_>, fault: &str) -> Diagnostic {
 
 fn closed_port_finding(view: &View<'_>, database: &BouncerDatabase<'_>, backend: usize) -> Diagnostic {
     let mut finding = pool_finding(database, "connects to a port that the router does not open")
-        .also(Place::Span(view.chain().backends[backend].section.entry.key_span), "the router on that host")
+        .also(
+            Place::Span(view.chain().backends[backend].section.entry.key_span),
+            "the router on that host",
+        )
         .because("no `bind` has this port, so every connection is refused")
         .fix("write the port of the backend that this pool needs");
     view.mark_doubted(&mut finding, "a program that is not in the files may listen there");
@@ -105,11 +119,17 @@ fn check_backend(view: &View<'_>, database: &BouncerDatabase<'_>, link: ChainLin
         return None;
     }
     let mut finding = pool_finding(database, "connects to standbys")
-        .also(Place::Span(backend.section.entry.key_span), "its port leads to this backend")
+        .also(
+            Place::Span(backend.section.entry.key_span),
+            "its port leads to this backend",
+        )
         .because("a standby refuses every write")
         .fix("write the port of the backend that finds the primary; if the pool is for readers, end its name in `_ro`");
     if clients(database) != IntendedClients::Writers || !link.is_proven {
-        view.mark_doubted(&mut finding, "the files do not prove that writers reach this backend through the pool");
+        view.mark_doubted(
+            &mut finding,
+            "the files do not prove that writers reach this backend through the pool",
+        );
     }
     Some(finding)
 }
@@ -138,7 +158,10 @@ fn check_member(
         .because("after a failover that member is a standby or gone, and every write through the pool fails (X-PT-9)")
         .fix("write the host and port at which HAProxy finds the primary");
     if is_beside {
-        view.mark_doubted(&mut finding, "clients may choose the pool that runs on the primary's host");
+        view.mark_doubted(
+            &mut finding,
+            "clients may choose the pool that runs on the primary's host",
+        );
     } else if patroni_option(tree, "callbacks").is_some() {
         view.mark_doubted(&mut finding, "a callback of Patroni may rewrite this file");
     }

@@ -78,18 +78,29 @@ fn find_oversized_pools(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         for database in pool.databases.iter().filter(is_single) {
             // A port alone does not show that two host names lead to one router.
             let is_proven = matches!(database.target, BouncerTarget::Backend(link) if link.is_proven);
-            let primary = chain.primary_backend(database).filter(|_| is_proven).and_then(|backend| backend.cluster);
-            let server =
-                primary.map_or(PooledServer::Address(at, database.address), |link| PooledServer::Primary(link.to));
+            let primary = chain
+                .primary_backend(database)
+                .filter(|_| is_proven)
+                .and_then(|backend| backend.cluster);
+            let server = primary.map_or(PooledServer::Address(at, database.address), |link| {
+                PooledServer::Primary(link.to)
+            });
             servers.entry(server).or_default().entry(at).or_default().push(database);
         }
     }
     // The pools of writers and readers often share one `default_pool_size`.
     let mut seen = BTreeSet::new();
-    findings.extend(servers.values().filter_map(|databases| check_pool_total(view, databases)).filter(|found| {
-        let Place::Span(span) = found.primary.place else { return true };
-        seen.insert((span.file, span.start, found.title.clone()))
-    }));
+    findings.extend(
+        servers
+            .values()
+            .filter_map(|databases| check_pool_total(view, databases))
+            .filter(|found| {
+                let Place::Span(span) = found.primary.place else {
+                    return true;
+                };
+                seen.insert((span.file, span.start, found.title.clone()))
+            }),
+    );
 }
 
 struct ServerConnectionLimit<'a> {
@@ -109,7 +120,11 @@ fn connection_limit(server: PgServerConfig<'_>) -> Option<ServerConnectionLimit<
     let reserved =
         number("superuser_reserved_connections", SUPERUSER)?.saturating_add(number("reserved_connections", 0)?);
     let setting = server.setting("max_connections");
-    let limit = ServerConnectionLimit { connections: number("max_connections", CONNECTIONS)?, reserved, setting };
+    let limit = ServerConnectionLimit {
+        connections: number("max_connections", CONNECTIONS)?,
+        reserved,
+        setting,
+    };
     (setting.is_some() || !server.is_partial()).then_some(limit)
 }
 
@@ -127,7 +142,9 @@ fn find_limit<'v>(view: &'v View<'_>, database: &BouncerDatabase<'_>) -> Option<
     };
     let limits = clusters.into_iter().filter_map(|at| {
         let members = chain.clusters[at].members.iter();
-        members.filter_map(|member| connection_limit(member.config)).min_by_key(ServerConnectionLimit::available)
+        members
+            .filter_map(|member| connection_limit(member.config))
+            .min_by_key(ServerConnectionLimit::available)
     });
     Some((limits.max_by_key(ServerConnectionLimit::available)?, is_proven))
 }
@@ -141,21 +158,33 @@ fn connections_of(pool: &BouncerConfig<'_>, databases: &[&BouncerDatabase<'_>]) 
     for database in databases {
         let own = |name: &str| connection_option(database.entry, name);
         let inherited = |name: &str| own(name).or_else(|| pool.setting(name));
-        let size = number(own("pool_size").or_else(|| pool.setting("default_pool_size")), DEFAULT_POOL_SIZE)?;
+        let size = number(
+            own("pool_size").or_else(|| pool.setting("default_pool_size")),
+            DEFAULT_POOL_SIZE,
+        )?;
         let more = number(own("reserve_pool").or_else(|| inherited("reserve_pool_size")), 0)?;
         let most = limit(inherited("max_db_connections")).unwrap_or(u64::MAX);
         sum = sum.saturating_add(size.saturating_add(more).min(most));
     }
     Some(
-        ["max_user_connections", "max_client_conn"].iter().filter_map(|it| limit(pool.setting(it))).fold(sum, u64::min),
+        ["max_user_connections", "max_client_conn"]
+            .iter()
+            .filter_map(|it| limit(pool.setting(it)))
+            .fold(sum, u64::min),
     )
 }
 
 fn check_pool_total(view: &View<'_>, by_file: &DatabasesByFile<'_>) -> Option<Diagnostic> {
-    let pools = by_file.iter().map(|(at, databases)| (&view.chain().pools[*at], databases));
-    let sized: Vec<_> = pools.filter_map(|(pool, all)| Some((connections_of(pool, all)?, pool, all))).collect();
-    let sum =
-        sized.iter().map(|(each, pool, _)| each.saturating_mul(pool.instances as u64)).fold(0, u64::saturating_add);
+    let pools = by_file
+        .iter()
+        .map(|(at, databases)| (&view.chain().pools[*at], databases));
+    let sized: Vec<_> = pools
+        .filter_map(|(pool, all)| Some((connections_of(pool, all)?, pool, all)))
+        .collect();
+    let sum = sized
+        .iter()
+        .map(|(each, pool, _)| each.saturating_mul(pool.instances as u64))
+        .fold(0, u64::saturating_add);
     let (largest, pool, databases) = sized.iter().rev().max_by_key(|(each, ..)| *each)?;
     let first = databases.first()?;
     let (room, is_proven) = find_limit(view, first).filter(|(room, _)| sum > room.available())?;
@@ -168,7 +197,10 @@ fn check_pool_total(view: &View<'_>, by_file: &DatabasesByFile<'_>) -> Option<Di
     let others = (instances > 1).then(|| format!(", which is one of {instances}"));
     let host = connection_option(first.entry, "host")?.escape_debug();
     let mut found = RULE
-        .finding(Place::Span(place), format!("pools may open {sum} connections to `{host}`"))
+        .finding(
+            Place::Span(place),
+            format!("pools may open {sum} connections to `{host}`"),
+        )
         .label(format!("{largest} from this PgBouncer{}", others.unwrap_or_default()))
         .because(format!(
             "{sum} > {} − {} = {}, the server's limit for client connections (X-PG-6)",
@@ -181,7 +213,10 @@ fn check_pool_total(view: &View<'_>, by_file: &DatabasesByFile<'_>) -> Option<Di
         found = found.also(setting.place(), "the server's connection limit");
     }
     if !is_proven {
-        view.mark_doubted(&mut found, "no address in the files proves that the pool leads to this server");
+        view.mark_doubted(
+            &mut found,
+            "no address in the files proves that the pool leads to this server",
+        );
     } else if sized.len() > 1 && *largest <= room.available() {
         view.mark_doubted(&mut found, "only one of the poolers may take clients at a time");
     }
@@ -201,11 +236,17 @@ fn check_router_limit(view: &View<'_>, pool: &BouncerConfig<'_>) -> Option<Diagn
         let title = format!("pools may open {sum} connections, but the router accepts {limit}");
         let mut finding = RULE
             .finding(Place::Span(at.span), title)
-            .also(Place::Span(databases.first()?.entry.key_span), "connects through the router")
+            .also(
+                Place::Span(databases.first()?.entry.key_span),
+                "connects through the router",
+            )
             .because("pools keep their connections open, so further clients wait until they time out")
             .fix(format!("raise `maxconn` above {sum}, or reduce the pool sizes"));
         if !is_proven {
-            view.mark_doubted(&mut finding, "no address in the files proves that the pool leads to this router");
+            view.mark_doubted(
+                &mut finding,
+                "no address in the files proves that the pool leads to this router",
+            );
         }
         Some(finding)
     })
@@ -219,7 +260,9 @@ fn find_oversized_poolers(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         // Spilo derives its default from the memory.
         let limit = number("max_connections", (store.runner != StoreRunner::Zalando).then_some(100))?;
         let reserved = number("superuser_reserved_connections", Some(3))?;
-        let server = store.parameter("max_connections").map_or(store.place(), |it| it.place());
+        let server = store
+            .parameter("max_connections")
+            .map_or(store.place(), |it| it.place());
         (sum.saturating_add(reserved) > limit).then(|| {
             RULE.finding(
                 largest.place(),
@@ -227,7 +270,9 @@ fn find_oversized_poolers(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             )
             .label("each pod has its own pool")
             .also(server, format!("`max_connections` is {limit}"))
-            .because(format!("{sum} > {limit} − {reserved}, the server's limit for client connections (X-PG-6)"))
+            .because(format!(
+                "{sum} > {limit} − {reserved}, the server's limit for client connections (X-PG-6)"
+            ))
             .fix(format!("lower `{}`, or raise `max_connections`", largest.field))
         })
     });

@@ -40,18 +40,27 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Postgres,
     level: Level::Warning,
     security: false,
-    fields: &["postgres.*.crossRegion", "monitoring.alerts", "monitoring.interval", "objectives.scenarios"],
+    fields: &[
+        "postgres.*.crossRegion",
+        "monitoring.alerts",
+        "monitoring.interval",
+        "objectives.scenarios",
+    ],
     check: Check::Blueprint(find_unmonitored_region_lag),
 };
 
 const ALERT: &str = alert_timing::CROSS_REGION_LAG.name;
 
 fn find_unmonitored_region_lag(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for cluster in
-        blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted() && cluster.spec.cross_region.is_some())
+    for cluster in blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| cluster.is_self_hosted() && cluster.spec.cross_region.is_some())
     {
         let rpo = scenario_target(blueprint, cluster, ObjectiveKind::Rpo, Scenario::RegionLoss);
-        let Some(rpo) = rpo.filter(|rpo| rpo.time > Duration::from_secs(0)) else { continue };
+        let Some(rpo) = rpo.filter(|rpo| rpo.time > Duration::from_secs(0)) else {
+            continue;
+        };
         let fault = match blueprint.spec.prometheus() {
             None => Some((
                 path!["postgres", cluster.name, "crossRegion", "to"].index(0),
@@ -64,9 +73,15 @@ fn find_unmonitored_region_lag(blueprint: &Blueprint, findings: &mut Vec<Diagnos
         findings.push(
             RULE.finding(
                 Place::Value(at),
-                format!("no alert pages in time when the copies of `{}` in other regions fall behind", cluster.name),
+                format!(
+                    "no alert pages in time when the copies of `{}` in other regions fall behind",
+                    cluster.name
+                ),
             )
-            .also(Place::Value(rpo.at), format!("{:#} may be lost with a region", rpo.time))
+            .also(
+                Place::Value(rpo.at),
+                format!("{:#} may be lost with a region", rpo.time),
+            )
             .because(why)
             .fix(fix),
         );
@@ -78,11 +93,22 @@ fn check_alert_timing(blueprint: &Blueprint, monitoring: &Monitoring, rpo: Durat
     let at = path!["monitoring", "alerts", ALERT];
     let own = monitoring.alerts.get(ALERT);
     if own.is_some_and(|own| own.enabled == Some(false)) {
-        return Some((at.key("enabled"), "the alert is disabled".to_owned(), "leave `enabled` out".to_owned()));
+        return Some((
+            at.key("enabled"),
+            "the alert is disabled".to_owned(),
+            "leave `enabled` out".to_owned(),
+        ));
     }
-    if own.and_then(|own| own.severity).is_some_and(|severity| severity != Severity::Critical) {
+    if own
+        .and_then(|own| own.severity)
+        .is_some_and(|severity| severity != Severity::Critical)
+    {
         let why = "this severity does not page".to_owned();
-        return Some((at.key("severity"), why, "leave `severity` out, or write `critical`".to_owned()));
+        return Some((
+            at.key("severity"),
+            why,
+            "leave `severity` out, or write `critical`".to_owned(),
+        ));
     }
     let hold = own.and_then(|own| own.hold).unwrap_or(Duration::from_secs(60));
     let (latency, delivery) = match Alarm::new(alert_timing::CROSS_REGION_LAG).time_to_page(blueprint) {
@@ -94,9 +120,16 @@ fn check_alert_timing(blueprint: &Blueprint, monitoring: &Monitoring, rpo: Durat
     let parts = explain_latency(monitoring.interval, hold, delivery);
     if !in_time {
         let why = format!("paging alone takes {parts} = {latency:#}, not less than {rpo:#} (X-PR-1)");
-        let field =
-            if own.is_some_and(|own| own.hold.is_some()) { at.key("for") } else { path!["monitoring", "interval"] };
-        return Some((field, why, "scrape more often, shorten `for`, or declare an achievable objective".to_owned()));
+        let field = if own.is_some_and(|own| own.hold.is_some()) {
+            at.key("for")
+        } else {
+            path!["monitoring", "interval"]
+        };
+        return Some((
+            field,
+            why,
+            "scrape more often, shorten `for`, or declare an achievable objective".to_owned(),
+        ));
     }
     let above = own.and_then(|own| own.above)?;
     let sum = Duration::from_millis(above.millis() + latency.millis());
@@ -118,7 +151,10 @@ fn explain_latency(interval: Duration, hold: Duration, delivery: Duration) -> St
     } else {
         format!("{whole:#} pending ({hold:#}, evaluated every {interval:#})")
     };
-    format!("2 × {interval:#} + {held} + 10 s group wait + {} s delivery", delivery.secs())
+    format!(
+        "2 × {interval:#} + {held} + 10 s group wait + {} s delivery",
+        delivery.secs()
+    )
 }
 
 #[cfg(test)]
@@ -137,6 +173,9 @@ mod tests {
             explain_latency(longer, minute, DELIVERY),
             "2 × 90 s + 90 s pending (60 s, evaluated every 90 s) + 10 s group wait + 30 s delivery"
         );
-        assert_eq!(page_latency(longer, minute, Severity::Critical), Duration::from_secs(310));
+        assert_eq!(
+            page_latency(longer, minute, Severity::Critical),
+            Duration::from_secs(310)
+        );
     }
 }

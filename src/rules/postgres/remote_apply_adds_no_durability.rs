@@ -50,7 +50,9 @@ fn find_needless_remote_apply(blueprint: &Blueprint, findings: &mut Vec<Diagnost
 
 fn find_needless_remote_apply_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for server in all_server_configs(files) {
-        let named = server.setting("synchronous_standby_names").is_some_and(|names| !names.text.is_empty());
+        let named = server
+            .setting("synchronous_standby_names")
+            .is_some_and(|names| !names.text.is_empty());
         let synchronous = named || server.patroni && is_synchronous(server.tree);
         let commit = server.setting("synchronous_commit").filter(|_| synchronous);
         findings.extend(commit.and_then(|level| check_level(level.text, level.place(), "every commit", "write `on`")));
@@ -62,6 +64,8 @@ fn check_level(level: &str, place: Place, subject: &str, fix: &str) -> Option<Di
     (level == "remote_apply").then(|| {
         RULE.finding(place, format!("{subject} waits until a standby has replayed it"))
             .because(why)
-            .fix(format!("{fix}, unless clients read their own writes from a synchronous standby"))
+            .fix(format!(
+                "{fix}, unless clients read their own writes from a synchronous standby"
+            ))
     })
 }

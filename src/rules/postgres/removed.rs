@@ -28,7 +28,9 @@ const REMOVED: [(&str, &str, Option<&str>); 15] = [
 /// Returns the removing release and the replacement if `version` lacks the parameter. Defaults to the oldest supported
 /// version.
 pub(super) fn find_removal(name: &str, version: Option<u32>) -> Option<(&'static str, Option<&'static str>)> {
-    let (_, release, instead) = REMOVED.into_iter().find(|(known, ..)| known.eq_ignore_ascii_case(name))?;
+    let (_, release, instead) = REMOVED
+        .into_iter()
+        .find(|(known, ..)| known.eq_ignore_ascii_case(name))?;
     // The releases of 9 are not told apart.
     (version.unwrap_or(OLDEST) >= release.parse().unwrap_or(10)).then_some((release, instead))
 }

@@ -60,29 +60,57 @@ enum SourceKey<'a> {
 
 fn find_replicas_that_cannot_follow(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let stores = read_stores(view.across_clusters());
-    let whole = || stores.iter().filter(|it| !it.is_partial).filter_map(|it| Some((it, it.object?.namespace())));
+    let whole = || {
+        stores
+            .iter()
+            .filter(|it| !it.is_partial)
+            .filter_map(|it| Some((it, it.object?.namespace())))
+    };
     let mut primaries: BTreeMap<SourceKey<'_>, Vec<&DataStore<'_>>> = BTreeMap::new();
     for (store, namespace) in whole().filter(|(store, _)| !store.is_standby) {
-        let archives = store.archives.iter().filter_map(|site| site.address.as_deref()).map(SourceKey::Archive);
-        let services = store.services.iter().map(|service| SourceKey::Service(&service.name, namespace));
+        let archives = store
+            .archives
+            .iter()
+            .filter_map(|site| site.address.as_deref())
+            .map(SourceKey::Archive);
+        let services = store
+            .services
+            .iter()
+            .map(|service| SourceKey::Service(&service.name, namespace));
         for key in archives.chain(services).chain([SourceKey::Name(store.name)]) {
             primaries.entry(key).or_default().push(store);
         }
     }
     for (replica, namespace) in whole() {
-        let Some(Stated { value: source, .. }) = &replica.source else { continue };
+        let Some(Stated { value: source, .. }) = &replica.source else {
+            continue;
+        };
         let service = source.host.and_then(|host| {
             let mut labels = host.split('.');
             Some(SourceKey::Service(labels.next()?, labels.next().unwrap_or(namespace)))
         });
-        let keys = [source.archive.as_deref().map(SourceKey::Archive), service, source.name.map(SourceKey::Name)];
+        let keys = [
+            source.archive.as_deref().map(SourceKey::Archive),
+            service,
+            source.name.map(SourceKey::Name),
+        ];
         let found = keys.into_iter().flatten().find_map(|key| {
             let mut others = primaries.get(&key)?.iter().filter(|other| other.span != replica.span);
-            Some((others.next()?, others.next().is_none() && !matches!(key, SourceKey::Name(_))))
+            Some((
+                others.next()?,
+                others.next().is_none() && !matches!(key, SourceKey::Name(_)),
+            ))
         });
         let Some((primary, is_certain)) = found else { continue };
-        for finding in check_limits(replica, primary).into_iter().chain(check_source(replica, primary)) {
-            findings.push(if is_certain { finding } else { doubted(finding, "its source may be another cluster") });
+        for finding in check_limits(replica, primary)
+            .into_iter()
+            .chain(check_source(replica, primary))
+        {
+            findings.push(if is_certain {
+                finding
+            } else {
+                doubted(finding, "its source may be another cluster")
+            });
         }
     }
 }
@@ -91,16 +119,26 @@ fn check_limits(replica: &DataStore<'_>, primary: &DataStore<'_>) -> Vec<Diagnos
     let check = |(name, default): (&'static str, Option<u32>)| {
         let value = |store: &DataStore<'_>| match store.parameter(name) {
             Some(written) => Some(written.with(written.value.parse().ok()?)),
-            None => Some(Stated::new(default.filter(|_| store.runner != StoreRunner::Zalando)?, store.span, name)),
+            None => Some(Stated::new(
+                default.filter(|_| store.runner != StoreRunner::Zalando)?,
+                store.span,
+                name,
+            )),
         };
         let own = value(replica)?;
         let needed = value(primary)?;
         (replica.is_standby && own.value < needed.value).then(|| {
-            RULE.finding(own.place(), format!("`{}` has a lower `{name}` than its source", replica.name.escape_debug()))
-                .label(format!("{} here", own.value))
-                .also(needed.place(), format!("{} in the source", needed.value))
-                .because("a running replica stops replaying when its source raises the value above its own")
-                .fix(format!("set `{name}` to {} on the replica, and apply that first", needed.value))
+            RULE.finding(
+                own.place(),
+                format!("`{}` has a lower `{name}` than its source", replica.name.escape_debug()),
+            )
+            .label(format!("{} here", own.value))
+            .also(needed.place(), format!("{} in the source", needed.value))
+            .because("a running replica stops replaying when its source raises the value above its own")
+            .fix(format!(
+                "set `{name}` to {} on the replica, and apply that first",
+                needed.value
+            ))
         })
     };
     LIMITS.into_iter().filter_map(check).collect()

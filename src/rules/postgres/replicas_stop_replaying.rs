@@ -43,13 +43,23 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(find_recovery_targets_on_replicas),
 };
 
-const TARGETS: [&str; 5] =
-    ["recovery_target", "recovery_target_lsn", "recovery_target_name", "recovery_target_time", "recovery_target_xid"];
+const TARGETS: [&str; 5] = [
+    "recovery_target",
+    "recovery_target_lsn",
+    "recovery_target_name",
+    "recovery_target_time",
+    "recovery_target_xid",
+];
 
 fn find_recovery_targets_on_replicas(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in files.of(Kind::Patroni) {
         let server = PgServerConfig { tree, patroni: true };
-        findings.extend(server.replica_commands().filter_map(check_replica_command).chain(check_delay(server)));
+        findings.extend(
+            server
+                .replica_commands()
+                .filter_map(check_replica_command)
+                .chain(check_delay(server)),
+        );
         let own = node_at(tree, &["postgresql", "recovery_conf"]);
         let shared = node_at(tree, &["bootstrap", "dcs", "postgresql", "recovery_conf"]);
         for conf in [own, shared].into_iter().flatten() {
@@ -81,11 +91,16 @@ fn check_replica_command(command: PgFileSetting<'_>) -> Option<Diagnostic> {
 fn check_delay(server: PgServerConfig<'_>) -> Option<Diagnostic> {
     let name = "recovery_min_apply_delay";
     let written = patroni_option(server.tree, "recovery_conf").and_then(|block| PgFileSetting::find(block, name));
-    let setting = written.or_else(|| server.setting(name)).filter(|_| nofailover_tag(server.tree).is_none())?;
+    let setting = written
+        .or_else(|| server.setting(name))
+        .filter(|_| nofailover_tag(server.tree).is_none())?;
     let delay = time(setting.text, 1)?.ok().filter(|delay| delay.secs() >= 60)?;
     Some(
-        RULE.finding(setting.place(), format!("a replica that replays {delay:#} late may become the primary"))
-            .because("it must replay all that WAL before it takes writes, and until then it serves old data")
-            .fix("tag this member with `nofailover`, `nosync` and `noloadbalance`, or remove the delay"),
+        RULE.finding(
+            setting.place(),
+            format!("a replica that replays {delay:#} late may become the primary"),
+        )
+        .because("it must replay all that WAL before it takes writes, and until then it serves old data")
+        .fix("tag this member with `nofailover`, `nosync` and `noloadbalance`, or remove the delay"),
     )
 }

@@ -42,15 +42,28 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_unprotected_rest_apis(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for cluster in blueprint.postgres.iter().filter(|cluster| cluster.uses_patroni() && !cluster.on_kubernetes()) {
+    for cluster in blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| cluster.uses_patroni() && !cluster.on_kubernetes())
+    {
         let local = |address: &str| address.starts_with("127.") || address == "localhost" || address == "::1";
-        let far = cluster.spec.hosts.iter().find(|(_, host)| !local(host.address.as_str()));
-        let Some((name, host)) = far.filter(|_| cluster.spec.tls.is_none()) else { continue };
+        let far = cluster
+            .spec
+            .hosts
+            .iter()
+            .find(|(_, host)| !local(host.address.as_str()));
+        let Some((name, host)) = far.filter(|_| cluster.spec.tls.is_none()) else {
+            continue;
+        };
         let at = path!["postgres", cluster.name];
         findings.push(
             RULE.finding(
                 Place::Value(at.key("platform")),
-                format!("anyone who captures traffic between the hosts of `{}` can trigger a failover", cluster.name),
+                format!(
+                    "anyone who captures traffic between the hosts of `{}` can trigger a failover",
+                    cluster.name
+                ),
             )
             .also(
                 Place::Value(at.key("hosts").key(name).key("address")),
@@ -73,18 +86,24 @@ fn find_unprotected_rest_apis_in_files(files: &View<'_>, findings: &mut Vec<Diag
         let has = |name: &str| node_at(tree, &["restapi", name]).is_some();
         let demands = text_at(tree, &["restapi", "verify_client"]).is_some_and(|verify| verify != "none");
         let finding = if !has("authentication") && !demands {
-            RULE.finding(Place::Span(listen.span), "anyone who can reach Patroni can trigger a failover")
-                .label("no `authentication`")
-                .because("its REST API restarts, reinitialises and fails over members without authentication (R-PG-21)")
-                .fix(
-                    "write `restapi.authentication`, with the password in Patroni's environment, and `certfile` and \
+            RULE.finding(
+                Place::Span(listen.span),
+                "anyone who can reach Patroni can trigger a failover",
+            )
+            .label("no `authentication`")
+            .because("its REST API restarts, reinitialises and fails over members without authentication (R-PG-21)")
+            .fix(
+                "write `restapi.authentication`, with the password in Patroni's environment, and `certfile` and \
                      `keyfile`",
-                )
+            )
         } else if !has("certfile") && tree.get("kubernetes").is_none() {
-            RULE.finding(Place::Span(listen.span), "the password of Patroni crosses the network in clear text")
-                .label("no `certfile`")
-                .because("anyone who captures traffic between the hosts can read it and trigger a failover (R-PG-21)")
-                .fix("write `certfile`, `keyfile` and `cafile` below `restapi`")
+            RULE.finding(
+                Place::Span(listen.span),
+                "the password of Patroni crosses the network in clear text",
+            )
+            .label("no `certfile`")
+            .because("anyone who captures traffic between the hosts can read it and trigger a failover (R-PG-21)")
+            .fix("write `certfile`, `keyfile` and `cafile` below `restapi`")
         } else {
             continue;
         };
@@ -95,6 +114,9 @@ fn find_unprotected_rest_apis_in_files(files: &View<'_>, findings: &mut Vec<Diag
 /// Whether others reach an address: `0.0.0.0:8008`.
 fn is_reachable_remotely(listen: &Node) -> bool {
     let text = listen.scalar().map_or("", |scalar| scalar.text.trim());
-    let host = text.rsplit_once(':').map_or(text, |(host, _)| host).trim_matches(['[', ']']);
+    let host = text
+        .rsplit_once(':')
+        .map_or(text, |(host, _)| host)
+        .trim_matches(['[', ']']);
     !host.is_empty() && host != "localhost" && host != "::1" && !host.starts_with("127.")
 }

@@ -34,7 +34,11 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_missing_fences(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in &blueprint.postgres {
-        let has_standby = cluster.spec.cross_region.as_ref().is_some_and(|cross| !cross.to.is_empty());
+        let has_standby = cluster
+            .spec
+            .cross_region
+            .as_ref()
+            .is_some_and(|cross| !cross.to.is_empty());
         let is_undecided = blueprint.extensions().written_fence(&cluster.name).is_none();
         if has_standby && cluster.fence_obstacle().is_none() && is_undecided {
             let name = &cluster.name;

@@ -54,29 +54,51 @@ type LeaderLabels<'a> = BTreeMap<(Option<&'a str>, Option<&'a str>), LeaderLabel
 fn find_mismatched_role_labels(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let decisions = leader_labels(files);
     for service in objects_of_kind(files, "Service") {
-        let Some(selector) = node_at(service.node, &["spec", "selector"]) else { continue };
+        let Some(selector) = node_at(service.node, &["spec", "selector"]) else {
+            continue;
+        };
         let scope = text_at(selector, &["cluster-name"]);
         // A Service that names no cluster may be for any.
-        let first = decisions.first_key_value().filter(|((namespace, _), _)| scope.is_none() && namespace.is_none());
+        let first = decisions
+            .first_key_value()
+            .filter(|((namespace, _), _)| scope.is_none() && namespace.is_none());
         let here = decisions.get(&(Some(service.namespace()), None));
-        let candidates =
-            [here, decisions.get(&(None, scope)), decisions.get(&(None, None)), first.map(|(_, first)| first)];
+        let candidates = [
+            here,
+            decisions.get(&(None, scope)),
+            decisions.get(&(None, None)),
+            first.map(|(_, first)| first),
+        ];
         let is_selected = |decision: &&LeaderLabel<'_>| selector.get(decision.label).is_some();
-        let Some(decision) = candidates.into_iter().flatten().find(is_selected) else { continue };
-        let Some(selected) = selector.get(decision.label) else { continue };
+        let Some(decision) = candidates.into_iter().flatten().find(is_selected) else {
+            continue;
+        };
+        let Some(selected) = selector.get(decision.label) else {
+            continue;
+        };
         let value = selected.scalar().map_or("", |scalar| &*scalar.text);
         if !matches!((value, decision.value), ("master", "primary") | ("primary", "master")) {
             continue;
         }
         findings.push(
-            RULE.finding(Place::Span(selected.span), format!("`{}` selects no pod", service.name().escape_debug()))
-                .label("no pod has this role")
-                .also(Place::Span(decision.at), format!("Patroni labels the leader `{}`", decision.value))
-                .because(
-                    "Patroni labels the leader with the configured value; a Service that selects another value has no \
+            RULE.finding(
+                Place::Span(selected.span),
+                format!("`{}` selects no pod", service.name().escape_debug()),
+            )
+            .label("no pod has this role")
+            .also(
+                Place::Span(decision.at),
+                format!("Patroni labels the leader `{}`", decision.value),
+            )
+            .because(
+                "Patroni labels the leader with the configured value; a Service that selects another value has no \
                      endpoints (R-PG-36)",
-                )
-                .fix(format!("select `{}: {}`", decision.label.escape_debug(), decision.value)),
+            )
+            .fix(format!(
+                "select `{}: {}`",
+                decision.label.escape_debug(),
+                decision.value
+            )),
         );
     }
 }
@@ -86,11 +108,22 @@ fn leader_labels(files: &FileSet) -> LeaderLabels<'_> {
     let written = files.of(Kind::Patroni).filter_map(|tree| {
         let node = node_at(tree, &["kubernetes", "leader_label_value"])?;
         let label = text_at(tree, &["kubernetes", "role_label"]).unwrap_or("role");
-        Some(((None, text_at(tree, &["scope"])), LeaderLabel { label, value: &node.scalar()?.text, at: node.span }))
+        Some((
+            (None, text_at(tree, &["scope"])),
+            LeaderLabel {
+                label,
+                value: &node.scalar()?.text,
+                at: node.span,
+            },
+        ))
     });
     let given = all_objects(files).filter_map(|object| {
         let node = label_from_env(object)?;
-        let decision = LeaderLabel { label: "role", value: &node.scalar()?.text, at: node.span };
+        let decision = LeaderLabel {
+            label: "role",
+            value: &node.scalar()?.text,
+            at: node.span,
+        };
         Some(((Some(object.namespace()), None), decision))
     });
     written.chain(given).collect()
@@ -100,5 +133,7 @@ fn leader_labels(files: &FileSet) -> LeaderLabels<'_> {
 fn label_from_env(object: Object<'_>) -> Option<&Node> {
     let containers = list_at(object.template()?, &["spec", "containers"]);
     let mut variables = containers.flat_map(|container| list_at(container, &["env"]));
-    variables.find(|variable| text_at(variable, &["name"]) == Some(VARIABLE))?.get("value")
+    variables
+        .find(|variable| text_at(variable, &["name"]) == Some(VARIABLE))?
+        .get("value")
 }

@@ -57,13 +57,19 @@ fn find_unreachable_members(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             let section = backend.section.name().escape_debug();
             let name = server.name.escape_debug();
             let mut finding = RULE
-                .finding(Place::Span(server.line.value.span), format!("`{section}` cannot use `{name}`"))
+                .finding(
+                    Place::Span(server.line.value.span),
+                    format!("`{section}` cannot use `{name}`"),
+                )
                 .label(fault.label)
                 .also(key_place(member.config.tree, &[fault.section]), "the member's setting")
                 .because("the member gets no clients, even when it is the only one with the role")
                 .fix(fault.fix);
             let is_known = link.is_proven && server.member.is_some();
-            if let Some(doubt) = fault.doubt.or((!is_known).then_some("no file of Patroni has this server's address")) {
+            if let Some(doubt) = fault
+                .doubt
+                .or((!is_known).then_some("no file of Patroni has this server's address"))
+            {
                 view.mark_doubted(&mut finding, doubt);
             }
             Some(finding)
@@ -92,7 +98,14 @@ fn check_probe(
     }
     let probed = server.check_port?;
     let api = member.api_port.unwrap_or(PATRONI_PORT);
-    let mismatch = |label: String, fix: String, doubt| Some(RouteMismatch { label, fix, section: "restapi", doubt });
+    let mismatch = |label: String, fix: String, doubt| {
+        Some(RouteMismatch {
+            label,
+            fix,
+            section: "restapi",
+            doubt,
+        })
+    };
     let is_sql = probed == member.address.port.unwrap_or(POSTGRES_PORT);
     if probed != api && (is_sql || member.api_port.is_some()) {
         let doubt = (!is_sql).then_some("another program may answer at that port");
@@ -125,12 +138,22 @@ fn check_traffic(server: &RoutedServer<'_>, member: &DatabaseMember<'_>) -> Opti
 }
 
 fn check_mode(backend: &RouterBackend<'_>) -> Option<Diagnostic> {
-    let mode = backend.section.all_lines("mode").next().filter(|mode| line_arguments(mode) == "http")?;
-    backend.servers.iter().find(|server| server.address.port == Some(POSTGRES_PORT))?;
+    let mode = backend
+        .section
+        .all_lines("mode")
+        .next()
+        .filter(|mode| line_arguments(mode) == "http")?;
+    backend
+        .servers
+        .iter()
+        .find(|server| server.address.port == Some(POSTGRES_PORT))?;
     let name = backend.section.name().escape_debug();
     Some(
-        RULE.finding(Place::Span(mode.value.span), format!("`{name}` refuses the clients of PostgreSQL"))
-            .because("in this mode HAProxy accepts only HTTP requests")
-            .fix(format!("write `mode tcp` in `{name}`")),
+        RULE.finding(
+            Place::Span(mode.value.span),
+            format!("`{name}` refuses the clients of PostgreSQL"),
+        )
+        .because("in this mode HAProxy accepts only HTTP requests")
+        .fix(format!("write `mode tcp` in `{name}`")),
     )
 }

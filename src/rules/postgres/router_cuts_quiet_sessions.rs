@@ -53,15 +53,23 @@ fn find_short_session_timeouts(view: &View<'_>, findings: &mut Vec<Diagnostic>) 
         // A frontend has its own timeout for clients.
         let client = timeout("client").filter(|_| section.entry.key.starts_with("listen"));
         let used = timeout("tunnel").map_or_else(|| [timeout("server"), client], |tunnel| [Some(tunnel), None]);
-        let mut times = used.into_iter().flatten().filter_map(|(at, text)| Some((at, haproxy_millis(text)?)));
+        let mut times = used
+            .into_iter()
+            .flatten()
+            .filter_map(|(at, text)| Some((at, haproxy_millis(text)?)));
         let short = times.find(|(_, millis)| (1..=30_000).contains(millis));
-        let Some((at, millis)) = short.filter(|(at, _)| seen.insert((at.file, at.start))) else { continue };
+        let Some((at, millis)) = short.filter(|(at, _)| seen.insert((at.file, at.start))) else {
+            continue;
+        };
         let name = section.name().escape_debug();
         let time = Duration::from_millis(millis);
         findings.push(
-            RULE.finding(Place::Span(at), format!("`{name}` closes a session that is quiet for {time:#}"))
-                .because("a longer query fails, and an idle connection in a pool is dead when it is used")
-                .fix("write `timeout client 30m` and `timeout server 30m`"),
+            RULE.finding(
+                Place::Span(at),
+                format!("`{name}` closes a session that is quiet for {time:#}"),
+            )
+            .because("a longer query fails, and an idle connection in a pool is dead when it is used")
+            .fix("write `timeout client 30m` and `timeout server 30m`"),
         );
     }
 }

@@ -46,13 +46,24 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_missing_backends(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let position = |section: &HaproxySection<'_>| (section.entry.key_span.file, section.entry.key_span.start);
-    let for_databases: BTreeSet<_> = view.chain().backends.iter().map(|backend| position(&backend.section)).collect();
-    let fragments = view.of(Kind::Haproxy).filter(|tree| lines_of(tree).all(|line| &*line.key != "bind"));
+    let for_databases: BTreeSet<_> = view
+        .chain()
+        .backends
+        .iter()
+        .map(|backend| position(&backend.section))
+        .collect();
+    let fragments = view
+        .of(Kind::Haproxy)
+        .filter(|tree| lines_of(tree).all(|line| &*line.key != "bind"));
     let shared: BTreeSet<&str> = fragments.flat_map(sections_of).map(HaproxySection::name).collect();
     for tree in view.of(Kind::Haproxy) {
         let mut sections = sections_of(tree);
         // A name that a template fills in may be any name.
-        let Some(defined) = sections.iter().map(|it| literal(it.name())).collect::<Option<BTreeSet<_>>>() else {
+        let Some(defined) = sections
+            .iter()
+            .map(|it| literal(it.name()))
+            .collect::<Option<BTreeSet<_>>>()
+        else {
             continue;
         };
         sections.retain(|section| for_databases.contains(&position(section)));
@@ -60,14 +71,19 @@ fn find_missing_backends(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         }
         let used: BTreeSet<&str> = lines_of(tree).filter_map(named_backend).collect();
-        let unused = sections.iter().find(|it| it.entry.key.starts_with("backend") && !used.contains(it.name()));
+        let unused = sections
+            .iter()
+            .find(|it| it.entry.key.starts_with("backend") && !used.contains(it.name()));
         for line in lines_of(tree) {
             let Some(name) = named_backend(line).filter(|name| !defined.contains(name) && !shared.contains(name))
             else {
                 continue;
             };
             let mut finding = RULE
-                .finding(Place::Span(line.value.span), format!("there is no backend `{}`", name.escape_debug()))
+                .finding(
+                    Place::Span(line.value.span),
+                    format!("there is no backend `{}`", name.escape_debug()),
+                )
                 .because("HAProxy refuses this configuration, and does not start")
                 .fix("write the name of a `backend` section, or add that section");
             match unused {
@@ -80,7 +96,10 @@ fn find_missing_backends(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 fn lines_of(tree: &Node) -> impl Iterator<Item = &Entry> {
-    tree.map().unwrap_or_default().iter().flat_map(|section| section.value.map().unwrap_or_default())
+    tree.map()
+        .unwrap_or_default()
+        .iter()
+        .flat_map(|section| section.value.map().unwrap_or_default())
 }
 
 fn named_backend(line: &Entry) -> Option<&str> {

@@ -46,7 +46,11 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Postgres,
     level: Level::Warning,
     security: false,
-    fields: &["postgres.*.router.interval", "postgres.*.failover.ttl", "postgres.*.failover.loopWait"],
+    fields: &[
+        "postgres.*.router.interval",
+        "postgres.*.failover.ttl",
+        "postgres.*.failover.loopWait",
+    ],
     check: Check::Both(find_slow_router_checks, find_slow_router_checks_in_files),
 };
 
@@ -70,7 +74,10 @@ fn find_slow_router_checks(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
         } else {
             "a single failed check must mark a member down"
         };
-        let shorter = (500..interval.millis()).rev().step_by(100).find(|most| max_detection_time(*most, 2) <= budget);
+        let shorter = (500..interval.millis())
+            .rev()
+            .step_by(100)
+            .find(|most| max_detection_time(*most, 2) <= budget);
         findings.push(
             RULE.finding(
                 Place::Value(at.key("router").key("interval")),
@@ -78,7 +85,10 @@ fn find_slow_router_checks(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
             )
             .label(format!("every {interval:#}"))
             .also(Place::Value(at.key("failover").key("ttl")), format!("ttl {ttl:#}"))
-            .also(Place::Value(at.key("failover").key("loopWait")), format!("loopWait {wait:#}"))
+            .also(
+                Place::Value(at.key("failover").key("loopWait")),
+                format!("loopWait {wait:#}"),
+            )
             .because(format!(
                 "two failed checks take up to {:#} (X-PT-17) > {ttl:#} − {wait:#} = {:#}: {follows} (R-PG-39)",
                 Duration::from_millis(needs),
@@ -86,7 +96,10 @@ fn find_slow_router_checks(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
             ))
             .fix(match shorter {
                 Some(2000..) => "write `interval: 2s`".to_owned(),
-                Some(most) => format!("write `interval: {}` or less, or a longer `ttl`", Duration::from_millis(most)),
+                Some(most) => format!(
+                    "write `interval: {}` or less, or a longer `ttl`",
+                    Duration::from_millis(most)
+                ),
                 None => "write a longer `ttl`, or a shorter `loopWait`".to_owned(),
             }),
         );
@@ -94,27 +107,54 @@ fn find_slow_router_checks(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
 }
 
 fn find_slow_router_checks_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for backend in files.chain().backends.iter().filter(|backend| backend.admits == AdmittedMembers::Primary) {
-        let Some(cluster) = backend.cluster.map(|link| &files.chain().clusters[link.to]) else { continue };
-        let Some(dcs) = bootstrap_dcs(cluster.config().tree) else { continue };
-        let Some((ttl, wait)) = seconds_or(dcs, "ttl", 30).zip(seconds_or(dcs, "loop_wait", 10)) else { continue };
+    for backend in files
+        .chain()
+        .backends
+        .iter()
+        .filter(|backend| backend.admits == AdmittedMembers::Primary)
+    {
+        let Some(cluster) = backend.cluster.map(|link| &files.chain().clusters[link.to]) else {
+            continue;
+        };
+        let Some(dcs) = bootstrap_dcs(cluster.config().tree) else {
+            continue;
+        };
+        let Some((ttl, wait)) = seconds_or(dcs, "ttl", 30).zip(seconds_or(dcs, "loop_wait", 10)) else {
+            continue;
+        };
         let section = backend.section;
         let budget = ttl.saturating_sub(wait).saturating_mul(1000);
-        let mut modes = cluster.members.iter().map(|member| text_at(member.config.tree, &["watchdog", "mode"]));
+        let mut modes = cluster
+            .members
+            .iter()
+            .map(|member| text_at(member.config.tree, &["watchdog", "mode"]));
         let resets = modes.all(|mode| matches!(mode, Some("require" | "required")));
-        let Some(HaproxyCheckTimings { inter, fast, fall, connect_timeout: reach, check_timeout: answer }) =
-            check_timings(section)
+        let Some(HaproxyCheckTimings {
+            inter,
+            fast,
+            fall,
+            connect_timeout: reach,
+            check_timeout: answer,
+        }) = check_timings(section)
         else {
             continue;
         };
         let check = if resets { reach } else { reach.max(answer) };
-        let needs = inter.saturating_add(check.saturating_mul(fall)).saturating_add(fast * fall.saturating_sub(1));
-        let Some(server) = section.own_lines("server").next().filter(|_| needs > budget) else { continue };
+        let needs = inter
+            .saturating_add(check.saturating_mul(fall))
+            .saturating_add(fast * fall.saturating_sub(1));
+        let Some(server) = section.own_lines("server").next().filter(|_| needs > budget) else {
+            continue;
+        };
         let shown = Duration::from_millis;
         // Within the `ttl`, it matters only if Patroni hangs while PostgreSQL keeps running.
         findings.push(
             RULE.finding_as(
-                if needs > ttl.saturating_mul(1000) { RULE.level } else { Level::Info },
+                if needs > ttl.saturating_mul(1000) {
+                    RULE.level
+                } else {
+                    Level::Info
+                },
                 Place::Span(server.value.span),
                 format!(
                     "`{}` may still route to a hung primary after the next one is promoted",
@@ -122,7 +162,10 @@ fn find_slow_router_checks_in_files(files: &View<'_>, findings: &mut Vec<Diagnos
                 ),
             )
             .label(format!("marked down after up to {:#}", shown(needs)))
-            .also(super::config_files::key_place(dcs, &["ttl"]), format!("ttl {ttl} s − loop_wait {wait} s"))
+            .also(
+                super::config_files::key_place(dcs, &["ttl"]),
+                format!("ttl {ttl} s − loop_wait {wait} s"),
+            )
             .because(format!(
                 "inter {:#} + {fall} × {:#} for a check + {} × fastinter {:#} = {:#} > {ttl} s − {wait} s = {:#} \
                  (R-PG-39, X-PT-17)",
@@ -159,9 +202,15 @@ struct HaproxyCheckTimings {
 
 fn check_timings(section: HaproxySection<'_>) -> Option<HaproxyCheckTimings> {
     let server = section.own_lines("server").next()?;
-    let inter = section.server_option(server, "inter").map_or(Some(2000), haproxy_millis)?;
-    let fast = section.server_option(server, "fastinter").map_or(Some(inter), haproxy_millis)?;
-    let fall = section.server_option(server, "fall").map_or(Some(3), |fall| fall.parse().ok())?;
+    let inter = section
+        .server_option(server, "inter")
+        .map_or(Some(2000), haproxy_millis)?;
+    let fast = section
+        .server_option(server, "fastinter")
+        .map_or(Some(inter), haproxy_millis)?;
+    let fall = section
+        .server_option(server, "fall")
+        .map_or(Some(3), |fall| fall.parse().ok())?;
     let timeout = |what| {
         section
             .all_lines("timeout")

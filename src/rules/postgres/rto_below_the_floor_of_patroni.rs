@@ -33,7 +33,11 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Postgres,
     level: Level::Error,
     security: false,
-    fields: &["postgres.*.objectives.scenarios", "objectives.rto", "postgres.*.router.interval"],
+    fields: &[
+        "postgres.*.objectives.scenarios",
+        "objectives.rto",
+        "postgres.*.router.interval",
+    ],
     check: Check::Blueprint(find_rto_below_patroni_minimum),
 };
 

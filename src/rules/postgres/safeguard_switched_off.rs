@@ -44,9 +44,19 @@ fn find_switches(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     find_patroni_switches(view, findings);
     check_stores(view, &["pause", "cnpg.io/reconciliationLoop"], findings, |store| {
         let members = store.members.map(|count| (count, StoreDuty::Serving));
-        let poolers = store.pod_counts(StorePodRole::Pooler).map(|count| (count, StoreDuty::Pooling));
-        let empty = poolers.chain(members).filter(|(count, _)| count.value == 0).map(|(at, duty)| at.with(duty));
-        store.switched_off.iter().copied().chain(empty).filter_map(move |switch| check_switch(store, switch))
+        let poolers = store
+            .pod_counts(StorePodRole::Pooler)
+            .map(|count| (count, StoreDuty::Pooling));
+        let empty = poolers
+            .chain(members)
+            .filter(|(count, _)| count.value == 0)
+            .map(|(at, duty)| at.with(duty));
+        store
+            .switched_off
+            .iter()
+            .copied()
+            .chain(empty)
+            .filter_map(move |switch| check_switch(store, switch))
     });
 }
 
@@ -54,19 +64,27 @@ fn check_switch(store: &DataStore<'_>, switch: Stated<StoreDuty>) -> Option<Diag
     let (state, why) = match switch.value {
         StoreDuty::Failover => ("does not fail over", "no standby is promoted when the primary fails"),
         StoreDuty::Serving => ("is stopped", "no member accepts connections, and no backup is taken"),
-        StoreDuty::SomeMembers => ("has fenced members", "they are stopped, and a fenced primary is not replaced"),
+        StoreDuty::SomeMembers => (
+            "has fenced members",
+            "they are stopped, and a fenced primary is not replaced",
+        ),
         StoreDuty::Pooling => ("has a stopped pooler", "no query passes through it"),
         StoreDuty::Reconciliation => ("is not repaired by its operator", "a lost member may not be replaced"),
-        StoreDuty::Fencing => ("does not stop an isolated primary", "it keeps taking writes after a failover"),
+        StoreDuty::Fencing => (
+            "does not stop an isolated primary",
+            "it keeps taking writes after a failover",
+        ),
         // A budget for a single member blocks every drain.
         StoreDuty::DisruptionBudget if store.members.is_some_and(|members| members.value < 2) => return None,
         StoreDuty::DisruptionBudget => ("gets no PodDisruptionBudget", "drains may evict all members at once"),
-        StoreDuty::EmptyArchiveCheck => {
-            ("may overwrite another cluster's WAL", "the operator does not check that the archive is empty")
-        }
-        StoreDuty::ArchiverCheck => {
-            ("names no plugin as its WAL archiver", "if the plugin is missing, WAL counts as archived and is lost")
-        }
+        StoreDuty::EmptyArchiveCheck => (
+            "may overwrite another cluster's WAL",
+            "the operator does not check that the archive is empty",
+        ),
+        StoreDuty::ArchiverCheck => (
+            "names no plugin as its WAL archiver",
+            "if the plugin is missing, WAL counts as archived and is lost",
+        ),
         StoreDuty::Archiving
         | StoreDuty::Backups
         | StoreDuty::Authentication
@@ -76,16 +94,24 @@ fn check_switch(store: &DataStore<'_>, switch: Stated<StoreDuty>) -> Option<Diag
             return None;
         }
     };
-    let level = if switch.value == StoreDuty::Failover { RULE.level } else { Level::Warning };
+    let level = if switch.value == StoreDuty::Failover {
+        RULE.level
+    } else {
+        Level::Warning
+    };
     let fix = if switch.value == StoreDuty::ArchiverCheck {
         format!("write `{}: true`", switch.field)
     } else {
         format!("change `{}`, unless a maintenance needs it right now", switch.field)
     };
     Some(
-        RULE.finding_as(level, switch.place(), format!("`{}` {state}", store.name.escape_debug()))
-            .because(why)
-            .fix(fix),
+        RULE.finding_as(
+            level,
+            switch.place(),
+            format!("`{}` {state}", store.name.escape_debug()),
+        )
+        .because(why)
+        .fix(fix),
     )
 }
 
@@ -103,7 +129,9 @@ fn find_patroni_switches(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             findings.push(finding);
         }
         let tags: Vec<_> = trees().filter_map(nofailover_tag).collect();
-        let Some(tag) = tags.last().filter(|_| cluster.members.len() - tags.len() < 2) else { continue };
+        let Some(tag) = tags.last().filter(|_| cluster.members.len() - tags.len() < 2) else {
+            continue;
+        };
         let mut finding = RULE
             .finding(Place::Span(tag.span), title)
             .label("excluded from failover")

@@ -68,7 +68,10 @@ fn find_literal_secrets(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         Kind::Sentinel,
         Kind::Alertmanager,
     ] {
-        for tree in files.of(kind).filter(|tree| !is_only_secrets(tree, kind) && !is_inside_secret(tree, files)) {
+        for tree in files
+            .of(kind)
+            .filter(|tree| !is_only_secrets(tree, kind) && !is_inside_secret(tree, files))
+        {
             let mut found = Vec::new();
             find_secrets_in(tree, "", kind, &mut found);
             // Report only one trivial secret per file.
@@ -81,7 +84,12 @@ fn find_literal_secrets(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
 
 /// Whether a file of Redis is the one of its secrets, which redis.conf includes: Redis expands no variables in it.
 fn is_only_secrets(tree: &Node, kind: Kind) -> bool {
-    kind == Kind::Redis && tree.map().unwrap_or_default().iter().all(|entry| secret_kind(entry, "", kind).is_some())
+    kind == Kind::Redis
+        && tree
+            .map()
+            .unwrap_or_default()
+            .iter()
+            .all(|entry| secret_kind(entry, "", kind).is_some())
 }
 
 fn is_inside_secret(tree: &Node, files: &FileSet) -> bool {
@@ -98,7 +106,9 @@ fn find_secrets_in(node: &Node, section: &str, kind: Kind, findings: &mut Vec<Di
                 find_secrets_in(&entry.value, &entry.key, kind, findings);
             }
         }
-        NodeKind::List(items) => items.iter().for_each(|item| find_secrets_in(item, section, kind, findings)),
+        NodeKind::List(items) => items
+            .iter()
+            .for_each(|item| find_secrets_in(item, section, kind, findings)),
         NodeKind::Scalar(_) => {}
     }
 }
@@ -106,7 +116,10 @@ fn find_secrets_in(node: &Node, section: &str, kind: Kind, findings: &mut Vec<Di
 /// The finding points at the value, so that a report can tell what it must not print.
 fn secret_finding(entry: &Entry, what: &'static str) -> Diagnostic {
     let mut finding = RULE
-        .finding(Place::Span(entry.value.span), format!("the file contains {what} at `{}`", entry.key.escape_debug()))
+        .finding(
+            Place::Span(entry.value.span),
+            format!("the file contains {what} at `{}`", entry.key.escape_debug()),
+        )
         .label("in clear text")
         .because(
             "anyone who can read the file or its repository has the secret, and you cannot rotate it in one place \
@@ -114,10 +127,22 @@ fn secret_finding(entry: &Entry, what: &'static str) -> Diagnostic {
         )
         .fix("move it to an environment variable or a separate file, and rotate it because it has been exposed");
     finding.level = entry.value.scalar().map_or(RULE.level, |text| secret_level(&text.text));
-    if entry.value.scalar().is_some_and(|value| is_imitation(entry.key.trim(), &value.text)) {
-        lower(&mut finding, Level::Info, "the value looks like a placeholder or a sample from a guide");
+    if entry
+        .value
+        .scalar()
+        .is_some_and(|value| is_imitation(entry.key.trim(), &value.text))
+    {
+        lower(
+            &mut finding,
+            Level::Info,
+            "the value looks like a placeholder or a sample from a guide",
+        );
     } else if entry.key.trim().ends_with("-s3-key") {
-        lower(&mut finding, Level::Info, "the value only names the key, and is useless without its secret");
+        lower(
+            &mut finding,
+            Level::Info,
+            "the value only names the key, and is useless without its secret",
+        );
     }
     finding
 }
@@ -126,13 +151,19 @@ fn secret_finding(entry: &Entry, what: &'static str) -> Diagnostic {
 fn is_imitation(key: &str, text: &str) -> bool {
     // The mark in the sample keys of AWS, and the start of the passphrase in the user guide of pgBackRest.
     const SAMPLES: [&str; 2] = ["EXAMPLE", "zWaf6XtpjIVZ"];
-    let is_issued = ["_key", "token", "_url", "api_secret"].iter().any(|end| key.ends_with(end));
+    let is_issued = ["_key", "token", "_url", "api_secret"]
+        .iter()
+        .any(|end| key.ends_with(end));
     let is_random = |run: &str| {
         let is_mixed = |b: u8| b.is_ascii_digit() || b.is_ascii_uppercase() && run.contains(char::is_lowercase);
         run.len() >= 20 || run.len() >= 8 && run.bytes().skip(1).any(is_mixed)
     };
     // A webhook of Slack ends in random characters, which do not spell this word.
-    let last = text.rsplit(|c: char| !c.is_ascii_alphanumeric()).next().unwrap_or_default().to_ascii_lowercase();
+    let last = text
+        .rsplit(|c: char| !c.is_ascii_alphanumeric())
+        .next()
+        .unwrap_or_default()
+        .to_ascii_lowercase();
     if key.ends_with("_url") && last.contains("token") && text.contains("/services/") {
         return true;
     }
@@ -163,7 +194,10 @@ fn secret_kind(entry: &Entry, section: &str, kind: Kind) -> Option<&'static str>
         _ => {
             // A connection string: `host=… password='…'`.
             let (_, behind) = text.split_once("password=")?;
-            let word = behind.trim_start_matches(['\'', '"']).split([' ', '\'', '"', '&']).next()?;
+            let word = behind
+                .trim_start_matches(['\'', '"'])
+                .split([' ', '\'', '"', '&'])
+                .next()?;
             is_literal(word).then_some("a password")
         }
     }
@@ -172,7 +206,10 @@ fn secret_kind(entry: &Entry, section: &str, kind: Kind) -> Option<&'static str>
 /// Whether a URL has room for a token. That of Slack's API is public, and a bare host has none.
 fn may_hold_token(url: &str) -> bool {
     let rest = UrlParts::split(url).rest.trim_end_matches('/');
-    let is_zeros = rest.rsplit('/').next().is_some_and(|last| last.len() > 8 && last.bytes().all(|b| b == b'0'));
+    let is_zeros = rest
+        .rsplit('/')
+        .next()
+        .is_some_and(|last| last.len() > 8 && last.bytes().all(|b| b == b'0'));
     url.contains('/')
         && (rest.contains(['?', '@']) || rest.contains('/') && !rest.starts_with("slack.com/api/") && !is_zeros)
 }
@@ -234,7 +271,9 @@ fn is_placeholder(text: &str) -> bool {
         return true;
     }
     let text = text.to_ascii_lowercase();
-    let mut words = text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
+    let mut words = text
+        .split(|c: char| !c.is_ascii_alphanumeric())
+        .filter(|word| !word.is_empty());
     let is_placeholder_word = |word: &str| {
         PLACEHOLDER_WORDS.contains(&word)
             || word.strip_prefix("your").is_some_and(is_common_words)
@@ -242,7 +281,9 @@ fn is_placeholder(text: &str) -> bool {
     };
     let bracketed = text.split_once('<').is_some_and(|(_, behind)| behind.contains('>'));
     // Markers around a word indicate a placeholder: `--token--`, `__password__`.
-    let is_gap = ["--", "__"].iter().any(|marker| last.len() > 4 && last.starts_with(marker) && last.ends_with(marker));
+    let is_gap = ["--", "__"]
+        .iter()
+        .any(|marker| last.len() > 4 && last.starts_with(marker) && last.ends_with(marker));
     bracketed
         || is_gap
         || text.contains("placeholder")
@@ -259,7 +300,11 @@ const COMMON_WORDS: &str = "abc abcd abcde abcdef access admin api app asdf auth
 /// Whether a text consists of such words alone.
 fn is_common_words(text: &str) -> bool {
     text.is_empty()
-        || text.len() <= 64 && COMMON_WORDS.split(' ').filter_map(|word| text.strip_prefix(word)).any(is_common_words)
+        || text.len() <= 64
+            && COMMON_WORDS
+                .split(' ')
+                .filter_map(|word| text.strip_prefix(word))
+                .any(is_common_words)
 }
 
 /// Whether a password names its purpose, even in leetspeak: `Shop@admin1`, `P@ssw0rd#7`. It is not generated and may
@@ -268,11 +313,17 @@ fn is_made_up(text: &str) -> bool {
     let has_common_word = |text: &str| {
         text.contains("password")
             || text.contains("secret")
-            || text.split(|c: char| !c.is_ascii_lowercase()).any(|word| word.len() >= 4 && is_common_words(word))
+            || text
+                .split(|c: char| !c.is_ascii_lowercase())
+                .any(|word| word.len() >= 4 && is_common_words(word))
     };
     // A generated part switches between digits and letters again and again.
-    let is_random =
-        text.as_bytes().windows(2).filter(|two| two[0].is_ascii_digit() && two[1].is_ascii_alphabetic()).count() > 3;
+    let is_random = text
+        .as_bytes()
+        .windows(2)
+        .filter(|two| two[0].is_ascii_digit() && two[1].is_ascii_alphabetic())
+        .count()
+        > 3;
     let text = text.to_ascii_lowercase();
     !is_random
         && text.len() <= 32
@@ -283,8 +334,14 @@ fn is_made_up(text: &str) -> bool {
 /// Rates an exposed secret; easily guessed ones rate lower.
 fn secret_level(text: &str) -> Level {
     // A Redis `user` line marks each of its passwords with `>`.
-    let of_user = text.split_whitespace().skip(1).filter_map(|rule| rule.strip_prefix('>'));
-    of_user.map(password_level).min().unwrap_or_else(|| password_level(text))
+    let of_user = text
+        .split_whitespace()
+        .skip(1)
+        .filter_map(|rule| rule.strip_prefix('>'));
+    of_user
+        .map(password_level)
+        .min()
+        .unwrap_or_else(|| password_level(text))
 }
 
 fn password_level(text: &str) -> Level {
@@ -295,14 +352,20 @@ fn password_level(text: &str) -> Level {
     };
     let own = own.unwrap_or(text).trim_matches(['"', '\'']);
     // Ascending digits may also be a prefix: `123abc`.
-    let counted = own.bytes().zip(*b"1234567890").take_while(|(byte, other)| byte == other).count();
+    let counted = own
+        .bytes()
+        .zip(*b"1234567890")
+        .take_while(|(byte, other)| byte == other)
+        .count();
     let stem = own.trim_end_matches(|c: char| c.is_ascii_digit() || matches!(c, '!' | '_' | '-' | '@'));
     let end = own[stem.len()..].trim_start_matches(['_', '-']);
     let counts =
         "1234567890".starts_with(end) || "987654321".ends_with(end) || end.len() == 1 && end.parse::<u8>().is_ok();
     let mixed = stem.contains(char::is_uppercase) && stem.contains(char::is_lowercase);
     let plain = is_common_words(&stem.get(counted..).unwrap_or(stem).to_ascii_lowercase());
-    let is_user = text.split_whitespace().any(|part| part.strip_prefix("user=") == Some(own));
+    let is_user = text
+        .split_whitespace()
+        .any(|part| part.strip_prefix("user=") == Some(own));
     match () {
         () if own.len() < 4 || plain && counts && !mixed => Level::Info,
         () if plain && !stem.is_empty() || own.len() < 8 || is_user => Level::Warning,

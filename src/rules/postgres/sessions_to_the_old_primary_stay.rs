@@ -37,20 +37,29 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_lingering_sessions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for section in haproxy_sections(files) {
-        let Some(httpchk) = section.primary_check() else { continue };
+        let Some(httpchk) = section.primary_check() else {
+            continue;
+        };
         let filled_in = |server: &Entry| {
-            section.server_option(server, "on-marked-down").is_some_and(|value| value.contains(['{', '$', '%', '<']))
+            section
+                .server_option(server, "on-marked-down")
+                .is_some_and(|value| value.contains(['{', '$', '%', '<']))
         };
         let stays = |server: &&Entry| {
             !section.has_server_flag(server, "shutdown-sessions")
                 && !filled_in(server)
                 && !leads_to_patroni(section, server)
         };
-        let Some(server) = section.own_lines("server").find(stays) else { continue };
+        let Some(server) = section.own_lines("server").find(stays) else {
+            continue;
+        };
         findings.push(
             RULE.finding(
                 Place::Span(server.value.span),
-                format!("sessions of `{}` stay connected to a demoted primary", section.name().escape_debug()),
+                format!(
+                    "sessions of `{}` stay connected to a demoted primary",
+                    section.name().escape_debug()
+                ),
             )
             .label("no `on-marked-down shutdown-sessions`")
             .also(Place::Span(httpchk.value.span), "routes to the primary")
@@ -62,6 +71,13 @@ fn find_lingering_sessions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
 
 /// Whether traffic goes to the probed port, which is Patroni's API. Its sessions are single requests.
 fn leads_to_patroni(section: HaproxySection<'_>, server: &Entry) -> bool {
-    let address = line_arguments(server).split_whitespace().nth(1).and_then(|address| address.rsplit_once(':'));
-    address.is_some_and(|(_, port)| section.server_option(server, "port").is_none_or(|check_port| check_port == port))
+    let address = line_arguments(server)
+        .split_whitespace()
+        .nth(1)
+        .and_then(|address| address.rsplit_once(':'));
+    address.is_some_and(|(_, port)| {
+        section
+            .server_option(server, "port")
+            .is_none_or(|check_port| check_port == port)
+    })
 }

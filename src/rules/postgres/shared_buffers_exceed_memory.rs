@@ -44,9 +44,15 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_oversized_shared_buffers(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres_on_kubernetes() {
-        let memory = cluster.spec.resources.as_ref().map_or(Bytes::new(1 << 30), |resources| resources.memory);
+        let memory = cluster
+            .spec
+            .resources
+            .as_ref()
+            .map_or(Bytes::new(1 << 30), |resources| resources.memory);
         let written = parameter_value(cluster, "shared_buffers");
-        let Some(buffers) = written.and_then(|text| oversized_buffers(text, memory)) else { continue };
+        let Some(buffers) = written.and_then(|text| oversized_buffers(text, memory)) else {
+            continue;
+        };
         let at = path!["postgres", cluster.name];
         let quarter = Bytes::new((memory.get() / 4) >> 20 << 20).postgres();
         findings.push(
@@ -54,11 +60,16 @@ fn find_oversized_shared_buffers(blueprint: &Blueprint, findings: &mut Vec<Diagn
                 Place::Value(parameter_path(cluster, "shared_buffers")),
                 format!("members of `{}` are killed when their cache has filled", cluster.name),
             )
-            .also(Place::Value(at.key("resources").key("memory")), format!("{memory} for a member"))
+            .also(
+                Place::Value(at.key("resources").key("memory")),
+                format!("{memory} for a member"),
+            )
             .because(format!(
                 "shared_buffers {buffers} ≥ {memory}, the limit of the pod, and connections need additional memory"
             ))
-            .fix(format!("write `shared_buffers: {quarter}`, a quarter, or more `resources: {{memory: …}}`")),
+            .fix(format!(
+                "write `shared_buffers: {quarter}`, a quarter, or more `resources: {{memory: …}}`"
+            )),
         );
     }
 }
@@ -66,7 +77,12 @@ fn find_oversized_shared_buffers(blueprint: &Blueprint, findings: &mut Vec<Diagn
 fn find_oversized_shared_buffers_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     check_stores(view, &["shared_buffers", "resources"], findings, |store| {
         let setting = store.parameter("shared_buffers")?;
-        check_limit(setting.value, setting.place(), store.memory?.value.parse().ok()?, store.memory?.place())
+        check_limit(
+            setting.value,
+            setting.place(),
+            store.memory?.value.parse().ok()?,
+            store.memory?.place(),
+        )
     });
     findings.extend(server_configs(view).filter_map(|server| {
         let setting = server.setting("shared_buffers")?;
@@ -75,7 +91,10 @@ fn find_oversized_shared_buffers_in_files(view: &View<'_>, findings: &mut Vec<Di
             let limit = node_at(reader.container, &["resources", "limits", "memory"])?;
             Some((limit.scalar()?.text.parse::<Bytes>().ok()?, limit.span))
         });
-        let (memory, at) = limits.collect::<Option<Vec<_>>>()?.into_iter().max_by_key(|(memory, _)| *memory)?;
+        let (memory, at) = limits
+            .collect::<Option<Vec<_>>>()?
+            .into_iter()
+            .max_by_key(|(memory, _)| *memory)?;
         check_limit(setting.text, setting.place(), memory, Place::Span(at))
     }));
 }
@@ -89,7 +108,9 @@ fn check_limit(setting: &str, place: Place, memory: Bytes, limit: Place) -> Opti
     oversized_buffers(setting, memory).map(|buffers| {
         RULE.finding(place, "the server is killed when its cache has filled")
             .also(limit, "the limit of its container")
-            .because(format!("shared_buffers {buffers} ≥ {memory}, and connections need additional memory"))
+            .because(format!(
+                "shared_buffers {buffers} ≥ {memory}, and connections need additional memory"
+            ))
             .fix("set `shared_buffers` to a quarter of the limit")
     })
 }

@@ -44,7 +44,11 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Postgres,
     level: Level::Warning,
     security: false,
-    fields: &["postgres.*.parameters", "postgres.*.storage.size", "postgres.*.data.walPerHour"],
+    fields: &[
+        "postgres.*.parameters",
+        "postgres.*.storage.size",
+        "postgres.*.data.walPerHour",
+    ],
     check: Check::Both(find_unbounded_slots, find_unbounded_slots_in_files),
 };
 
@@ -58,8 +62,15 @@ fn excessive_limit(text: &str, volume: Option<Bytes>) -> Option<Result<u64, Unli
 
 fn find_unbounded_slots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
-        let Some(text) = parameter_value(cluster, "max_slot_wal_keep_size") else { continue };
-        let volume = cluster.spec.storage.as_ref().filter(|_| cluster.on_kubernetes()).map(|storage| storage.size);
+        let Some(text) = parameter_value(cluster, "max_slot_wal_keep_size") else {
+            continue;
+        };
+        let volume = cluster
+            .spec
+            .storage
+            .as_ref()
+            .filter(|_| cluster.on_kubernetes())
+            .map(|storage| storage.size);
         let limit = match excessive_limit(text, volume) {
             Some(Err(Unlimited)) => "without limit".to_owned(),
             Some(Ok(kept)) => {
@@ -67,7 +78,12 @@ fn find_unbounded_slots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             }
             None => continue,
         };
-        let wal = cluster.spec.data.as_ref().and_then(|data| data.wal_per_hour).filter(|wal| wal.get() > 0);
+        let wal = cluster
+            .spec
+            .data
+            .as_ref()
+            .and_then(|data| data.wal_per_hour)
+            .filter(|wal| wal.get() > 0);
         let data = cluster.spec.data.as_ref().and_then(|data| data.size);
         let why = match (volume, wal) {
             (Some(volume), Some(wal)) => {
@@ -88,12 +104,18 @@ fn find_unbounded_slots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             .because(why)
             .fix(match volume {
                 Some(volume) => {
-                    format!("leave it out: hagen then sets a fifth of the volume, {}MB", volume.mebibytes() / 5)
+                    format!(
+                        "leave it out: hagen then sets a fifth of the volume, {}MB",
+                        volume.mebibytes() / 5
+                    )
                 }
                 None => "leave it out: hagen then sets a limit".to_owned(),
             });
         if volume.is_some() {
-            finding = finding.also(Place::Value(path!["postgres", cluster.name, "storage", "size"]), "the volume");
+            finding = finding.also(
+                Place::Value(path!["postgres", cluster.name, "storage", "size"]),
+                "the volume",
+            );
         }
         findings.push(finding);
     }
@@ -111,7 +133,13 @@ fn find_unbounded_slots_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic
         };
         let Some(place) = place else { continue };
         let mut finding = RULE
-            .finding(place, format!("a standby that is down may fill the disk of `{}`", server.name().escape_debug()))
+            .finding(
+                place,
+                format!(
+                    "a standby that is down may fill the disk of `{}`",
+                    server.name().escape_debug()
+                ),
+            )
             .label(if limit.is_some() {
                 "no limit"
             } else {
@@ -148,7 +176,9 @@ fn slot_evidence(server: PgServerConfig<'_>, read: Option<PgFileSetting<'_>>) ->
     }
     let senders = || server.setting("max_wal_senders").filter(|_| read.is_some());
     let written = slots.or_else(senders).filter(|setting| setting.text != "0");
-    written.filter(|_| server.setting("primary_conninfo").is_none()).map(PgFileSetting::place)
+    written
+        .filter(|_| server.setting("primary_conninfo").is_none())
+        .map(PgFileSetting::place)
 }
 
 fn find_unbounded_slots_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
@@ -159,16 +189,23 @@ fn find_unbounded_slots_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic
                 Err(Unlimited) => (limit.place(), "no limit"),
                 Ok(_) => (limit.place(), "at least the whole volume"),
             },
-            None if store.keeps_slots && !store.is_partial && store.members?.value > 1 => {
-                (store.place(), "the operator keeps a slot for each standby, without a limit")
-            }
+            None if store.keeps_slots && !store.is_partial && store.members?.value > 1 => (
+                store.place(),
+                "the operator keeps a slot for each standby, without a limit",
+            ),
             None => return None,
         };
         Some(
-            RULE.finding(place, format!("a standby that is down may fill the disk of `{}`", store.name.escape_debug()))
-                .label(label)
-                .because("an inactive slot keeps all WAL until the disk is full, and the primary stops (F-PG-03)")
-                .fix(format!("set the parameter `{LIMIT}` to about a fifth of the volume")),
+            RULE.finding(
+                place,
+                format!(
+                    "a standby that is down may fill the disk of `{}`",
+                    store.name.escape_debug()
+                ),
+            )
+            .label(label)
+            .because("an inactive slot keeps all WAL until the disk is full, and the primary stops (F-PG-03)")
+            .fix(format!("set the parameter `{LIMIT}` to about a fifth of the volume")),
         )
     });
 }

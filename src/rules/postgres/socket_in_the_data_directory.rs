@@ -35,10 +35,14 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(|view, findings| check_with(PREMISES, find_sockets_in_data_directories, view, findings)),
 };
 
-const PREMISES: &[Premise] = &[Premise::Assumed("the cluster runs, and an old primary can be copied anew")];
+const PREMISES: &[Premise] = &[Premise::Assumed(
+    "the cluster runs, and an old primary can be copied anew",
+)];
 
 fn find_sockets_in_data_directories(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for tree in files.of(Kind::Patroni).filter(|tree| node_as_bool(patroni_option(tree, "use_pg_rewind")) == Some(true))
+    for tree in files
+        .of(Kind::Patroni)
+        .filter(|tree| node_as_bool(patroni_option(tree, "use_pg_rewind")) == Some(true))
     {
         let Some(data) = text_at(tree, &["postgresql", "data_dir"]).map(|path| path.trim_end_matches('/')) else {
             continue;
@@ -46,7 +50,10 @@ fn find_sockets_in_data_directories(files: &View<'_>, findings: &mut Vec<Diagnos
         let Some(sockets) = (PgServerConfig { tree, patroni: true }).setting("unix_socket_directories") else {
             continue;
         };
-        let inside = |path: &str| path.strip_prefix(data).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
+        let inside = |path: &str| {
+            path.strip_prefix(data)
+                .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        };
         if data.is_empty() || !sockets.text.split(',').any(|path| inside(path.trim())) {
             continue;
         }

@@ -41,11 +41,13 @@ pub(crate) static RULE: Rule = Rule {
 fn find_unkept_wal(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for server in view.chain().members().map(|member| member.config) {
         let slots = patroni_option(server.tree, "use_slots").filter(|slots| node_as_bool(Some(slots)) == Some(false));
-        let keeps = [("wal_keep_size", 1 << 20), ("wal_keep_segments", 16 << 20)].into_iter().any(|(name, unit)| {
-            server
-                .setting(name)
-                .is_some_and(|kept| !matches!(size(kept.text, unit), Some(Ok(bytes)) if bytes < 1 << 30))
-        });
+        let keeps = [("wal_keep_size", 1 << 20), ("wal_keep_segments", 16 << 20)]
+            .into_iter()
+            .any(|(name, unit)| {
+                server
+                    .setting(name)
+                    .is_some_and(|kept| !matches!(size(kept.text, unit), Some(Ok(bytes)) if bytes < 1 << 30))
+            });
         if let Some(slots) = slots.filter(|_| !keeps && server.restore_command().is_none()) {
             findings.push(
                 RULE.finding(Place::Span(slots.span), "a standby that falls behind cannot catch up")

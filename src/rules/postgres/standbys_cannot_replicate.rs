@@ -52,7 +52,12 @@ fn find_refused_standbys(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for cluster in view.chain().patroni_clusters() {
         findings.extend(cluster.members.iter().filter_map(check_listening));
         if view.chain().confirmed_size(cluster) != Some(1) {
-            findings.extend(cluster.members.iter().find_map(|member| check_rules(view, cluster, member)));
+            findings.extend(
+                cluster
+                    .members
+                    .iter()
+                    .find_map(|member| check_rules(view, cluster, member)),
+            );
         }
     }
 }
@@ -63,10 +68,13 @@ fn check_listening(member: &DatabaseMember<'_>) -> Option<Diagnostic> {
         let address = |key| Some(WrittenAddress::parse(text_at(tree, &[section, key])?, POSTGRES_PORT));
         let advertised = address("connect_address")?.remote_host()?;
         address("listen")?.is_local().then(|| {
-            RULE.finding(key_place(tree, &[section, "listen"]), format!("other hosts cannot reach `{section}.listen`"))
-                .label("only loopback")
-                .because("the other members and the router connect to `connect_address`, where nothing listens")
-                .fix(format!("listen on `{}` or `0.0.0.0`", advertised.escape_debug()))
+            RULE.finding(
+                key_place(tree, &[section, "listen"]),
+                format!("other hosts cannot reach `{section}.listen`"),
+            )
+            .label("only loopback")
+            .because("the other members and the router connect to `connect_address`, where nothing listens")
+            .fix(format!("listen on `{}` or `0.0.0.0`", advertised.escape_debug()))
         })
     })
 }
@@ -75,32 +83,54 @@ fn check_listening(member: &DatabaseMember<'_>) -> Option<Diagnostic> {
 fn host_rules(member: &DatabaseMember<'_>) -> Option<(Vec<String>, Place, Option<&'static str>)> {
     let tree = member.config.tree;
     let written = |path: &[&str], doubt| {
-        let lines = list_items(node_at(tree, path)?).filter_map(|line| text_at(line, &[])).map(str::to_owned);
+        let lines = list_items(node_at(tree, path)?)
+            .filter_map(|line| text_at(line, &[]))
+            .map(str::to_owned);
         Some((lines.collect::<Vec<_>>(), key_place(tree, path), doubt)).filter(|(lines, ..)| !lines.is_empty())
     };
     written(&["postgresql", "pg_hba"], None)
         .or_else(|| written(&["bootstrap", "dcs", "postgresql", "pg_hba"], None))
-        .or_else(|| written(&["bootstrap", "pg_hba"], Some("pg_hba.conf may have changed since the bootstrap")))
+        .or_else(|| {
+            written(
+                &["bootstrap", "pg_hba"],
+                Some("pg_hba.conf may have changed since the bootstrap"),
+            )
+        })
         .filter(|_| member.config.setting("hba_file").is_none())
         .or_else(|| {
             let file = member.hba_file?;
-            let lines = file.map()?.iter().map(|line| format!("{} {}", line.key, line_arguments(line)));
-            Some((lines.collect(), key_place(file, &[]), Some("this file may belong to another server")))
+            let lines = file
+                .map()?
+                .iter()
+                .map(|line| format!("{} {}", line.key, line_arguments(line)));
+            Some((
+                lines.collect(),
+                key_place(file, &[]),
+                Some("this file may belong to another server"),
+            ))
         })
 }
 
 fn check_rules(view: &View<'_>, cluster: &DatabaseCluster<'_>, member: &DatabaseMember<'_>) -> Option<Diagnostic> {
     let (lines, place, doubt) = host_rules(member)?;
     let is_alone = cluster.members.len() == 1;
-    let mut standbys = cluster.members.iter().filter(|other| is_alone || other.name != member.name);
+    let mut standbys = cluster
+        .members
+        .iter()
+        .filter(|other| is_alone || other.name != member.name);
     let (user, from) = standbys.find_map(|standby| {
-        let user = text_at(standby.config.tree, &["postgresql", "authentication", "replication", "username"]);
+        let user = text_at(
+            standby.config.tree,
+            &["postgresql", "authentication", "replication", "username"],
+        );
         let user = user.and_then(literal);
         // The file of one member tells nothing about the addresses of the others, unless all share a host.
         let from = standby.address.ip().filter(|from| !is_alone || from.is_loopback());
         let routed = view.chain().backends_of(cluster).flat_map(|backend| &backend.servers);
         let others = routed.filter(|server| is_alone && server.address.host != member.address.host);
-        let mut sources = [from].into_iter().chain(others.filter_map(|server| server.address.ip()).map(Some));
+        let mut sources = [from]
+            .into_iter()
+            .chain(others.filter_map(|server| server.address.ip()).map(Some));
         Some((user, sources.find(|from| !may_replicate(&lines, user, *from))?))
     })?;
     let who = user.map_or_else(|| "a standby".to_owned(), |user| format!("`{}`", user.escape_debug()));
@@ -109,7 +139,9 @@ fn check_rules(view: &View<'_>, cluster: &DatabaseCluster<'_>, member: &Database
     let mut finding = RULE
         .finding(place, format!("no line of `pg_hba` lets {who} replicate{source}"))
         .because("a standby needs a line for the database `replication`, which `all` does not include")
-        .fix(format!("add `hostssl replication {user} NETWORK scram-sha-256` with the network of the members"));
+        .fix(format!(
+            "add `hostssl replication {user} NETWORK scram-sha-256` with the network of the members"
+        ));
     if let Some(doubt) = doubt {
         view.mark_doubted(&mut finding, doubt);
     }
@@ -122,17 +154,30 @@ fn find_refused_standbys_in_stores(view: &View<'_>, findings: &mut Vec<Diagnosti
         if store.runner == StoreRunner::CloudNativePg {
             let senders = store.parameter("max_wal_senders")?;
             return (senders.value.parse::<u32>().ok()? < standbys).then(|| {
-                RULE.finding(senders.place(), format!("`max_wal_senders` is too low for {standbys} standbys"))
-                    .because("each standby needs one sender, and a new member needs two")
-                    .fix("remove it: the default is 10")
+                RULE.finding(
+                    senders.place(),
+                    format!("`max_wal_senders` is too low for {standbys} standbys"),
+                )
+                .because("each standby needs one sender, and a new member needs two")
+                .fix("remove it: the default is 10")
             });
         }
-        let rules = store.configs_of(Kind::PgHba).find(|_| store.runner == StoreRunner::Zalando)?;
-        let lines: Vec<_> = rules.map()?.iter().map(|line| format!("{} {}", line.key, line_arguments(line))).collect();
+        let rules = store
+            .configs_of(Kind::PgHba)
+            .find(|_| store.runner == StoreRunner::Zalando)?;
+        let lines: Vec<_> = rules
+            .map()?
+            .iter()
+            .map(|line| format!("{} {}", line.key, line_arguments(line)))
+            .collect();
         (!lines.is_empty() && !may_replicate(&lines, None, None)).then(|| {
-            RULE.finding_as(Level::Warning, key_place(rules, &[]), "no line of `pg_hba` lets a standby replicate")
-                .because("these lines replace Spilo's own, and `all` does not include the database `replication`")
-                .fix("add `hostssl replication standby all scram-sha-256`")
+            RULE.finding_as(
+                Level::Warning,
+                key_place(rules, &[]),
+                "no line of `pg_hba` lets a standby replicate",
+            )
+            .because("these lines replace Spilo's own, and `all` does not include the database `replication`")
+            .fix("add `hostssl replication standby all scram-sha-256`")
         })
     });
 }

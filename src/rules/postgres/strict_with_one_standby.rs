@@ -49,17 +49,28 @@ fn find_strict_mode_with_one_standby(blueprint: &Blueprint, findings: &mut Vec<D
             continue;
         }
         let at = path!["postgres", cluster.name];
-        let place = if cluster.on_kubernetes() { Place::Value(at.key("members")) } else { Place::Key(at.key("hosts")) };
+        let place = if cluster.on_kubernetes() {
+            Place::Value(at.key("members"))
+        } else {
+            Place::Key(at.key("hosts"))
+        };
         let mut regions = blueprint.regions.iter().filter(|region| cluster.role(region).is_some());
         if let Some(region) = regions.find(|region| cluster.member_count(region) == 1) {
-            let when = if region.is_primary() { String::new() } else { format!(" once `{}` takes over", region.name) };
+            let when = if region.is_primary() {
+                String::new()
+            } else {
+                format!(" once `{}` takes over", region.name)
+            };
             let title = format!("`{}` never confirms a commit{when}: it has no standby", cluster.name);
             let finding = RULE
                 .finding(Place::Value(at.key("replication")), title)
                 .also(place.clone(), format!("1 in `{}`", region.name))
                 .because("in strict mode every commit waits for a standby of the same region (X-PT-12)")
                 .fix("use 3 members, or `replication: synchronous`");
-            findings.push(Diagnostic { level: Level::Error, ..finding });
+            findings.push(Diagnostic {
+                level: Level::Error,
+                ..finding
+            });
         }
         let members = cluster.member_count(blueprint.primary());
         if members != 2 {
@@ -91,31 +102,49 @@ fn check_patroni_cluster(view: &View<'_>, cluster: &DatabaseCluster<'_>) -> Opti
     let trees = || cluster.members.iter().map(|member| member.config.tree);
     let confirmed = view.chain().confirmed_size(cluster);
     let size = confirmed.or_else(|| Some(cluster.named_count()).filter(|count| *count > 1))?;
-    let excluded = trees().filter(|tree| node_as_bool(node_at(tree, &["tags", "nosync"])) == Some(true)).count();
+    let excluded = trees()
+        .filter(|tree| node_as_bool(node_at(tree, &["tags", "nosync"])) == Some(true))
+        .count();
     // A file without a name gives its tags to every member.
-    let excluded = if cluster.named_count() == 0 { excluded * size } else { excluded };
+    let excluded = if cluster.named_count() == 0 {
+        excluded * size
+    } else {
+        excluded
+    };
     let standbys = size.saturating_sub(excluded + 1);
     let name = cluster.config().name().escape_debug();
-    let mut finding = trees().filter(|tree| is_synchronous(tree)).filter_map(bootstrap_dcs).find_map(|dcs| {
-        let strict = dcs.get("synchronous_mode_strict").filter(|strict| node_as_bool(Some(strict)) == Some(true));
-        let wanted = int_at(dcs, &["synchronous_node_count"]).unwrap_or(1) as usize;
-        if let Some(strict) = strict.filter(|_| standbys <= 1) {
-            return Some(
-                RULE.finding(Place::Span(strict.span), format!("writes to `{name}` stop whenever one member is down"))
+    let mut finding = trees()
+        .filter(|tree| is_synchronous(tree))
+        .filter_map(bootstrap_dcs)
+        .find_map(|dcs| {
+            let strict = dcs
+                .get("synchronous_mode_strict")
+                .filter(|strict| node_as_bool(Some(strict)) == Some(true));
+            let wanted = int_at(dcs, &["synchronous_node_count"]).unwrap_or(1) as usize;
+            if let Some(strict) = strict.filter(|_| standbys <= 1) {
+                return Some(
+                    RULE.finding(
+                        Place::Span(strict.span),
+                        format!("writes to `{name}` stop whenever one member is down"),
+                    )
                     .because(format!(
                         "of {size} members, {standbys} can be the standby that commits wait for (X-PT-12)"
                     ))
                     .fix("use 3 members without `nosync`, or write `synchronous_mode_strict: false`"),
-            );
-        }
-        let at = dcs.get("synchronous_node_count").or_else(|| dcs.get("synchronous_mode"))?;
-        (size > 1 && (wanted > standbys || strict.is_some() && wanted == standbys)).then(|| {
-            RULE.finding(Place::Span(at.span), format!("`{name}` has no standby to spare"))
-                .label(format!("asks for {wanted} of {standbys} eligible standbys"))
-                .because("when one fails, commits wait until Patroni drops it, and then have fewer copies (X-PT-12)")
-                .fix("add a member without `nosync`, or lower `synchronous_node_count`")
-        })
-    })?;
+                );
+            }
+            let at = dcs
+                .get("synchronous_node_count")
+                .or_else(|| dcs.get("synchronous_mode"))?;
+            (size > 1 && (wanted > standbys || strict.is_some() && wanted == standbys)).then(|| {
+                RULE.finding(Place::Span(at.span), format!("`{name}` has no standby to spare"))
+                    .label(format!("asks for {wanted} of {standbys} eligible standbys"))
+                    .because(
+                        "when one fails, commits wait until Patroni drops it, and then have fewer copies (X-PT-12)",
+                    )
+                    .fix("add a member without `nosync`, or lower `synchronous_node_count`")
+            })
+        })?;
     if confirmed.is_none() {
         view.mark_doubted(&mut finding, "the files of other members may lie elsewhere");
     }
@@ -123,7 +152,9 @@ fn check_patroni_cluster(view: &View<'_>, cluster: &DatabaseCluster<'_>) -> Opti
 }
 
 fn check_named_standbys(server: PgServerConfig<'_>) -> Option<Diagnostic> {
-    let setting = server.setting("synchronous_standby_names").filter(|_| !is_synchronous(server.tree))?;
+    let setting = server
+        .setting("synchronous_standby_names")
+        .filter(|_| !is_synchronous(server.tree))?;
     let text = literal(setting.text).filter(|text| !text.contains('*'))?;
     let (count, names) = text.split_once('(').unwrap_or(("1", text));
     let wanted: usize = count.split_whitespace().last()?.parse().ok()?;
@@ -137,22 +168,46 @@ fn check_named_standbys(server: PgServerConfig<'_>) -> Option<Diagnostic> {
 }
 
 fn find_scarce_standbys_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    check_stores(view, &["instances", "numberOfInstances", "synchronous", "patroni"], findings, |store| {
-        let members = store.members?;
-        let mode = store.replication.filter(|_| store.object.is_some())?;
-        let StoreReplication::Synchronous { standbys: needed, strict: true } = mode.value else { return None };
-        let standbys = members.value.checked_sub(1)?;
-        let name = store.name.escape_debug();
-        let (level, title) = if needed > standbys {
-            (Level::Error, format!("`{name}` never confirms a commit: it has too few standbys"))
-        } else {
-            (RULE.level, format!("writes to `{name}` stop whenever one standby is down"))
-        };
-        (needed >= standbys).then(|| {
-            RULE.finding_as(level, mode.place(), title)
-                .also(members.place(), "the number of members, with the primary")
-                .because(format!("every commit waits for {needed} of {standbys} standbys (X-PT-12)"))
-                .fix(format!("set `{}` to {}, or relax `{}`", members.field, needed.saturating_add(2), mode.field))
-        })
-    });
+    check_stores(
+        view,
+        &["instances", "numberOfInstances", "synchronous", "patroni"],
+        findings,
+        |store| {
+            let members = store.members?;
+            let mode = store.replication.filter(|_| store.object.is_some())?;
+            let StoreReplication::Synchronous {
+                standbys: needed,
+                strict: true,
+            } = mode.value
+            else {
+                return None;
+            };
+            let standbys = members.value.checked_sub(1)?;
+            let name = store.name.escape_debug();
+            let (level, title) = if needed > standbys {
+                (
+                    Level::Error,
+                    format!("`{name}` never confirms a commit: it has too few standbys"),
+                )
+            } else {
+                (
+                    RULE.level,
+                    format!("writes to `{name}` stop whenever one standby is down"),
+                )
+            };
+            (needed >= standbys).then(|| {
+                RULE.finding_as(level, mode.place(), title)
+                    .also(members.place(), "the number of members, with the primary")
+                    .because(format!(
+                        "every commit waits for {needed} of {standbys} standbys (X-PT-12)"
+                    ))
+                    .fix(format!(
+                        "set `{}` to {}, or relax `{}`",
+                        members.field,
+                        needed.saturating_add(2),
+                        mode.field
+                    ))
+            })
+        },
+    );
 }

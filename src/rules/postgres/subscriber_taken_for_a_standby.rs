@@ -39,14 +39,24 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_subscribers_used_as_standbys(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for cluster in blueprint.postgres.iter().filter(|cluster| subscriber_requirement(blueprint, cluster).is_some()) {
+    for cluster in blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| subscriber_requirement(blueprint, cluster).is_some())
+    {
         let of = |objective| scenario_target(blueprint, cluster, objective, Scenario::RegionLoss);
-        let Some(target) = of(ObjectiveKind::Rto).or_else(|| of(ObjectiveKind::Rpo)) else { continue };
+        let Some(target) = of(ObjectiveKind::Rto).or_else(|| of(ObjectiveKind::Rpo)) else {
+            continue;
+        };
         let at = path!["postgres", cluster.name, "crossRegion", "mode"];
         findings.push(
             RULE.finding(
                 Place::Value(at.clone()),
-                format!("no region can take over `{}` when `{}` is lost", cluster.name, blueprint.primary().name),
+                format!(
+                    "no region can take over `{}` when `{}` is lost",
+                    cluster.name,
+                    blueprint.primary().name
+                ),
             )
             .label("a subscriber, which cannot be promoted")
             .also(Place::Value(target.at), "the objective for the loss of a region")

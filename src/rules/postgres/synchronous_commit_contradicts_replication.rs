@@ -54,7 +54,9 @@ pub(crate) static RULE: Rule = Rule {
     }),
 };
 
-const PREMISES: &[Premise] = &[Premise::Assumed("the server runs, and no target says how much data may be lost")];
+const PREMISES: &[Premise] = &[Premise::Assumed(
+    "the server runs, and no target says how much data may be lost",
+)];
 
 /// Whether commits skip a synchronous standby, or wait for one that does not exist.
 fn contradicts(commit: &str, is_synchronous: bool) -> bool {
@@ -67,7 +69,9 @@ fn contradicts(commit: &str, is_synchronous: bool) -> bool {
 
 fn find_conflicting_synchronous_commit(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
-        let Some(value) = parameter_value(cluster, "synchronous_commit") else { continue };
+        let Some(value) = parameter_value(cluster, "synchronous_commit") else {
+            continue;
+        };
         if !contradicts(value, cluster.spec.replication.is_synchronous()) {
             continue;
         }
@@ -94,14 +98,22 @@ fn find_conflicting_synchronous_commit(blueprint: &Blueprint, findings: &mut Vec
             continue;
         }
         let rpo = strictest_target(blueprint, cluster, ObjectiveKind::Rpo, &FAILOVER);
-        let Some(rpo) = rpo.filter(|rpo| rpo.time == Duration::from_secs(0)) else { continue };
+        let Some(rpo) = rpo.filter(|rpo| rpo.time == Duration::from_secs(0)) else {
+            continue;
+        };
         findings.push(
-            RULE.finding(at, format!("commits of `{}` return before a standby has them", cluster.name))
-                .label("returns before the standby answers")
-                .also(Place::Value(rpo.at), format!("the RPO is 0 for {}", scenario_name(rpo.scenario)))
-                .also(replication, "`synchronous_commit` overrides this")
-                .because("synchronous replication does not protect commits made with `off` or `local` (X-PT-14)")
-                .fix("leave `synchronous_commit` out, and lower it in the sessions whose writes may be lost"),
+            RULE.finding(
+                at,
+                format!("commits of `{}` return before a standby has them", cluster.name),
+            )
+            .label("returns before the standby answers")
+            .also(
+                Place::Value(rpo.at),
+                format!("the RPO is 0 for {}", scenario_name(rpo.scenario)),
+            )
+            .also(replication, "`synchronous_commit` overrides this")
+            .because("synchronous replication does not protect commits made with `off` or `local` (X-PT-14)")
+            .fix("leave `synchronous_commit` out, and lower it in the sessions whose writes may be lost"),
         );
     }
 }
@@ -109,13 +121,19 @@ fn find_conflicting_synchronous_commit(blueprint: &Blueprint, findings: &mut Vec
 fn find_conflicting_synchronous_commit_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     find_conflicting_commits_in_stores(files, findings);
     for server in server_configs(files).filter(|server| server.patroni && is_synchronous(server.tree)) {
-        let Some(commit) = server.setting("synchronous_commit").filter(|commit| contradicts(commit.text, true)) else {
+        let Some(commit) = server
+            .setting("synchronous_commit")
+            .filter(|commit| contradicts(commit.text, true))
+        else {
             continue;
         };
         findings.push(
             RULE.finding(
                 commit.place(),
-                format!("commits of `{}` return before a standby has them", server.name().escape_debug()),
+                format!(
+                    "commits of `{}` return before a standby has them",
+                    server.name().escape_debug()
+                ),
             )
             .label("returns before the standby answers")
             .also(
@@ -126,16 +144,22 @@ fn find_conflicting_synchronous_commit_in_files(files: &View<'_>, findings: &mut
             .fix("leave `synchronous_commit` out, and lower it in the sessions whose writes may be lost"),
         );
     }
-    for tree in files.written_settings(Kind::Patroni).filter(|tree| !is_synchronous(tree)) {
+    for tree in files
+        .written_settings(Kind::Patroni)
+        .filter(|tree| !is_synchronous(tree))
+    {
         let switch = |name| node_at(tree, &["bootstrap", "dcs", name]);
         let is_off = switch("synchronous_mode").is_none_or(|mode| node_as_bool(Some(mode)) == Some(false));
         if let Some(strict) =
             switch("synchronous_mode_strict").filter(|switch| is_off && node_as_bool(Some(switch)) == Some(true))
         {
             findings.push(
-                RULE.finding(Place::Span(strict.span), "`synchronous_mode_strict` waits for no standby")
-                    .because("without `synchronous_mode`, replication is asynchronous, and a failover loses commits")
-                    .fix("write `synchronous_mode: true`"),
+                RULE.finding(
+                    Place::Span(strict.span),
+                    "`synchronous_mode_strict` waits for no standby",
+                )
+                .because("without `synchronous_mode`, replication is asynchronous, and a failover loses commits")
+                .fix("write `synchronous_mode: true`"),
             );
         }
     }
@@ -144,7 +168,10 @@ fn find_conflicting_synchronous_commit_in_files(files: &View<'_>, findings: &mut
         let Some(commit) = commit.filter(|commit| contradicts(commit.text, false)) else {
             continue;
         };
-        if server.setting("synchronous_standby_names").is_some_and(|names| !names.text.is_empty()) {
+        if server
+            .setting("synchronous_standby_names")
+            .is_some_and(|names| !names.text.is_empty())
+        {
             continue;
         }
         let fix = if server.patroni {
@@ -170,7 +197,10 @@ fn find_conflicting_commits_in_stores(view: &View<'_>, findings: &mut Vec<Diagno
         let mode = store.replication?;
         let finding = match mode.value {
             StoreReplication::Synchronous { .. } if contradicts(commit.value, true) => {
-                let title = format!("commits of `{}` return before a standby has them", store.name.escape_debug());
+                let title = format!(
+                    "commits of `{}` return before a standby has them",
+                    store.name.escape_debug()
+                );
                 RULE.finding(commit.place(), title)
                     .also(mode.place(), "`synchronous_commit` overrides this")
                     .because("synchronous replication does not protect commits made with `off` or `local` (X-PT-14)")
@@ -178,8 +208,11 @@ fn find_conflicting_commits_in_stores(view: &View<'_>, findings: &mut Vec<Diagno
             StoreReplication::Asynchronous
                 if contradicts(commit.value, false) && store.parameter("synchronous_standby_names").is_none() =>
             {
-                RULE.finding(commit.place(), format!("`{}` waits for no standby", commit.value.escape_debug()))
-                    .because("the operator names no synchronous standby (F-PG-04)")
+                RULE.finding(
+                    commit.place(),
+                    format!("`{}` waits for no standby", commit.value.escape_debug()),
+                )
+                .because("the operator names no synchronous standby (F-PG-04)")
             }
             StoreReplication::Synchronous { .. } | StoreReplication::Asynchronous => return None,
         };

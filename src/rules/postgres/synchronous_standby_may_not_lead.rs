@@ -39,7 +39,11 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_unpromotable_synchronous_standbys(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let clusters = files.chain().patroni_clusters().map(|cluster| {
-        cluster.members.iter().map(|member| (member.name, member.config.tree)).collect::<BTreeMap<_, _>>()
+        cluster
+            .members
+            .iter()
+            .map(|member| (member.name, member.config.tree))
+            .collect::<BTreeMap<_, _>>()
     });
     for members in clusters.filter(|members| members.len() > 1) {
         let leading = members.values().filter(|tree| nofailover_tag(tree).is_none()).count();
@@ -47,15 +51,24 @@ fn find_unpromotable_synchronous_standbys(files: &View<'_>, findings: &mut Vec<D
             continue;
         }
         let waited_for = |tree: &&&Node| node_as_bool(node_at(tree, &["tags", "nosync"])) != Some(true);
-        let Some(tag) = members.values().filter(waited_for).find_map(|tree| nofailover_tag(tree)) else { continue };
+        let Some(tag) = members
+            .values()
+            .filter(waited_for)
+            .find_map(|tree| nofailover_tag(tree))
+        else {
+            continue;
+        };
         findings.push(
-            RULE.finding(Place::Span(tag.span), "no member can be promoted when the primary is lost")
-                .label("the synchronous standby is excluded from failover")
-                .because(
-                    "in synchronous mode only the synchronous standby is promoted, and no other standby in these \
+            RULE.finding(
+                Place::Span(tag.span),
+                "no member can be promoted when the primary is lost",
+            )
+            .label("the synchronous standby is excluded from failover")
+            .because(
+                "in synchronous mode only the synchronous standby is promoted, and no other standby in these \
                      files is eligible",
-                )
-                .fix("add a standby that can be promoted, and write `nosync: true` next to this tag"),
+            )
+            .fix("add a standby that can be promoted, and write `nosync: true` next to this tag"),
         );
     }
 }

@@ -40,7 +40,11 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(find_shared_identities),
 };
 
-const IDENTITIES: [&[&str]; 3] = [&["name"], &["postgresql", "connect_address"], &["restapi", "connect_address"]];
+const IDENTITIES: [&[&str]; 3] = [
+    &["name"],
+    &["postgresql", "connect_address"],
+    &["restapi", "connect_address"],
+];
 
 fn find_shared_identities(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let chain = view.chain();
@@ -60,7 +64,10 @@ fn find_shared_identities(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 .also(key_place(first, path), "the other member")
                 .because("Patroni tells its members apart by their names, and reaches them at their addresses")
                 .fix(format!("write this member's own `{key}`"));
-            if chain.backends_of(cluster).all(|backend| backend.servers.len() < cluster.members.len()) {
+            if chain
+                .backends_of(cluster)
+                .all(|backend| backend.servers.len() < cluster.members.len())
+            {
                 view.mark_doubted(&mut finding, "the two files may not be in use together");
             }
             findings.push(finding);

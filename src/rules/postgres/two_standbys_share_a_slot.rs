@@ -42,21 +42,28 @@ const PREMISES: &[Premise] = &[Premise::Assumed("the two files may not be in use
 fn find_shared_slots(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut first: BTreeMap<(&str, Option<&str>), PgFileSetting<'_>> = BTreeMap::new();
     for server in server_configs(files) {
-        let Some(slot) = primary_slot(server).filter(|slot| !slot.text.is_empty()) else { continue };
-        let host = server.setting("primary_conninfo").and_then(|conninfo| conninfo_host(conninfo.text));
+        let Some(slot) = primary_slot(server).filter(|slot| !slot.text.is_empty()) else {
+            continue;
+        };
+        let host = server
+            .setting("primary_conninfo")
+            .and_then(|conninfo| conninfo_host(conninfo.text));
         let Some(other) = first.get(&(slot.text, host)) else {
             first.insert((slot.text, host), slot);
             continue;
         };
         findings.push(
-            RULE.finding(slot.place(), format!("two standbys use the slot `{}`", slot.text.escape_debug()))
-                .label("the second one")
-                .also(other.place(), "the first one")
-                .because(
-                    "a slot serves one receiver at a time: the second standby is refused and replicates nothing \
+            RULE.finding(
+                slot.place(),
+                format!("two standbys use the slot `{}`", slot.text.escape_debug()),
+            )
+            .label("the second one")
+            .also(other.place(), "the first one")
+            .because(
+                "a slot serves one receiver at a time: the second standby is refused and replicates nothing \
                      (F-PG-03)",
-                )
-                .fix("give each standby a slot of its own"),
+            )
+            .fix("give each standby a slot of its own"),
         );
     }
 }
@@ -66,9 +73,14 @@ fn primary_slot(server: PgServerConfig<'_>) -> Option<PgFileSetting<'_>> {
     let name = "primary_slot_name";
     let recovery = || {
         let entry = node_at(server.tree, &["postgresql", "recovery_conf"])?.entry(name)?;
-        Some(PgFileSetting { entry, text: entry.value.scalar()?.text.trim() })
+        Some(PgFileSetting {
+            entry,
+            text: entry.value.scalar()?.text.trim(),
+        })
     };
-    server.setting(name).or_else(|| if server.patroni { recovery() } else { None })
+    server
+        .setting(name)
+        .or_else(|| if server.patroni { recovery() } else { None })
 }
 
 fn conninfo_host(conninfo: &str) -> Option<&str> {

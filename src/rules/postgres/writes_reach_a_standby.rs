@@ -46,7 +46,10 @@ fn find_misrouted_writes(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let chain = view.chain();
     for backend in &chain.backends {
         findings.extend(check_unchecked_server(backend));
-        let mut siblings = backend.cluster.iter().flat_map(|link| chain.backends_of(&chain.clusters[link.to]));
+        let mut siblings = backend
+            .cluster
+            .iter()
+            .flat_map(|link| chain.backends_of(&chain.clusters[link.to]));
         match backend.clients {
             IntendedClients::Writers => findings.extend(check_writers(view, backend)),
             // Beside a backend that finds the replicas, this one may be their fallback.
@@ -65,10 +68,16 @@ fn check_writers(view: &View<'_>, backend: &RouterBackend<'_>) -> Option<Diagnos
         AdmittedMembers::Running => "standbys pass this check too",
         AdmittedMembers::Listening => "does not ask Patroni which member is the primary",
     };
-    let at = backend.check.map_or(backend.section.entry.key_span, |line| line.value.span);
+    let at = backend
+        .check
+        .map_or(backend.section.entry.key_span, |line| line.value.span);
     let name = backend.section.name();
     let has_one_server = backend.is_complete && backend.servers.len() == 1;
-    let fault = if has_one_server { "does not follow a failover" } else { "sends writes to standbys" };
+    let fault = if has_one_server {
+        "does not follow a failover"
+    } else {
+        "sends writes to standbys"
+    };
     let title = format!("`{}` {fault}", name.escape_debug());
     // The check of a backend for readers is right, so the way to it is the mistake.
     let finding = match backend.writers_route {
@@ -84,16 +93,25 @@ fn check_writers(view: &View<'_>, backend: &RouterBackend<'_>) -> Option<Diagnos
     };
     let mut finding = finding.because("a standby accepts the connection and then refuses every write (F-PT-09)");
     if backend.is_presumed {
-        view.mark_doubted(&mut finding, "no backend here finds the primary, but the writers may take another way");
+        view.mark_doubted(
+            &mut finding,
+            "no backend here finds the primary, but the writers may take another way",
+        );
     } else if !backend.cluster.is_some_and(|link| link.is_proven) {
-        view.mark_doubted(&mut finding, "no file of Patroni has the address of one of these servers");
+        view.mark_doubted(
+            &mut finding,
+            "no file of Patroni has the address of one of these servers",
+        );
     }
     Some(finding)
 }
 
 fn check_readers(backend: &RouterBackend<'_>) -> Option<Diagnostic> {
     let line = backend.check.filter(|_| backend.admits == AdmittedMembers::Primary)?;
-    let title = format!("`{}` sends all reads to the primary", backend.section.name().escape_debug());
+    let title = format!(
+        "`{}` sends all reads to the primary",
+        backend.section.name().escape_debug()
+    );
     Some(
         RULE.finding_as(Level::Warning, Place::Span(line.value.span), title)
             .label("only the primary passes this check")
@@ -103,7 +121,10 @@ fn check_readers(backend: &RouterBackend<'_>) -> Option<Diagnostic> {
 }
 
 fn check_unchecked_server(backend: &RouterBackend<'_>) -> Option<Diagnostic> {
-    let mut servers = backend.servers.iter().filter(|_| backend.admits == AdmittedMembers::Primary);
+    let mut servers = backend
+        .servers
+        .iter()
+        .filter(|_| backend.admits == AdmittedMembers::Primary);
     let server = servers.find(|server| !backend.section.may_have_server_flag(server.line, "check"))?;
     let title = format!("`{}` gets writes even as a standby", server.name.escape_debug());
     Some(

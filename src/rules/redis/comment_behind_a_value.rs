@@ -37,13 +37,24 @@ pub(crate) static RULE: Rule = Rule {
 const PREMISES: &[Premise] = &[Premise::Text];
 
 fn find_inline_comments(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for file in [Kind::Redis, Kind::Sentinel].into_iter().flat_map(|kind| files.of(kind)) {
-        let text = files.sources.get(file.span.file as usize).map_or("", |source| &source.text);
+    for file in [Kind::Redis, Kind::Sentinel]
+        .into_iter()
+        .flat_map(|kind| files.of(kind))
+    {
+        let text = files
+            .sources
+            .get(file.span.file as usize)
+            .map_or("", |source| &source.text);
         for entry in file.map().unwrap_or_default() {
             let user = entry.key.eq_ignore_ascii_case("user");
             let is_read = |at: usize| !is_in_tag(text, entry.value.span.start as usize + at);
-            let Some(at) = find_comment(&entry.value, user, is_read) else { continue };
-            let span = crate::document::Span { start: entry.value.span.start + at as u32, ..entry.value.span };
+            let Some(at) = find_comment(&entry.value, user, is_read) else {
+                continue;
+            };
+            let span = crate::document::Span {
+                start: entry.value.span.start + at as u32,
+                ..entry.value.span
+            };
             findings.push(
                 RULE.finding(
                     Place::Span(span),
@@ -102,6 +113,9 @@ fn is_placeholder(text: &str, user: bool) -> bool {
 /// number.
 fn is_named_placeholder(text: &str, is_first: bool) -> bool {
     let (word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
-    let is_name = word.contains('_') && word.bytes().all(|b| b.is_ascii_uppercase() || b.is_ascii_digit() || b == b'_');
+    let is_name = word.contains('_')
+        && word
+            .bytes()
+            .all(|b| b.is_ascii_uppercase() || b.is_ascii_digit() || b == b'_');
     is_name && (is_first && rest.is_empty() || rest.starts_with(|c: char| c.is_ascii_digit()))
 }

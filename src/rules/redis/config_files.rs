@@ -5,14 +5,20 @@ use crate::document::node::Entry;
 
 /// Finds a directive and its value. The last occurrence wins.
 pub(crate) fn find_directive<'a>(file: &'a Node, name: &str) -> Option<(&'a Entry, &'a str)> {
-    let entry = file.map()?.iter().rev().find(|entry| entry.key.eq_ignore_ascii_case(name))?;
+    let entry = file
+        .map()?
+        .iter()
+        .rev()
+        .find(|entry| entry.key.eq_ignore_ascii_case(name))?;
     Some((entry, directive_value(entry)))
 }
 
 /// The value without surrounding quotes.
 pub(crate) fn directive_value(entry: &Entry) -> &str {
     let text = entry.value.scalar().map_or("", |scalar| scalar.text.trim());
-    let quoted = ['"', '\''].into_iter().find_map(|quote| text.strip_prefix(quote)?.strip_suffix(quote));
+    let quoted = ['"', '\'']
+        .into_iter()
+        .find_map(|quote| text.strip_prefix(quote)?.strip_suffix(quote));
     quoted.unwrap_or(text)
 }
 

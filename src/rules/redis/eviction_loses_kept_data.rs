@@ -57,14 +57,15 @@ fn find_unsafe_eviction(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         };
         let at = path!["redis", redis.name];
         findings.push(
-            RULE.finding(Place::Value(at.key("eviction")), format!("`{}` may evict {kept}", redis.name))
-                .label(format!("`{policy}` can evict any key"))
-                .also(Place::Value(at.key("use")), format!("it holds {kept}"))
-                .because(
-                    "when memory is full, Redis evicts keys that exist nowhere else and reports no error (F-RD-16)",
-                )
-                .fix("write `eviction: noeviction`, and size `memory` for the peak")
-                .edit(at.key("eviction"), "noeviction"),
+            RULE.finding(
+                Place::Value(at.key("eviction")),
+                format!("`{}` may evict {kept}", redis.name),
+            )
+            .label(format!("`{policy}` can evict any key"))
+            .also(Place::Value(at.key("use")), format!("it holds {kept}"))
+            .because("when memory is full, Redis evicts keys that exist nowhere else and reports no error (F-RD-16)")
+            .fix("write `eviction: noeviction`, and size `memory` for the peak")
+            .edit(at.key("eviction"), "noeviction"),
         );
     }
 }
@@ -81,7 +82,9 @@ fn find_unsafe_eviction_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic
         .map(|settings| settings.file)
         .filter(|file| is_on(file, "appendonly") && has_memory_limit(file))
     {
-        let Some((entry, policy)) = first_argument(file, "maxmemory-policy") else { continue };
+        let Some((entry, policy)) = first_argument(file, "maxmemory-policy") else {
+            continue;
+        };
         let Some((kept, _)) = first_argument(file, "appendonly").filter(|_| policy.starts_with("allkeys-")) else {
             continue;
         };
@@ -95,7 +98,11 @@ fn find_unsafe_eviction_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic
                      `appendonly no`",
             );
         if first_argument(file, "stop-writes-on-bgsave-error").is_some_and(|(_, value)| value == "no") {
-            lower(&mut finding, Level::Info, "it also takes writes that it cannot save, as a cache does");
+            lower(
+                &mut finding,
+                Level::Info,
+                "it also takes writes that it cannot save, as a cache does",
+            );
         } else {
             files.mark_doubted(&mut finding, "a cache may be persisted only to be warm after a restart");
         }

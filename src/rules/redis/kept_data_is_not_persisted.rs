@@ -40,7 +40,11 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Redis,
     level: Level::Error,
     security: false,
-    fields: &["redis.*.persistence.appendFsync", "redis.*.persistence.snapshots", "redis.*.use"],
+    fields: &[
+        "redis.*.persistence.appendFsync",
+        "redis.*.persistence.snapshots",
+        "redis.*.use",
+    ],
     check: Check::Both(find_unpersisted_data, find_unpersisted_data_in_files),
 };
 
@@ -68,9 +72,14 @@ fn find_unpersisted_data(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
 
 fn find_unpersisted_data_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     const DOUBT: &str = "it may hold only data that can be rebuilt";
-    for settings in redis_settings(view).into_iter().filter(|settings| !is_cache(settings.file)) {
+    for settings in redis_settings(view)
+        .into_iter()
+        .filter(|settings| !is_cache(settings.file))
+    {
         // This operator's image turns the append-only file on.
-        let appends = settings.store.is_some_and(|store| store.runner == StoreRunner::OtContainerKit);
+        let appends = settings
+            .store
+            .is_some_and(|store| store.runner == StoreRunner::OtContainerKit);
         findings.extend(check_persistence(view, settings.file, appends).map(|finding| doubted(finding, DOUBT)));
     }
     check_stores(view, &["storage"], findings, |store| {
@@ -78,7 +87,10 @@ fn find_unpersisted_data_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic
             .volume
             .filter(|volume| volume.value == StoreVolume::Ephemeral && store.engine == StoreEngine::Redis)?;
         let finding = RULE
-            .finding(volume.place(), format!("`{}` has no persistent volume", store.name.escape_debug()))
+            .finding(
+                volume.place(),
+                format!("`{}` has no persistent volume", store.name.escape_debug()),
+            )
             .because("a pod that is replaced starts empty, and all data is gone if all pods are")
             .fix(format!("write `{}`", volume.field));
         (!store.configs_of(Kind::Redis).any(is_cache)).then(|| doubted(finding, DOUBT))
@@ -103,7 +115,12 @@ fn check_persistence(view: &View<'_>, file: &Node, appends_by_default: bool) -> 
         && is_on(file, "appendonly")
     {
         let why = "a crash of the host loses about 30 s of writes (F-RD-13)";
-        (entry, "Redis never flushes its append-only file", why, "write `appendfsync everysec`")
+        (
+            entry,
+            "Redis never flushes its append-only file",
+            why,
+            "write `appendfsync everysec`",
+        )
     } else {
         return None;
     };

@@ -40,14 +40,20 @@ pub(crate) static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["redis.*.requireFullCoverage", "monitoring.alerts.*.enabled"],
-    check: Check::Both(find_unmonitored_partial_coverage, find_unmonitored_partial_coverage_in_files),
+    check: Check::Both(
+        find_unmonitored_partial_coverage,
+        find_unmonitored_partial_coverage_in_files,
+    ),
 };
 
 /// The alert that sees a lost shard.
 const ALERT: &str = "RedisSlotsNotServed";
 
 fn find_unmonitored_partial_coverage(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let alert = blueprint.spec.prometheus().and_then(|monitoring| monitoring.alerts.get(ALERT));
+    let alert = blueprint
+        .spec
+        .prometheus()
+        .and_then(|monitoring| monitoring.alerts.get(ALERT));
     if alert.is_none_or(|alert| alert.enabled != Some(false)) {
         return;
     }
@@ -63,7 +69,10 @@ fn find_unmonitored_partial_coverage(blueprint: &Blueprint, findings: &mut Vec<D
             format!("no alert detects the loss of a shard of `{}`", names.join("`, `")),
         )
         .label("the alert for this loss is disabled")
-        .also(Place::Value(path!["redis", first, "requireFullCoverage"]), "it keeps serving after a shard is lost")
+        .also(
+            Place::Value(path!["redis", first, "requireFullCoverage"]),
+            "it keeps serving after a shard is lost",
+        )
         .because("its state stays ok while every key of the lost shard fails (F-RD-11, R-AL-23)")
         .fix("leave the alert on")
         .edit(at, true),
@@ -74,8 +83,10 @@ fn find_unmonitored_partial_coverage_in_files(files: &View<'_>, findings: &mut V
     if !lacks_alert_on(files, &["cluster_slots"]) {
         return;
     }
-    for file in
-        redis_settings(files).into_iter().map(|settings| settings.file).filter(|file| is_on(file, "cluster-enabled"))
+    for file in redis_settings(files)
+        .into_iter()
+        .map(|settings| settings.file)
+        .filter(|file| is_on(file, "cluster-enabled"))
     {
         let Some((entry, _)) = first_argument(file, "cluster-require-full-coverage").filter(|(_, word)| *word == "no")
         else {

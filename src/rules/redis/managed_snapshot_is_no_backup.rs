@@ -37,17 +37,24 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_unscheduled_memorystore_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for redis in blueprint.redis.iter().filter(|redis| is_never_exported(blueprint, redis)) {
+    for redis in blueprint
+        .redis
+        .iter()
+        .filter(|redis| is_never_exported(blueprint, redis))
+    {
         let at = path!["redis", redis.name];
         findings.push(
-            RULE.finding(Place::Key(at.key("backup")), format!("this backup of `{}` never runs", redis.name))
-                .label("no job is rendered for it")
-                .also(Place::Value(at.key("platform")), "the provider runs it")
-                .because(
-                    "Memorystore's own snapshots serve the provider's recovery only, and cannot be restored by its \
+            RULE.finding(
+                Place::Key(at.key("backup")),
+                format!("this backup of `{}` never runs", redis.name),
+            )
+            .label("no job is rendered for it")
+            .also(Place::Value(at.key("platform")), "the provider runs it")
+            .because(
+                "Memorystore's own snapshots serve the provider's recovery only, and cannot be restored by its \
                      users (F-MS-08)",
-                )
-                .fix("export it to a bucket by a job of your own, and leave `backup` out here"),
+            )
+            .fix("export it to a bucket by a job of your own, and leave `backup` out here"),
         );
     }
 }

@@ -40,14 +40,31 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_split_buses(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let spec = &blueprint.spec;
-    for store in blueprint.memorystore_instances().filter(|store| store.spec.usage == Usage::Pubsub) {
-        let split =
-            blueprint.services.iter().filter(|candidate| spec.balances_globally(&candidate.spec)).find(|service| {
-                service.needs.iter().any(|need| need.target == NeedTarget::Redis && need.name == store.name)
-                    && blueprint.regions.iter().filter(|region| google::serves_in(spec, service, region)).count() > 1
+    for store in blueprint
+        .memorystore_instances()
+        .filter(|store| store.spec.usage == Usage::Pubsub)
+    {
+        let split = blueprint
+            .services
+            .iter()
+            .filter(|candidate| spec.balances_globally(&candidate.spec))
+            .find(|service| {
+                service
+                    .needs
+                    .iter()
+                    .any(|need| need.target == NeedTarget::Redis && need.name == store.name)
+                    && blueprint
+                        .regions
+                        .iter()
+                        .filter(|region| google::serves_in(spec, service, region))
+                        .count()
+                        > 1
             });
         findings.extend(split.map(|service| {
-            let title = format!("clients of `{}` in different regions do not get each other's messages", service.name);
+            let title = format!(
+                "clients of `{}` in different regions do not get each other's messages",
+                service.name
+            );
             RULE.finding(Place::Value(path!["redis", store.name, "use"]), title)
                 .because(
                     "each region has an instance of its own, and the load balancer sends each client to the nearest \

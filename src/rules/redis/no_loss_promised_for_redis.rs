@@ -55,15 +55,23 @@ fn find_zero_rpo_for_redis(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
     for redis in blueprint.redis.iter().filter(|redis| !can_be_durable(&redis.spec)) {
         let Some(kept) = durable_contents(redis) else { continue };
         let item = target_item(redis);
-        let targets = LOSS_SCENARIOS.into_iter().filter_map(|scenario| targets::rpo(blueprint, &item, scenario));
-        let mut places: Vec<_> = targets.filter(|rpo| rpo.value.millis() == 0).map(|rpo| rpo.at).collect();
+        let targets = LOSS_SCENARIOS
+            .into_iter()
+            .filter_map(|scenario| targets::rpo(blueprint, &item, scenario));
+        let mut places: Vec<_> = targets
+            .filter(|rpo| rpo.value.millis() == 0)
+            .map(|rpo| rpo.at)
+            .collect();
         places.sort();
         places.dedup();
         if places.is_empty() {
             continue;
         }
         // Point at the store's own target if it has one; an inherited target needs an override.
-        let own = places.iter().position(|place| place.starts_with(&item.at)).map(|at| places.remove(at));
+        let own = places
+            .iter()
+            .position(|place| place.starts_with(&item.at))
+            .map(|at| places.remove(at));
         let title = format!("Redis `{}` cannot meet an RPO of 0", redis.name);
         let mut finding = match own {
             Some(own) => RULE

@@ -48,13 +48,24 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Redis,
     level: Level::Warning,
     security: false,
-    fields: &["redis.*.memory", "redis.*.resources.memory", "redis.*.persistence", "redis.*.replicasPerShard"],
+    fields: &[
+        "redis.*.memory",
+        "redis.*.resources.memory",
+        "redis.*.persistence",
+        "redis.*.replicasPerShard",
+    ],
     check: Check::Both(find_missing_fork_headroom, find_missing_fork_headroom_in_files),
 };
 
 fn find_missing_fork_headroom(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for redis in blueprint.redis.iter().filter(|redis| redis.on_kubernetes() && may_fork(redis)) {
-        let Some(resources) = &redis.spec.resources else { continue };
+    for redis in blueprint
+        .redis
+        .iter()
+        .filter(|redis| redis.on_kubernetes() && may_fork(redis))
+    {
+        let Some(resources) = &redis.spec.resources else {
+            continue;
+        };
         let data = redis.spec.memory;
         let limit = resources.memory;
         // data > 0.6 × limit, in whole numbers.
@@ -70,9 +81,14 @@ fn find_missing_fork_headroom(blueprint: &Blueprint, findings: &mut Vec<Diagnost
                 format!("`{}` may run out of memory during a snapshot", redis.name),
             )
             .label(format!("{limit} for one node"))
-            .also(Place::Value(at.key("memory")), format!("{data} of data: {share}% of it"))
+            .also(
+                Place::Value(at.key("memory")),
+                format!("{data} of data: {share}% of it"),
+            )
             .because("a fork duplicates every page that changes, so data may use at most 60% of the limit (R-RD-15)")
-            .fix(format!("write `{wanted}` or leave it out, or store less data: {data} / 0.6 = {wanted}")),
+            .fix(format!(
+                "write `{wanted}` or leave it out, or store less data: {data} / 0.6 = {wanted}"
+            )),
         );
     }
 }
@@ -99,12 +115,18 @@ fn find_missing_fork_headroom_in_files(view: &View<'_>, findings: &mut Vec<Diagn
             Some(store) => store.memory.iter().map(|limit| (limit.value, limit.span)).collect(),
             None => server_limits(view, file),
         };
-        findings.extend(limits.into_iter().find_map(|limit| check_headroom(entry.value.span, most, limit)));
+        findings.extend(
+            limits
+                .into_iter()
+                .find_map(|limit| check_headroom(entry.value.span, most, limit)),
+        );
     }
     for template in all_objects(view).filter_map(Object::template) {
         for container in list_at(template, &["spec", "containers"]) {
             findings.extend(check_missing_maxmemory(view, container));
-            let Some((node, most)) = command_option(container, "--maxmemory") else { continue };
+            let Some((node, most)) = command_option(container, "--maxmemory") else {
+                continue;
+            };
             findings.extend(memory_limit(container).and_then(|limit| check_headroom(node.span, most, limit)));
         }
     }
@@ -116,7 +138,10 @@ fn server_limits<'v>(view: &'v View<'_>, file: &Node) -> Vec<(&'v str, Span)> {
     if readers.iter().any(|reader| view.server_in(reader.container).is_some()) {
         readers.retain(|reader| view.server_in(reader.container).is_some());
     }
-    readers.iter().filter_map(|reader| memory_limit(reader.container)).collect()
+    readers
+        .iter()
+        .filter_map(|reader| memory_limit(reader.container))
+        .collect()
 }
 
 fn memory_limit(container: &Node) -> Option<(&str, Span)> {
@@ -127,8 +152,11 @@ fn memory_limit(container: &Node) -> Option<(&str, Span)> {
 fn check_headroom(at: Span, most: &str, (limit, limit_span): (&str, Span)) -> Option<Diagnostic> {
     let data = redis_size(most)?;
     let limit = limit.parse::<Bytes>().ok()?.get();
-    let title =
-        if data >= limit { "Redis is killed before it evicts anything" } else { "Redis has no memory left for a fork" };
+    let title = if data >= limit {
+        "Redis is killed before it evicts anything"
+    } else {
+        "Redis has no memory left for a fork"
+    };
     (data.saturating_mul(5) > limit.saturating_mul(4)).then(|| {
         RULE.finding(Place::Span(at), title)
             .label(format!("{} of data", most.escape_debug()))
@@ -144,7 +172,10 @@ fn check_headroom(at: Span, most: &str, (limit, limit_span): (&str, Span)) -> Op
 fn check_unlimited(view: &View<'_>, file: &Node) -> Option<Diagnostic> {
     let (policy, _) = first_argument(file, "maxmemory-policy")?;
     let finding = RULE
-        .finding(Place::Span(policy.key_span), "Redis has a memory policy but no memory limit")
+        .finding(
+            Place::Span(policy.key_span),
+            "Redis has a memory policy but no memory limit",
+        )
         .because("the policy applies only at `maxmemory`, so Redis grows until it is killed")
         .fix("write `maxmemory` with 60% of the memory");
     (!is_set_at_start(view, file, "maxmemory")).then(|| doubted(finding, "the start command may set the limit"))
@@ -152,10 +183,14 @@ fn check_unlimited(view: &View<'_>, file: &Node) -> Option<Diagnostic> {
 
 fn check_missing_maxmemory(view: &View<'_>, container: &Node) -> Option<Diagnostic> {
     let (_, limit) = memory_limit(container)?;
-    let server = view.server_in(container).filter(|server| server.engine.family == EngineFamily::Redis)?;
+    let server = view
+        .server_in(container)
+        .filter(|server| server.engine.family == EngineFamily::Redis)?;
     let settings = ServerSettings::new(server.views());
     let is_limited = settings.find(&["maxmemory"]).is_some_and(|found| found.word(0) != "0");
-    let is_persistent = server.appends_to_log().unwrap_or_else(|| server.main.volume_at("/data").is_some());
+    let is_persistent = server
+        .appends_to_log()
+        .unwrap_or_else(|| server.main.volume_at("/data").is_some());
     let is_known = server.is_transparent() && settings.find(&["include"]).is_none();
     (is_persistent && is_known && !is_limited).then(|| {
         RULE.finding(Place::Span(limit), "Redis has a memory limit but no `maxmemory`")

@@ -63,26 +63,35 @@ fn find_unsuitable_node_timeouts(blueprint: &Blueprint, findings: &mut Vec<Diagn
 fn short_timeout_finding(redis: &Redis) -> Diagnostic {
     let at = path!["redis", redis.name, "nodeTimeout"];
     let timeout = redis.spec.node_timeout;
-    RULE.finding(Place::Value(at), format!("healthy nodes of `{}` may fail over", redis.name))
-        .label(format!("a node counts as failed after {timeout:#}"))
-        .because(
-            "a fork, a slow command or network congestion can take that long, and a failover loses unreplicated \
+    RULE.finding(
+        Place::Value(at),
+        format!("healthy nodes of `{}` may fail over", redis.name),
+    )
+    .label(format!("a node counts as failed after {timeout:#}"))
+    .because(
+        "a fork, a slow command or network congestion can take that long, and a failover loses unreplicated \
              writes (F-RD-03, X-RD-4)",
-        )
-        .fix("write `nodeTimeout: 2s` or more: a failover then takes about 8 s at most")
+    )
+    .fix("write `nodeTimeout: 2s` or more: a failover then takes about 8 s at most")
 }
 
 fn check_against_rto(blueprint: &Blueprint, redis: &figures::SystemPart<'_, Redis>) -> Option<Diagnostic> {
     let item = target_item(redis);
     let scenarios = [Scenario::NodeLoss, Scenario::PrimaryLoss, Scenario::ZoneLoss];
-    let targets = scenarios.into_iter().filter_map(|scenario| targets::rto(blueprint, &item, Some(scenario)));
+    let targets = scenarios
+        .into_iter()
+        .filter_map(|scenario| targets::rto(blueprint, &item, Some(scenario)));
     let rto = targets.min_by_key(|rto| rto.value)?;
     let timeout = redis.spec.node_timeout;
     // Under Sentinel: until every sentinel names the new primary.
     let sentinel = redis.spec.is_sentinel();
     let failover = figures::redis_failover(redis);
     let elected = failover.worst_of("node-timeout").millis() + failover.worst_of("redis-election").millis();
-    let (takes, timeouts) = if sentinel { (Duration::from_millis(elected), 1) } else { (failover.worst(), 2) };
+    let (takes, timeouts) = if sentinel {
+        (Duration::from_millis(elected), 1)
+    } else {
+        (failover.worst(), 2)
+    };
     if takes <= rto.value {
         return None;
     }
@@ -92,13 +101,21 @@ fn check_against_rto(blueprint: &Blueprint, redis: &figures::SystemPart<'_, Redi
     let fix = if most < MIN_TIMEOUT.millis() {
         format!("increase the RTO: with the shortest sensible timeout of 1 s a failover takes up to {least:#}")
     } else {
-        format!("write `nodeTimeout: {}` or less", Duration::from_millis(most / 100 * 100))
+        format!(
+            "write `nodeTimeout: {}` or less",
+            Duration::from_millis(most / 100 * 100)
+        )
     };
     let at = item.at.key("nodeTimeout");
     Some(
         RULE.finding(
             Place::Value(at),
-            format!("a failover of `{}` may take {:#}, but its RTO is {:#}", redis.name, failover.worst(), rto.value),
+            format!(
+                "a failover of `{}` may take {:#}, but its RTO is {:#}",
+                redis.name,
+                failover.worst(),
+                rto.value
+            ),
         )
         .label(format!("{timeout:#} until a node counts as failed"))
         .also(Place::Value(rto.at), format!("{:#} at most", rto.value))
@@ -118,8 +135,12 @@ fn check_against_rto(blueprint: &Blueprint, redis: &figures::SystemPart<'_, Redi
 
 fn find_unsuitable_node_timeouts_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     const OF_CLUSTER: &str = "cluster-node-timeout";
-    let nodes = redis_settings(view).into_iter().filter(|node| is_on(node.file, "cluster-enabled"));
-    let nodes = nodes.filter_map(|node| first_argument(node.file, OF_CLUSTER)).map(|(at, text)| (OF_CLUSTER, at, text));
+    let nodes = redis_settings(view)
+        .into_iter()
+        .filter(|node| is_on(node.file, "cluster-enabled"));
+    let nodes = nodes
+        .filter_map(|node| first_argument(node.file, OF_CLUSTER))
+        .map(|(at, text)| (OF_CLUSTER, at, text));
     let sentinels = view.written_settings(Kind::Sentinel).flat_map(sentinel_lines);
     let sentinels = sentinels.filter(|line| line.option == "down-after-milliseconds");
     for (name, entry, text) in nodes.chain(sentinels.map(|line| (line.option, line.entry, line.value))) {
@@ -129,7 +150,10 @@ fn find_unsuitable_node_timeouts_in_files(view: &View<'_>, findings: &mut Vec<Di
                 "a fork, a slow command or network congestion can take that long, and a failover loses \
                  unreplicated writes (F-RD-03, X-RD-4)",
             ),
-            Ok(60_001..) => ("a failover waits for more than a minute", "writes fail until then (F-RD-03, F-RD-18)"),
+            Ok(60_001..) => (
+                "a failover waits for more than a minute",
+                "writes fail until then (F-RD-03, F-RD-18)",
+            ),
             _ => continue,
         };
         findings.push(

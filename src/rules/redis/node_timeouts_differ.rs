@@ -55,7 +55,11 @@ fn find_differing_node_timeouts(files: &View<'_>, findings: &mut Vec<Diagnostic>
     }
     let mut clusters: BTreeMap<String, Vec<Timeout<'_>>> = BTreeMap::new();
     for file in files.of(Kind::Redis).filter(|file| is_on(file, "cluster-enabled")) {
-        let others = file.map().unwrap_or_default().iter().filter(|entry| &*entry.key != "cluster-node-timeout");
+        let others = file
+            .map()
+            .unwrap_or_default()
+            .iter()
+            .filter(|entry| &*entry.key != "cluster-node-timeout");
         let text = others.flat_map(|entry| entry.key.chars().chain(directive_value(entry).chars()));
         let unnumbered: String = text.filter(|c| !c.is_ascii_digit()).collect();
         clusters.entry(unnumbered).or_default().push(node_timeout(file));
@@ -66,17 +70,25 @@ fn find_differing_node_timeouts(files: &View<'_>, findings: &mut Vec<Diagnostic>
             *counts.entry(node.text).or_default() += 1;
         }
         let most = counts.values().copied().max().unwrap_or_default();
-        let Some(first) = nodes.iter().find(|node| counts.get(node.text) == Some(&most)) else { continue };
+        let Some(first) = nodes.iter().find(|node| counts.get(node.text) == Some(&most)) else {
+            continue;
+        };
         for other in nodes.iter().filter(|node| node.text != first.text) {
             findings.push(
                 RULE.finding(other.at.clone(), "nodes of one cluster have different node timeouts")
                     .label(format!("{} ms on this node", other.text.escape_debug()))
-                    .also(first.at.clone(), format!("{} ms on another node", first.text.escape_debug()))
+                    .also(
+                        first.at.clone(),
+                        format!("{} ms on another node", first.text.escape_debug()),
+                    )
                     .because(
                         "most primaries must agree that a node has failed: the failover waits for the slower ones \
                          (F-RD-04)",
                     )
-                    .fix(format!("write `cluster-node-timeout {}` on all nodes", first.text.escape_debug())),
+                    .fix(format!(
+                        "write `cluster-node-timeout {}` on all nodes",
+                        first.text.escape_debug()
+                    )),
             );
         }
     }
@@ -85,7 +97,13 @@ fn find_differing_node_timeouts(files: &View<'_>, findings: &mut Vec<Diagnostic>
 fn node_timeout(file: &Node) -> Timeout<'_> {
     let enabled = first_argument(file, "cluster-enabled").map(|(entry, _)| entry.key_span);
     match first_argument(file, "cluster-node-timeout") {
-        Some((entry, text)) => Timeout { text, at: Place::Span(entry.value.span) },
-        None => Timeout { text: DEFAULT_TIMEOUT_MS, at: Place::Span(enabled.unwrap_or(file.span)) },
+        Some((entry, text)) => Timeout {
+            text,
+            at: Place::Span(entry.value.span),
+        },
+        None => Timeout {
+            text: DEFAULT_TIMEOUT_MS,
+            at: Place::Span(enabled.unwrap_or(file.span)),
+        },
     }
 }

@@ -43,14 +43,27 @@ const DOUBT: &str = "a script may set the password at the start";
 
 fn find_missing_passwords(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let groups = watched_groups(view);
-    let watched: BTreeSet<_> = groups.iter().flat_map(|group| &group.servers).map(|file| file.span).collect();
+    let watched: BTreeSet<_> = groups
+        .iter()
+        .flat_map(|group| &group.servers)
+        .map(|file| file.span)
+        .collect();
     let replicates = |file: &&Node| {
         watched.contains(&file.span) || followed_primary(file).is_some() || is_on(file, "cluster-enabled")
     };
-    findings.extend(view.of(Kind::Redis).filter(replicates).filter_map(|file| check_server(view, file)));
+    findings.extend(
+        view.of(Kind::Redis)
+            .filter(replicates)
+            .filter_map(|file| check_server(view, file)),
+    );
     for group in &groups {
         let Some(server) = group.servers.first() else { continue };
-        findings.extend(group.monitors.iter().filter_map(|monitor| check_sentinel(view, *monitor, server)));
+        findings.extend(
+            group
+                .monitors
+                .iter()
+                .filter_map(|monitor| check_sentinel(view, *monitor, server)),
+        );
     }
 }
 
@@ -87,6 +100,8 @@ fn check_sentinel(view: &View<'_>, monitor: SentinelMonitor<'_>, server: &Node) 
     let finding = RULE
         .finding(monitor.place(), format!("the sentinel lacks the password of `{name}`"))
         .because("it takes every server for down and finds no replica to promote")
-        .fix(format!("write `sentinel auth-pass {name}` with the password of `requirepass`"));
+        .fix(format!(
+            "write `sentinel auth-pass {name}` with the password of `requirepass`"
+        ));
     fails.then(|| doubted(finding, DOUBT))
 }

@@ -41,8 +41,16 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 /// Words that ask to be replaced.
-const WORDS: [&str; 8] =
-    ["changeme", "change_me", "change-me", "change_this", "replaceme", "replace_me", "replace-me", "your_password"];
+const WORDS: [&str; 8] = [
+    "changeme",
+    "change_me",
+    "change-me",
+    "change_this",
+    "replaceme",
+    "replace_me",
+    "replace-me",
+    "your_password",
+];
 
 /// Keys whose values are free text.
 const PROSE: [&str; 4] = ["description", "summary", "message", "comment"];
@@ -51,8 +59,9 @@ fn find_placeholders(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // A script's usage text contains words such as `<file>`.
     let configures = |file: &File| !matches!(file.kind, Kind::Shell | Kind::Crontab);
     let images = objects_of_kind(files, "Kustomization").flat_map(|object| list_at(object.node, &["images"]));
-    let renamed: Vec<(&str, &Node)> =
-        images.filter_map(|image| text_at(image, &["name"]).zip(image.get("newName"))).collect();
+    let renamed: Vec<(&str, &Node)> = images
+        .filter_map(|image| text_at(image, &["name"]).zip(image.get("newName")))
+        .collect();
     for file in files.files.iter().filter(|file| configures(file)) {
         for document in &file.documents {
             let brackets = match file.kind {
@@ -71,7 +80,10 @@ fn find_placeholders(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             found.retain(|(_, node, _)| !is_replaced(node, &renamed));
             for (key, node, mut found) in found {
                 if text_at(node, &[]).is_some_and(|text| text.trim().contains('\n')) {
-                    files.mark_doubted(&mut found, "the word may be in a comment or an unused part of this text");
+                    files.mark_doubted(
+                        &mut found,
+                        "the word may be in a comment or an unused part of this text",
+                    );
                 } else if file.kind == Kind::Kubernetes
                     && files.workloads().patches.may_write(Object { node: document }, &[key])
                 {
@@ -102,8 +114,10 @@ fn is_generated_anew(view: &View<'_>, document: &Node) -> bool {
 /// Whether a value is an image that a Kustomization gives a new name, and not that new name itself.
 fn is_replaced(node: &Node, renamed: &[(&str, &Node)]) -> bool {
     let text = text_at(node, &[]).unwrap_or_default();
-    let is_of =
-        |name: &str| text.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with([':', '@']));
+    let is_of = |name: &str| {
+        text.strip_prefix(name)
+            .is_some_and(|rest| rest.is_empty() || rest.starts_with([':', '@']))
+    };
     renamed.iter().any(|(name, _)| is_of(name)) && !renamed.iter().any(|(_, new)| std::ptr::eq(*new, node))
 }
 
@@ -128,21 +142,30 @@ fn collect_placeholders<'a>(
         NodeKind::Map(_) if text_at(node, &["enabled"]) == Some("false") => {}
         NodeKind::Map(entries) => {
             // Prose may show what a value looks like.
-            for entry in entries.iter().filter(|entry| !PROSE.iter().any(|prose| entry.key.eq_ignore_ascii_case(prose)))
+            for entry in entries
+                .iter()
+                .filter(|entry| !PROSE.iter().any(|prose| entry.key.eq_ignore_ascii_case(prose)))
             {
                 collect_placeholders(&entry.value, &entry.key, brackets, findings);
             }
         }
-        NodeKind::List(items) => items.iter().for_each(|item| collect_placeholders(item, key, brackets, findings)),
+        NodeKind::List(items) => items
+            .iter()
+            .for_each(|item| collect_placeholders(item, key, brackets, findings)),
         NodeKind::Scalar(scalar) => {
-            let Some(found) = find_placeholder(&scalar.text, brackets) else { return };
+            let Some(found) = find_placeholder(&scalar.text, brackets) else {
+                return;
+            };
             findings.push((
                 key,
                 node,
-                RULE.finding(Place::Span(node.span), format!("`{}` was never filled in", found.escape_debug()))
-                    .label("a placeholder")
-                    .because("the file cannot work as it is, or works with a value that everybody knows (R-RD-03)")
-                    .fix("replace it with the real value"),
+                RULE.finding(
+                    Place::Span(node.span),
+                    format!("`{}` was never filled in", found.escape_debug()),
+                )
+                .label("a placeholder")
+                .because("the file cannot work as it is, or works with a value that everybody knows (R-RD-03)")
+                .fix("replace it with the real value"),
             ));
         }
     }
@@ -162,7 +185,9 @@ fn find_placeholder(text: &str, brackets: Brackets) -> Option<&str> {
     // No placeholder is shorter than `xxx`. Each blank of an indented text makes an empty word.
     words.filter(|word| word.len() >= 3).find(|word| {
         let x = word.bytes().all(|b| matches!(b, b'x' | b'X'));
-        let zone = word.strip_prefix('Z').is_some_and(|digits| digits.len() >= 5 && is_sequential(digits));
+        let zone = word
+            .strip_prefix('Z')
+            .is_some_and(|digits| digits.len() >= 5 && is_sequential(digits));
         x || zone || *word == "123456789012" || WORDS.iter().any(|known| word.eq_ignore_ascii_case(known))
     })
 }
@@ -177,7 +202,9 @@ fn find_bracketed(text: &str) -> Option<&str> {
         let group = text[..start].ends_with(['?', 'P']);
         let letters = name.starts_with(|c: char| c.is_ascii_alphabetic())
             && name.ends_with(|c: char| c.is_ascii_alphanumeric())
-            && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | ' ' | '.'));
+            && name
+                .chars()
+                .all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | ' ' | '.'));
         if inside[end..].starts_with('>') && letters && !group {
             return Some(&text[start..start + end + 2]);
         }
@@ -189,7 +216,10 @@ fn find_bracketed(text: &str) -> Option<&str> {
 /// Whether digits only count up or down: `123456`, `654321`.
 fn is_sequential(digits: &str) -> bool {
     let by = |step: u8| {
-        digits.as_bytes().windows(2).all(|pair| pair[0].is_ascii_digit() && pair[1] == advance_digit(pair[0], step))
+        digits
+            .as_bytes()
+            .windows(2)
+            .all(|pair| pair[0].is_ascii_digit() && pair[1] == advance_digit(pair[0], step))
     };
     by(1) || by(9)
 }

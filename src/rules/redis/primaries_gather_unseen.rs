@@ -47,8 +47,10 @@ fn find_unmonitored_primary_imbalance(blueprint: &Blueprint, findings: &mut Vec<
     if monitoring.is_some() && !off {
         return;
     }
-    for redis in
-        blueprint.redis.iter().filter(|redis| redis.is_self_hosted() && redis.spec.topology == Topology::Cluster)
+    for redis in blueprint
+        .redis
+        .iter()
+        .filter(|redis| redis.is_self_hosted() && redis.spec.topology == Topology::Cluster)
     {
         for region in blueprint.regions.iter().filter(|region| redis.in_region(region)) {
             let zones = &region.spec.zones;
@@ -56,7 +58,9 @@ fn find_unmonitored_primary_imbalance(blueprint: &Blueprint, findings: &mut Vec<
             if zones.len() < 2 || losses.iter().any(|loss| !loss.survives()) {
                 continue;
             }
-            let Some(first) = losses.iter().find(|loss| !loss.next_stops.is_empty()) else { continue };
+            let Some(first) = losses.iter().find(|loss| !loss.next_stops.is_empty()) else {
+                continue;
+            };
             let lost = &first.zone;
             let next = &first.next_stops[0];
             let at = path!["redis", redis.name];
@@ -64,7 +68,9 @@ fn find_unmonitored_primary_imbalance(blueprint: &Blueprint, findings: &mut Vec<
                 "after a failover from zone `{lost}`, the loss of `{next}` stops `{}`, and no alert warns you",
                 redis.name
             );
-            let mut finding = RULE.finding(Place::Key(at.clone()), title).label("it does not fail back automatically");
+            let mut finding = RULE
+                .finding(Place::Key(at.clone()), title)
+                .label("it does not fail back automatically");
             finding = if off {
                 let alert = path!["monitoring", "alerts", ALERT, "enabled"];
                 finding
@@ -78,7 +84,10 @@ fn find_unmonitored_primary_imbalance(blueprint: &Blueprint, findings: &mut Vec<
             };
             findings.push(
                 finding
-                    .also(Place::Key(path!["regions", region.name, "zones"]), format!("{} zones", zones.len()))
+                    .also(
+                        Place::Key(path!["regions", region.name, "zones"]),
+                        format!("{} zones", zones.len()),
+                    )
                     .because(format!(
                         "replicas in other zones replace the primaries of `{lost}`, so `{next}` may hold at least \
                          half of the {} primaries; without it, the cluster cannot reach {} votes (X-RD-6)",

@@ -49,7 +49,11 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_unprotected_redis(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for redis in blueprint.redis.iter().filter(|redis| redis.is_self_hosted() && redis.spec.tls.is_none()) {
+    for redis in blueprint
+        .redis
+        .iter()
+        .filter(|redis| redis.is_self_hosted() && redis.spec.tls.is_none())
+    {
         let on_hosts = !redis.on_kubernetes();
         if on_hosts && redis.spec.hosts.values().all(|host| is_loopback(host.address.as_str())) {
             continue;
@@ -59,12 +63,15 @@ fn find_unprotected_redis(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>)
             findings.push(no_auth_finding(redis, on_hosts).rests_on(at.key("tls")));
         } else if on_hosts {
             findings.push(
-                RULE.finding(Place::Key(at.clone()), format!("connections to `{}` are not encrypted", redis.name))
-                    .label("no `tls`")
-                    .also(Place::Key(at.key("hosts")), "over the network between these hosts")
-                    .rests_on(at.key("tls"))
-                    .because("passwords, replication and every key can be read in transit (R-RD-18)")
-                    .fix("write `tls: {certificates: DIRECTORY}`"),
+                RULE.finding(
+                    Place::Key(at.clone()),
+                    format!("connections to `{}` are not encrypted", redis.name),
+                )
+                .label("no `tls`")
+                .also(Place::Key(at.key("hosts")), "over the network between these hosts")
+                .rests_on(at.key("tls"))
+                .because("passwords, replication and every key can be read in transit (R-RD-18)")
+                .fix("write `tls: {certificates: DIRECTORY}`"),
             );
         }
     }
@@ -72,16 +79,29 @@ fn find_unprotected_redis(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>)
 
 fn no_auth_finding(redis: &Redis, on_hosts: bool) -> Diagnostic {
     let at = path!["redis", redis.name];
-    let who = if on_hosts { "anyone who reaches the port" } else { "every pod that the NetworkPolicies let in" };
-    RULE.finding(Place::Value(at.key("auth").key("enabled")), format!("`{}` does not authenticate clients", redis.name))
-        .label("authentication is disabled")
-        .because(format!("without passwords or client certificates, {who} can read and delete everything (R-RD-18)"))
-        .fix("write `enabled: true`, the default; or `tls`, which then requires client certificates")
+    let who = if on_hosts {
+        "anyone who reaches the port"
+    } else {
+        "every pod that the NetworkPolicies let in"
+    };
+    RULE.finding(
+        Place::Value(at.key("auth").key("enabled")),
+        format!("`{}` does not authenticate clients", redis.name),
+    )
+    .label("authentication is disabled")
+    .because(format!(
+        "without passwords or client certificates, {who} can read and delete everything (R-RD-18)"
+    ))
+    .fix("write `enabled: true`, the default; or `tls`, which then requires client certificates")
 }
 
 fn find_unprotected_redis_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     find_open_stores(files, findings);
-    for file in redis_settings(files).iter().filter(|it| it.store.is_none()).map(|it| it.file) {
+    for file in redis_settings(files)
+        .iter()
+        .filter(|it| it.store.is_none())
+        .map(|it| it.file)
+    {
         // Without a plain port, clients need a certificate or the socket.
         let has_no_port = first_argument(file, "port").is_some_and(|(_, port)| port == "0");
         if asks_for_credentials(file)
@@ -118,7 +138,12 @@ fn find_unprotected_redis_in_files(files: &View<'_>, findings: &mut Vec<Diagnost
 
 fn asks_for_credentials(file: &Node) -> bool {
     let has = |name| find_directive(file, name).is_some_and(|(_, value)| !value.is_empty());
-    let mut users = file.map().unwrap_or_default().iter().filter(|entry| &*entry.key == "user").map(directive_value);
+    let mut users = file
+        .map()
+        .unwrap_or_default()
+        .iter()
+        .filter(|entry| &*entry.key == "user")
+        .map(directive_value);
     let is_closed = |rules: &str| rules.contains(" off") || !rules.contains(" nopass");
     has("requirepass") || has("aclfile") || users.any(|rules| rules.starts_with("default ") && is_closed(rules))
 }
@@ -127,9 +152,12 @@ fn find_open_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     check_stores(view, &["auth", "redisSecret"], findings, |store| {
         let missing = store.switch(StoreDuty::Authentication)?;
         (!store.configs_of(Kind::Redis).any(asks_for_credentials)).then(|| {
-            RULE.finding(missing.place(), format!("`{}` does not authenticate clients", store.name.escape_debug()))
-                .because("anyone who reaches the port can read and delete everything (R-RD-18)")
-                .fix(format!("give it a password with `{}`", missing.field))
+            RULE.finding(
+                missing.place(),
+                format!("`{}` does not authenticate clients", store.name.escape_debug()),
+            )
+            .because("anyone who reaches the port can read and delete everything (R-RD-18)")
+            .fix(format!("give it a password with `{}`", missing.field))
         })
     });
 }

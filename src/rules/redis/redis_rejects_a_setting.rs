@@ -43,7 +43,12 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 const DIRECTIVES: &str = include_str!("directives.txt");
-const SIZES: [&str; 4] = ["maxmemory", "repl-backlog-size", "auto-aof-rewrite-min-size", "proto-max-bulk-len"];
+const SIZES: [&str; 4] = [
+    "maxmemory",
+    "repl-backlog-size",
+    "auto-aof-rewrite-min-size",
+    "proto-max-bulk-len",
+];
 const NUMBERS: &str = "cluster-node-timeout down-after-milliseconds failover-timeout maxclients min-replicas-max-lag \
     min-replicas-to-write parallel-syncs repl-backlog-ttl repl-timeout replica-priority tcp-keepalive timeout";
 const SWITCHES: &str = "appendonly cluster-enabled cluster-require-full-coverage no-appendfsync-on-rewrite \
@@ -60,25 +65,41 @@ const POLICIES: [&str; 10] = [
     "volatile-random",
     "volatile-ttl",
 ];
-const OF_A_PRIMARY: [&str; 5] =
-    ["auth-pass", "auth-user", "down-after-milliseconds", "failover-timeout", "parallel-syncs"];
+const OF_A_PRIMARY: [&str; 5] = [
+    "auth-pass",
+    "auth-user",
+    "down-after-milliseconds",
+    "failover-timeout",
+    "parallel-syncs",
+];
 
 fn find_rejected_settings(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let known: BTreeSet<&str> = DIRECTIVES.lines().collect();
     // A provider has parameters of its own.
-    let all = redis_settings(view).into_iter().filter(|it| it.store.is_none_or(|store| store.object.is_some()));
+    let all = redis_settings(view)
+        .into_iter()
+        .filter(|it| it.store.is_none_or(|store| store.object.is_some()));
     for entry in all.flat_map(|settings| settings.file.map().unwrap_or_default()) {
-        let value = check_value(&entry.key.to_ascii_lowercase(), directive_value(entry), entry.value.span);
+        let value = check_value(
+            &entry.key.to_ascii_lowercase(),
+            directive_value(entry),
+            entry.value.span,
+        );
         findings.extend(value.or_else(|| check_name(entry, &known)));
     }
-    for container in all_objects(view).filter_map(Object::template).flat_map(|it| list_at(it, &["spec", "containers"]))
+    for container in all_objects(view)
+        .filter_map(Object::template)
+        .flat_map(|it| list_at(it, &["spec", "containers"]))
     {
         let is_redis = text_at(container, &["image"]).is_some_and(|it| it.contains("redis") || it.contains("valkey"));
         let option = is_redis.then(|| command_option(container, "--maxmemory")).flatten();
         findings
             .extend(option.and_then(|(node, size)| check_value("maxmemory", size.trim_end_matches(';'), node.span)));
     }
-    let lines = view.written_settings(Kind::Sentinel).flat_map(sentinel_lines).filter(|line| is_literal(line.primary));
+    let lines = view
+        .written_settings(Kind::Sentinel)
+        .flat_map(sentinel_lines)
+        .filter(|line| is_literal(line.primary));
     findings.extend(lines.filter_map(|line| check_value(line.option, line.value, line.entry.value.span)));
     findings.extend(view.of(Kind::Sentinel).filter_map(check_primary_names));
     for monitor in sentinel_monitors(view).filter(|it| is_literal(it.name) && is_literal(it.host)) {
@@ -88,7 +109,10 @@ fn find_rejected_settings(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 .finding(monitor.place(), "Sentinel does not resolve the name of the primary")
                 .because("by default it takes only IP addresses, and does not start with a name")
                 .fix("add `sentinel resolve-hostnames yes` and `sentinel announce-hostnames yes`");
-            findings.push(doubted(finding, "releases before 6.2 resolve it once, and a script may replace it"));
+            findings.push(doubted(
+                finding,
+                "releases before 6.2 resolve it once, and a script may replace it",
+            ));
         }
     }
 }
@@ -102,8 +126,14 @@ fn check_value(name: &str, text: &str, span: Span) -> Option<Diagnostic> {
         _ if SIZES.contains(&name) => (redis_size(&value).is_some(), "a whole number with `kb`, `mb` or `gb`"),
         _ if is_in(NUMBERS) => (value.parse::<u64>().is_ok(), "a whole number without a unit"),
         _ if is_in(SWITCHES) => (matches!(&*value, "yes" | "no"), "`yes` or `no`"),
-        "appendfsync" => (matches!(&*value, "always" | "everysec" | "no"), "`always`, `everysec` or `no`"),
-        "maxmemory-policy" => (POLICIES.contains(&&*value), "a policy such as `noeviction` or `allkeys-lru`"),
+        "appendfsync" => (
+            matches!(&*value, "always" | "everysec" | "no"),
+            "`always`, `everysec` or `no`",
+        ),
+        "maxmemory-policy" => (
+            POLICIES.contains(&&*value),
+            "a policy such as `noeviction` or `allkeys-lru`",
+        ),
         "save" => (text.parse::<u64>().is_err(), "pairs of seconds and changes"),
         _ => return None,
     };
@@ -117,24 +147,42 @@ fn check_value(name: &str, text: &str, span: Span) -> Option<Diagnostic> {
 fn check_name(entry: &Entry, known: &BTreeSet<&str>) -> Option<Diagnostic> {
     let name = Some(entry.key.to_ascii_lowercase()).filter(|name| !known.contains(name.as_str()) && name.len() > 5)?;
     let dashed = name.replace('_', "-");
-    let mut near = known.iter().filter(|directive| directive.len().abs_diff(dashed.len()) <= 1);
+    let mut near = known
+        .iter()
+        .filter(|directive| directive.len().abs_diff(dashed.len()) <= 1);
     let meant = near.find(|directive| strsim::osa_distance(directive, &dashed) <= 1)?;
     let finding = RULE
-        .finding(Place::Span(entry.key_span), format!("Redis has no directive `{}`", name.escape_debug()))
+        .finding(
+            Place::Span(entry.key_span),
+            format!("Redis has no directive `{}`", name.escape_debug()),
+        )
         .because("it does not start with an unknown directive")
         .fix(format!("write `{meant}`"));
     Some(doubted(finding, "a fork or a later release may have it"))
 }
 
 fn check_primary_names(file: &Node) -> Option<Diagnostic> {
-    let names: BTreeSet<&str> = sentinel_lines(file).filter(|it| it.option == "monitor").map(|it| it.primary).collect();
+    let names: BTreeSet<&str> = sentinel_lines(file)
+        .filter(|it| it.option == "monitor")
+        .map(|it| it.primary)
+        .collect();
     let first = names.first().filter(|_| names.iter().all(|name| is_literal(name)))?;
     let mut options = sentinel_lines(file).filter(|line| OF_A_PRIMARY.contains(&line.option) && !line.value.is_empty());
     let line = options.find(|line| !names.contains(line.primary) && is_literal(line.primary))?;
     let finding = RULE
-        .finding(Place::Span(line.entry.value.span), format!("`{}` names a primary that is not monitored", line.option))
+        .finding(
+            Place::Span(line.entry.value.span),
+            format!("`{}` names a primary that is not monitored", line.option),
+        )
         .because("Sentinel does not start with an option for an unknown primary")
-        .fix(format!("use the name from `sentinel monitor`: `{}`", first.escape_debug()));
+        .fix(format!(
+            "use the name from `sentinel monitor`: `{}`",
+            first.escape_debug()
+        ));
     let includes = find_directive(file, "include").is_some();
-    Some(if includes { doubted(finding, "an included file may monitor it") } else { finding })
+    Some(if includes {
+        doubted(finding, "an included file may monitor it")
+    } else {
+        finding
+    })
 }

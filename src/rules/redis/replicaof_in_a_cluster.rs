@@ -34,13 +34,18 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_replicaof_in_cluster_mode(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for file in
-        redis_settings(files).into_iter().map(|settings| settings.file).filter(|file| is_on(file, "cluster-enabled"))
+    for file in redis_settings(files)
+        .into_iter()
+        .map(|settings| settings.file)
+        .filter(|file| is_on(file, "cluster-enabled"))
     {
-        let follows = ["replicaof", "slaveof"].into_iter().filter_map(|name| find_directive(file, name));
+        let follows = ["replicaof", "slaveof"]
+            .into_iter()
+            .filter_map(|name| find_directive(file, name));
         for (entry, _) in follows.filter(|(_, words)| !words.eq_ignore_ascii_case("no one")) {
-            let mut finding =
-                RULE.finding(Place::Span(entry.key_span), "Redis does not start").label("not allowed in cluster mode");
+            let mut finding = RULE
+                .finding(Place::Span(entry.key_span), "Redis does not start")
+                .label("not allowed in cluster mode");
             if let Some((enabled, _)) = find_directive(file, "cluster-enabled") {
                 finding = finding.also(Place::Span(enabled.key_span), "this is cluster mode");
             }

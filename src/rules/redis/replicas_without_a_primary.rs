@@ -49,11 +49,20 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 /// Words in a pod template that suggest replication or a setup script.
-const REPLICATION_HINTS: [&str; 6] = ["replicaof", "slaveof", "cluster-enabled", "sentinel", "redis-cli", ".sh"];
+const REPLICATION_HINTS: [&str; 6] = [
+    "replicaof",
+    "slaveof",
+    "cluster-enabled",
+    "sentinel",
+    "redis-cli",
+    ".sh",
+];
 
 fn find_unreplicated_pods(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for object in all_objects(files).filter(|object| matches!(object.kind(), "Deployment" | "StatefulSet")) {
-        let Some(count) = int_at(object.node, &["spec", "replicas"]).filter(|count| *count > 1) else { continue };
+        let Some(count) = int_at(object.node, &["spec", "replicas"]).filter(|count| *count > 1) else {
+            continue;
+        };
         let Some(template) = object.template() else { continue };
         let mut containers = list_at(template, &["spec", "containers"]);
         let is_alone = containers.any(|container| files.server_in(container).is_some_and(runs_alone));
@@ -64,8 +73,9 @@ fn find_unreplicated_pods(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let services = selecting_services(files, object, template);
         let is_headless = services.iter().all(|service| service.text("spec.clusterIP") == "None");
         let by_name = object.kind() == "StatefulSet" && is_headless;
-        let is_served =
-            services.iter().any(|service| contains_any(service.at("spec.ports"), &["6379", "redis", "valkey"]));
+        let is_served = services
+            .iter()
+            .any(|service| contains_any(service.at("spec.ports"), &["6379", "redis", "valkey"]));
         let is_client = |other: &&Node| !is_tool(*other) && files.server_in(other).is_none();
         let sidecar = list_at(template, &["spec", "containers"])
             .filter(is_client)
@@ -73,12 +83,22 @@ fn find_unreplicated_pods(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let place =
             node_at(object.node, &["spec", "replicas"]).map_or_else(|| object.place(), |node| Place::Span(node.span));
         let mut finding = RULE
-            .finding(place, format!("{count} Redis pods run without replication: `{}`", object.name().escape_debug()))
+            .finding(
+                place,
+                format!(
+                    "{count} Redis pods run without replication: `{}`",
+                    object.name().escape_debug()
+                ),
+            )
             .label("each has data of its own")
             .because("without `replicaof` or cluster mode, data written to one pod is missing on the others")
             .fix("write `replicas: 1`; for more, a primary with replicas and sentinels, or a Redis Cluster");
         if sidecar {
-            lower(&mut finding, Level::Info, "each Redis serves the program in its own pod");
+            lower(
+                &mut finding,
+                Level::Info,
+                "each Redis serves the program in its own pod",
+            );
         } else if by_name {
             files.mark_doubted(&mut finding, "clients may shard the keys over the pods");
         } else if prepared {
@@ -93,9 +113,9 @@ fn contains_any(node: &Node, words: &[&str]) -> bool {
     match &node.kind {
         NodeKind::Scalar(scalar) => words.iter().any(|word| scalar.text.contains(word)),
         NodeKind::List(items) => items.iter().any(|item| contains_any(item, words)),
-        NodeKind::Map(entries) => {
-            entries.iter().any(|entry| !entry.key.ends_with("Probe") && contains_any(&entry.value, words))
-        }
+        NodeKind::Map(entries) => entries
+            .iter()
+            .any(|entry| !entry.key.ends_with("Probe") && contains_any(&entry.value, words)),
     }
 }
 

@@ -57,15 +57,23 @@ const LAG: Duration = Duration::from_secs(10);
 
 fn find_unbounded_replication_loss(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let system = figures::unplanned_system(blueprint);
-    for redis in system.redis().filter(|redis| redis.is_self_hosted() && durable_contents(redis).is_some()) {
+    for redis in system
+        .redis()
+        .filter(|redis| redis.is_self_hosted() && durable_contents(redis).is_some())
+    {
         if redis.spec.replicas_per_shard < 2 || redis.spec.min_replicas_to_write > 0 {
             continue;
         }
         let scenarios = [Scenario::PrimaryLoss, Scenario::NodeLoss, Scenario::ZoneLoss];
-        let targets =
-            scenarios.into_iter().filter_map(|scenario| targets::rpo(blueprint, &target_item(&redis), Some(scenario)));
-        let Some(rpo) = targets.min_by_key(|rpo| rpo.value) else { continue };
-        let Some(loss) = figures::redis_failover_loss(&redis).filter(|loss| loss.exceeds(rpo.value)) else { continue };
+        let targets = scenarios
+            .into_iter()
+            .filter_map(|scenario| targets::rpo(blueprint, &target_item(&redis), Some(scenario)));
+        let Some(rpo) = targets.min_by_key(|rpo| rpo.value) else {
+            continue;
+        };
+        let Some(loss) = figures::redis_failover_loss(&redis).filter(|loss| loss.exceeds(rpo.value)) else {
+            continue;
+        };
         let timeout = redis.spec.node_timeout;
         let followed = timeout.millis().saturating_mul(11);
         if rpo.value.millis() == 0 || rpo.value.millis() >= followed {
@@ -99,18 +107,27 @@ fn find_unbounded_replication_loss(blueprint: &Blueprint, findings: &mut Vec<Dia
 fn find_unbounded_loss_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for settings in redis_settings(view) {
         let written = |names: [&str; 2], value: &str| {
-            names.iter().filter_map(|name| first_argument(settings.file, name)).find(|(_, own)| *own == value)
+            names
+                .iter()
+                .filter_map(|name| first_argument(settings.file, name))
+                .find(|(_, own)| *own == value)
         };
         // With one replica, the limit would stop writes after every failover.
-        let can_limit = settings.store.and_then(|store| store.members).is_none_or(|members| members.value > 2);
+        let can_limit = settings
+            .store
+            .and_then(|store| store.members)
+            .is_none_or(|members| members.value > 2);
         if let Some((entry, _)) = written(["min-replicas-to-write", "min-replicas-max-lag"], "0")
             && can_limit
             && is_on(settings.file, "appendonly")
         {
             findings.push(
-                RULE.finding(Place::Span(entry.value.span), "a primary that is cut off keeps accepting writes")
-                    .because("all of them are lost when a replica has taken over (F-RD-15)")
-                    .fix("with two replicas or more, write `min-replicas-to-write 1` and `min-replicas-max-lag 10`"),
+                RULE.finding(
+                    Place::Span(entry.value.span),
+                    "a primary that is cut off keeps accepting writes",
+                )
+                .because("all of them are lost when a replica has taken over (F-RD-15)")
+                .fix("with two replicas or more, write `min-replicas-to-write 1` and `min-replicas-max-lag 10`"),
             );
         }
         if let Some((entry, _)) = written(["replica-read-only", "slave-read-only"], "no") {

@@ -42,13 +42,19 @@ fn find_loopback_monitors(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let monitors = || sentinel_monitors(view).filter(|it| is_loopback(it.host) && it.quorum.is_none_or(|n| n > 1));
     let mut ports: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for monitor in monitors() {
-        ports.entry(monitor.name).or_default().extend(first_argument(monitor.file, "port").map(|(_, port)| port));
+        ports
+            .entry(monitor.name)
+            .or_default()
+            .extend(first_argument(monitor.file, "port").map(|(_, port)| port));
     }
     for monitor in monitors().filter(|monitor| ports.get(monitor.name).is_none_or(|ports| ports.len() < 2)) {
         findings.push(
             RULE.finding(
                 monitor.place(),
-                format!("`{}` is a different Redis for every sentinel", monitor.name.escape_debug()),
+                format!(
+                    "`{}` is a different Redis for every sentinel",
+                    monitor.name.escape_debug()
+                ),
             )
             .label(format!("{} is the sentinel's own host", monitor.host))
             .because(

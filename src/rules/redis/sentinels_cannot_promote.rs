@@ -51,18 +51,31 @@ fn find_impossible_promotions(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         followed.extend(followed_primary(file).filter(|(host, _)| !is_loopback(host)));
     }
     for group in watched_groups(view) {
-        let replicas: Vec<&Node> = group.servers.iter().copied().filter(|it| followed_primary(it).is_some()).collect();
+        let replicas: Vec<&Node> = group
+            .servers
+            .iter()
+            .copied()
+            .filter(|it| followed_primary(it).is_some())
+            .collect();
         let ineligible = check_priorities(if replicas.is_empty() { &group.servers } else { &replicas });
         findings.extend(ineligible.map(|finding| doubted(finding, "other replicas may run elsewhere")));
         findings.extend(group.servers.iter().filter_map(|file| check_server(&group, file)));
-        findings.extend(check_names(&group).into_iter().chain(check_address(&group, &by_host, &followed)));
+        findings.extend(
+            check_names(&group)
+                .into_iter()
+                .chain(check_address(&group, &by_host, &followed)),
+        );
     }
     check_stores(view, &["customConfig"], findings, |store| {
         let fails_over = !store.is_standby && store.shards.is_none();
         check_priorities(&store.configs_of(Kind::Redis).filter(|_| fails_over).collect::<Vec<_>>())
     });
     let effect = "the sentinels watch nothing, so no failover happens";
-    findings.extend(unresolved_for_sentinels(view).iter().map(|name| unresolved_finding(&RULE, name, effect)));
+    findings.extend(
+        unresolved_for_sentinels(view)
+            .iter()
+            .map(|name| unresolved_finding(&RULE, name, effect)),
+    );
 }
 
 fn check_priorities(replicas: &[&Node]) -> Option<Diagnostic> {
@@ -90,21 +103,32 @@ fn check_server(group: &WatchedGroup<'_>, file: &Node) -> Option<Diagnostic> {
     }
     let command = |words: &str| words.split_whitespace().next().unwrap_or_default().to_ascii_uppercase();
     let renames = file.map()?.iter().filter(|entry| &*entry.key == "rename-command");
-    let (entry, name) = renames.map(|entry| (entry, command(directive_value(entry)))).find(|(_, name)| {
-        matches!(name.as_str(), "CONFIG" | "SLAVEOF" | "INFO" | "CLIENT" | "MULTI" | "EXEC")
-            && !monitor.options("rename-command").any(|line| command(line.value) == *name)
-    })?;
+    let (entry, name) = renames
+        .map(|entry| (entry, command(directive_value(entry))))
+        .find(|(_, name)| {
+            matches!(
+                name.as_str(),
+                "CONFIG" | "SLAVEOF" | "INFO" | "CLIENT" | "MULTI" | "EXEC"
+            ) && !monitor
+                .options("rename-command")
+                .any(|line| command(line.value) == *name)
+        })?;
     Some(
-        RULE.finding(Place::Span(entry.value.span), format!("the sentinels need the renamed command `{name}`"))
-            .also(monitor.place(), "they watch this Redis")
-            .because("a promotion fails if one of its commands is unknown")
-            .fix("restrict the command with an ACL instead, or tell the sentinels with `sentinel rename-command`"),
+        RULE.finding(
+            Place::Span(entry.value.span),
+            format!("the sentinels need the renamed command `{name}`"),
+        )
+        .also(monitor.place(), "they watch this Redis")
+        .because("a promotion fails if one of its commands is unknown")
+        .fix("restrict the command with an ACL instead, or tell the sentinels with `sentinel rename-command`"),
     )
 }
 
 fn check_names(group: &WatchedGroup<'_>) -> Option<Diagnostic> {
-    let mut monitors =
-        group.monitors.iter().filter(|it| is_literal(it.name) && is_literal(it.host) && !is_loopback(it.host));
+    let mut monitors = group
+        .monitors
+        .iter()
+        .filter(|it| is_literal(it.name) && is_literal(it.host) && !is_loopback(it.host));
     let first = monitors.next()?;
     let other = monitors.find(|other| other.name != first.name)?;
     Some(
@@ -121,7 +145,10 @@ fn check_address(
     by_host: &BTreeMap<&str, Vec<&Node>>,
     followed: &BTreeMap<&str, &str>,
 ) -> Option<Diagnostic> {
-    let monitor = group.monitors.first().filter(|monitor| monitor.port.parse::<u16>().is_ok())?;
+    let monitor = group
+        .monitors
+        .first()
+        .filter(|monitor| monitor.port.parse::<u16>().is_ok())?;
     let servers = by_host.get(monitor.host).map(Vec::as_slice).unwrap_or_default();
     let serves = |file: &&&Node| {
         listening_port(file) == monitor.port || first_argument(file, "tls-port").is_some_and(|it| it.1 == monitor.port)
@@ -129,16 +156,21 @@ fn check_address(
     let (title, (host, port)) = match servers.iter().find(serves) {
         Some(file) => ("the sentinel watches a replica as the primary", followed_primary(file)?),
         None if group.servers.is_empty() => {
-            let port = servers.first().map(|file| listening_port(file)).or(followed.get(monitor.host).copied())?;
-            ("the sentinel watches a port on which Redis does not listen", (monitor.host, port))
+            let port = servers
+                .first()
+                .map(|file| listening_port(file))
+                .or(followed.get(monitor.host).copied())?;
+            (
+                "the sentinel watches a port on which Redis does not listen",
+                (monitor.host, port),
+            )
         }
         None => return None,
     };
-    let finding = RULE.finding(monitor.place(), title).because("it does not see the real primary fail").fix(format!(
-        "monitor `{} {}`",
-        host.escape_debug(),
-        port.escape_debug()
-    ));
+    let finding = RULE
+        .finding(monitor.place(), title)
+        .because("it does not see the real primary fail")
+        .fix(format!("monitor `{} {}`", host.escape_debug(), port.escape_debug()));
     let is_other = port.parse::<u16>().is_ok() && (host, port) != (monitor.host, monitor.port);
     is_other.then(|| doubted(finding, "the running servers may differ from these files"))
 }

@@ -45,10 +45,17 @@ fn find_unsafe_sentinel_quorums(view: &View<'_>, findings: &mut Vec<Diagnostic>)
     check_stores(view, &["sentinel"], findings, |store| {
         let count = store.pod_counts(StorePodRole::Sentinels).next()?;
         let sentinels = count.value as usize;
-        match store.configs_of(Kind::Sentinel).flat_map(sentinel_lines).find(|line| line.option == "quorum") {
-            Some(line) => {
-                check_quorum(Place::Span(line.entry.value.span), store.name, line.value.parse().ok()?, sentinels)
-            }
+        match store
+            .configs_of(Kind::Sentinel)
+            .flat_map(sentinel_lines)
+            .find(|line| line.option == "quorum")
+        {
+            Some(line) => check_quorum(
+                Place::Span(line.entry.value.span),
+                store.name,
+                line.value.parse().ok()?,
+                sentinels,
+            ),
             None => check_quorum(count.place(), store.name, sentinels / 2 + 1, sentinels),
         }
     });
@@ -57,12 +64,19 @@ fn find_unsafe_sentinel_quorums(view: &View<'_>, findings: &mut Vec<Diagnostic>)
         for monitor in &group.monitors {
             let Some(quorum) = monitor.quorum else { continue };
             let readers = mounting_containers(view, monitor.file);
-            let pods = readers.iter().filter_map(|reader| int_at(reader.object.node, &["spec", "replicas"]));
-            let pods = pods.filter_map(|count| usize::try_from(count).ok()).reduce(usize::saturating_add);
+            let pods = readers
+                .iter()
+                .filter_map(|reader| int_at(reader.object.node, &["spec", "replicas"]));
+            let pods = pods
+                .filter_map(|count| usize::try_from(count).ok())
+                .reduce(usize::saturating_add);
             let written = group.monitors.len().max(monitor.options("known-sentinel").count() + 1);
             let (sentinels, doubt) = match pods.max(Some(written).filter(|count| *count > 1)) {
                 Some(count) => (count, "more sentinels may run elsewhere"),
-                None => (3, "the files do not show the number of sentinels, and three are assumed"),
+                None => (
+                    3,
+                    "the files do not show the number of sentinels, and three are assumed",
+                ),
             };
             findings
                 .extend(check_quorum(monitor.place(), monitor.name, quorum, sentinels).map(|it| doubted(it, doubt)));
@@ -72,11 +86,20 @@ fn find_unsafe_sentinel_quorums(view: &View<'_>, findings: &mut Vec<Diagnostic>)
 
 fn check_quorum(place: Place, name: &str, quorum: usize, sentinels: usize) -> Option<Diagnostic> {
     let (title, why) = if quorum > sentinels {
-        ("no failover can ever start", "the quorum is above the number of sentinels")
+        (
+            "no failover can ever start",
+            "the quorum is above the number of sentinels",
+        )
     } else if quorum == 1 && sentinels > 1 {
-        ("a single sentinel can declare it dead", "an isolated sentinel starts a failover of a healthy master")
+        (
+            "a single sentinel can declare it dead",
+            "an isolated sentinel starts a failover of a healthy master",
+        )
     } else if quorum == sentinels {
-        ("no failover is possible when a host is lost", "a failover needs every sentinel")
+        (
+            "no failover is possible when a host is lost",
+            "a failover needs every sentinel",
+        )
     } else {
         return None;
     };

@@ -45,7 +45,12 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Redis,
     level: Level::Error,
     security: false,
-    fields: &["redis.*.hosts", "redis.*.replicasPerShard", "redis.*.use", "regions.*.zones"],
+    fields: &[
+        "redis.*.hosts",
+        "redis.*.replicasPerShard",
+        "redis.*.use",
+        "regions.*.zones",
+    ],
     check: Check::Both(find_single_zone_shards, find_stores_in_one_place),
 };
 
@@ -61,7 +66,10 @@ fn find_single_zone_shards(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
             if zones.len() < 2 {
                 continue;
             }
-            for loss in zone_losses(&nodes, zones).into_iter().filter(|loss| !loss.shards_lost.is_empty()) {
+            for loss in zone_losses(&nodes, zones)
+                .into_iter()
+                .filter(|loss| !loss.shards_lost.is_empty())
+            {
                 findings.push(single_zone_finding(redis, &nodes, &loss.zone, &loss.shards_lost));
             }
         }
@@ -106,7 +114,10 @@ fn single_zone_finding(redis: &Redis, nodes: &[Node], zone: &str, shards: &[u32]
         )
         .label(format!("{all} hosts in `{zone}` for {} shards", redis.spec.shards()));
     for node in here {
-        finding = finding.also(Place::Value(at.key(&node.name).key("zone")), format!("a copy of shard {}", node.shard));
+        finding = finding.also(
+            Place::Value(at.key(&node.name).key("zone")),
+            format!("a copy of shard {}", node.shard),
+        );
     }
     finding
         .because(format!(
@@ -114,21 +125,35 @@ fn single_zone_finding(redis: &Redis, nodes: &[Node], zone: &str, shards: &[u32]
             names.join(" and "),
             shards[0]
         ))
-        .fix(format!("move hosts from `{zone}` to other zones, until it has at most {}", redis.spec.shards()))
+        .fix(format!(
+            "move hosts from `{zone}` to other zones, until it has at most {}",
+            redis.spec.shards()
+        ))
 }
 
 fn find_stores_in_one_place(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    check_stores(view, &["replicas", "clusterSize", "affinity", "nodeSelector"], findings, |store| {
-        if store.engine != StoreEngine::Redis || store.is_standby {
-            return None;
-        }
-        let Some(members) = store.members.filter(|members| members.value == 1) else {
-            return check_spread(&RULE, store, |_| false);
-        };
-        let finding = RULE
-            .finding(members.place(), format!("a primary of `{}` has no replica", store.name.escape_debug()))
-            .because("its keys cannot be read or written until its node is back (X-RD-5)")
-            .fix(format!("change `{}` so that each primary has a replica in another zone", members.field));
-        Some(doubted(finding, "it may be a cache that its clients can do without"))
-    });
+    check_stores(
+        view,
+        &["replicas", "clusterSize", "affinity", "nodeSelector"],
+        findings,
+        |store| {
+            if store.engine != StoreEngine::Redis || store.is_standby {
+                return None;
+            }
+            let Some(members) = store.members.filter(|members| members.value == 1) else {
+                return check_spread(&RULE, store, |_| false);
+            };
+            let finding = RULE
+                .finding(
+                    members.place(),
+                    format!("a primary of `{}` has no replica", store.name.escape_debug()),
+                )
+                .because("its keys cannot be read or written until its node is back (X-RD-5)")
+                .fix(format!(
+                    "change `{}` so that each primary has a replica in another zone",
+                    members.field
+                ));
+            Some(doubted(finding, "it may be a cache that its clients can do without"))
+        },
+    );
 }

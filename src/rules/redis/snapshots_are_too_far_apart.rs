@@ -38,7 +38,12 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Redis,
     level: Level::Error,
     security: false,
-    fields: &["redis.*.backup.snapshot", "redis.*.objectives.rpo", "redis.*.use", "objectives.scenarios"],
+    fields: &[
+        "redis.*.backup.snapshot",
+        "redis.*.objectives.rpo",
+        "redis.*.use",
+        "objectives.scenarios",
+    ],
     check: Check::Blueprint(find_snapshot_gaps_above_rpo),
 };
 
@@ -66,7 +71,12 @@ fn find_snapshot_gaps_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagno
         findings.push(
             RULE.finding(
                 Place::Value(item.at.key("backup").key("snapshot")),
-                format!("{:#} of {kept} may be lost, but the RPO of `{}` is {:#}", loss.worst(), redis.name, rpo.value),
+                format!(
+                    "{:#} of {kept} may be lost, but the RPO of `{}` is {:#}",
+                    loss.worst(),
+                    redis.name,
+                    rpo.value
+                ),
             )
             .label(format!("up to {gap:#} between snapshots"))
             .also(Place::Value(rpo.at), format!("{:#} may be lost", rpo.value))

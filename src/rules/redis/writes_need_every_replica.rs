@@ -38,13 +38,29 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_unreachable_write_quorums(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     check_stores(view, &["replicas", "clusterSize", "customConfig"], findings, |store| {
-        check_minimum(store.configs_of(Kind::Redis).next()?, store.members?.value.checked_sub(1)? as usize)
+        check_minimum(
+            store.configs_of(Kind::Redis).next()?,
+            store.members?.value.checked_sub(1)? as usize,
+        )
     });
     for group in watched_groups(view).iter().filter(|_| view.is_hand_written()) {
-        let written = group.servers.iter().filter(|file| followed_primary(file).is_some()).count();
+        let written = group
+            .servers
+            .iter()
+            .filter(|file| followed_primary(file).is_some())
+            .count();
         // One file may serve many hosts. Each usually has a sentinel, and the quorum is their majority.
-        let quorum = group.monitors.iter().filter_map(|monitor| monitor.quorum).max().unwrap_or(2);
-        let replicas = if written > 1 { written } else { (quorum.max(2) - 1).saturating_mul(2) };
+        let quorum = group
+            .monitors
+            .iter()
+            .filter_map(|monitor| monitor.quorum)
+            .max()
+            .unwrap_or(2);
+        let replicas = if written > 1 {
+            written
+        } else {
+            (quorum.max(2) - 1).saturating_mul(2)
+        };
         let finding = group.servers.iter().find_map(|file| check_minimum(file, replicas));
         findings.extend(finding.map(|finding| doubted(finding, "more replicas may run than the files suggest")));
     }
@@ -63,6 +79,9 @@ fn check_minimum(file: &Node, replicas: usize) -> Option<Diagnostic> {
         RULE.finding_as(level, Place::Span(entry.value.span), title)
             .label(format!("needs {needed} of {replicas} replicas"))
             .because("the primary answers NOREPLICAS while fewer replicas are connected (F-RD-15)")
-            .fix(format!("write `min-replicas-to-write {}`, or add replicas", replicas.saturating_sub(1))),
+            .fix(format!(
+                "write `min-replicas-to-write {}`, or add replicas",
+                replicas.saturating_sub(1)
+            )),
     )
 }

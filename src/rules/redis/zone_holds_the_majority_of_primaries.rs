@@ -42,8 +42,10 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_zones_with_too_many_primaries(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for redis in
-        blueprint.redis.iter().filter(|redis| redis.is_self_hosted() && redis.spec.topology == Topology::Cluster)
+    for redis in blueprint
+        .redis
+        .iter()
+        .filter(|redis| redis.is_self_hosted() && redis.spec.topology == Topology::Cluster)
     {
         for region in blueprint.regions.iter().filter(|region| redis.in_region(region)) {
             let zones = &region.spec.zones;
@@ -52,7 +54,9 @@ fn find_zones_with_too_many_primaries(blueprint: &Blueprint, findings: &mut Vec<
             }
             let losses = zone_losses(&redis.nodes(region), zones);
             let worst = losses.iter().filter(|loss| loss.primaries_left < loss.majority);
-            let Some(worst) = worst.min_by_key(|loss| loss.primaries_left) else { continue };
+            let Some(worst) = worst.min_by_key(|loss| loss.primaries_left) else {
+                continue;
+            };
             findings.push(majority_finding(redis, worst, (&region.name, zones.len())));
             // Other regions have the same layout or the same fix.
             break;
@@ -64,16 +68,26 @@ fn majority_finding(redis: &Redis, worst: &ZoneLoss, (region, zones): (&str, usi
     let at = path!["redis", redis.name];
     let shards = redis.spec.shards();
     let left = worst.primaries_left;
-    let place = if redis.on_kubernetes() { Place::Value(at.key("shards")) } else { Place::Key(at.key("hosts")) };
-    RULE.finding(place, format!("the loss of zone `{}` stops `{}`", worst.zone, redis.name))
-        .label(format!("{} of {shards} primaries are in that zone", worst.primaries_lost))
-        .also(Place::Key(path!["regions", region, "zones"]), format!("{zones} zones"))
-        .because(format!(
-            "a failover needs the votes of {} of {shards} primaries, including the lost ones in the total; {left} are \
+    let place = if redis.on_kubernetes() {
+        Place::Value(at.key("shards"))
+    } else {
+        Place::Key(at.key("hosts"))
+    };
+    RULE.finding(
+        place,
+        format!("the loss of zone `{}` stops `{}`", worst.zone, redis.name),
+    )
+    .label(format!(
+        "{} of {shards} primaries are in that zone",
+        worst.primaries_lost
+    ))
+    .also(Place::Key(path!["regions", region, "zones"]), format!("{zones} zones"))
+    .because(format!(
+        "a failover needs the votes of {} of {shards} primaries, including the lost ones in the total; {left} are \
              left (X-RD-5, F-RD-07)",
-            worst.majority
-        ))
-        .fix(suggest_fix(redis, zones))
+        worst.majority
+    ))
+    .fix(suggest_fix(redis, zones))
 }
 
 fn suggest_fix(redis: &Redis, zones: usize) -> String {
@@ -88,18 +102,28 @@ fn suggest_fix(redis: &Redis, zones: usize) -> String {
     let next = (redis.spec.shards() + 1..=redis.spec.shards() + 3).find(survives);
     next.map_or_else(
         || "use more zones".to_owned(),
-        |shards| format!("write `shards: {shards}`: a zone then holds at most {}", shards.div_ceil(zones)),
+        |shards| {
+            format!(
+                "write `shards: {shards}`: a zone then holds at most {}",
+                shards.div_ceil(zones)
+            )
+        },
     )
 }
 
 fn find_clusters_without_a_majority(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     check_stores(view, &["clusterSize", "replicas"], findings, |store| {
         // A provider promotes replicas without a vote.
-        let shards = store.shards.filter(|shards| (1..3).contains(&shards.value) && store.object.is_some())?;
+        let shards = store
+            .shards
+            .filter(|shards| (1..3).contains(&shards.value) && store.object.is_some())?;
         Some(
-            RULE.finding(shards.place(), format!("`{}` has too few primaries to fail over", store.name.escape_debug()))
-                .because("a replica needs the votes of most primaries, and the failed one counts (F-RD-07)")
-                .fix(format!("set `{}` to 3 or more", shards.field)),
+            RULE.finding(
+                shards.place(),
+                format!("`{}` has too few primaries to fail over", store.name.escape_debug()),
+            )
+            .because("a replica needs the votes of most primaries, and the failed one counts (F-RD-07)")
+            .fix(format!("set `{}` to 3 or more", shards.field)),
         )
     });
 }

@@ -38,7 +38,10 @@ fn find_deprecated_breaker_fields(files: &View<'_>, findings: &mut Vec<Diagnosti
     let objects = istio_objects(files, "DestinationRule").chain(istio_objects(files, "VirtualService"));
     for object in objects {
         let breakers = find_entries(object.node, "outlierDetection");
-        for entry in breakers.into_iter().filter_map(|breaker| breaker.value.entry("consecutiveErrors")) {
+        for entry in breakers
+            .into_iter()
+            .filter_map(|breaker| breaker.value.entry("consecutiveErrors"))
+        {
             findings.push(
                 RULE.finding(
                     Place::Span(entry.key_span),

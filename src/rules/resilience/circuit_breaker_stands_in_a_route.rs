@@ -37,10 +37,16 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_misplaced_breakers(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let virtual_services = istio_objects(files, "VirtualService")
-        .flat_map(|object| find_entries(object.node, "outlierDetection").into_iter().map(move |entry| (object, entry)));
+    let virtual_services = istio_objects(files, "VirtualService").flat_map(|object| {
+        find_entries(object.node, "outlierDetection")
+            .into_iter()
+            .map(move |entry| (object, entry))
+    });
     let beside = istio_objects(files, "DestinationRule").filter_map(|object| {
-        Some((object, node_at(object.node, &["spec"]).and_then(|spec| spec.entry("outlierDetection"))?))
+        Some((
+            object,
+            node_at(object.node, &["spec"]).and_then(|spec| spec.entry("outlierDetection"))?,
+        ))
     });
     for (object, entry) in virtual_services.chain(beside) {
         let own = object.kind() == "DestinationRule";
@@ -71,14 +77,19 @@ fn invented_breakers(files: &View<'_>) -> Vec<Diagnostic> {
     let specs = objects.filter_map(|object| Some((object, object.node.get("spec")?)));
     let written = specs.flat_map(|(object, spec)| {
         // A label of a subset or a header may have any name, but its value is a text.
-        let blocks = find_entries(spec, "circuitBreaker").into_iter().filter(|entry| entry.value.map().is_some());
+        let blocks = find_entries(spec, "circuitBreaker")
+            .into_iter()
+            .filter(|entry| entry.value.map().is_some());
         blocks.map(move |entry| (object, entry))
     });
     let finding = |(object, entry): (Object<'_>, &Entry)| {
-        RULE.finding(Place::Span(entry.key_span), format!("the circuit breaker of `{}` has no effect", object.name()))
-            .label("Istio has no such field")
-            .because("the API server drops an unknown field or rejects the object, and no pod is ejected (F-IS-01)")
-            .fix("write `outlierDetection` and `connectionPool` in the trafficPolicy of a DestinationRule")
+        RULE.finding(
+            Place::Span(entry.key_span),
+            format!("the circuit breaker of `{}` has no effect", object.name()),
+        )
+        .label("Istio has no such field")
+        .because("the API server drops an unknown field or rejects the object, and no pod is ejected (F-IS-01)")
+        .fix("write `outlierDetection` and `connectionPool` in the trafficPolicy of a DestinationRule")
     };
     written.map(finding).collect()
 }

@@ -49,14 +49,25 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_unprotected_external_calls(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in &blueprint.services {
-        let fallbacks: BTreeSet<&str> =
-            service.needs.iter().filter_map(|need| Some(need.spec.fallback.as_ref()?.as_str())).collect();
+        let fallbacks: BTreeSet<&str> = service
+            .needs
+            .iter()
+            .filter_map(|need| Some(need.spec.fallback.as_ref()?.as_str()))
+            .collect();
         for need in service.needs.iter().filter(|need| need.is_external()) {
-            let Some(external) = blueprint.spec.external.get(need.name.as_str()) else { continue };
+            let Some(external) = blueprint.spec.external.get(need.name.as_str()) else {
+                continue;
+            };
             let missing = missing_protections(need, external, fallbacks.contains(need.reference.as_str()));
             let phrases: Vec<&str> = missing.iter().map(|safeguard| safeguard.describe_absence()).collect();
-            let Some((last, others)) = phrases.split_last() else { continue };
-            let list = if others.is_empty() { (*last).to_owned() } else { format!("{} and {last}", others.join(", ")) };
+            let Some((last, others)) = phrases.split_last() else {
+                continue;
+            };
+            let list = if others.is_empty() {
+                (*last).to_owned()
+            } else {
+                format!("{} and {last}", others.join(", "))
+            };
             let unbacked = missing.contains(&Safeguard::Fallback);
             let mut finding = RULE
                 .finding(
@@ -65,8 +76,10 @@ fn find_unprotected_external_calls(blueprint: &Blueprint, findings: &mut Vec<Dia
                 )
                 .label("you do not control its outages");
             if unbacked {
-                finding =
-                    finding.also(Place::Key(path!["external", need.name]), "critical: the system is down without it");
+                finding = finding.also(
+                    Place::Key(path!["external", need.name]),
+                    "critical: the system is down without it",
+                );
             }
             findings.push(
                 finding

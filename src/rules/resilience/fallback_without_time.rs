@@ -46,7 +46,10 @@ fn find_fallbacks_without_timeouts(blueprint: &Blueprint, findings: &mut Vec<Dia
             let finding = if need.spec.timeout.is_none() {
                 RULE.finding(
                     Place::Value(at.key("fallback")),
-                    format!("`{}` may never reach its fallback for `{}`", service.name, need.reference),
+                    format!(
+                        "`{}` may never reach its fallback for `{}`",
+                        service.name, need.reference
+                    ),
                 )
                 .label("not used while the first call hangs")
                 .also(Place::Key(at), "no `timeout`")
@@ -60,7 +63,10 @@ fn find_fallbacks_without_timeouts(blueprint: &Blueprint, findings: &mut Vec<Dia
                 };
                 RULE.finding(
                     Place::Value(at.key("fallback")),
-                    format!("the fallback of `{}` for `{}` has no timeout", service.name, need.reference),
+                    format!(
+                        "the fallback of `{}` for `{}` has no timeout",
+                        service.name, need.reference
+                    ),
                 )
                 .label("may hang forever")
                 .also(Place::Key(written), "no `timeout` for it here")

@@ -39,10 +39,17 @@ fn find_injected_faults(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         }
         for action in ["abort", "delay"] {
-            let Some(node) = node_at(route, &["fault", action, "percentage", "value"]) else { continue };
+            let Some(node) = node_at(route, &["fault", action, "percentage", "value"]) else {
+                continue;
+            };
             let share = node.scalar().and_then(|scalar| scalar.text.parse::<f64>().ok());
-            let Some(share) = share.filter(|share| *share > 0.0) else { continue };
-            let title = format!("a route of `{}` {action}s {share} % of its requests", object.name().escape_debug());
+            let Some(share) = share.filter(|share| *share > 0.0) else {
+                continue;
+            };
+            let title = format!(
+                "a route of `{}` {action}s {share} % of its requests",
+                object.name().escape_debug()
+            );
             findings.push(
                 RULE.finding(Place::Span(node.span), title)
                     .because("the proxy injects this fault for every client, however healthy the pods are")

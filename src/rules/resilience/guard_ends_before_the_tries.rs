@@ -32,7 +32,11 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Resilience,
     level: Level::Error,
     security: false,
-    fields: &["services.*.needs.*.perTry", "services.*.needs.*.timeout", "services.*.needs.*.retries"],
+    fields: &[
+        "services.*.needs.*.perTry",
+        "services.*.needs.*.timeout",
+        "services.*.needs.*.retries",
+    ],
     check: Check::Blueprint(find_timeouts_too_short_for_retries),
 };
 

@@ -54,24 +54,40 @@ type LongestTimeoutByService<'a> = BTreeMap<&'a str, Option<(Duration, Path, &'a
 fn find_long_inner_timeouts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let longest = longest_timeouts(blueprint);
     for service in &blueprint.services {
-        let Some(Some((waits, place, caller))) = longest.get(service.name.as_str()) else { continue };
+        let Some(Some((waits, place, caller))) = longest.get(service.name.as_str()) else {
+            continue;
+        };
         for need in &service.needs {
-            let Some(timeout) = need.spec.timeout.filter(|timeout| timeout > waits) else { continue };
+            let Some(timeout) = need.spec.timeout.filter(|timeout| timeout > waits) else {
+                continue;
+            };
             let at = path!["services", service.name, "needs", need.reference, "timeout"];
             let late = Duration::from_millis(timeout.millis() - waits.millis());
-            let by = if *caller == service.name { "its route".to_owned() } else { format!("`{caller}`") };
+            let by = if *caller == service.name {
+                "its route".to_owned()
+            } else {
+                format!("`{caller}`")
+            };
             findings.push(
                 RULE.finding(
                     Place::Value(at),
-                    format!("`{}` still waits for `{}` after its callers have given up", service.name, need.reference),
+                    format!(
+                        "`{}` still waits for `{}` after its callers have given up",
+                        service.name, need.reference
+                    ),
                 )
                 .label(format!("{timeout:#} > {waits:#}"))
-                .also(Place::Value(place.clone()), format!("{by} waits {waits:#}, and no caller waits longer"))
+                .also(
+                    Place::Value(place.clone()),
+                    format!("{by} waits {waits:#}, and no caller waits longer"),
+                )
                 .because(format!(
                     "{timeout:#} - {waits:#} = {late:#} of wasted work; an outer timeout must cover the inner ones \
                      (X-IS-3)"
                 ))
-                .fix(format!("write `timeout: {waits}` or less, or let the caller wait longer")),
+                .fix(format!(
+                    "write `timeout: {waits}` or less, or let the caller wait longer"
+                )),
             );
         }
     }
@@ -81,7 +97,10 @@ fn longest_timeouts(blueprint: &Blueprint) -> LongestTimeoutByService<'_> {
     let mut longest = LongestTimeoutByService::new();
     let mut add = |name, wait: Option<(Duration, Path, _)>| {
         let known = longest.entry(name).or_insert_with(|| wait.clone());
-        *known = known.take().zip(wait).map(|(known, wait)| if wait.0 > known.0 { wait } else { known });
+        *known = known
+            .take()
+            .zip(wait)
+            .map(|(known, wait)| if wait.0 > known.0 { wait } else { known });
     };
     for service in &blueprint.services {
         if service.is_public()
@@ -102,7 +121,10 @@ fn outgoing_calls(service: &Service) -> impl Iterator<Item = (&str, Option<(Dura
     let needs = service.needs.iter().filter_map(|need| {
         let name = ItemRef::service_name(&need.reference)?;
         let at = path!["services", service.name, "needs", need.reference, "timeout"];
-        Some((name, need.spec.timeout.map(|timeout| (timeout, at, service.name.as_str()))))
+        Some((
+            name,
+            need.spec.timeout.map(|timeout| (timeout, at, service.name.as_str())),
+        ))
     });
     let fallbacks = service.needs.iter().filter_map(|need| {
         let fallback = need.spec.fallback.as_ref()?.as_str();
@@ -119,15 +141,20 @@ fn find_long_inner_timeouts_in_files(files: &View<'_>, findings: &mut Vec<Diagno
                 let node = node_at(rule, &["timeouts", key])?;
                 Some((parse_duration(&node.scalar()?.text)?, Place::Span(node.span)))
             });
-            let Some(((outer, outer_at), (inner, inner_at))) = outer.zip(inner) else { continue };
+            let Some(((outer, outer_at), (inner, inner_at))) = outer.zip(inner) else {
+                continue;
+            };
             if inner > outer {
                 let name = route.name().escape_debug();
                 findings.push(
-                    RULE.finding(inner_at, format!("`{name}` waits longer for its backend than for the whole request"))
-                        .label(format!("{inner:#} > {outer:#}"))
-                        .also(outer_at, "the limit for the whole request")
-                        .because("an outer timeout must cover the inner ones, so the route is rejected (X-IS-3)")
-                        .fix(format!("write `backendRequest: {outer}` or less")),
+                    RULE.finding(
+                        inner_at,
+                        format!("`{name}` waits longer for its backend than for the whole request"),
+                    )
+                    .label(format!("{inner:#} > {outer:#}"))
+                    .also(outer_at, "the limit for the whole request")
+                    .because("an outer timeout must cover the inner ones, so the route is rejected (X-IS-3)")
+                    .fix(format!("write `backendRequest: {outer}` or less")),
                 );
             }
         }

@@ -37,7 +37,11 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Resilience,
     level: Level::Warning,
     security: false,
-    fields: &["services.*.needs.*.perTry", "services.*.needs.*.timeout", "services.*.needs.*.retries"],
+    fields: &[
+        "services.*.needs.*.perTry",
+        "services.*.needs.*.timeout",
+        "services.*.needs.*.retries",
+    ],
     check: Check::Both(find_cut_off_retries, find_cut_off_retries_in_files),
 };
 
@@ -47,25 +51,40 @@ fn find_cut_off_retries(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let between = |need: &Need| need.target == NeedTarget::Service && !by_waypoint(&need.name);
     for cut in truncated_calls(blueprint).filter(|cut| between(cut.need())) {
         let title = format!("the last try of {} is cut off", cut.description());
-        findings.push(cut.finding(&RULE, title, "the timeout expires before the last try can finish (X-IS-2)"));
+        findings.push(cut.finding(
+            &RULE,
+            title,
+            "the timeout expires before the last try can finish (X-IS-2)",
+        ));
     }
 }
 
 fn find_cut_off_retries_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (object, route) in http_routes(files) {
         let time = |path: &[&str]| Some((node_at(route, path)?, text_at(route, path).and_then(parse_duration)?));
-        let Some((whole, timeout)) = time(&["timeout"]) else { continue };
-        let Some((each, per_try)) = time(&["retries", "perTryTimeout"]) else { continue };
+        let Some((whole, timeout)) = time(&["timeout"]) else {
+            continue;
+        };
+        let Some((each, per_try)) = time(&["retries", "perTryTimeout"]) else {
+            continue;
+        };
         let attempts = ["retries", "attempts"];
-        let Some((retries, written)) = int_at(route, &attempts).zip(node_at(route, &attempts)) else { continue };
-        let Ok(tries) = u64::try_from(retries).map(|retries| retries.saturating_add(1)) else { continue };
+        let Some((retries, written)) = int_at(route, &attempts).zip(node_at(route, &attempts)) else {
+            continue;
+        };
+        let Ok(tries) = u64::try_from(retries).map(|retries| retries.saturating_add(1)) else {
+            continue;
+        };
         let needed = per_try.millis().saturating_mul(tries);
         if tries < 2 || timeout.millis() >= needed {
             continue;
         }
         let fit = (timeout.millis() / per_try.millis().max(1)).saturating_sub(1);
         let mut found = RULE
-            .finding(Place::Span(whole.span), format!("the last try of a route of `{}` is cut off", object.name()))
+            .finding(
+                Place::Span(whole.span),
+                format!("the last try of a route of `{}` is cut off", object.name()),
+            )
             .label("the limit for all tries together")
             .also(Place::Span(written.span), format!("{tries} tries"))
             .also(Place::Span(each.span), "the limit for each try")
@@ -79,7 +98,11 @@ fn find_cut_off_retries_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic
                 Duration::from_millis(needed.saturating_add(tries.saturating_mul(250)).div_ceil(1000) * 1000)
             ));
         if per_try < timeout {
-            lower(&mut found, Level::Info, "a try that hangs still leaves time for another");
+            lower(
+                &mut found,
+                Level::Info,
+                "a try that hangs still leaves time for another",
+            );
         }
         findings.push(found);
     }

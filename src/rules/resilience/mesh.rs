@@ -31,9 +31,13 @@ pub(crate) struct IstioTrafficPolicy<'a> {
 /// The traffic policies of a DestinationRule: of the host, of its ports, of its subsets.
 pub(crate) fn traffic_policies(object: Object<'_>) -> Vec<IstioTrafficPolicy<'_>> {
     let whole = node_at(object.node, &["spec", "trafficPolicy"]);
-    let mut all: Vec<IstioTrafficPolicy<'_>> =
-        whole.into_iter().map(|node| IstioTrafficPolicy { node, parent: None }).collect();
-    let ports = whole.into_iter().flat_map(|policy| list_at(policy, &["portLevelSettings"]));
+    let mut all: Vec<IstioTrafficPolicy<'_>> = whole
+        .into_iter()
+        .map(|node| IstioTrafficPolicy { node, parent: None })
+        .collect();
+    let ports = whole
+        .into_iter()
+        .flat_map(|policy| list_at(policy, &["portLevelSettings"]));
     // A port inherits nothing from its host.
     all.extend(ports.map(|node| IstioTrafficPolicy { node, parent: None }));
     let subsets = list_at(object.node, &["spec", "subsets"]).filter_map(|subset| subset.get("trafficPolicy"));

@@ -47,11 +47,18 @@ fn find_breakers_that_cannot_eject(files: &View<'_>, findings: &mut Vec<Diagnost
     let counts = LazyCell::new(|| count_pods(files));
     for object in istio_objects(files, "DestinationRule") {
         let mut host = text_at(object.node, &["spec", "host"]).unwrap_or_default().split('.');
-        let service = (host.next().unwrap_or_default(), host.next().unwrap_or(object.namespace()));
+        let service = (
+            host.next().unwrap_or_default(),
+            host.next().unwrap_or(object.namespace()),
+        );
         for policy in traffic_policies(object) {
-            let Some(breaker) = policy.node.entry("outlierDetection") else { continue };
+            let Some(breaker) = policy.node.entry("outlierDetection") else {
+                continue;
+            };
             findings.extend(check_triggers(object, &breaker.value));
-            let Some((pods, place)) = counts.get(&service).cloned() else { continue };
+            let Some((pods, place)) = counts.get(&service).cloned() else {
+                continue;
+            };
             let percent = int_at(&breaker.value, &["maxEjectionPercent"]).unwrap_or(PERCENT);
             if pods < 2 || percent < 0 || pods.saturating_mul(percent) >= 100 {
                 continue;
@@ -63,7 +70,11 @@ fn find_breakers_that_cannot_eject(files: &View<'_>, findings: &mut Vec<Diagnost
                     Place::Span(written.unwrap_or(breaker.key_span)),
                     format!("the circuit breaker of `{}` cannot eject any pod", object.name()),
                 )
-                .label(if written.is_some() { "a percentage of all pods" } else { "10 % of all pods by default" })
+                .label(if written.is_some() {
+                    "a percentage of all pods"
+                } else {
+                    "10 % of all pods by default"
+                })
                 .also(place, format!("{pods} pods"))
                 .because(format!("⌊{pods} × {percent} %⌋ = 0 pods can be ejected (X-IS-5)"))
                 .fix(format!("write `maxEjectionPercent: {enough}` or more")),
@@ -73,26 +84,44 @@ fn find_breakers_that_cannot_eject(files: &View<'_>, findings: &mut Vec<Diagnost
 }
 
 fn check_triggers(object: Object<'_>, breaker: &Node) -> Option<Diagnostic> {
-    let mut counts = breaker.map()?.iter().filter(|entry| entry.key.starts_with("consecutive"));
+    let mut counts = breaker
+        .map()?
+        .iter()
+        .filter(|entry| entry.key.starts_with("consecutive"));
     let written = breaker.get("consecutive5xxErrors")?;
     counts.all(|entry| int_at(&entry.value, &[]) == Some(0)).then(|| {
-        RULE.finding(Place::Span(written.span), format!("the circuit breaker of `{}` counts no errors", object.name()))
-            .label("0 turns the count off")
-            .because("no other count is set, so a failing pod is never ejected")
-            .fix("write `consecutive5xxErrors: 5`, or set `consecutiveGatewayErrors`")
+        RULE.finding(
+            Place::Span(written.span),
+            format!("the circuit breaker of `{}` counts no errors", object.name()),
+        )
+        .label("0 turns the count off")
+        .because("no other count is set, so a failing pod is never ejected")
+        .fix("write `consecutive5xxErrors: 5`, or set `consecutiveGatewayErrors`")
     })
 }
 
 /// The number of pods and a place that sets it, by the name and namespace of their Service.
 fn count_pods<'a>(files: &'a View<'_>) -> BTreeMap<(&'a str, &'a str), (i64, Place)> {
-    let workloads: BTreeMap<_, _> = files.workloads().all.iter().map(|own| (own.object.node.span, own)).collect();
+    let workloads: BTreeMap<_, _> = files
+        .workloads()
+        .all
+        .iter()
+        .map(|own| (own.object.node.span, own))
+        .collect();
     let counted = objects_of_kind(files, "Service").filter_map(|service| {
         let selector = Selector::Map(service_selector(service)?);
-        let Picked::Pods(pods) = files.cluster().select_pods(service.namespace(), selector) else { return None };
-        let each = pods.iter().map(|pods| workloads.get(&pods.object.node.span)?.min_replicas());
+        let Picked::Pods(pods) = files.cluster().select_pods(service.namespace(), selector) else {
+            return None;
+        };
+        let each = pods
+            .iter()
+            .map(|pods| workloads.get(&pods.object.node.span)?.min_replicas());
         let each: Vec<_> = each.collect::<Option<_>>()?;
         let count: i64 = each.iter().map(|replicas| replicas.count).sum();
-        Some(((service.name(), service.namespace()), (count, each.first()?.place.clone())))
+        Some((
+            (service.name(), service.namespace()),
+            (count, each.first()?.place.clone()),
+        ))
     });
     counted.collect()
 }

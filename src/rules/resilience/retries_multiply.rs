@@ -64,13 +64,27 @@ struct RetryAmplification<'a> {
 
 fn find_multiplied_retries(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let services = &blueprint.services;
-    let places: BTreeMap<&str, usize> = services.iter().enumerate().map(|(at, s)| (s.name.as_str(), at)).collect();
+    let places: BTreeMap<&str, usize> = services
+        .iter()
+        .enumerate()
+        .map(|(at, s)| (s.name.as_str(), at))
+        .collect();
     let called = |at: usize| -> Vec<(usize, RetriedCall<'_>)> {
-        let needs = services[at].needs.iter().filter(|need| need.target == NeedTarget::Service);
+        let needs = services[at]
+            .needs
+            .iter()
+            .filter(|need| need.target == NeedTarget::Service);
         needs
             .filter_map(|need| {
                 let tries = tries_per_request(blueprint, need);
-                Some((*places.get(need.name.as_str())?, RetriedCall { caller: at, reference: &need.reference, tries }))
+                Some((
+                    *places.get(need.name.as_str())?,
+                    RetriedCall {
+                        caller: at,
+                        reference: &need.reference,
+                        tries,
+                    },
+                ))
             })
             .collect()
     };
@@ -101,8 +115,11 @@ fn find_multiplied_retries(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
             continue;
         }
         for need in &service.needs {
-            let call =
-                RetriedCall { caller: at, reference: &need.reference, tries: tries_per_request(blueprint, need) };
+            let call = RetriedCall {
+                caller: at,
+                reference: &need.reference,
+                tries: tries_per_request(blueprint, need),
+            };
             if reached[at].times.saturating_mul(call.tries) > MAX_CALLS {
                 findings.push(chain_finding(services, &reached, call));
             }
@@ -114,13 +131,23 @@ fn tries_per_request(blueprint: &Blueprint, need: &crate::blueprint::Need) -> u6
     let in_mesh = need.target == NeedTarget::Service
         && blueprint.spec.edge.mesh.is_some()
         && blueprint.service(&need.name).is_some_and(Service::on_kubernetes);
-    if in_mesh { 1 } else { 1 + u64::from(need.spec.retries.unwrap_or(0)) }
+    if in_mesh {
+        1
+    } else {
+        1 + u64::from(need.spec.retries.unwrap_or(0))
+    }
 }
 
 fn chain_finding(services: &[Service], reached: &[RetryAmplification<'_>], last: RetriedCall<'_>) -> Diagnostic {
     let times = reached[last.caller].times.saturating_mul(last.tries);
     let place = |call: &RetriedCall<'_>| -> Path {
-        path!["services", services[call.caller].name, "needs", call.reference, "retries"]
+        path![
+            "services",
+            services[call.caller].name,
+            "needs",
+            call.reference,
+            "retries"
+        ]
     };
     let mut chain = vec![last];
     while let Some(before) = chain.last().and_then(|call| reached[call.caller].by) {
@@ -130,11 +157,17 @@ fn chain_finding(services: &[Service], reached: &[RetryAmplification<'_>], last:
     let retried: Vec<&RetriedCall<'_>> = chain.iter().filter(|call| call.tries > 1).collect();
     let factors: Vec<String> = retried.iter().map(|call| format!("(1 + {})", call.tries - 1)).collect();
     let mut finding = RULE
-        .finding(Place::Value(place(&last)), format!("one request may become {times} calls of `{}`", last.reference))
+        .finding(
+            Place::Value(place(&last)),
+            format!("one request may become {times} calls of `{}`", last.reference),
+        )
         .label(format!("{} tries", last.tries));
     for call in retried.iter().filter(|call| place(call) != place(&last)) {
         let name = &services[call.caller].name;
-        finding = finding.also(Place::Value(place(call)), format!("`{name}` tries {} times as well", call.tries));
+        finding = finding.also(
+            Place::Value(place(call)),
+            format!("`{name}` tries {} times as well", call.tries),
+        );
     }
     finding
         .because(format!(
@@ -144,7 +177,10 @@ fn chain_finding(services: &[Service], reached: &[RetryAmplification<'_>], last:
         .fix(if retried.len() > 1 {
             "retry only at the layer closest to the failing dependency, and write `retries: 0` at the others".to_owned()
         } else {
-            format!("write `retries: {}` or less", (MAX_CALLS / reached[last.caller].times.max(1)).saturating_sub(1))
+            format!(
+                "write `retries: {}` or less",
+                (MAX_CALLS / reached[last.caller].times.max(1)).saturating_sub(1)
+            )
         })
 }
 
@@ -156,7 +192,9 @@ const FREE_RETRY_CONDITIONS: [&str; 3] = ["connect-failure", "refused-stream", "
 fn find_multiplied_retries_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (object, route) in http_routes(files) {
         let path = ["retries", "attempts"];
-        let Some((attempts, written)) = int_at(route, &path).zip(node_at(route, &path)) else { continue };
+        let Some((attempts, written)) = int_at(route, &path).zip(node_at(route, &path)) else {
+            continue;
+        };
         let on = text_at(route, &["retries", "retryOn"]).unwrap_or(DEFAULT_RETRY_CONDITIONS);
         let mut costly = on
             .split(',')

@@ -41,26 +41,36 @@ fn find_routes_without_destination(files: &View<'_>, findings: &mut Vec<Diagnost
     for (object, route) in http_routes(files) {
         findings.extend(check_weights(object, route));
         let leads = |key: &str| route.get(key).is_some_and(is_nonempty_collection);
-        if ["route", "redirect", "directResponse", "direct_response", "delegate"].into_iter().any(leads) {
+        if ["route", "redirect", "directResponse", "direct_response", "delegate"]
+            .into_iter()
+            .any(leads)
+        {
             continue;
         }
         findings.push(
-            RULE.finding(Place::Span(route.span), format!("a route of `{}` has no destination", object.name()))
-                .label("no route, redirect, directResponse or delegate")
-                .also(object.place(), "the whole object is rejected")
-                .because("Istio rejects an HTTP route without a destination (F-IS-05)")
-                .fix(format!(
-                    "write `route: [{{destination: {{host: {}}}}}]` into this entry, or move its settings to the \
+            RULE.finding(
+                Place::Span(route.span),
+                format!("a route of `{}` has no destination", object.name()),
+            )
+            .label("no route, redirect, directResponse or delegate")
+            .also(object.place(), "the whole object is rejected")
+            .because("Istio rejects an HTTP route without a destination (F-IS-05)")
+            .fix(format!(
+                "write `route: [{{destination: {{host: {}}}}}]` into this entry, or move its settings to the \
                      entry that has one",
-                    object.name()
-                )),
+                object.name()
+            )),
         );
     }
 }
 
 fn check_weights(object: Object<'_>, route: &Node) -> Option<Diagnostic> {
-    let weights: Vec<_> = list_at(route, &["route"]).map(|way| number_at_or(way, &["weight"], 0)).collect();
-    let entry = route.entry("route").filter(|_| weights.len() > 1 && weights.iter().all(|own| *own == Some(0)))?;
+    let weights: Vec<_> = list_at(route, &["route"])
+        .map(|way| number_at_or(way, &["weight"], 0))
+        .collect();
+    let entry = route
+        .entry("route")
+        .filter(|_| weights.len() > 1 && weights.iter().all(|own| *own == Some(0)))?;
     Some(
         RULE.finding(
             Place::Span(entry.key_span),

@@ -48,8 +48,9 @@ fn find_calls_to_sleeping_services(blueprint: &Blueprint, findings: &mut Vec<Dia
             .filter(|candidate| candidate.target == NeedTarget::Service && candidate.spec.fallback.is_none())
         {
             // Other platforms start an instance for the first request.
-            let Some(called) =
-                blueprint.service(&need.name).filter(|candidate| candidate.on_kubernetes() && caller.on_kubernetes())
+            let Some(called) = blueprint
+                .service(&need.name)
+                .filter(|candidate| candidate.on_kubernetes() && caller.on_kubernetes())
             else {
                 continue;
             };
@@ -66,12 +67,18 @@ fn find_calls_to_sleeping_services(blueprint: &Blueprint, findings: &mut Vec<Dia
                 &called.spec.objectives,
                 called.spec.tier.as_ref(),
             );
-            let title = format!("`{}` serves in {}, where `{}` has no pod", caller.name, region.name, called.name);
+            let title = format!(
+                "`{}` serves in {}, where `{}` has no pod",
+                caller.name, region.name, called.name
+            );
             findings.push(
-                RULE.finding(Place::Key(path!["services", caller.name, "needs", need.reference]), title)
-                    .also(Place::Value(field), "keeps it at zero there")
-                    .because("calls stay within their region, so they fail there even while all is healthy")
-                    .fix("give both services the same strategy, or add a `fallback`"),
+                RULE.finding(
+                    Place::Key(path!["services", caller.name, "needs", need.reference]),
+                    title,
+                )
+                .also(Place::Value(field), "keeps it at zero there")
+                .because("calls stay within their region, so they fail there even while all is healthy")
+                .fix("give both services the same strategy, or add a `fallback`"),
             );
         }
     }

@@ -47,7 +47,11 @@ fn find_switches_in_what_fails(blueprint: &Blueprint, findings: &mut Vec<Diagnos
         for need in &service.needs {
             if let Some(switch) = &need.spec.without {
                 let at = path!["services", service.name, "needs", need.reference, "without"];
-                covered.entry(switch.parts().1).or_default().entry(&need.reference).or_insert(at);
+                covered
+                    .entry(switch.parts().1)
+                    .or_default()
+                    .entry(&need.reference)
+                    .or_insert(at);
             }
         }
     }
@@ -64,16 +68,24 @@ fn find_switches_in_what_fails(blueprint: &Blueprint, findings: &mut Vec<Diagnos
         let needed = with_hard_needs(blueprint, switch.fails_with(&blueprint.spec));
         let called = addresses.called_items(switch);
         for (item, written) in items {
-            let command = called.iter().find(|(_, called)| *called == item).map(|(field, _)| *field);
-            let Some(field) = needed.contains(item).then_some("livesIn").or(command) else { continue };
+            let command = called
+                .iter()
+                .find(|(_, called)| *called == item)
+                .map(|(field, _)| *field);
+            let Some(field) = needed.contains(item).then_some("livesIn").or(command) else {
+                continue;
+            };
             findings.push(
-                RULE.finding(Place::Value(at.key(field)), format!("the switch `{name}` fails together with `{item}`"))
-                    .label(format!("needs {item}"))
-                    .also(Place::Value(written), "the switch is for this outage")
-                    .because("nobody can turn the switch on, or read it, while it is needed")
-                    .fix(format!(
-                        "keep its state outside of `{item}`: in a flag service, a ConfigMap or another store"
-                    )),
+                RULE.finding(
+                    Place::Value(at.key(field)),
+                    format!("the switch `{name}` fails together with `{item}`"),
+                )
+                .label(format!("needs {item}"))
+                .also(Place::Value(written), "the switch is for this outage")
+                .because("nobody can turn the switch on, or read it, while it is needed")
+                .fix(format!(
+                    "keep its state outside of `{item}`: in a flag service, a ConfigMap or another store"
+                )),
             );
         }
     }
@@ -84,9 +96,17 @@ fn with_hard_needs<'a>(blueprint: &'a Blueprint, item: Option<&'a str>) -> BTree
     let mut all = BTreeSet::from_iter(item);
     let mut open = Vec::from_iter(item);
     while let Some(item) = open.pop() {
-        let Some(service) = ItemRef::service_name(item).and_then(|name| blueprint.service(name)) else { continue };
-        let hard = service.needs.iter().filter(|need| need.spec.is_hard() && !blueprint.is_optional(need));
-        open.extend(hard.map(|need| need.reference.as_str()).filter(|reference| all.insert(reference)));
+        let Some(service) = ItemRef::service_name(item).and_then(|name| blueprint.service(name)) else {
+            continue;
+        };
+        let hard = service
+            .needs
+            .iter()
+            .filter(|need| need.spec.is_hard() && !blueprint.is_optional(need));
+        open.extend(
+            hard.map(|need| need.reference.as_str())
+                .filter(|reference| all.insert(reference)),
+        );
     }
     all
 }

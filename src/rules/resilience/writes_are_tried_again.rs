@@ -40,8 +40,16 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 /// Conditions under which a request may have been carried out.
-const UNSAFE_CONDITIONS: [&str; 8] =
-    ["500", "502", "504", "5xx", "gateway-error", "reset", "retriable-4xx", "retriable-status-codes"];
+const UNSAFE_CONDITIONS: [&str; 8] = [
+    "500",
+    "502",
+    "504",
+    "5xx",
+    "gateway-error",
+    "reset",
+    "retriable-4xx",
+    "retriable-status-codes",
+];
 
 /// Methods that may be sent twice (RFC 9110: safe or idempotent).
 const IDEMPOTENT_METHODS: [&str; 6] = ["GET", "HEAD", "OPTIONS", "TRACE", "PUT", "DELETE"];
@@ -49,24 +57,35 @@ const IDEMPOTENT_METHODS: [&str; 6] = ["GET", "HEAD", "OPTIONS", "TRACE", "PUT",
 fn find_retried_writes(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (object, route) in http_routes(files) {
         let path = ["retries", "retryOn"];
-        let Some((written, on)) = node_at(route, &path).zip(text_at(route, &path)) else { continue };
-        let after: Vec<&str> =
-            on.split(',').map(str::trim).filter(|condition| UNSAFE_CONDITIONS.contains(condition)).collect();
+        let Some((written, on)) = node_at(route, &path).zip(text_at(route, &path)) else {
+            continue;
+        };
+        let after: Vec<&str> = on
+            .split(',')
+            .map(str::trim)
+            .filter(|condition| UNSAFE_CONDITIONS.contains(condition))
+            .collect();
         if after.is_empty() || int_at(route, &["retries", "attempts"]) == Some(0) || is_idempotent(route) {
             continue;
         }
         findings.push(
-            RULE.finding(Place::Span(written.span), format!("`{}` may get a write twice", object.name()))
-                .label(format!("retries requests that may have been processed: {}", after.join(", ")))
-                .also(Place::Span(route.span), "accepts writes")
-                .because(
-                    "the service may have processed the request before the error or reset, and a retry repeats it \
+            RULE.finding(
+                Place::Span(written.span),
+                format!("`{}` may get a write twice", object.name()),
+            )
+            .label(format!(
+                "retries requests that may have been processed: {}",
+                after.join(", ")
+            ))
+            .also(Place::Span(route.span), "accepts writes")
+            .because(
+                "the service may have processed the request before the error or reset, and a retry repeats it \
                      (R-RT-06)",
-                )
-                .fix(
-                    "write `retryOn: reset-before-request,connect-failure,refused-stream`, or give GET and HEAD a \
+            )
+            .fix(
+                "write `retryOn: reset-before-request,connect-failure,refused-stream`, or give GET and HEAD a \
                      route of their own",
-                ),
+            ),
         );
     }
 }

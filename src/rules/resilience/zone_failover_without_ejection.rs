@@ -41,7 +41,9 @@ pub(crate) static RULE: Rule = Rule {
 fn find_failover_without_ejection(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for object in istio_objects(files, "DestinationRule") {
         for policy in traffic_policies(object) {
-            let Some(setting) = locality_failover(policy) else { continue };
+            let Some(setting) = locality_failover(policy) else {
+                continue;
+            };
             if [Some(policy.node), policy.parent]
                 .into_iter()
                 .flatten()
@@ -55,7 +57,10 @@ fn find_failover_without_ejection(files: &View<'_>, findings: &mut Vec<Diagnosti
                     format!("requests to `{}` never leave a zone whose pods fail", object.name()),
                 )
                 .label("configures zone failover")
-                .also(Place::Span(policy.node.span), "no outlierDetection in this trafficPolicy")
+                .also(
+                    Place::Span(policy.node.span),
+                    "no outlierDetection in this trafficPolicy",
+                )
                 .because(
                     "Envoy uses another zone only when it ejects local pods, and that requires outlierDetection \
                      (R-RT-16)",

@@ -48,23 +48,40 @@ fn find_single_region_registries(blueprint: &Blueprint, findings: &mut Vec<Diagn
             let Some(place) = address_region(blueprint, &image).filter(|place| !puller.is_called(place)) else {
                 continue;
             };
-            let Some(home) = blueprint.regions.iter().find(|region| region.is_called(place)) else { continue };
-            let first = || (home, at.clone(), mirror_fix(Some(puller), written), BTreeSet::<Path>::new());
+            let Some(home) = blueprint.regions.iter().find(|region| region.is_called(place)) else {
+                continue;
+            };
+            let first = || {
+                (
+                    home,
+                    at.clone(),
+                    mirror_fix(Some(puller), written),
+                    BTreeSet::<Path>::new(),
+                )
+            };
             let (.., fields) = by_host.entry(registry_host(&image).to_owned()).or_insert_with(first);
             fields.insert(at.clone());
         }
     }
     for (host, (region, at, fix, fields)) in by_host {
         let count = fields.len();
-        let which = if count == 1 { "an image is".to_owned() } else { format!("{count} images are") };
+        let which = if count == 1 {
+            "an image is".to_owned()
+        } else {
+            format!("{count} images are")
+        };
         findings.push(
-            RULE.finding(Place::Value(at), format!("{which} unavailable if {} fails", region.name))
-                .label(format!("`{host}` is in that region"))
-                .also(Place::Key(path!["regions", region.name]), "if this region fails, the others cannot pull")
-                .because(
-                    "new nodes do not have the images yet, so their pods cannot start without the registry (R-RB-11)",
-                )
-                .fix(fix),
+            RULE.finding(
+                Place::Value(at),
+                format!("{which} unavailable if {} fails", region.name),
+            )
+            .label(format!("`{host}` is in that region"))
+            .also(
+                Place::Key(path!["regions", region.name]),
+                "if this region fails, the others cannot pull",
+            )
+            .because("new nodes do not have the images yet, so their pods cannot start without the registry (R-RB-11)")
+            .fix(fix),
         );
     }
 }

@@ -97,7 +97,10 @@ fn manual_promotion(blueprint: &Blueprint) -> Option<(Path, &'static str)> {
         cluster.is_self_hosted() && cross.is_some_and(|cross| cross.mode == CrossRegionMode::StreamingStandby)
     });
     let mut with = standby.filter(|c| targets::rto(blueprint, &(*c).into(), Some(Scenario::RegionLoss)).is_some());
-    Some((path!["postgres", with.next()?.name, "crossRegion", "mode"], "promoted manually"))
+    Some((
+        path!["postgres", with.next()?.name, "crossRegion", "mode"],
+        "promoted manually",
+    ))
 }
 
 /// A gated DNS record, if region loss has an RTO.
@@ -112,8 +115,16 @@ fn manual_gate(blueprint: &Blueprint) -> Option<(Path, &'static str)> {
 
 /// Reports an explicit data-corruption RTO that lacks a decision time.
 fn check_restore_decision(blueprint: &Blueprint) -> Option<Diagnostic> {
-    let postgres = blueprint.postgres.iter().filter(|cluster| cluster.spec.backup.is_some()).map(Item::from);
-    let redis = blueprint.redis.iter().filter(|redis| redis.spec.backup.is_some()).map(Item::from);
+    let postgres = blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| cluster.spec.backup.is_some())
+        .map(Item::from);
+    let redis = blueprint
+        .redis
+        .iter()
+        .filter(|redis| redis.spec.backup.is_some())
+        .map(Item::from);
     let declared = postgres.chain(redis).find_map(|item| {
         let (rto, at) =
             targets::rto(blueprint, &item, Some(Scenario::DataCorruption)).map(DeclaredTarget::into_pair)?;

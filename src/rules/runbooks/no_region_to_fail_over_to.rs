@@ -38,13 +38,17 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_missing_failover_region(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let [region] = blueprint.regions.as_slice() else { return };
-    let also = |finding: Diagnostic| {
-        finding.also(Place::Key(path!["regions", region.name]), "the only region").because(
+    let also =
+        |finding: Diagnostic| {
+            finding.also(Place::Key(path!["regions", region.name]), "the only region").because(
             "an undeclared region has no files, cluster or capacity; you would have to build it during the outage \
              (R-RB-08)",
         )
-    };
-    for at in region_loss_targets(blueprint).into_iter().filter(|_| blueprint.spec.reserve_regions.is_empty()) {
+        };
+    for at in region_loss_targets(blueprint)
+        .into_iter()
+        .filter(|_| blueprint.spec.reserve_regions.is_empty())
+    {
         findings.push(
             also(RULE.finding(Place::Key(at), "region loss has a target, but there is no other region"))
                 .label("promised")
@@ -57,8 +61,11 @@ fn find_missing_failover_region(blueprint: &Blueprint, findings: &mut Vec<Diagno
         Strategy::ActiveActive | Strategy::BackupAndRestore => return,
     };
     findings.push(
-        also(RULE.finding(Place::Value(path!["strategy"]), format!("`{strategy}` needs a second region")))
-            .fix("declare the region that takes over, or remove `strategy`"),
+        also(RULE.finding(
+            Place::Value(path!["strategy"]),
+            format!("`{strategy}` needs a second region"),
+        ))
+        .fix("declare the region that takes over, or remove `strategy`"),
     );
 }
 
@@ -77,15 +84,34 @@ fn region_loss_targets(blueprint: &Blueprint) -> Vec<Path> {
         }
     };
     for item in &blueprint.services {
-        own("services", &item.name, &item.spec.objectives, item.spec.tier.as_ref().map(|tier| tier.as_str()));
+        own(
+            "services",
+            &item.name,
+            &item.spec.objectives,
+            item.spec.tier.as_ref().map(|tier| tier.as_str()),
+        );
     }
     for item in &blueprint.postgres {
-        own("postgres", &item.name, &item.spec.objectives, item.spec.tier.as_ref().map(|tier| tier.as_str()));
+        own(
+            "postgres",
+            &item.name,
+            &item.spec.objectives,
+            item.spec.tier.as_ref().map(|tier| tier.as_str()),
+        );
     }
     for item in &blueprint.redis {
-        own("redis", &item.name, &item.spec.objectives, item.spec.tier.as_ref().map(|tier| tier.as_str()));
+        own(
+            "redis",
+            &item.name,
+            &item.spec.objectives,
+            item.spec.tier.as_ref().map(|tier| tier.as_str()),
+        );
     }
-    for (name, tier) in objectives.tiers.iter().filter(|(name, _)| tiers.contains(name.as_str())) {
+    for (name, tier) in objectives
+        .tiers
+        .iter()
+        .filter(|(name, _)| tiers.contains(name.as_str()))
+    {
         if tier.scenarios.contains_key(&Scenario::RegionLoss) {
             all.push(in_scenarios(&path!["objectives", "tiers", name]));
         }

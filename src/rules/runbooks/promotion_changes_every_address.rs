@@ -35,29 +35,46 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Runbooks,
     level: Level::Error,
     security: false,
-    fields: &["postgres.*.crossRegion.endpoints", "postgres.*.crossRegion.mode", "postgres.*.router.virtualAddress"],
+    fields: &[
+        "postgres.*.crossRegion.endpoints",
+        "postgres.*.crossRegion.mode",
+        "postgres.*.router.virtualAddress",
+    ],
     check: Check::Blueprint(find_ip_address_endpoints),
 };
 
 fn find_ip_address_endpoints(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
-        let Some(cross) = &cluster.spec.cross_region else { continue };
+        let Some(cross) = &cluster.spec.cross_region else {
+            continue;
+        };
         let primary = &cluster.primary_region;
-        let Some(address) = cluster.endpoint(primary) else { continue };
+        let Some(address) = cluster.endpoint(primary) else {
+            continue;
+        };
         let address = address.trim_start_matches('[').trim_end_matches(']');
-        let needed = blueprint.callers.contains_key(&ItemRef::Postgres(&cluster.name).to_string());
+        let needed = blueprint
+            .callers
+            .contains_key(&ItemRef::Postgres(&cluster.name).to_string());
         if cross.mode != CrossRegionMode::StreamingStandby || !needed || address.parse::<IpAddr>().is_err() {
             continue;
         }
         let written = cross.endpoints.contains_key(primary);
-        let field = if written { ["crossRegion", "endpoints"] } else { ["router", "virtualAddress"] };
+        let field = if written {
+            ["crossRegion", "endpoints"]
+        } else {
+            ["router", "virtualAddress"]
+        };
         findings.push(
             RULE.finding(
                 Place::Value(path!["postgres", cluster.name, field[0], field[1], primary]),
                 format!("promoting `{}` requires a new address in every service", cluster.name),
             )
             .label("an IP address cannot be repointed")
-            .also(Place::Key(path!["postgres", cluster.name, "crossRegion"]), "the standby to promote")
+            .also(
+                Place::Key(path!["postgres", cluster.name, "crossRegion"]),
+                "the standby to promote",
+            )
             .because("services write to this address; after the promotion it still points to the lost region (R-RB-13)")
             .fix(format!(
                 "write a DNS name with a TTL of 60 s or less{}, and point it to the region that accepts writes",

@@ -31,7 +31,12 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Runbooks,
     level: Level::Error,
     security: false,
-    fields: &["monitoring.runbooks", "operations.channels.status", "services.*.route.host", "dns.records"],
+    fields: &[
+        "monitoring.runbooks",
+        "operations.channels.status",
+        "services.*.route.host",
+        "dns.records",
+    ],
     check: Check::Blueprint(find_self_hosted_incident_pages),
 };
 
@@ -44,7 +49,9 @@ fn find_self_hosted_incident_pages(blueprint: &Blueprint, findings: &mut Vec<Dia
     ];
     let mut own: Option<BTreeMap<String, Path>> = None;
     for (url, at, what) in pages {
-        let Some(host) = url.and_then(|url| url_host(url.as_str())) else { continue };
+        let Some(host) = url.and_then(|url| url_host(url.as_str())) else {
+            continue;
+        };
         let own = own.get_or_insert_with(|| served_hosts(blueprint));
         let Some(by) = own.get(&host) else { continue };
         findings.push(
@@ -72,9 +79,15 @@ fn served_hosts(blueprint: &Blueprint) -> BTreeMap<String, Path> {
         }
     }
     for service in blueprint.services.iter().filter(|service| service.is_public()) {
-        let aliases = blueprint.extensions().route_aliases(&service.name).iter().map(ToString::to_string);
+        let aliases = blueprint
+            .extensions()
+            .route_aliases(&service.name)
+            .iter()
+            .map(ToString::to_string);
         for host in service.host.iter().cloned().chain(aliases) {
-            hosts.entry(host).or_insert_with(|| path!["services", service.name, "route"]);
+            hosts
+                .entry(host)
+                .or_insert_with(|| path!["services", service.name, "route"]);
         }
     }
     hosts

@@ -38,8 +38,15 @@ fn find_unprobed_cloud_run_regions(blueprint: &Blueprint, findings: &mut Vec<Dia
     if blueprint.regions.len() < 2 {
         return;
     }
-    let cold = blueprint.regions.iter().find(|region| region.warm() == Percent::whole(0));
-    for service in blueprint.services.iter().filter(|service| service.spec.platform == ServicePlatform::CloudRun) {
+    let cold = blueprint
+        .regions
+        .iter()
+        .find(|region| region.warm() == Percent::whole(0));
+    for service in blueprint
+        .services
+        .iter()
+        .filter(|service| service.spec.platform == ServicePlatform::CloudRun)
+    {
         let at = path!["services", service.name];
         let finding = |title: String| {
             RULE.finding(Place::Value(at.key("platform")), title).because(
@@ -49,15 +56,24 @@ fn find_unprobed_cloud_run_regions(blueprint: &Blueprint, findings: &mut Vec<Dia
         };
         if service.spec.probes.readiness.is_none() {
             findings.push(
-                finding(format!("a failing region of `{}` keeps receiving traffic", service.name))
-                    .rests_on(at.key("probes").key("readiness"))
-                    .fix("write `probes: {readiness: {http: PATH}}`"),
+                finding(format!(
+                    "a failing region of `{}` keeps receiving traffic",
+                    service.name
+                ))
+                .rests_on(at.key("probes").key("readiness"))
+                .fix("write `probes: {readiness: {http: PATH}}`"),
             );
         } else if let Some(region) = cold {
             findings.push(
-                finding(format!("the health of `{}` in {} is unknown", service.name, region.name))
-                    .also(Place::Value(path!["regions", region.name, "warm"]), "no instance before a failover")
-                    .fix("set `warm` above 0% to keep an instance there"),
+                finding(format!(
+                    "the health of `{}` in {} is unknown",
+                    service.name, region.name
+                ))
+                .also(
+                    Place::Value(path!["regions", region.name, "warm"]),
+                    "no instance before a failover",
+                )
+                .fix("set `warm` above 0% to keep an instance there"),
             );
         }
     }

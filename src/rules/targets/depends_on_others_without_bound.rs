@@ -55,10 +55,19 @@ fn find_unbounded_external_outages(blueprint: &Blueprint, findings: &mut Vec<Dia
         }
     }
     for (name, (service, rto, count)) in by {
-        if !blueprint.spec.external.get(name).is_some_and(|external| external.critical) {
+        if !blueprint
+            .spec
+            .external
+            .get(name)
+            .is_some_and(|external| external.critical)
+        {
             continue;
         }
-        let more = if count > 1 { format!(" and {} more", count - 1) } else { String::new() };
+        let more = if count > 1 {
+            format!(" and {} more", count - 1)
+        } else {
+            String::new()
+        };
         findings.push(
             RULE.finding(
                 Place::Value(path!["external", name, "critical"]),
@@ -69,7 +78,9 @@ fn find_unbounded_external_outages(blueprint: &Blueprint, findings: &mut Vec<Dia
                 Place::Key(path!["services", service, "needs", ItemRef::External(name).to_string()]),
                 "needed without a fallback",
             )
-            .because(format!("meeting the RTO of {rto} depends on `{name}`, which you do not control (R-TG-11)"))
+            .because(format!(
+                "meeting the RTO of {rto} depends on `{name}`, which you do not control (R-TG-11)"
+            ))
             .fix("add a `fallback`, or write `critical: false` once the service works without it"),
         );
     }

@@ -36,19 +36,27 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_unrecorded_drills(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let drills = &blueprint.spec.operations.drills;
-    let Some(monitoring) = blueprint.spec.prometheus() else { return };
+    let Some(monitoring) = blueprint.spec.prometheus() else {
+        return;
+    };
     if drills.is_empty() || monitoring.exporters.pushgateway.is_some() {
         return;
     }
     let names: Vec<&str> = drills.keys().map(|name| name.as_str()).collect();
     findings.push(
-        RULE.finding(Place::Value(path!["operations", "drills", names[0]]), "completed drills are not recorded")
-            .label(names.join(", "))
-            .also(Place::Key(path!["monitoring", "exporters", "pushgateway"]), "no Pushgateway is set")
-            .because(
-                "without the date of the last drill, no alert reports an overdue drill, and nothing proves that one \
+        RULE.finding(
+            Place::Value(path!["operations", "drills", names[0]]),
+            "completed drills are not recorded",
+        )
+        .label(names.join(", "))
+        .also(
+            Place::Key(path!["monitoring", "exporters", "pushgateway"]),
+            "no Pushgateway is set",
+        )
+        .because(
+            "without the date of the last drill, no alert reports an overdue drill, and nothing proves that one \
              took place (R-TG-06)",
-            )
-            .fix("name `monitoring.exporters.pushgateway: HOST:PORT`"),
+        )
+        .fix("name `monitoring.exporters.pushgateway: HOST:PORT`"),
     );
 }

@@ -41,15 +41,30 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_spent_budgets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let Some(own) = blueprint.spec.assessment.as_ref().filter(|own| !own.frequency.is_empty()) else { return };
+    let Some(own) = blueprint
+        .spec
+        .assessment
+        .as_ref()
+        .filter(|own| !own.frequency.is_empty())
+    else {
+        return;
+    };
     let is_counted = |id| own.frequency.keys().any(|key| key.split('/').next() == Some(id));
-    let failures: Vec<_> = scenarios::ALL.iter().copied().filter(|failure| is_counted(failure.id)).collect();
+    let failures: Vec<_> = scenarios::ALL
+        .iter()
+        .copied()
+        .filter(|failure| is_counted(failure.id))
+        .collect();
     let mut reported = BTreeSet::new();
     let assessment = verdict::assess(blueprint, &failures, verdict::FaultDepth::First, None);
     for group in availability::assess_availability(blueprint, &assessment) {
-        let Some(sum) = group.expected.filter(|sum| sum.verdict == Verdict::Fails) else { continue };
-        let Some(most) =
-            sum.events.iter().max_by_key(|event| (event.time.bound == Bound::Unbounded, event.time.typical))
+        let Some(sum) = group.expected.filter(|sum| sum.verdict == Verdict::Fails) else {
+            continue;
+        };
+        let Some(most) = sum
+            .events
+            .iter()
+            .max_by_key(|event| (event.time.bound == Bound::Unbounded, event.time.typical))
         else {
             continue;
         };
@@ -60,15 +75,23 @@ fn find_spent_budgets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         };
         for item in &group.items {
             let at = Item::from_reference(blueprint, item).map(|item| targets::availability_path(blueprint, &item));
-            let Some(at) = at.filter(|at| reported.insert(at.clone())) else { continue };
+            let Some(at) = at.filter(|at| reported.insert(at.clone())) else {
+                continue;
+            };
             findings.push(
-                RULE.finding(Place::Value(at), format!("the expected downtime of `{item}` is {total}"))
-                    .label(format!("allows {}", group.budget))
-                    .because(format!("{} costs the most downtime: {} (X-AV-4)", most.scenario, most.source))
-                    .fix(
-                        "make that failure rarer or shorter, or lower the objective; `hagen assess --explain \
+                RULE.finding(
+                    Place::Value(at),
+                    format!("the expected downtime of `{item}` is {total}"),
+                )
+                .label(format!("allows {}", group.budget))
+                .because(format!(
+                    "{} costs the most downtime: {} (X-AV-4)",
+                    most.scenario, most.source
+                ))
+                .fix(
+                    "make that failure rarer or shorter, or lower the objective; `hagen assess --explain \
                          availability` shows the sum",
-                    ),
+                ),
             );
         }
     }

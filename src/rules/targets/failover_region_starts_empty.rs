@@ -32,14 +32,23 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Targets,
     level: Level::Warning,
     security: false,
-    fields: &["regions.*.warm", "strategy", "services.*.load", "services.*.replicas.min"],
+    fields: &[
+        "regions.*.warm",
+        "strategy",
+        "services.*.load",
+        "services.*.replicas.min",
+    ],
     check: Check::Blueprint(find_undersized_failover_regions),
 };
 
 fn find_undersized_failover_regions(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let strategy = |service: &Service| strategy::for_service(&blueprint.spec, &service.spec);
-    let on_kubernetes =
-        || blueprint.services.iter().filter(|candidate| candidate.on_kubernetes() && !strategy(candidate).is_cold());
+    let on_kubernetes = || {
+        blueprint
+            .services
+            .iter()
+            .filter(|candidate| candidate.on_kubernetes() && !strategy(candidate).is_cold())
+    };
     for region in blueprint.regions.iter().filter(|region| !region.is_primary()) {
         let at = path!["regions", region.name, "warm"];
         if region.warm() == Percent::whole(0) {
@@ -53,14 +62,17 @@ fn find_undersized_failover_regions(blueprint: &Blueprint, findings: &mut Vec<Di
                     own.tier.as_ref(),
                 );
                 findings.push(
-                    RULE.finding(Place::Value(at), format!("the failover region {} runs no pods", region.name))
-                        .label("no pods before a failover")
-                        .also(Place::Value(field), format!("{strategy} requires a running region"))
-                        .because(
-                            "a failover must first get nodes, pull images and warm caches, while everyone else \
+                    RULE.finding(
+                        Place::Value(at),
+                        format!("the failover region {} runs no pods", region.name),
+                    )
+                    .label("no pods before a failover")
+                    .also(Place::Value(field), format!("{strategy} requires a running region"))
+                    .because(
+                        "a failover must first get nodes, pull images and warm caches, while everyone else \
                              requests capacity too (R-TG-15)",
-                        )
-                        .fix("write `warm: 50%` or enough to carry the load, or `strategy: pilot-light`"),
+                    )
+                    .fix("write `warm: 50%` or enough to carry the load, or `strategy: pilot-light`"),
                 );
             }
             continue;
@@ -84,7 +96,10 @@ fn check_capacity(service: &Service, region: &Region) -> Option<Diagnostic> {
             format!("{} cannot carry the load of `{}` alone", region.name, service.name),
         )
         .label(format!("{} needs {needed} pods at {} each", load.base, load.per_pod))
-        .also(Place::Value(path!["regions", region.name, "warm"]), format!("{pods} always run here"))
+        .also(
+            Place::Value(path!["regions", region.name, "warm"]),
+            format!("{pods} always run here"),
+        )
         .also(
             Place::Value(path!["services", service.name, "replicas", "min"]),
             format!("{} in the primary region", service.spec.replicas.min),

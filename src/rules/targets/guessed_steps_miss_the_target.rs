@@ -31,7 +31,13 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Targets,
     level: Level::Info,
     security: false,
-    fields: &["objectives.rto", "objectives.rpo", "objectives.scenarios", "objectives.tiers", "assessment.constants"],
+    fields: &[
+        "objectives.rto",
+        "objectives.rpo",
+        "objectives.scenarios",
+        "objectives.tiers",
+        "assessment.constants",
+    ],
     check: Check::Blueprint(find_guessed_misses),
 };
 
@@ -41,15 +47,20 @@ fn find_guessed_misses(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
 
 pub(super) fn miss_finding(miss: &Miss<'_>) -> Diagnostic {
     let steps = miss.worst.figure.derivation.counted_steps();
-    let mut guesses: Vec<_> =
-        steps.filter_map(|step| Some((Reverse(step.time.worst), &built_in_guess(step)?.field))).collect();
+    let mut guesses: Vec<_> = steps
+        .filter_map(|step| Some((Reverse(step.time.worst), &built_in_guess(step)?.field)))
+        .collect();
     guesses.sort();
     guesses.dedup();
-    let title =
-        format!("with hagen's guesses, {}, which misses {}", miss.describe_figure(), miss.worst.describe_target());
-    miss.finding(&RULE, title, "the other steps fit the target (R-TG-12)").fix(format!(
-        "measure and set {}; or {}",
-        format_names(guesses.iter().map(|(_, field)| field)),
-        miss.suggest_fix()
-    ))
+    let title = format!(
+        "with hagen's guesses, {}, which misses {}",
+        miss.describe_figure(),
+        miss.worst.describe_target()
+    );
+    miss.finding(&RULE, title, "the other steps fit the target (R-TG-12)")
+        .fix(format!(
+            "measure and set {}; or {}",
+            format_names(guesses.iter().map(|(_, field)| field)),
+            miss.suggest_fix()
+        ))
 }

@@ -58,8 +58,14 @@ fn certain_millis(step: &Term) -> u64 {
 fn without_guesses(derivation: &Derivation) -> u64 {
     let mut ends: Vec<(u64, u64)> = Vec::new();
     for step in derivation.counted_steps() {
-        let before = ends.iter().rfind(|(end, _)| *end == step.start.0).map_or(0, |(_, sum)| *sum);
-        ends.push((step.start.0.saturating_add(step.time.worst.0), before.saturating_add(certain_millis(step))));
+        let before = ends
+            .iter()
+            .rfind(|(end, _)| *end == step.start.0)
+            .map_or(0, |(_, sum)| *sum);
+        ends.push((
+            step.start.0.saturating_add(step.time.worst.0),
+            before.saturating_add(certain_millis(step)),
+        ));
     }
     ends.into_iter().map(|(_, sum)| sum).max().unwrap_or_default()
 }
@@ -69,25 +75,41 @@ fn find_cause<'a>(judged: TargetedFigure<'a>, reported: &ReportedCauses<'_>) -> 
     let derivation = &judged.figure.derivation;
     if derivation.time.bound == Bound::Unbounded {
         // A lost need has a finding of its own.
-        let mut open =
-            derivation.counted_steps().filter(|step| step.time.bound == Bound::Unbounded && !step.has_lost_need());
-        return open.find(|step| !reported.explains(judged, step, true)).map(|step| (Certainty::Derived, step));
+        let mut open = derivation
+            .counted_steps()
+            .filter(|step| step.time.bound == Bound::Unbounded && !step.has_lost_need());
+        return open
+            .find(|step| !reported.explains(judged, step, true))
+            .map(|step| (Certainty::Derived, step));
     }
     let cause = judged.figure.main_cause()?;
     // A step of unknown length adds nothing to the miss.
-    let mut deciding =
-        derivation.counted_steps().filter(|step| step.role == Role::Decides && step.time.bound == Bound::Known);
+    let mut deciding = derivation
+        .counted_steps()
+        .filter(|step| step.role == Role::Decides && step.time.bound == Bound::Known);
     if reported.explains(judged, cause, true) || deciding.any(|step| reported.explains(judged, step, false)) {
         return None;
     }
     let is_derived = without_guesses(derivation) > judged.target.seconds.0;
-    Some((if is_derived { Certainty::Derived } else { Certainty::Guessed }, cause))
+    Some((
+        if is_derived {
+            Certainty::Derived
+        } else {
+            Certainty::Guessed
+        },
+        cause,
+    ))
 }
 
 /// The first names of a list.
 pub(crate) fn format_names(names: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
     let mut names = names.into_iter();
-    let named = names.by_ref().take(MAX_LISTED_NAMES).map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");
+    let named = names
+        .by_ref()
+        .take(MAX_LISTED_NAMES)
+        .map(|name| format!("`{name}`"))
+        .collect::<Vec<_>>()
+        .join(", ");
     match names.count() {
         0 => named,
         more => format!("{named} and {more} more"),
@@ -120,10 +142,17 @@ impl<'a> Miss<'a> {
         let step = self.cause;
         let is_open = step.time.bound == Bound::Unbounded;
         let is_item_specific = is_open || step.inputs.iter().any(|input| input.field.starts_with(&step.item));
-        let store =
-            if is_item_specific && ItemRef::service_name(&step.item).is_none() { step.item.as_str() } else { "" };
+        let store = if is_item_specific && ItemRef::service_name(&step.item).is_none() {
+            step.item.as_str()
+        } else {
+            ""
+        };
         // A repair has many reasons.
-        let reason = if is_open && step.id.ends_with("repair") { step.what.as_str() } else { "" };
+        let reason = if is_open && step.id.ends_with("repair") {
+            step.what.as_str()
+        } else {
+            ""
+        };
         (self.certainty != Certainty::Unknown).then_some([step.id.as_str(), store, reason])
     }
 
@@ -148,16 +177,22 @@ impl<'a> Miss<'a> {
             Bound::Unknown => format!("may exceed {}", time.worst),
             Bound::Unbounded => "has no bound".to_owned(),
         };
-        format!("the {} of `{}` in `{}` {amount}", figure_noun(name), self.worst.row.items[0], scenario.id)
+        format!(
+            "the {} of `{}` in `{}` {amount}",
+            figure_noun(name),
+            self.worst.row.items[0],
+            scenario.id
+        )
     }
 
     /// A finding at its target.
     pub(crate) fn finding(&self, rule: &Rule, title: String, why: &str) -> Diagnostic {
-        rule.finding(Place::Value(self.worst.target.at.clone()), title).because(format!(
-            "{why}; this affects {} in {}",
-            format_names(&self.items),
-            format_names(&self.scenarios)
-        ))
+        rule.finding(Place::Value(self.worst.target.at.clone()), title)
+            .because(format!(
+                "{why}; this affects {} in {}",
+                format_names(&self.items),
+                format_names(&self.scenarios)
+            ))
     }
 
     pub(crate) fn suggest_fix(&self) -> String {
@@ -175,7 +210,10 @@ impl<'a> Miss<'a> {
         }
         let change = match remediations.gains_most {
             Some(change) => {
-                format!("write `{}: {}`, which helps most but is not enough alone", change.field, change.value)
+                format!(
+                    "write `{}: {}`, which helps most but is not enough alone",
+                    change.field, change.value
+                )
             }
             None if self.cause.id == "no-backup" => {
                 format!("give `{}` a `backup` that survives this failure", self.cause.item)
@@ -190,7 +228,11 @@ impl<'a> Miss<'a> {
             Bound::Unbounded => "waive the risk".to_owned(),
             _ => format!("declare a longer target under `scenarios.{}`", scenario.targets),
         };
-        let flag = if self.remediations.is_some() { "explain" } else { "solve" };
+        let flag = if self.remediations.is_some() {
+            "explain"
+        } else {
+            "solve"
+        };
         format!("{change}, or {other}; see `hagen assess --{flag} {}`", scenario.id)
     }
 }
@@ -199,26 +241,45 @@ impl<'a> Miss<'a> {
 fn search_remediations(blueprint: &Blueprint, misses: &mut [Miss<'_>]) {
     let alone = |miss: &Miss<'_>| {
         let mut row = miss.worst.row.clone();
-        let other = if miss.worst.name == "loss" { Some(&mut row.outage) } else { row.loss.as_mut() };
+        let other = if miss.worst.name == "loss" {
+            Some(&mut row.outage)
+        } else {
+            row.loss.as_mut()
+        };
         if let Some(other) = other {
             other.target = None;
         }
-        Scenario { rows: vec![row], ..miss.worst.scenario.clone() }
+        Scenario {
+            rows: vec![row],
+            ..miss.worst.scenario.clone()
+        }
     };
     let mut scenarios: Vec<Scenario> = misses.iter().map(alone).collect();
     remediation::search_within(blueprint, &mut scenarios, false, BUDGET);
     for (miss, scenario) in misses.iter_mut().zip(&scenarios) {
-        miss.remediations =
-            scenario.rows.iter().flat_map(Row::figures).find_map(|(_, figure)| figure.remediations.clone());
+        miss.remediations = scenario
+            .rows
+            .iter()
+            .flat_map(Row::figures)
+            .find_map(|(_, figure)| figure.remediations.clone());
     }
 }
 
 /// All figures that have a target.
 pub(super) fn targeted_figures(assessment: &Assessment) -> impl Iterator<Item = TargetedFigure<'_>> {
-    let rows = assessment.scenarios.iter().flat_map(|scenario| scenario.rows.iter().map(move |row| (scenario, row)));
+    let rows = assessment
+        .scenarios
+        .iter()
+        .flat_map(|scenario| scenario.rows.iter().map(move |row| (scenario, row)));
     rows.flat_map(|(scenario, row)| {
         row.figures().filter_map(move |(name, figure)| {
-            Some(TargetedFigure { scenario, row, name, figure, target: figure.target.as_ref()? })
+            Some(TargetedFigure {
+                scenario,
+                row,
+                name,
+                figure,
+                target: figure.target.as_ref()?,
+            })
         })
     })
 }
@@ -232,7 +293,9 @@ pub(crate) fn find_misses<'a>(
     let mut misses = Vec::<Miss<'a>>::new();
     let mut places = BTreeMap::<_, usize>::new();
     for miss in targeted_figures(assessment).filter_map(|judged| Miss::new(judged, reported)) {
-        let at = *places.entry((&miss.worst.target.at, miss.cause_key())).or_insert(misses.len());
+        let at = *places
+            .entry((&miss.worst.target.at, miss.cause_key()))
+            .or_insert(misses.len());
         match misses.get_mut(at) {
             Some(known) => known.merge(miss),
             None => misses.push(miss),
@@ -247,5 +310,9 @@ pub(crate) fn find_misses<'a>(
 
 /// The findings of one of these rules, for a program that calls it alone. They depend on those of all other rules.
 pub(crate) fn run_single_rule(rule: &Rule, blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    findings.extend(crate::rules::check(blueprint).into_iter().filter(|finding| finding.id == rule.id));
+    findings.extend(
+        crate::rules::check(blueprint)
+            .into_iter()
+            .filter(|finding| finding.id == rule.id),
+    );
 }

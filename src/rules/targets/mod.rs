@@ -41,8 +41,12 @@ pub(crate) static RULES: &[&Rule] = &[
 
 /// Whether `verdict_findings` produces this rule's findings.
 pub(super) fn is_verdict(rule: &Rule) -> bool {
-    [recovery_misses_its_target::RULE.id, guessed_steps_miss_the_target::RULE.id, target_cannot_be_judged::RULE.id]
-        .contains(&rule.id)
+    [
+        recovery_misses_its_target::RULE.id,
+        guessed_steps_miss_the_target::RULE.id,
+        target_cannot_be_judged::RULE.id,
+    ]
+    .contains(&rule.id)
 }
 
 /// The targets that do not hold, except where one of the other findings has the same cause.
@@ -72,12 +76,17 @@ pub(super) fn verdict_findings<'a>(
 pub(super) fn every_miss(blueprint: &Blueprint, assessment: &Assessment) -> Vec<Diagnostic> {
     let mut missed = assessment.clone();
     let rows = missed.scenarios.iter_mut().flat_map(|scenario| &mut scenario.rows);
-    for figure in rows.flat_map(Row::figures_mut).filter(|figure| figure.standing() != Standing::Fails) {
+    for figure in rows
+        .flat_map(Row::figures_mut)
+        .filter(|figure| figure.standing() != Standing::Fails)
+    {
         figure.target = None;
     }
     let reported = reported::ReportedCauses::default();
     let needs = unmet::find_unmet_needs(&missed, &reported);
-    let lost = needs.iter().filter(|unmet| unmet.need.status == RequirementStatus::Lost);
+    let lost = needs
+        .iter()
+        .filter(|unmet| unmet.need.status == RequirementStatus::Lost);
     let mut findings = Vec::from_iter(lost.map(recovery_misses_its_target::need_finding));
     let misses = misses::find_misses(blueprint, &missed, &reported);
     findings.extend(misses.iter().map(recovery_misses_its_target::miss_finding));

@@ -53,11 +53,17 @@ fn find_slower_dependencies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
             findings.push(
                 RULE.finding(
                     Place::Key(at),
-                    format!("`{}` has a shorter RTO than its dependency `{}`", service.name, need.reference),
+                    format!(
+                        "`{}` has a shorter RTO than its dependency `{}`",
+                        service.name, need.reference
+                    ),
                 )
                 .label("a required dependency")
                 .also(Place::Value(own_path.clone()), format!("its own RTO: {own:#}"))
-                .also(Place::Value(place), format!("the RTO of `{}`: {later:#}", need.reference))
+                .also(
+                    Place::Value(place),
+                    format!("the RTO of `{}`: {later:#}", need.reference),
+                )
                 .because(format!(
                     "the service must wait for its dependency, so recovery can take {later:#}, not {own:#} (R-TG-10)"
                 ))
@@ -71,7 +77,10 @@ fn dependency_rto(blueprint: &Blueprint, need: &Need) -> Option<RtoField> {
     let item: Item<'_> = match need.target {
         NeedTarget::Service => blueprint.service(&need.name)?.into(),
         NeedTarget::Postgres => blueprint.postgres(&need.name)?.into(),
-        NeedTarget::Redis => blueprint.redis(&need.name).filter(|redis| redis.spec.usage != Usage::Cache)?.into(),
+        NeedTarget::Redis => blueprint
+            .redis(&need.name)
+            .filter(|redis| redis.spec.usage != Usage::Cache)?
+            .into(),
         NeedTarget::External if need.is_external() || blueprint.declared_store(&need.name)?.cache => return None,
         NeedTarget::Storage | NeedTarget::Broker | NeedTarget::External => {
             Item::from_reference(blueprint, &need.reference)?

@@ -30,7 +30,12 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Targets,
     level: Level::Error,
     security: false,
-    fields: &["objectives.rto", "objectives.rpo", "objectives.tiers", "services.*.objectives"],
+    fields: &[
+        "objectives.rto",
+        "objectives.rpo",
+        "objectives.tiers",
+        "services.*.objectives",
+    ],
     check: Check::Blueprint(find_missing_objectives),
 };
 
@@ -41,11 +46,24 @@ fn find_missing_objectives(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
             without.push(format!("{section}.{name}"));
         }
     };
-    blueprint.services.iter().for_each(|item| note_missing("services", &item.name, &item.targets));
-    blueprint.postgres.iter().for_each(|item| note_missing("postgres", &item.name, &item.targets));
-    blueprint.redis.iter().for_each(|item| note_missing("redis", &item.name, &item.targets));
+    blueprint
+        .services
+        .iter()
+        .for_each(|item| note_missing("services", &item.name, &item.targets));
+    blueprint
+        .postgres
+        .iter()
+        .for_each(|item| note_missing("postgres", &item.name, &item.targets));
+    blueprint
+        .redis
+        .iter()
+        .for_each(|item| note_missing("redis", &item.name, &item.targets));
     if let Some(first) = without.first() {
-        let more = if without.len() > 1 { format!(" and {} more", without.len() - 1) } else { String::new() };
+        let more = if without.len() > 1 {
+            format!(" and {} more", without.len() - 1)
+        } else {
+            String::new()
+        };
         findings.push(
             RULE.finding(
                 Place::Key(path!["objectives"]),
@@ -56,15 +74,25 @@ fn find_missing_objectives(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
             .fix("write `rto: 30m`, or the longest outage that you accept"),
         );
     }
-    let kept = blueprint.redis.iter().filter(|redis| !matches!(redis.spec.usage, Usage::Cache | Usage::Pubsub));
-    let mut stores =
-        blueprint.postgres.iter().map(|item| &item.targets).chain(kept.map(|item| &item.targets)).peekable();
+    let kept = blueprint
+        .redis
+        .iter()
+        .filter(|redis| !matches!(redis.spec.usage, Usage::Cache | Usage::Pubsub));
+    let mut stores = blueprint
+        .postgres
+        .iter()
+        .map(|item| &item.targets)
+        .chain(kept.map(|item| &item.targets))
+        .peekable();
     if stores.peek().is_some() && stores.all(|targets| targets.rpo.is_none()) {
         findings.push(
-            RULE.finding(Place::Key(path!["objectives"]), "no data store has a recovery point objective")
-                .label("`rpo` is missing")
-                .because("without an RPO, hagen cannot check whether too many recent writes can be lost (R-TG-04)")
-                .fix("write `rpo: 5m`, or the largest data loss that you accept"),
+            RULE.finding(
+                Place::Key(path!["objectives"]),
+                "no data store has a recovery point objective",
+            )
+            .label("`rpo` is missing")
+            .because("without an RPO, hagen cannot check whether too many recent writes can be lost (R-TG-04)")
+            .fix("write `rpo: 5m`, or the largest data loss that you accept"),
         );
     }
 }

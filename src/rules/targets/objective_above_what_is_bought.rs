@@ -48,10 +48,13 @@ const WHOLE: u128 = 100_000_000;
 
 fn find_unreachable_availability(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in &blueprint.services {
-        let Some(objective) = service.targets.availability else { continue };
+        let Some(objective) = service.targets.availability else {
+            continue;
+        };
         let dependencies = external_availabilities(blueprint, service);
-        let product =
-            dependencies.iter().fold(WHOLE, |product, (_, share, _)| product * u128::from(share.micro()) / WHOLE);
+        let product = dependencies.iter().fold(WHOLE, |product, (_, share, _)| {
+            product * u128::from(share.micro()) / WHOLE
+        });
         let Some((weakest, share, declared_at)) = dependencies.iter().min_by_key(|(_, share, _)| *share) else {
             continue;
         };
@@ -60,7 +63,11 @@ fn find_unreachable_availability(blueprint: &Blueprint, findings: &mut Vec<Diagn
         }
         let shown = exact_decimal(u64::try_from(product / 10_000).unwrap_or_default(), 100);
         let factors: Vec<String> = dependencies.iter().map(|(_, share, _)| share.to_string()).collect();
-        let product = if factors.len() > 1 { format!("{} = {shown}%", factors.join(" × ")) } else { factors.concat() };
+        let product = if factors.len() > 1 {
+            format!("{} = {shown}%", factors.join(" × "))
+        } else {
+            factors.concat()
+        };
         let reference = ItemRef::External(weakest).to_string();
         findings.push(
             RULE.finding(
@@ -71,8 +78,13 @@ fn find_unreachable_availability(blueprint: &Blueprint, findings: &mut Vec<Diagn
                 ),
             )
             .label("the service is down without it")
-            .also(Place::Value(declared_at.clone()), format!("its availability is {share}"))
-            .because(format!("critical dependencies limit the availability: {product} < {objective} (X-AV-2)"))
+            .also(
+                Place::Value(declared_at.clone()),
+                format!("its availability is {share}"),
+            )
+            .because(format!(
+                "critical dependencies limit the availability: {product} < {objective} (X-AV-2)"
+            ))
             .fix("add a `fallback`, queue the work (`critical: false`), or lower the objective"),
         );
     }
@@ -82,7 +94,11 @@ fn find_unreachable_availability(blueprint: &Blueprint, findings: &mut Vec<Diagn
 fn external_availabilities<'a>(blueprint: &'a Blueprint, service: &'a Service) -> Vec<(&'a str, Percent, Path)> {
     let alone = |need: &&'a crate::blueprint::Need| need.is_external() && need.spec.is_hard();
     let availability = |need: &'a crate::blueprint::Need| {
-        blueprint.spec.external.get(need.name.as_str()).filter(|external| external.critical)?;
+        blueprint
+            .spec
+            .external
+            .get(need.name.as_str())
+            .filter(|external| external.critical)?;
         let (share, at) = levels::declared_availability(blueprint, &need.reference)?;
         Some((need.name.as_str(), share, at))
     };

@@ -61,7 +61,10 @@ fn find_rtos_above_error_budget(blueprint: &Blueprint, findings: &mut Vec<Diagno
     let mut check =
         |rto: Option<Duration>, scenarios: &BTreeMap<Scenario, Target>, at: &Path, with: &AvailabilityField| {
             let region = scenarios.get(&Scenario::RegionLoss).and_then(|target| target.rto);
-            for (rto, place) in [(rto, at.key("rto")), (region, at.key("scenarios").key("region-loss").key("rto"))] {
+            for (rto, place) in [
+                (rto, at.key("rto")),
+                (region, at.key("scenarios").key("region-loss").key("rto")),
+            ] {
                 if let Some(rto) = rto
                     && let Some((availability, availability_path)) = with
                 {
@@ -72,7 +75,11 @@ fn find_rtos_above_error_budget(blueprint: &Blueprint, findings: &mut Vec<Diagno
     check(objectives.rto, &objectives.scenarios, &at, &system);
     let mut tiers: BTreeMap<&str, AvailabilityField> = BTreeMap::new();
     for service in &blueprint.services {
-        let tier = service.spec.tier.as_ref().and_then(|name| Some((name, objectives.tiers.get(name)?)));
+        let tier = service
+            .spec
+            .tier
+            .as_ref()
+            .and_then(|name| Some((name, objectives.tiers.get(name)?)));
         let mut inherited = system.clone();
         if let Some((name, tier)) = tier {
             let here = at.key("tiers").key(name);
@@ -83,7 +90,12 @@ fn find_rtos_above_error_budget(blueprint: &Blueprint, findings: &mut Vec<Diagno
         }
         let own: &Tier = &service.spec.objectives;
         let here = path!["services", service.name, "objectives"];
-        check(own.rto, &own.scenarios, &here, &of(own.availability, &here).or(inherited));
+        check(
+            own.rto,
+            &own.scenarios,
+            &here,
+            &of(own.availability, &here).or(inherited),
+        );
     }
 }
 
@@ -101,10 +113,20 @@ fn check_rto(
     // In whole seconds, for people.
     let shown = Duration::from_secs(budget.millis() / 1000);
     Some(
-        RULE.finding(Place::Value(place), format!("one outage of {rto:#} breaks the availability of {availability}"))
-            .label(format!("the RTO is {rto:#}"))
-            .also(Place::Value(availability_path.clone()), format!("allows {shown:#} of downtime in {window:#}"))
-            .because(format!("the error budget is (100% − {availability}) × {window:#} = {shown:#} < {rto:#} (X-AV-6)"))
-            .fix(format!("set the RTO to {shown:#} or less, or lower the availability to allow {rto:#}")),
+        RULE.finding(
+            Place::Value(place),
+            format!("one outage of {rto:#} breaks the availability of {availability}"),
+        )
+        .label(format!("the RTO is {rto:#}"))
+        .also(
+            Place::Value(availability_path.clone()),
+            format!("allows {shown:#} of downtime in {window:#}"),
+        )
+        .because(format!(
+            "the error budget is (100% − {availability}) × {window:#} = {shown:#} < {rto:#} (X-AV-6)"
+        ))
+        .fix(format!(
+            "set the RTO to {shown:#} or less, or lower the availability to allow {rto:#}"
+        )),
     )
 }

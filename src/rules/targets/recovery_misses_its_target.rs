@@ -37,7 +37,13 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Targets,
     level: Level::Warning,
     security: false,
-    fields: &["objectives.rto", "objectives.rpo", "objectives.scenarios", "objectives.tiers", "assessment.constants"],
+    fields: &[
+        "objectives.rto",
+        "objectives.rpo",
+        "objectives.scenarios",
+        "objectives.tiers",
+        "assessment.constants",
+    ],
     check: Check::Blueprint(find_missed_targets),
 };
 
@@ -46,7 +52,10 @@ fn find_missed_targets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
 }
 
 pub(super) fn need_finding(unmet: &UnmetNeed<'_>) -> Diagnostic {
-    let title = format!("the recovery from `{}` cannot succeed: {}", unmet.first.scenario.id, unmet.need.reason);
+    let title = format!(
+        "the recovery from `{}` cannot succeed: {}",
+        unmet.first.scenario.id, unmet.need.reason
+    );
     unmet.finding(&RULE, title)
 }
 
@@ -56,6 +65,14 @@ pub(super) fn miss_finding(miss: &Miss<'_>) -> Diagnostic {
         Bound::Unbounded => format!("in `{}`, {} ({})", step.item, step.what, step.source),
         _ => format!("the longest step takes up to {}: {}", step.time.worst, step.what),
     };
-    miss.finding(&RULE, format!("{}, which misses {}", miss.describe_figure(), miss.worst.describe_target()), &why)
-        .fix(miss.suggest_fix())
+    miss.finding(
+        &RULE,
+        format!(
+            "{}, which misses {}",
+            miss.describe_figure(),
+            miss.worst.describe_target()
+        ),
+        &why,
+    )
+    .fix(miss.suggest_fix())
 }

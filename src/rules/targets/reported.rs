@@ -24,10 +24,30 @@ struct Coverage {
 }
 
 const CAUSES: &[Coverage] = &[
-    Coverage { rules: &["RB008", "PG028"], keys: &[], scenarios: &[REGION_LOSS], steps: &[] },
-    Coverage { rules: &["K8024"], keys: &["zones"], scenarios: &[ZONE_LOSS], steps: &[] },
-    Coverage { rules: &["K8024"], keys: &["min"], scenarios: &[], steps: &["replicas.min"] },
-    Coverage { rules: &["K8024"], keys: &["zone"], scenarios: &[ZONE_LOSS], steps: &["replicas.min"] },
+    Coverage {
+        rules: &["RB008", "PG028"],
+        keys: &[],
+        scenarios: &[REGION_LOSS],
+        steps: &[],
+    },
+    Coverage {
+        rules: &["K8024"],
+        keys: &["zones"],
+        scenarios: &[ZONE_LOSS],
+        steps: &[],
+    },
+    Coverage {
+        rules: &["K8024"],
+        keys: &["min"],
+        scenarios: &[],
+        steps: &["replicas.min"],
+    },
+    Coverage {
+        rules: &["K8024"],
+        keys: &["zone"],
+        scenarios: &[ZONE_LOSS],
+        steps: &["replicas.min"],
+    },
     Coverage {
         rules: &["K8024"],
         keys: &["members", "hosts"],
@@ -40,18 +60,48 @@ const CAUSES: &[Coverage] = &[
         scenarios: &[NODE_LOSS, ZONE_LOSS, POSTGRES_HOST, NETWORK_PARTITION],
         steps: &["archive", "no-backup"],
     },
-    Coverage { rules: &["K8024"], keys: &["replicas"], scenarios: &[], steps: &["pool"] },
+    Coverage {
+        rules: &["K8024"],
+        keys: &["replicas"],
+        scenarios: &[],
+        steps: &["pool"],
+    },
     Coverage {
         rules: &["K8024"],
         keys: &["replicasPerShard"],
         scenarios: &[NODE_LOSS, ZONE_LOSS, REDIS_PRIMARY, NETWORK_PARTITION],
         steps: &[],
     },
-    Coverage { rules: &["K8013"], keys: &[], scenarios: &[ZONE_LOSS], steps: &["replicas.min"] },
-    Coverage { rules: &["K8025"], keys: &[], scenarios: &[NODE_LOSS], steps: &["replicas.min"] },
-    Coverage { rules: &["K8022"], keys: &[], scenarios: &[], steps: &["toleration"] },
-    Coverage { rules: &["PG005"], keys: &[], scenarios: &[], steps: &["consensus.members", "consensus.hosts"] },
-    Coverage { rules: &["PG008"], keys: &[], scenarios: &[], steps: &["members", "hosts"] },
+    Coverage {
+        rules: &["K8013"],
+        keys: &[],
+        scenarios: &[ZONE_LOSS],
+        steps: &["replicas.min"],
+    },
+    Coverage {
+        rules: &["K8025"],
+        keys: &[],
+        scenarios: &[NODE_LOSS],
+        steps: &["replicas.min"],
+    },
+    Coverage {
+        rules: &["K8022"],
+        keys: &[],
+        scenarios: &[],
+        steps: &["toleration"],
+    },
+    Coverage {
+        rules: &["PG005"],
+        keys: &[],
+        scenarios: &[],
+        steps: &["consensus.members", "consensus.hosts"],
+    },
+    Coverage {
+        rules: &["PG008"],
+        keys: &[],
+        scenarios: &[],
+        steps: &["members", "hosts"],
+    },
     Coverage {
         rules: &["PG102", "RD005", "RD007"],
         keys: &[],
@@ -64,23 +114,83 @@ const CAUSES: &[Coverage] = &[
         scenarios: &[],
         steps: &["unpublished", "unflushed", "failover.maximumLag"],
     },
-    Coverage { rules: &["PG015"], keys: &[], scenarios: &[], steps: &["archive"] },
-    Coverage { rules: &["PG033", "PG038"], keys: &[], scenarios: &[REGION_LOSS], steps: &["region-lag"] },
-    Coverage { rules: &["PG035"], keys: &[], scenarios: &[], steps: &["lease"] },
-    Coverage { rules: &["PG039"], keys: &[], scenarios: &[], steps: &["router"] },
-    Coverage { rules: &["BK003", "RD020"], keys: &[], scenarios: &[], steps: &["snapshot"] },
-    Coverage { rules: &["BK004"], keys: &[], scenarios: &[REGION_LOSS, ZONE_LOSS], steps: &["no-backup"] },
+    Coverage {
+        rules: &["PG015"],
+        keys: &[],
+        scenarios: &[],
+        steps: &["archive"],
+    },
+    Coverage {
+        rules: &["PG033", "PG038"],
+        keys: &[],
+        scenarios: &[REGION_LOSS],
+        steps: &["region-lag"],
+    },
+    Coverage {
+        rules: &["PG035"],
+        keys: &[],
+        scenarios: &[],
+        steps: &["lease"],
+    },
+    Coverage {
+        rules: &["PG039"],
+        keys: &[],
+        scenarios: &[],
+        steps: &["router"],
+    },
+    Coverage {
+        rules: &["BK003", "RD020"],
+        keys: &[],
+        scenarios: &[],
+        steps: &["snapshot"],
+    },
+    Coverage {
+        rules: &["BK004"],
+        keys: &[],
+        scenarios: &[REGION_LOSS, ZONE_LOSS],
+        steps: &["no-backup"],
+    },
     Coverage {
         rules: &["BK016"],
         keys: &[],
         scenarios: &[],
-        steps: &["data.size", "data.restoreThroughput", "data.walPerHour", "data.replayThroughput"],
+        steps: &[
+            "data.size",
+            "data.restoreThroughput",
+            "data.walPerHour",
+            "data.replayThroughput",
+        ],
     },
-    Coverage { rules: &["BK170"], keys: &[], scenarios: &[DATA_CORRUPTION], steps: &["no-backup"] },
-    Coverage { rules: &["BK171"], keys: &[], scenarios: &[REGION_LOSS, ALL_REGIONS_LOSS], steps: &["no-backup"] },
-    Coverage { rules: &["BK172"], keys: &[], scenarios: &[], steps: &["copy", "replication", "bucket-replication"] },
-    Coverage { rules: &["BK025"], keys: &[], scenarios: &[], steps: &["no-backup"] },
-    Coverage { rules: &["RD009"], keys: &[], scenarios: &[], steps: &["minReplicasToWrite"] },
+    Coverage {
+        rules: &["BK170"],
+        keys: &[],
+        scenarios: &[DATA_CORRUPTION],
+        steps: &["no-backup"],
+    },
+    Coverage {
+        rules: &["BK171"],
+        keys: &[],
+        scenarios: &[REGION_LOSS, ALL_REGIONS_LOSS],
+        steps: &["no-backup"],
+    },
+    Coverage {
+        rules: &["BK172"],
+        keys: &[],
+        scenarios: &[],
+        steps: &["copy", "replication", "bucket-replication"],
+    },
+    Coverage {
+        rules: &["BK025"],
+        keys: &[],
+        scenarios: &[],
+        steps: &["no-backup"],
+    },
+    Coverage {
+        rules: &["RD009"],
+        keys: &[],
+        scenarios: &[],
+        steps: &["minReplicasToWrite"],
+    },
     Coverage {
         rules: &["RD010"],
         keys: &[],
@@ -95,21 +205,66 @@ const CAUSES: &[Coverage] = &[
             "daily-snapshot",
         ],
     },
-    Coverage { rules: &["RD023"], keys: &[], scenarios: &[REDIS_PRIMARY], steps: &["snapshot"] },
-    Coverage { rules: &["RD011"], keys: &[], scenarios: &[], steps: &["node-timeout"] },
-    Coverage { rules: &["DN009"], keys: &[], scenarios: &[], steps: &["dns-check", "dns-ttl"] },
-    Coverage { rules: &["RT017"], keys: &[], scenarios: &[DEPENDENCY_LOSS], steps: &["timeout"] },
-    Coverage { rules: &["TG011"], keys: &[], scenarios: &[DEPENDENCY_LOSS], steps: &["provider-repair"] },
-    Coverage { rules: &["AL008"], keys: &[], scenarios: &[BAD_DEPLOYMENT], steps: &["notice"] },
-    Coverage { rules: &["AL013"], keys: &[], scenarios: &[REGION_LOSS], steps: &["notice"] },
+    Coverage {
+        rules: &["RD023"],
+        keys: &[],
+        scenarios: &[REDIS_PRIMARY],
+        steps: &["snapshot"],
+    },
+    Coverage {
+        rules: &["RD011"],
+        keys: &[],
+        scenarios: &[],
+        steps: &["node-timeout"],
+    },
+    Coverage {
+        rules: &["DN009"],
+        keys: &[],
+        scenarios: &[],
+        steps: &["dns-check", "dns-ttl"],
+    },
+    Coverage {
+        rules: &["RT017"],
+        keys: &[],
+        scenarios: &[DEPENDENCY_LOSS],
+        steps: &["timeout"],
+    },
+    Coverage {
+        rules: &["TG011"],
+        keys: &[],
+        scenarios: &[DEPENDENCY_LOSS],
+        steps: &["provider-repair"],
+    },
+    Coverage {
+        rules: &["AL008"],
+        keys: &[],
+        scenarios: &[BAD_DEPLOYMENT],
+        steps: &["notice"],
+    },
+    Coverage {
+        rules: &["AL013"],
+        keys: &[],
+        scenarios: &[REGION_LOSS],
+        steps: &["notice"],
+    },
     Coverage {
         rules: &["AL014"],
         keys: &["regionFailover"],
         scenarios: &[REGION_LOSS],
         steps: &["respond", "decide.lost"],
     },
-    Coverage { rules: &["AL014"], keys: &["restore"], scenarios: &[DATA_CORRUPTION], steps: &["respond", "decide"] },
-    Coverage { rules: &["AL018"], keys: &[], scenarios: &[], steps: &["notice"] },
+    Coverage {
+        rules: &["AL014"],
+        keys: &["restore"],
+        scenarios: &[DATA_CORRUPTION],
+        steps: &["respond", "decide"],
+    },
+    Coverage {
+        rules: &["AL018"],
+        keys: &[],
+        scenarios: &[],
+        steps: &["notice"],
+    },
 ];
 
 /// The rules that report a lost or unknown resource, and the scenarios in which they do. An empty list matches all.
@@ -119,10 +274,22 @@ const NEEDS: &[(RecoveryResource, &[&str], &[FailureScenario])] = &[
     (RecoveryResource::Readiness, &["K8017", "K8018", "K8019"], &[]),
     (RecoveryResource::Images, &["BK173", "BK174", "RB011"], &[]),
     (RecoveryResource::Secrets, &["BK173", "BK174"], &[]),
-    (RecoveryResource::ControlPlane, &["DN005", "DN014", "BK173", "BK174"], &[]),
+    (
+        RecoveryResource::ControlPlane,
+        &["DN005", "DN014", "BK173", "BK174"],
+        &[],
+    ),
     (RecoveryResource::Backup, &["BK025", "PG014", "PG042", "RD021"], &[]),
-    (RecoveryResource::Backup, &["BK015", "BK105", "BK140", "BK170"], &[DATA_CORRUPTION]),
-    (RecoveryResource::Backup, &["BK004", "BK171"], &[ZONE_LOSS, REGION_LOSS, ALL_REGIONS_LOSS]),
+    (
+        RecoveryResource::Backup,
+        &["BK015", "BK105", "BK140", "BK170"],
+        &[DATA_CORRUPTION],
+    ),
+    (
+        RecoveryResource::Backup,
+        &["BK004", "BK171"],
+        &[ZONE_LOSS, REGION_LOSS, ALL_REGIONS_LOSS],
+    ),
     (RecoveryResource::Backup, &["RD023"], &[REDIS_PRIMARY]),
     (RecoveryResource::Volume, &["PG104"], &[]),
     (RecoveryResource::Standby, &["PG027", "PG028", "PG030"], &[REGION_LOSS]),
@@ -145,7 +312,11 @@ pub(crate) struct TargetedFigure<'a> {
 impl TargetedFigure<'_> {
     /// For example, "the RTO of 15 min".
     pub(crate) fn describe_target(&self) -> String {
-        format!("the {} of {}", if self.name == "loss" { "RPO" } else { "RTO" }, self.target.seconds)
+        format!(
+            "the {} of {}",
+            if self.name == "loss" { "RPO" } else { "RTO" },
+            self.target.seconds
+        )
     }
 
     /// Whether its scenario is in a list. An empty list matches all.
@@ -177,7 +348,13 @@ fn column_matches(column: &[&str], word: &str) -> bool {
 }
 
 fn path_keys(path: &Path) -> impl Iterator<Item = &str> {
-    path.steps().iter().filter_map(|step| if let Step::Key(key) = step { Some(key.as_str()) } else { None })
+    path.steps().iter().filter_map(|step| {
+        if let Step::Key(key) = step {
+            Some(key.as_str())
+        } else {
+            None
+        }
+    })
 }
 
 /// The service, store or external service that a field belongs to. A target belongs to none.
@@ -198,10 +375,13 @@ fn section_entry(path: &Path) -> String {
 }
 
 fn finding_paths(finding: &Diagnostic) -> impl Iterator<Item = &Path> {
-    [&finding.primary].into_iter().chain(&finding.related).filter_map(|label| match &label.place {
-        Place::Value(path) | Place::Key(path) => Some(path),
-        Place::Span(_) => None,
-    })
+    [&finding.primary]
+        .into_iter()
+        .chain(&finding.related)
+        .filter_map(|label| match &label.place {
+            Place::Value(path) | Place::Key(path) => Some(path),
+            Place::Span(_) => None,
+        })
 }
 
 impl<'a> ReportedCauses<'a> {
@@ -213,17 +393,28 @@ impl<'a> ReportedCauses<'a> {
             }
             for (resource, _, scenarios) in NEEDS.iter().filter(|(_, rules, _)| rules.contains(&&*finding.id)) {
                 for path in finding_paths(finding) {
-                    all.needs.entry((*resource, section_entry(path))).or_default().push(scenarios);
+                    all.needs
+                        .entry((*resource, section_entry(path)))
+                        .or_default()
+                        .push(scenarios);
                 }
             }
-            let key = finding_paths(finding).next().and_then(|path| path_keys(path).last()).unwrap_or_default();
-            for coverage in CAUSES.iter().filter(|it| it.rules.contains(&&*finding.id) && column_matches(it.keys, key))
+            let key = finding_paths(finding)
+                .next()
+                .and_then(|path| path_keys(path).last())
+                .unwrap_or_default();
+            for coverage in CAUSES
+                .iter()
+                .filter(|it| it.rules.contains(&&*finding.id) && column_matches(it.keys, key))
             {
                 let targets = finding_paths(finding)
                     .filter(|path| matches!(path_keys(path).last(), Some("rto" | "rpo")))
                     .collect();
                 let item = finding_paths(finding).find_map(owning_item).unwrap_or_default();
-                all.causes.entry(item).or_default().push(ReportedCause { coverage, targets });
+                all.causes
+                    .entry(item)
+                    .or_default()
+                    .push(ReportedCause { coverage, targets });
             }
         }
         all
@@ -234,8 +425,10 @@ impl<'a> ReportedCauses<'a> {
     pub(crate) fn explains(&self, judged: TargetedFigure<'_>, step: &Term, is_main: bool) -> bool {
         let prefix = format!("{}.", step.item);
         let fields = step.inputs.iter().map(|input| &input.field).chain(&step.missing);
-        let names: Vec<&str> =
-            fields.filter_map(|field| field.strip_prefix(prefix.as_str())).chain([step.id.as_str()]).collect();
+        let names: Vec<&str> = fields
+            .filter_map(|field| field.strip_prefix(prefix.as_str()))
+            .chain([step.id.as_str()])
+            .collect();
         let items = ["", step.item.as_str()].into_iter().chain(judged.row.of.as_deref());
         items.filter_map(|item| self.causes.get(item)).flatten().any(|cause| {
             let Coverage { scenarios, steps, .. } = cause.coverage;
@@ -248,9 +441,18 @@ impl<'a> ReportedCauses<'a> {
     /// Whether a finding reports a need of a step.
     pub(crate) fn explains_need(&self, judged: TargetedFigure<'_>, step: &Term, need: &Requirement) -> bool {
         // The finding on a registry shows the lost region, while the need stands at the region that pulls.
-        let lost = judged.row.of.as_ref().filter(|_| need.resource == RecoveryResource::Images);
-        let entries = lost.map(|region| format!("regions.{region}")).into_iter().chain([section_entry(&need.at)]);
-        let mut reported = entries.filter_map(|entry| self.needs.get(&(need.resource, entry))).flatten();
+        let lost = judged
+            .row
+            .of
+            .as_ref()
+            .filter(|_| need.resource == RecoveryResource::Images);
+        let entries = lost
+            .map(|region| format!("regions.{region}"))
+            .into_iter()
+            .chain([section_entry(&need.at)]);
+        let mut reported = entries
+            .filter_map(|entry| self.needs.get(&(need.resource, entry)))
+            .flatten();
         // `CAUSES` already says which findings mean too few copies of a store.
         let is_copy = matches!(need.resource, RecoveryResource::Backup | RecoveryResource::Standby);
         reported.any(|scenarios| judged.is_in(scenarios))
@@ -266,9 +468,14 @@ impl<'a> ReportedCauses<'a> {
             .counted_steps()
             .filter(|step| !step.missing.is_empty() && !self.explains(judged, step, true));
         let times = steps.flat_map(|step| {
-            step.missing.iter().filter(|field| !step.needs.iter().any(|need| need.is_unmet() && need.field == **field))
+            step.missing
+                .iter()
+                .filter(|field| !step.needs.iter().any(|need| need.is_unmet() && need.field == **field))
         });
-        times.filter(|field| !self.fields.contains(field)).map(String::as_str).collect()
+        times
+            .filter(|field| !self.fields.contains(field))
+            .map(String::as_str)
+            .collect()
     }
 }
 

@@ -28,37 +28,62 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Targets,
     level: Level::Warning,
     security: false,
-    fields: &["postgres.*.objectives.rpo", "redis.*.objectives.rpo", "redis.*.use", "objectives.rpo"],
+    fields: &[
+        "postgres.*.objectives.rpo",
+        "redis.*.objectives.rpo",
+        "redis.*.use",
+        "objectives.rpo",
+    ],
     check: Check::Blueprint(find_stores_without_rpo),
 };
 
 fn find_stores_without_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let kept = blueprint.redis.iter().filter(|redis| !matches!(redis.spec.usage, Usage::Cache | Usage::Pubsub));
-    let postgres = blueprint.postgres.iter().map(|item| ("postgres", &item.name, item.targets.rpo));
+    let kept = blueprint
+        .redis
+        .iter()
+        .filter(|redis| !matches!(redis.spec.usage, Usage::Cache | Usage::Pubsub));
+    let postgres = blueprint
+        .postgres
+        .iter()
+        .map(|item| ("postgres", &item.name, item.targets.rpo));
     let stores = postgres.chain(kept.map(|item| ("redis", &item.name, item.targets.rpo)));
     let brokers = (blueprint.spec.brokers.iter()).map(|(name, broker)| {
-        ("brokers", name.as_str(), blueprint.targets(&broker.objectives, broker.tier.as_ref(), None).rpo)
+        (
+            "brokers",
+            name.as_str(),
+            blueprint.targets(&broker.objectives, broker.tier.as_ref(), None).rpo,
+        )
     });
-    let declared = blueprint.declared_stores().filter(|(_, store)| !store.cache && store.services.is_empty());
+    let declared = blueprint
+        .declared_stores()
+        .filter(|(_, store)| !store.cache && store.services.is_empty());
     let declared = declared.map(|(name, store)| {
         let own = store.objectives.clone().unwrap_or_default();
         ("stores", name, blueprint.targets(&own, store.tier.as_ref(), None).rpo)
     });
-    let stores: Vec<_> =
-        stores.map(|(section, name, rpo)| (section, name.as_str(), rpo)).chain(brokers).chain(declared).collect();
-    let Some((section, name, rpo)) = stores.iter().find(|(.., rpo)| rpo.is_some()) else { return };
+    let stores: Vec<_> = stores
+        .map(|(section, name, rpo)| (section, name.as_str(), rpo))
+        .chain(brokers)
+        .chain(declared)
+        .collect();
+    let Some((section, name, rpo)) = stores.iter().find(|(.., rpo)| rpo.is_some()) else {
+        return;
+    };
     let Some(rpo) = rpo else { return };
     let with = path![section, name];
     for (section, name, _) in stores.iter().filter(|(.., rpo)| rpo.is_none()) {
         findings.push(
-            RULE.finding(Place::Key(path![section, name]), format!("no RPO applies to {section}.{name}"))
-                .label("no limit on its data loss")
-                .also(Place::Key(with.clone()), format!("this store has an RPO of {rpo:#}"))
-                .because(
-                    "the store that loses the most data determines the system's RPO, and this store has no limit \
+            RULE.finding(
+                Place::Key(path![section, name]),
+                format!("no RPO applies to {section}.{name}"),
+            )
+            .label("no limit on its data loss")
+            .also(Place::Key(with.clone()), format!("this store has an RPO of {rpo:#}"))
+            .because(
+                "the store that loses the most data determines the system's RPO, and this store has no limit \
                      (X-GEN)",
-                )
-                .fix("write `objectives: {rpo: …}` here, or set one RPO for all stores"),
+            )
+            .fix("write `objectives: {rpo: …}` here, or set one RPO for all stores"),
         );
     }
 }

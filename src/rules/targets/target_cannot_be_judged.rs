@@ -33,7 +33,13 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Targets,
     level: Level::Info,
     security: false,
-    fields: &["objectives.rto", "objectives.rpo", "objectives.scenarios", "objectives.tiers", "assessment.constants"],
+    fields: &[
+        "objectives.rto",
+        "objectives.rpo",
+        "objectives.scenarios",
+        "objectives.tiers",
+        "assessment.constants",
+    ],
     check: Check::Blueprint(find_unjudged_targets),
 };
 
@@ -42,12 +48,22 @@ fn find_unjudged_targets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
 }
 
 pub(super) fn need_finding(unmet: &UnmetNeed<'_>) -> Diagnostic {
-    let title = format!("hagen cannot judge the recovery from `{}`: {}", unmet.first.scenario.id, unmet.need.reason);
+    let title = format!(
+        "hagen cannot judge the recovery from `{}`: {}",
+        unmet.first.scenario.id, unmet.need.reason
+    );
     unmet.finding(&RULE, title)
 }
 
 pub(super) fn miss_finding(miss: &Miss<'_>) -> Diagnostic {
-    let title = format!("hagen cannot judge {} without {}", miss.worst.describe_target(), format_names(&miss.missing));
+    let title = format!(
+        "hagen cannot judge {} without {}",
+        miss.worst.describe_target(),
+        format_names(&miss.missing)
+    );
     miss.finding(&RULE, title, "the known steps fit, but others have no time (R-TG-01)")
-        .fix(format!("set what is missing; `hagen assess --explain {}` shows the steps", miss.worst.scenario.id))
+        .fix(format!(
+            "set what is missing; `hagen assess --explain {}` shows the steps",
+            miss.worst.scenario.id
+        ))
 }

@@ -23,8 +23,18 @@ impl UnmetNeed<'_> {
         let steps = format!("see `hagen assess --explain {}`", self.first.scenario.id);
         rule.finding(Place::Value(self.need.at.clone()), title)
             .also(Place::Value(self.first.target.at.clone()), self.first.describe_target())
-            .because(format!("a target holds only if the recovery can succeed; this affects {items} in {scenarios}"))
-            .fix(self.need.fix.iter().cloned().chain([steps]).collect::<Vec<_>>().join("; "))
+            .because(format!(
+                "a target holds only if the recovery can succeed; this affects {items} in {scenarios}"
+            ))
+            .fix(
+                self.need
+                    .fix
+                    .iter()
+                    .cloned()
+                    .chain([steps])
+                    .collect::<Vec<_>>()
+                    .join("; "),
+            )
     }
 }
 
@@ -33,9 +43,17 @@ pub(super) fn find_unmet_needs<'a>(assessment: &'a Assessment, reported: &Report
     let mut all = BTreeMap::new();
     for judged in targeted_figures(assessment) {
         for step in judged.figure.derivation.counted_steps() {
-            for need in step.needs.iter().filter(|need| need.is_unmet() && !reported.explains_need(judged, step, need))
+            for need in step
+                .needs
+                .iter()
+                .filter(|need| need.is_unmet() && !reported.explains_need(judged, step, need))
             {
-                let new = || UnmetNeed { need, first: judged, scenarios: Vec::new(), items: BTreeSet::new() };
+                let new = || UnmetNeed {
+                    need,
+                    first: judged,
+                    scenarios: Vec::new(),
+                    items: BTreeSet::new(),
+                };
                 let unmet = all.entry((&need.at, need.resource, need.status)).or_insert_with(new);
                 unmet.items.extend(judged.row.items.iter().map(String::as_str));
                 unmet.scenarios.push(judged.scenario.id);

@@ -7,8 +7,9 @@ use steps::{JobStep, absolute_path, read_steps};
 use super::containers::{ContainerView, WorkloadPod};
 use crate::kubernetes::tree::ObjectTree;
 
-const COPYING_PROGRAMS: &[&str] =
-    &["cp", "mv", "rsync", "tar", "cat", "awk", "grep", "sed", "gzip", "zstd", "xz", "bzip2", "gpg", "age", "openssl"];
+const COPYING_PROGRAMS: &[&str] = &[
+    "cp", "mv", "rsync", "tar", "cat", "awk", "grep", "sed", "gzip", "zstd", "xz", "bzip2", "gpg", "age", "openssl",
+];
 
 #[derive(PartialEq, Eq)]
 pub(crate) enum DumpDestination<'v> {
@@ -29,14 +30,22 @@ pub(crate) struct BackupJob<'v, T> {
 
 impl<'v, T: ObjectTree> BackupJob<'v, T> {
     pub(crate) fn read(pod: WorkloadPod<'v, T>, containers: &'v [ContainerView<'v, T>]) -> Self {
-        Self { pod, containers, steps: containers.iter().flat_map(read_steps).collect() }
+        Self {
+            pod,
+            containers,
+            steps: containers.iter().flat_map(read_steps).collect(),
+        }
     }
 
     /// The safest place that the dump of a step reaches.
     pub(crate) fn destination(&self, at: usize) -> DumpDestination<'v> {
         let step = &self.steps[at];
-        let Some(dump) = &step.dump else { return DumpDestination::Unknown };
-        let Some(path) = &dump.path else { return DumpDestination::Remote };
+        let Some(dump) = &step.dump else {
+            return DumpDestination::Unknown;
+        };
+        let Some(path) = &dump.path else {
+            return DumpDestination::Remote;
+        };
         let file = absolute_path(&step.directory, path);
         let mut copies = vec![(step, file.clone())];
         for next in &self.steps[at + 1..] {
@@ -57,9 +66,18 @@ impl<'v, T: ObjectTree> BackupJob<'v, T> {
         copies.push((step, absolute_path(&step.directory, &dump.certain_path)));
         // The path of an option lies on the machine on which the dump runs.
         let is_elsewhere = matches!(step.program(), "docker" | "kubectl" | "oc" | "podman" | "ssh");
-        let mut commands = self.steps.iter().enumerate().filter(|(_, other)| std::ptr::eq(other.view, step.view));
+        let mut commands = self
+            .steps
+            .iter()
+            .enumerate()
+            .filter(|(_, other)| std::ptr::eq(other.view, step.view));
         let may_upload = commands.any(|(index, other)| other.is_sending() || index > at && !other.is_local);
-        if is_elsewhere || may_upload || copies.iter().any(|(writer, file)| self.may_outlive_pod(writer.view, file)) {
+        if is_elsewhere
+            || may_upload
+            || copies
+                .iter()
+                .any(|(writer, file)| self.may_outlive_pod(writer.view, file))
+        {
             return DumpDestination::Unknown;
         }
         DumpDestination::Pod(file)
@@ -67,9 +85,13 @@ impl<'v, T: ObjectTree> BackupJob<'v, T> {
 
     /// Whether a variable may put a file on a lasting volume, or another container may fetch it.
     fn may_outlive_pod(&self, writer: &ContainerView<'v, T>, file: &str) -> bool {
-        let may_lie_on = |path: &str| file.find(['$', '`']).is_some_and(|open| path.starts_with(&file[..open]));
-        let mut volumes =
-            writer.mounts().filter(|(name, path)| may_lie_on(path) || writer.volume_at(file) == Some(name));
+        let may_lie_on = |path: &str| {
+            file.find(['$', '`'])
+                .is_some_and(|open| path.starts_with(&file[..open]))
+        };
+        let mut volumes = writer
+            .mounts()
+            .filter(|(name, path)| may_lie_on(path) || writer.volume_at(file) == Some(name));
         volumes.any(|(volume, _)| {
             let mut others = self.containers.iter().filter(|other| !std::ptr::eq(*other, writer));
             self.pod.outlives_pod(volume)
@@ -80,7 +102,11 @@ impl<'v, T: ObjectTree> BackupJob<'v, T> {
 
     /// Whether the sources show the commands of a container, and none of them can send a file away.
     pub(crate) fn stays_local(&self, container: &ContainerView<'v, T>) -> bool {
-        let mut steps = self.steps.iter().filter(|step| std::ptr::eq(step.view, container)).peekable();
+        let mut steps = self
+            .steps
+            .iter()
+            .filter(|step| std::ptr::eq(step.view, container))
+            .peekable();
         steps.peek().is_some() && steps.all(|step| step.is_local)
     }
 }

@@ -56,11 +56,15 @@ fn flag_values<'w>(words: &'w [String], prefixes: &str) -> Vec<&'w str> {
     let is_flag = |word: &str| prefixes.split_ascii_whitespace().any(|prefix| word.starts_with(prefix));
     let next = |at: usize| words.get(at + 1).map_or("", String::as_str);
     let flags = words.iter().enumerate().filter(|(_, word)| is_flag(word));
-    flags.map(|(at, word)| word.split_once('=').map_or(next(at), |(_, value)| value)).collect()
+    flags
+        .map(|(at, word)| word.split_once('=').map_or(next(at), |(_, value)| value))
+        .collect()
 }
 
 fn has_filter(words: &[String], prefixes: &str) -> bool {
-    flag_values(words, prefixes).iter().any(|value| !lists_word(DISPENSABLE, value.trim_matches(['/', '*'])))
+    flag_values(words, prefixes)
+        .iter()
+        .any(|value| !lists_word(DISPENSABLE, value.trim_matches(['/', '*'])))
 }
 
 fn read_dump<T: ObjectTree>(
@@ -76,10 +80,19 @@ fn read_dump<T: ObjectTree>(
         _ => (EngineFamily::Postgres, "$PGHOST"),
     };
     let words = Vec::from_iter(dump.arguments.iter().map(|word| expand(&word.text)));
-    let has = |flags: &str| words.iter().any(|word| lists_word(flags, word.split('=').next().unwrap_or_default()));
+    let has = |flags: &str| {
+        words
+            .iter()
+            .any(|word| lists_word(flags, word.split('=').next().unwrap_or_default()))
+    };
     let in_address = words.iter().find_map(|word| {
         let rest = word.split_once("://").and_then(|(_, rest)| rest.rsplit('@').next());
-        Some(rest.or(word.split_once("host=").map(|(_, rest)| rest))?.split(['/', '?', ' ']).next()?.to_owned())
+        Some(
+            rest.or(word.split_once("host=").map(|(_, rest)| rest))?
+                .split(['/', '?', ' '])
+                .next()?
+                .to_owned(),
+        )
     });
     let host = dump.option_value("-h", "--host").map(expand).or(in_address);
     let host = host.or_else(|| Some(expand(variable)).filter(|value| value != variable));
@@ -113,7 +126,11 @@ fn read_dump<T: ObjectTree>(
 }
 
 pub(super) fn absolute_path(directory: &str, path: &str) -> String {
-    if path.starts_with(['/', '$']) { path.to_owned() } else { format!("{directory}/{path}") }
+    if path.starts_with(['/', '$']) {
+        path.to_owned()
+    } else {
+        format!("{directory}/{path}")
+    }
 }
 
 struct JobVariables<'v, T> {
@@ -148,7 +165,11 @@ impl<T: ObjectTree> JobVariables<'_, T> {
 /// The flags of the container's shell, and those of a script's first line.
 fn shell_options<T: ObjectTree>(view: &ContainerView<'_, T>, script: &ContainerText<'_>) -> ShellOptions {
     let mut options = ShellOptions::default();
-    options.apply_flags(command_line(view.container).into_iter().skip_while(|word| !word.starts_with('-')));
+    options.apply_flags(
+        command_line(view.container)
+            .into_iter()
+            .skip_while(|word| !word.starts_with('-')),
+    );
     let shebang = script.text.lines().next().and_then(|line| line.strip_prefix("#!"));
     options.apply_flags(shebang.unwrap_or_default().split_whitespace().skip(1));
     options
@@ -156,7 +177,11 @@ fn shell_options<T: ObjectTree>(view: &ContainerView<'_, T>, script: &ContainerT
 
 pub(super) fn read_steps<'v, T: ObjectTree>(view: &'v ContainerView<'v, T>) -> Vec<JobStep<'v, T>> {
     let mut steps = Vec::new();
-    let mut variables = JobVariables { view, assigned: BTreeMap::new(), uncertain: BTreeSet::new() };
+    let mut variables = JobVariables {
+        view,
+        assigned: BTreeMap::new(),
+        uncertain: BTreeSet::new(),
+    };
     let mut directory = view.container.at("workingDir").string().unwrap_or("$PWD").to_owned();
     // The image of a transfer tool runs that tool on the arguments.
     let tool = Some(image_program(view.image())).filter(|name| lists_word("aws-cli mc rclone restic s3cmd", name));
@@ -167,21 +192,41 @@ pub(super) fn read_steps<'v, T: ObjectTree>(view: &'v ContainerView<'v, T>) -> V
         let runs = flatten_commands(&text, &list, shell_options(view, script));
         for run in &runs {
             let program = run.words.first().map_or("", |word| word.text.as_str());
-            let exported = run.words.iter().filter(|_| lists_word("export local readonly env", program));
-            for (name, value) in run.assigned.iter().chain(exported).filter_map(|word| word.text.split_once('=')) {
+            let exported = run
+                .words
+                .iter()
+                .filter(|_| lists_word("export local readonly env", program));
+            for (name, value) in run
+                .assigned
+                .iter()
+                .chain(exported)
+                .filter_map(|word| word.text.split_once('='))
+            {
                 variables.assign(name, value);
             }
-            let words = run.words.iter().map(|word| word.text.as_str()).chain(output_file(run.redirects));
+            let words = run
+                .words
+                .iter()
+                .map(|word| word.text.as_str())
+                .chain(output_file(run.redirects));
             let words = Vec::from_iter(words.map(|word| variables.expand(word)));
             if let Some(path) = words.get(1).filter(|_| program == "cd") {
                 directory = absolute_path(&directory, path);
             }
             let dump = DumpCommand::with_any_content(*run).map(|dump| read_dump(&dump, &runs, &variables));
-            let calls_script =
-                words.iter().any(|word| view.scripts[1..].iter().any(|file| file.name == basename(word)));
+            let calls_script = words
+                .iter()
+                .any(|word| view.scripts[1..].iter().any(|file| file.name == basename(word)));
             let is_local = is_local(run) || dump.is_some() || calls_script && script.name.is_empty();
             let is_transfer = is_upload(run.words);
-            steps.push(JobStep { view, words, directory: directory.clone(), dump, is_transfer, is_local });
+            steps.push(JobStep {
+                view,
+                words,
+                directory: directory.clone(),
+                dump,
+                is_transfer,
+                is_local,
+            });
         }
     }
     steps
@@ -193,14 +238,21 @@ impl<T: ObjectTree> JobStep<'_, T> {
     }
 
     pub(super) fn paths(&self) -> impl Iterator<Item = String> {
-        let words = self.words.iter().skip(1).filter(|word| !word.starts_with('-') && !word.contains("://"));
+        let words = self
+            .words
+            .iter()
+            .skip(1)
+            .filter(|word| !word.starts_with('-') && !word.contains("://"));
         words.map(|word| absolute_path(&self.directory, word))
     }
 
     /// Whether it sends files to another machine. A download, or a copy between volumes, ends with a local path.
     pub(crate) fn is_sending(&self) -> bool {
         let names_target = lists_word("aws aws-cli gsutil mc rclone rsync s3cmd scp", self.program());
-        let last = self.words.iter().rfind(|word| word.contains(['/', ':', '$']) && !word.starts_with(['-']));
+        let last = self
+            .words
+            .iter()
+            .rfind(|word| word.contains(['/', ':', '$']) && !word.starts_with(['-']));
         self.is_transfer
             && self.words.iter().any(|word| lists_word(SENDING_WORDS, word))
             && !self.words.iter().any(|word| lists_word("--dryrun --dry-run", word))
@@ -232,9 +284,16 @@ impl<T: ObjectTree> JobStep<'_, T> {
     /// The age at which it deletes files from a volume.
     pub(crate) fn retention(&self, volume: &str) -> Option<Duration> {
         let deletes = self.program() == "find" && self.paths().any(|path| self.view.volume_at(&path) == Some(volume));
-        let pair = self.words.windows(2).find(|pair| deletes && lists_word("-mtime -mmin", &pair[0]))?;
+        let pair = self
+            .words
+            .windows(2)
+            .find(|pair| deletes && lists_word("-mtime -mmin", &pair[0]))?;
         let count = u64::from(pair[1].strip_prefix('+')?.parse::<u16>().ok()?);
         // `-mtime +7` matches from the eighth whole day on.
-        Some(Duration::from_secs(if pair[0] == "-mmin" { count * 60 } else { (count + 1) * SECONDS_PER_DAY }))
+        Some(Duration::from_secs(if pair[0] == "-mmin" {
+            count * 60
+        } else {
+            (count + 1) * SECONDS_PER_DAY
+        }))
     }
 }

@@ -32,7 +32,10 @@ impl<'a> WrittenAddress<'a> {
             Some(port) => port.trim_start_matches(':').parse().ok(),
             None => literal(host).map(|_| default_port),
         };
-        Self { host: literal(host).filter(|host| !matches!(*host, "*" | "0.0.0.0" | "[::]")), port }
+        Self {
+            host: literal(host).filter(|host| !matches!(*host, "*" | "0.0.0.0" | "[::]")),
+            port,
+        }
     }
 
     /// The host, if it means the same machine in every file.
@@ -66,8 +69,9 @@ pub(crate) enum IntendedClients {
 impl IntendedClients {
     pub(crate) fn from_name(name: &str) -> Self {
         const WRITERS: [&str; 5] = ["leader", "master", "primary", "readwrite", "writ"];
-        const READERS: [&str; 9] =
-            ["analytic", "async", "follower", "read", "replica", "report", "secondar", "slave", "standby"];
+        const READERS: [&str; 9] = [
+            "analytic", "async", "follower", "read", "replica", "report", "secondar", "slave", "standby",
+        ];
         let name = name.to_ascii_lowercase();
         let has = |whole: &[&str], starts: &[&str]| {
             let mut words = name.split(|c: char| !c.is_ascii_alphabetic());

@@ -30,20 +30,36 @@ impl<'a> EtcdEnsembles<'a> {
     pub(super) fn read(files: &'a FileSet) -> Self {
         let written = files.of(Kind::Etcd).filter_map(|tree| {
             let node = tree.get("initial-cluster")?;
-            Some(EtcdPeerList { span: node.span, peers: parse_peers(&node.scalar()?.text)?, config: Some(tree) })
+            Some(EtcdPeerList {
+                span: node.span,
+                peers: parse_peers(&node.scalar()?.text)?,
+                config: Some(tree),
+            })
         });
         let mut lists: Vec<_> = written.collect();
         for (source, file) in files.search("environment of etcd", |source| is_environment(&source.text)) {
-            let Some(value) = source.text.lines().rev().find_map(|line| line.strip_prefix(VARIABLE)) else { continue };
+            let Some(value) = source.text.lines().rev().find_map(|line| line.strip_prefix(VARIABLE)) else {
+                continue;
+            };
             let start = (value.as_ptr() as usize - source.text.as_ptr() as usize) as u32;
-            let span = Span { file, start, end: start + value.len() as u32 };
+            let span = Span {
+                file,
+                start,
+                end: start + value.len() as u32,
+            };
             let peers = parse_peers(value.trim().trim_matches(['"', '\'']));
-            lists.extend(peers.map(|peers| EtcdPeerList { span, peers, config: None }));
+            lists.extend(peers.map(|peers| EtcdPeerList {
+                span,
+                peers,
+                config: None,
+            }));
         }
         let setting = |list: &EtcdPeerList<'a>, key: &str| list.config.and_then(|tree| text_at(tree, &[key]));
         let identity = |list: &EtcdPeerList<'a>| (list.peers.clone(), setting(list, "initial-cluster-token"));
         let mut votes: BTreeMap<_, usize> = BTreeMap::new();
-        lists.iter().for_each(|list| *votes.entry(identity(list)).or_default() += 1);
+        lists
+            .iter()
+            .for_each(|list| *votes.entry(identity(list)).or_default() += 1);
         // The order of the files must not decide which member is the odd one.
         lists.sort_by_cached_key(|list| (Reverse(votes.get(&identity(list)).copied()), setting(list, "name")));
         let mut by_host = BTreeMap::new();
@@ -72,5 +88,10 @@ fn parse_peers(text: &str) -> Option<BTreeMap<&str, WrittenAddress<'_>>> {
         return None;
     }
     let peers = text.split(',').map(str::trim).filter(|peer| !peer.is_empty());
-    peers.map(|peer| peer.split_once('=').map(|(name, url)| (name, WrittenAddress::parse(url, PEER_PORT)))).collect()
+    peers
+        .map(|peer| {
+            peer.split_once('=')
+                .map(|(name, url)| (name, WrittenAddress::parse(url, PEER_PORT)))
+        })
+        .collect()
 }

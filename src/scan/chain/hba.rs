@@ -9,13 +9,19 @@ use super::address::literal;
 pub(crate) fn may_replicate(lines: &[String], user: Option<&str>, from: Option<IpAddr>) -> bool {
     for line in lines {
         let words = split_words(line);
-        if words.iter().take(3).any(|word| literal(word).is_none() || word.starts_with("include")) {
+        if words
+            .iter()
+            .take(3)
+            .any(|word| literal(word).is_none() || word.starts_with("include"))
+        {
             let is_other = words.len() > 2 && words[..2].iter().all(|word| literal(word).is_some());
             if !is_other || words[1].contains("replication") {
                 return true;
             }
         }
-        let [kind, databases, users, address, rest @ ..] = &words[..] else { continue };
+        let [kind, databases, users, address, rest @ ..] = &words[..] else {
+            continue;
+        };
         let names_user = |name: &str| name == "all" || Some(name) == user;
         let may_name_user = |name: &str| names_user(name) || user.is_none() || name.starts_with(['+', '/']);
         // The database `all` does not match physical replication.

@@ -23,11 +23,17 @@ pub(super) struct CandidateIndex<'a, K> {
 
 impl<'a, K: Ord + Copy> CandidateIndex<'a, K> {
     pub(super) const fn new(files: &'a FileSet) -> Self {
-        Self { files, entries: BTreeSet::new() }
+        Self {
+            files,
+            entries: BTreeSet::new(),
+        }
     }
 
     fn path(&self, span: Span) -> &'a str {
-        self.files.sources.get(span.file as usize).map_or("", |source| &source.name)
+        self.files
+            .sources
+            .get(span.file as usize)
+            .map_or("", |source| &source.name)
     }
 
     pub(super) fn insert(&mut self, key: K, at: Span, value: usize) {
@@ -41,7 +47,10 @@ impl<'a, K: Ord + Copy> CandidateIndex<'a, K> {
         let mut found = directories.map(|directory| {
             let following = self.entries.range((key, directory, 0)..);
             let inside = following.take_while(|(other, path, _)| *other == key && path.starts_with(directory));
-            inside.take(MAX_CANDIDATES).map(|(.., value)| *value).collect::<BTreeSet<_>>()
+            inside
+                .take(MAX_CANDIDATES)
+                .map(|(.., value)| *value)
+                .collect::<BTreeSet<_>>()
         });
         found.find(|values| !values.is_empty()).unwrap_or_default()
     }

@@ -12,8 +12,15 @@ use crate::scan::shell::parse_crontab;
 use crate::scan::{FileSet, Kind};
 
 /// Words of the other commands that make a backup.
-pub(crate) const DUMP_WORDS: [&str; 7] =
-    ["pg_dump", "pg_basebackup", "mysqldump", "mariadb-dump", "mongodump", "--rdb", "backup-push"];
+pub(crate) const DUMP_WORDS: [&str; 7] = [
+    "pg_dump",
+    "pg_basebackup",
+    "mysqldump",
+    "mariadb-dump",
+    "mongodump",
+    "--rdb",
+    "backup-push",
+];
 
 /// A line of cron, a CronJob, a unit of systemd or a `cron` task of Ansible.
 pub(crate) struct RecurringBackup<'a> {
@@ -51,7 +58,11 @@ impl<'a> BackupJobIndex<'a> {
         for span in files.of(Kind::Crontab).map(|table| table.span) {
             for line in parse_crontab(text_of(files, span)) {
                 let job = RecurringBackup::from_line(span.file, span.start as usize + line.start, line.command);
-                all.push(RecurringBackup { schedule: Some(line.schedule), lacks_user: line.lacks_user, ..job });
+                all.push(RecurringBackup {
+                    schedule: Some(line.schedule),
+                    lacks_user: line.lacks_user,
+                    ..job
+                });
             }
         }
         for (source, file) in files.search("units and cron tasks", |source| other_commands(source).next().is_some()) {
@@ -72,12 +83,24 @@ impl<'a> BackupJobIndex<'a> {
         for (at, job) in all.iter().enumerate() {
             for (position, call) in job.calls.iter().enumerate() {
                 by_stanza.entry(call.stanza()).or_default().push((at, position));
-                for stanza in index.nearest(call.stanza(), job.span).into_iter().map(|own| &stanzas[own]) {
-                    by_archive.entry((stanza.name, stanza.archive.clone())).or_default().push((at, position));
+                for stanza in index
+                    .nearest(call.stanza(), job.span)
+                    .into_iter()
+                    .map(|own| &stanzas[own])
+                {
+                    by_archive
+                        .entry((stanza.name, stanza.archive.clone()))
+                        .or_default()
+                        .push((at, position));
                 }
             }
         }
-        Self { all, script_files, by_stanza, by_archive }
+        Self {
+            all,
+            script_files,
+            by_stanza,
+            by_archive,
+        }
     }
 
     /// The calls of a command, such as `backup`, that may be for a stanza.
@@ -87,7 +110,11 @@ impl<'a> BackupJobIndex<'a> {
         command: &'static str,
     ) -> impl Iterator<Item = (&RecurringBackup<'a>, &BackrestCall<'a>)> {
         // The jobs of a repository host are nearest to that host's file, which names the repositories differently.
-        let own = if stanza.repositories.values().any(|repository| repository.contains_key("host")) {
+        let own = if stanza
+            .repositories
+            .values()
+            .any(|repository| repository.contains_key("host"))
+        {
             [self.by_stanza.get(&Some(stanza.name)), self.by_stanza.get(&None)]
         } else {
             [self.by_archive.get(&(stanza.name, stanza.archive.clone())), None]
@@ -100,7 +127,11 @@ impl<'a> BackupJobIndex<'a> {
 
 impl<'a> RecurringBackup<'a> {
     fn from_line(file: u32, start: usize, command: &'a str) -> Self {
-        let span = Span { file, start: start as u32, end: (start + command.len()) as u32 };
+        let span = Span {
+            file,
+            start: start as u32,
+            end: (start + command.len()) as u32,
+        };
         Self {
             span,
             schedule: None,
@@ -120,7 +151,9 @@ impl<'a> RecurringBackup<'a> {
 
 fn text_of(files: &FileSet, span: Span) -> &str {
     let source = files.sources.get(span.file as usize);
-    source.and_then(|source| source.text.get(span.start as usize..span.end as usize)).unwrap_or_default()
+    source
+        .and_then(|source| source.text.get(span.start as usize..span.end as usize))
+        .unwrap_or_default()
 }
 
 /// The commands of units, of Ansible's cron tasks, and of templates of crontabs.
@@ -131,10 +164,17 @@ fn other_commands(source: &Source) -> impl Iterator<Item = &str> {
     let mut previous = ' ';
     let lines = text.split(move |c| std::mem::replace(&mut previous, c) != '\\' && c == '\n');
     let is_crontab = is_template && crate::scan::shell::detect_kind("", text).is_some();
-    lines.take_while(move |_| is_read && !is_crontab).map(str::trim).filter_map(move |line| {
-        let command = ["ExecStart=", "job:", "- job:"].iter().find_map(|key| line.strip_prefix(key));
-        command.or_else(|| (is_template && line.contains("--stanza")).then_some(line)).map(str::trim)
-    })
+    lines
+        .take_while(move |_| is_read && !is_crontab)
+        .map(str::trim)
+        .filter_map(move |line| {
+            let command = ["ExecStart=", "job:", "- job:"]
+                .iter()
+                .find_map(|key| line.strip_prefix(key));
+            command
+                .or_else(|| (is_template && line.contains("--stanza")).then_some(line))
+                .map(str::trim)
+        })
 }
 
 /// Whether a key beside the one at this offset tells Ansible to remove the cron line or to comment it out.
@@ -153,13 +193,20 @@ fn read_cron_job(object: Object<'_>) -> Option<RecurringBackup<'_>> {
     let pod = object.template()?;
     let mut commands = Vec::new();
     let mut calls = Vec::new();
-    for container in ["initContainers", "containers"].into_iter().flat_map(|key| list_at(pod, &["spec", key])) {
-        let nodes = ["command", "args"].into_iter().flat_map(|key| list_at(container, &[key]));
+    for container in ["initContainers", "containers"]
+        .into_iter()
+        .flat_map(|key| list_at(pod, &["spec", key]))
+    {
+        let nodes = ["command", "args"]
+            .into_iter()
+            .flat_map(|key| list_at(container, &[key]));
         let words: Vec<&str> = nodes.filter_map(|node| text_at(node, &[])).collect();
         // Without `command`, an image that is named after the program runs it.
         let image = text_at(container, &["image"]).filter(|_| container.get("command").is_none());
         let program = image.map(image_program);
-        calls.extend(BackrestCall::from_words(program.into_iter().chain(words.iter().copied())));
+        calls.extend(BackrestCall::from_words(
+            program.into_iter().chain(words.iter().copied()),
+        ));
         commands.extend(words);
     }
     let suspended = node_at(object.node, &["spec", "suspend"]).filter(|node| text_at(node, &[]) == Some("true"));
@@ -181,15 +228,26 @@ fn follow_commands<'a>(files: &'a FileSet, jobs: &mut [RecurringBackup<'a>]) -> 
         let mut code = text.lines().filter(|line| !line.trim_start().starts_with('#'));
         code.any(|line| DUMP_WORDS.iter().any(|word| line.contains(word)))
     };
-    let whole = files.of(Kind::Shell).filter(|script| script.span.start == 0).filter_map(|script| {
-        let source = files.sources.get(script.span.file as usize)?;
-        Some((source.name.as_str(), script.span, source.text.as_str()))
-    });
-    let entries = files.objects("ConfigMap").filter_map(|map| map.get("data").and_then(Node::map)).flatten();
+    let whole = files
+        .of(Kind::Shell)
+        .filter(|script| script.span.start == 0)
+        .filter_map(|script| {
+            let source = files.sources.get(script.span.file as usize)?;
+            Some((source.name.as_str(), script.span, source.text.as_str()))
+        });
+    let entries = files
+        .objects("ConfigMap")
+        .filter_map(|map| map.get("data").and_then(Node::map))
+        .flatten();
     let embedded = entries.filter_map(|entry| Some((&*entry.key, entry.key_span, text_at(&entry.value, &[])?)));
     let embedded = embedded.filter(|(name, _, text)| name.ends_with(".sh") || text.starts_with("#!"));
     // Scripts are often installed without their `.sh` or `.j2`.
-    let stem = |path: &'a str| basename(path.trim_matches(['"', '\'', ';'])).split('.').next().unwrap_or_default();
+    let stem = |path: &'a str| {
+        basename(path.trim_matches(['"', '\'', ';']))
+            .split('.')
+            .next()
+            .unwrap_or_default()
+    };
     let mut index = CandidateIndex::new(files);
     let mut scripts = Vec::new();
     for (name, span, text) in whole.chain(embedded).take_while(|_| !jobs.is_empty()) {
@@ -204,7 +262,10 @@ fn follow_commands<'a>(files: &'a FileSet, jobs: &mut [RecurringBackup<'a>]) -> 
             let is_script = |word: &&str| {
                 word.contains(".sh") || word.contains("bin/") || word.contains('/') && command.starts_with(*word)
             };
-            for at in command.split_whitespace().filter(is_script).flat_map(|word| index.nearest(stem(word), job.span))
+            for at in command
+                .split_whitespace()
+                .filter(is_script)
+                .flat_map(|word| index.nearest(stem(word), job.span))
             {
                 job.calls.extend(scripts[at].0.iter().cloned());
                 job.makes_dump |= scripts[at].1;

@@ -45,12 +45,19 @@ pub(crate) struct DatabaseCluster<'a> {
 impl<'a> DatabaseCluster<'a> {
     /// The first file that has the settings of the whole cluster.
     pub(crate) fn config(&self) -> PgServerConfig<'a> {
-        self.members.iter().find(|member| !member.config.is_partial()).unwrap_or(&self.members[0]).config
+        self.members
+            .iter()
+            .find(|member| !member.config.is_partial())
+            .unwrap_or(&self.members[0])
+            .config
     }
 
     /// The number of members that have a file of their own.
     pub(crate) fn named_count(&self) -> usize {
-        let named = self.members.iter().filter_map(|member| Some((member.name?, member.address)));
+        let named = self
+            .members
+            .iter()
+            .filter_map(|member| Some((member.name?, member.address)));
         named.collect::<BTreeSet<_>>().len()
     }
 
@@ -66,18 +73,31 @@ pub(crate) fn follows_another_cluster(tree: &Node) -> bool {
 pub(super) fn read_clusters<'a>(files: &'a FileSet, etcd: &EtcdEnsembles<'a>) -> Vec<DatabaseCluster<'a>> {
     let hba_files: Vec<&Node> = files.of(Kind::PgHba).collect();
     let mut hba_index = CandidateIndex::new(files);
-    hba_files.iter().enumerate().for_each(|(at, tree)| hba_index.insert((), tree.span, at));
+    hba_files
+        .iter()
+        .enumerate()
+        .for_each(|(at, tree)| hba_index.insert((), tree.span, at));
     let mut clusters = Vec::<DatabaseCluster<'a>>::new();
     let mut known = BTreeMap::new();
     for config in server_configs(files) {
         let hba_file = hba_index.unique((), config.tree.span).map(|at| hba_files[at]);
-        let member = DatabaseMember { hba_file, ..read_member(config) };
+        let member = DatabaseMember {
+            hba_file,
+            ..read_member(config)
+        };
         let keys = cluster_keys(&member, etcd);
-        let at = keys.iter().find_map(|key| known.get(key).copied()).unwrap_or(clusters.len());
+        let at = keys
+            .iter()
+            .find_map(|key| known.get(key).copied())
+            .unwrap_or(clusters.len());
         known.extend(keys.into_iter().map(|key| (key, at)));
         if at == clusters.len() {
             let replicas = member.name.is_none().then(|| pod_count(files, config.tree)).flatten();
-            clusters.push(DatabaseCluster { members: Vec::new(), replicas, backends: Vec::new() });
+            clusters.push(DatabaseCluster {
+                members: Vec::new(),
+                replicas,
+                backends: Vec::new(),
+            });
         }
         clusters[at].members.push(member);
     }
@@ -92,20 +112,43 @@ pub(super) fn pod_count(files: &FileSet, file: &Node) -> Option<usize> {
     let objects = mounting_containers(files, file).into_iter().map(|reader| reader.object);
     let workloads: BTreeMap<&str, Option<usize>> = objects
         .filter(|object| matches!(object.kind(), "Deployment" | "StatefulSet"))
-        .map(|object| (object.name(), number_at_or(object.node, &["spec", "replicas"], 1).map(|count| count as usize)))
+        .map(|object| {
+            (
+                object.name(),
+                number_at_or(object.node, &["spec", "replicas"], 1).map(|count| count as usize),
+            )
+        })
         .collect();
-    workloads.into_values().sum::<Option<usize>>().filter(|count| *count > 0)
+    workloads
+        .into_values()
+        .sum::<Option<usize>>()
+        .filter(|count| *count > 0)
 }
 
 /// Members that share one of these keys are in one cluster.
 fn cluster_keys<'a>(member: &DatabaseMember<'a>, etcd: &EtcdEnsembles<'a>) -> Vec<(&'a str, &'a str, bool, &'a str)> {
     let tree = member.config.tree;
-    let Some(scope) = member.name.and(text_at(tree, &["scope"])) else { return Vec::new() };
+    let Some(scope) = member.name.and(text_at(tree, &["scope"])) else {
+        return Vec::new();
+    };
     let namespace = text_at(tree, &["namespace"]).unwrap_or("service").trim_matches('/');
-    let listed = || member.consensus.iter().flat_map(|hosts| hosts.addresses.iter().copied());
-    let peers = listed().filter_map(|address| etcd.find(address)).flat_map(|list| list.peers.values().copied());
+    let listed = || {
+        member
+            .consensus
+            .iter()
+            .flat_map(|hosts| hosts.addresses.iter().copied())
+    };
+    let peers = listed()
+        .filter_map(|address| etcd.find(address))
+        .flat_map(|list| list.peers.values().copied());
     // Members on loopback addresses share one machine, so such an address is the same store for all of them.
-    let host = |store: WrittenAddress<'a>| if member.address.is_local() { store.host } else { store.remote_host() };
+    let host = |store: WrittenAddress<'a>| {
+        if member.address.is_local() {
+            store.host
+        } else {
+            store.remote_host()
+        }
+    };
     let mut stores: BTreeSet<&str> = listed().chain(peers).filter_map(host).collect();
     if stores.is_empty() {
         // A local agent or proxy hides the store, so the member's own network has to tell environments apart.
@@ -116,18 +159,28 @@ fn cluster_keys<'a>(member: &DatabaseMember<'a>, etcd: &EtcdEnsembles<'a>) -> Ve
         };
         stores.insert(network.unwrap_or_default());
     }
-    stores.into_iter().map(|store| (scope, namespace, follows_another_cluster(tree), store)).collect()
+    stores
+        .into_iter()
+        .map(|store| (scope, namespace, follows_another_cluster(tree), store))
+        .collect()
 }
 
 fn read_member(config: PgServerConfig<'_>) -> DatabaseMember<'_> {
     let tree = config.tree;
     let (address, data_directory) = if config.patroni {
-        let directory = tree.get("postgresql").and_then(|section| PgFileSetting::find(section, "data_dir"));
+        let directory = tree
+            .get("postgresql")
+            .and_then(|section| PgFileSetting::find(section, "data_dir"));
         (section_address(tree, "postgresql", POSTGRES_PORT), directory)
     } else {
-        let mut listed = config.setting("listen_addresses").into_iter().flat_map(|hosts| hosts.text.split(','));
+        let mut listed = config
+            .setting("listen_addresses")
+            .into_iter()
+            .flat_map(|hosts| hosts.text.split(','));
         let host = listed.find_map(|host| WrittenAddress::parse(host, POSTGRES_PORT).remote_host());
-        let port = config.setting("port").map_or(Some(POSTGRES_PORT), |port| port.text.parse().ok());
+        let port = config
+            .setting("port")
+            .map_or(Some(POSTGRES_PORT), |port| port.text.parse().ok());
         (WrittenAddress { host, port }, config.setting("data_directory"))
     };
     DatabaseMember {
@@ -148,14 +201,23 @@ fn section_address<'a>(tree: &'a Node, section: &str, default_port: u16) -> Writ
     let connect = read("connect_address").unwrap_or_default();
     let listen = read("listen").unwrap_or_default();
     let listening = listen.host.filter(|host| !host.contains(','));
-    WrittenAddress { host: connect.host.or(listening), port: connect.port.or(listen.port) }
+    WrittenAddress {
+        host: connect.host.or(listening),
+        port: connect.port.or(listen.port),
+    }
 }
 
 fn read_consensus(tree: &Node) -> Option<ConsensusHosts<'_>> {
-    let store = ["etcd3", "etcd", "consul", "zookeeper"].into_iter().find(|store| tree.get(store).is_some())?;
-    let node = ["hosts", "host", "url"].into_iter().find_map(|key| node_at(tree, &[store, key]))?;
+    let store = ["etcd3", "etcd", "consul", "zookeeper"]
+        .into_iter()
+        .find(|store| tree.get(store).is_some())?;
+    let node = ["hosts", "host", "url"]
+        .into_iter()
+        .find_map(|key| node_at(tree, &[store, key]))?;
     let texts = std::iter::once(node).chain(list_items(node)).filter_map(Node::scalar);
-    let hosts = texts.flat_map(|text| text.text.split(',')).filter(|host| !host.trim().is_empty());
+    let hosts = texts
+        .flat_map(|text| text.text.split(','))
+        .filter(|host| !host.trim().is_empty());
     Some(ConsensusHosts {
         store,
         node,

@@ -44,7 +44,14 @@ impl<'a> DatabaseChain<'a> {
         let stanzas = pgbackrest::read_stanzas(files);
         stanza_links::link_stanzas(files, &mut clusters, &stanzas);
         let jobs = BackupJobIndex::read(files, &stanzas);
-        Self { etcd, clusters, backends, pools, stanzas, jobs }
+        Self {
+            etcd,
+            clusters,
+            backends,
+            pools,
+            stanzas,
+            jobs,
+        }
     }
 
     pub(crate) fn members(&self) -> impl Iterator<Item = &DatabaseMember<'a>> {
@@ -61,7 +68,9 @@ impl<'a> DatabaseChain<'a> {
 
     /// The backend through which a pooled database reaches the primary.
     pub(crate) fn primary_backend(&self, database: &BouncerDatabase<'_>) -> Option<&RouterBackend<'a>> {
-        let BouncerTarget::Backend(link) = database.target else { return None };
+        let BouncerTarget::Backend(link) = database.target else {
+            return None;
+        };
         Some(&self.backends[link.to]).filter(|backend| backend.admits == AdmittedMembers::Primary)
     }
 
@@ -74,6 +83,8 @@ impl<'a> DatabaseChain<'a> {
     pub(crate) fn confirmed_size(&self, cluster: &DatabaseCluster<'a>) -> Option<usize> {
         let listed = self.backends_of(cluster).filter(|backend| backend.is_complete);
         let routed = listed.map(|backend| backend.servers.len()).max();
-        cluster.replicas.or_else(|| routed.map(|routed| routed.max(cluster.named_count())))
+        cluster
+            .replicas
+            .or_else(|| routed.map(|routed| routed.max(cluster.named_count())))
     }
 }

@@ -27,7 +27,10 @@ pub(crate) struct BackrestStanza<'a> {
 
 impl<'a> BackrestStanza<'a> {
     pub(crate) fn option(&self, name: &str) -> Option<PgFileSetting<'a>> {
-        self.sections.iter().rev().find_map(|section| PgFileSetting::find(&section.value, name))
+        self.sections
+            .iter()
+            .rev()
+            .find_map(|section| PgFileSetting::find(&section.value, name))
     }
 
     pub(crate) fn data_directories(&self) -> impl Iterator<Item = &'a str> {
@@ -36,13 +39,20 @@ impl<'a> BackrestStanza<'a> {
 
     /// `None` if a template adds servers.
     pub(crate) fn server_count(&self) -> Option<usize> {
-        let mut lines = self.sections.iter().flat_map(|section| section.value.map().unwrap_or_default());
-        lines.all(|line| literal(&line.key).is_some()).then_some(self.servers.len())
+        let mut lines = self
+            .sections
+            .iter()
+            .flat_map(|section| section.value.map().unwrap_or_default());
+        lines
+            .all(|line| literal(&line.key).is_some())
+            .then_some(self.servers.len())
     }
 
     /// Whether the file is for a host that runs the database, and not for a repository host.
     pub(crate) fn is_on_database_host(&self) -> bool {
-        self.servers.iter().any(|server| server.contains_key("path") && !server.contains_key("host"))
+        self.servers
+            .iter()
+            .any(|server| server.contains_key("path") && !server.contains_key("host"))
     }
 }
 
@@ -51,17 +61,40 @@ pub(super) fn read_stanzas(files: &FileSet) -> Vec<BackrestStanza<'_>> {
     for tree in files.of(Kind::Pgbackrest) {
         // `[main:backup]` belongs to `[main]`.
         let mut by_name: BTreeMap<&str, Vec<&Entry>> = BTreeMap::new();
-        for section in tree.map().unwrap_or_default().iter().filter(|section| section.value.map().is_some()) {
-            by_name.entry(section.key.split(':').next().unwrap_or_default()).or_default().push(section);
+        for section in tree
+            .map()
+            .unwrap_or_default()
+            .iter()
+            .filter(|section| section.value.map().is_some())
+        {
+            by_name
+                .entry(section.key.split(':').next().unwrap_or_default())
+                .or_default()
+                .push(section);
         }
         let global = by_name.remove("global").unwrap_or_default();
         for (name, own) in by_name {
             let sections = [global.as_slice(), &own].concat();
             let repositories = numbered_options(sections.iter().copied(), "repo");
             let servers = ["pg", "db"].map(|prefix| numbered_options(sections.iter().copied(), prefix).into_values());
-            let servers = servers.into_iter().flatten().filter(|server| server.contains_key("path")).collect();
-            let archive = repositories.values().filter_map(remote_location).map(|(location, _)| location).collect();
-            stanzas.push(BackrestStanza { name, span: own[0].key_span, sections, repositories, archive, servers });
+            let servers = servers
+                .into_iter()
+                .flatten()
+                .filter(|server| server.contains_key("path"))
+                .collect();
+            let archive = repositories
+                .values()
+                .filter_map(remote_location)
+                .map(|(location, _)| location)
+                .collect();
+            stanzas.push(BackrestStanza {
+                name,
+                span: own[0].key_span,
+                sections,
+                repositories,
+                archive,
+                servers,
+            });
         }
     }
     stanzas
@@ -80,7 +113,10 @@ fn numbered_options<'a>(
     for entry in sections.flat_map(|section| section.value.map().unwrap_or_default()) {
         // pgBackRest still takes the names from before it had several repositories.
         if prefix == "repo" && (&*entry.key == "backup-host" || entry.key.starts_with("retention-")) {
-            found.entry(1).or_default().insert(entry.key.trim_start_matches("backup-"), entry);
+            found
+                .entry(1)
+                .or_default()
+                .insert(entry.key.trim_start_matches("backup-"), entry);
         }
         let Some((number, option)) = entry.key.strip_prefix(prefix).and_then(|rest| rest.split_once('-')) else {
             continue;
@@ -106,12 +142,19 @@ pub(crate) fn remote_location(repository: &RepositoryOptions<'_>) -> Option<(Str
     let keys = ["host", "s3-bucket", "gcs-bucket", "azure-container", "sftp-host"];
     let key = keys.into_iter().find(|key| repository.contains_key(key))?;
     let has_path = key != "host" && repository.contains_key("path");
-    let path = if has_path { literal_option(repository, "path")? } else { "" };
+    let path = if has_path {
+        literal_option(repository, "path")?
+    } else {
+        ""
+    };
     // Only AWS keeps the names of buckets unique among its endpoints.
     let endpoint = literal_option(repository, "s3-endpoint").filter(|host| !host.ends_with(".amazonaws.com"));
     let owner = endpoint.or_else(|| literal_option(repository, "azure-account"));
     let owner = owner.map(|owner| format!("{owner}/")).unwrap_or_default();
-    Some((format!("{owner}{}{path}", literal_option(repository, key)?), repository.get(key)?.value.span))
+    Some((
+        format!("{owner}{}{path}", literal_option(repository, key)?),
+        repository.get(key)?.value.span,
+    ))
 }
 
 /// The value of an option on a command line.
@@ -141,10 +184,14 @@ impl<'a> BackrestCall<'a> {
     pub(crate) fn find_all(text: &'a str) -> Vec<Self> {
         let mut previous = ' ';
         let lines = text.split(|c| std::mem::replace(&mut previous, c) != '\\' && c == '\n');
-        let code = lines.filter(|line| !line.trim_start().starts_with('#')).filter_map(|line| line.split(" #").next());
+        let code = lines
+            .filter(|line| !line.trim_start().starts_with('#'))
+            .filter_map(|line| line.split(" #").next());
         let calls = code.filter(|line| has_text(&line.to_ascii_lowercase(), "pgbackrest"));
         let commands = calls.flat_map(|line| line.split([';', '&', '|']));
-        commands.filter_map(|command| Self::from_words(command.split_whitespace())).collect()
+        commands
+            .filter_map(|command| Self::from_words(command.split_whitespace()))
+            .collect()
     }
 
     pub(crate) fn find(text: &'a str) -> Option<Self> {
@@ -154,7 +201,11 @@ impl<'a> BackrestCall<'a> {
     pub(super) fn from_words(words: impl Iterator<Item = &'a str>) -> Option<Self> {
         let words = words.map(|word| word.trim_matches(['"', '\'']));
         let mut words = words.take_while(|word| !matches!(*word, "echo" | "printf" | "logger" | ">" | ">>"));
-        words.find(|word| basename(word).trim_matches(['$', '{', '}']).eq_ignore_ascii_case("pgbackrest"))?;
+        words.find(|word| {
+            basename(word)
+                .trim_matches(['$', '{', '}'])
+                .eq_ignore_ascii_case("pgbackrest")
+        })?;
         Some(Self(words.collect()))
     }
 
@@ -164,7 +215,10 @@ impl<'a> BackrestCall<'a> {
 
     /// Takes the name with its dashes: `--stanza`.
     pub(crate) fn option(&self, name: &str) -> CallOption<'a> {
-        let joined = self.0.iter().find_map(|word| word.strip_prefix(name)?.strip_prefix('='));
+        let joined = self
+            .0
+            .iter()
+            .find_map(|word| word.strip_prefix(name)?.strip_prefix('='));
         match joined.or_else(|| self.0.iter().copied().skip_while(|word| *word != name).nth(1)) {
             Some(value) => literal(value.trim_matches(['"', '\''])).map_or(CallOption::Unknown, CallOption::Is),
             None if self.0.iter().any(|word| word.starts_with(['$', '{'])) => CallOption::Unknown,

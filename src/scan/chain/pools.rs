@@ -44,7 +44,10 @@ impl<'a> BouncerConfig<'a> {
 /// A value in the connection string of a database: `host=10.0.0.5 pool_size=20`.
 pub(crate) fn connection_option<'a>(entry: &'a Entry, name: &str) -> Option<&'a str> {
     let pair = |word: &'a str| word.split_once('=').filter(|(key, _)| *key == name);
-    line_arguments(entry).split_whitespace().find_map(pair).map(|(_, value)| value.trim_matches('\''))
+    line_arguments(entry)
+        .split_whitespace()
+        .find_map(pair)
+        .map(|(_, value)| value.trim_matches('\''))
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -63,8 +66,9 @@ pub(super) fn read_pools<'a>(
 ) -> Vec<BouncerConfig<'a>> {
     let index = index_targets(files, clusters, backends);
     let sections = files.of(Kind::Haproxy).flat_map(|tree| tree.map().unwrap_or_default());
-    let binds =
-        sections.flat_map(|section| section.value.map().unwrap_or_default()).filter(|line| &*line.key == "bind");
+    let binds = sections
+        .flat_map(|section| section.value.map().unwrap_or_default())
+        .filter(|line| &*line.key == "bind");
     let words = binds.flat_map(|line| line_arguments(line).split([' ', ',']));
     let bound = words.filter_map(|word| word.rsplit(':').next()?.parse().ok());
     let open: BTreeSet<u16> = bound.collect();
@@ -72,10 +76,18 @@ pub(super) fn read_pools<'a>(
         let entries = tree.get("databases").and_then(Node::map).unwrap_or_default();
         // Of several entries with one name, the last one counts.
         let last: BTreeMap<&str, &Entry> = entries.iter().map(|entry| (&*entry.key, entry)).collect();
-        let used = entries.iter().filter(|entry| last.get(&*entry.key).is_some_and(|own| std::ptr::eq(*own, *entry)));
-        let mut databases: Vec<_> = used.filter_map(|entry| read_database(entry, &index, backends)).collect();
+        let used = entries
+            .iter()
+            .filter(|entry| last.get(&*entry.key).is_some_and(|own| std::ptr::eq(*own, *entry)));
+        let mut databases: Vec<_> = used
+            .filter_map(|entry| read_database(entry, &index, backends))
+            .collect();
         mark_closed_ports(&mut databases, &index, &open);
-        BouncerConfig { tree, instances: pod_count(files, tree).unwrap_or(1), databases }
+        BouncerConfig {
+            tree,
+            instances: pod_count(files, tree).unwrap_or(1),
+            databases,
+        }
     };
     files.of(Kind::Pgbouncer).map(read).collect()
 }
@@ -101,10 +113,19 @@ fn index_targets<'a>(
         let span = backend.section.entry.key_span;
         for bind in backend.binds.iter().filter(|bind| bind.port.is_some()) {
             index.insert(PoolClue::Bind(*bind), span, at);
-            index.insert(PoolClue::RouterHost(bind.remote_host().unwrap_or("localhost")), span, at);
+            index.insert(
+                PoolClue::RouterHost(bind.remote_host().unwrap_or("localhost")),
+                span,
+                at,
+            );
         }
-        let Some(cluster) = backend.cluster.filter(|_| backend.is_complete) else { continue };
-        backend.servers.iter().for_each(|server| index.insert(PoolClue::Server(server.address), span, cluster.to));
+        let Some(cluster) = backend.cluster.filter(|_| backend.is_complete) else {
+            continue;
+        };
+        backend
+            .servers
+            .iter()
+            .for_each(|server| index.insert(PoolClue::Server(server.address), span, cluster.to));
     }
     index
 }
@@ -125,8 +146,11 @@ fn read_database<'a>(
         let agree = found.iter().all(|other| cluster(*other) == cluster(to));
         agree.then_some(BouncerTarget::Backend(ChainLink { to, is_proven }))
     };
-    let server =
-        |clue, is_proven| index.unique(clue, from).map(|to| BouncerTarget::Member(ChainLink { to, is_proven }));
+    let server = |clue, is_proven| {
+        index
+            .unique(clue, from)
+            .map(|to| BouncerTarget::Member(ChainLink { to, is_proven }))
+    };
     let target = host
         .and_then(|_| router(host, true))
         .or_else(|| server(PoolClue::Server(address), true))
@@ -146,11 +170,23 @@ fn mark_closed_ports<'a>(
         _ => None,
     });
     let routers: BTreeMap<&str, usize> = routed.collect();
-    for database in databases.iter_mut().filter(|database| matches!(database.target, BouncerTarget::Unknown(_))) {
-        let WrittenAddress { host: Some(host), port: Some(port) } = database.address else { continue };
+    for database in databases
+        .iter_mut()
+        .filter(|database| matches!(database.target, BouncerTarget::Unknown(_)))
+    {
+        let WrittenAddress {
+            host: Some(host),
+            port: Some(port),
+        } = database.address
+        else {
+            continue;
+        };
         let clue = PoolClue::RouterHost(database.address.remote_host().unwrap_or("localhost"));
         // A server whose file lies elsewhere may have the default port.
-        let bound = index.nearest(clue, database.entry.key_span).pop_first().filter(|_| port != POSTGRES_PORT);
+        let bound = index
+            .nearest(clue, database.entry.key_span)
+            .pop_first()
+            .filter(|_| port != POSTGRES_PORT);
         if let Some(backend) = routers.get(host).copied().or(bound).filter(|_| !open.contains(&port)) {
             database.target = BouncerTarget::ClosedPort(backend);
         }

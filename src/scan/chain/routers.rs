@@ -82,10 +82,15 @@ pub(super) fn read_backends<'a>(files: &'a FileSet, clusters: &mut [DatabaseClus
                 Some(MemberClue::Port(member.address.port.unwrap_or(POSTGRES_PORT))),
                 Some(MemberClue::Port(member.api_port.unwrap_or(PATRONI_PORT))),
             ];
-            clues.into_iter().flatten().for_each(|clue| index.insert(clue, member.config.tree.span, at));
+            clues
+                .into_iter()
+                .flatten()
+                .for_each(|clue| index.insert(clue, member.config.tree.span, at));
         }
     }
-    let ports = files.of(Kind::Pgbouncer).filter_map(|tree| text_at(tree, &["pgbouncer", "listen_port"])?.parse().ok());
+    let ports = files
+        .of(Kind::Pgbouncer)
+        .filter_map(|tree| text_at(tree, &["pgbouncer", "listen_port"])?.parse().ok());
     let pool_ports: BTreeSet<u16> = ports.chain([PGBOUNCER_PORT]).collect();
     let mut backends = Vec::new();
     for tree in files.of(Kind::Haproxy) {
@@ -98,7 +103,10 @@ pub(super) fn read_backends<'a>(files: &'a FileSet, clusters: &mut [DatabaseClus
             let members = backend.cluster.map_or(&[][..], |link| &clusters[link.to].members);
             assign_members(&mut backend.servers, members);
             if carries_sql(&backend, members) {
-                backend.cluster.iter().for_each(|link| clusters[link.to].backends.push(backends.len()));
+                backend
+                    .cluster
+                    .iter()
+                    .for_each(|link| clusters[link.to].backends.push(backends.len()));
                 backends.push(backend);
             }
         }
@@ -109,7 +117,12 @@ pub(super) fn read_backends<'a>(files: &'a FileSet, clusters: &mut [DatabaseClus
 
 fn frontends_by_backend(tree: &Node) -> BTreeMap<&str, Vec<&Entry>> {
     let mut frontends: BTreeMap<&str, Vec<&Entry>> = BTreeMap::new();
-    for section in tree.map().unwrap_or_default().iter().filter(|section| section.key.starts_with("frontend")) {
+    for section in tree
+        .map()
+        .unwrap_or_default()
+        .iter()
+        .filter(|section| section.key.starts_with("frontend"))
+    {
         if let Some(backend) = text_at(&section.value, &["default_backend"]) {
             frontends.entry(backend).or_default().push(section);
         }
@@ -125,28 +138,52 @@ fn read_backend<'a>(
 ) -> RouterBackend<'a> {
     let entrances = || frontends.iter().copied().chain([section.entry]);
     let lines = entrances().flat_map(|entry| entry.value.map().unwrap_or_default());
-    let binds = lines.filter(|line| &*line.key == "bind").filter_map(|line| split_arguments(line).next());
+    let binds = lines
+        .filter(|line| &*line.key == "bind")
+        .filter_map(|line| split_arguments(line).next());
     let read_server = |line: &'a Entry| {
         let mut words = split_arguments(line);
         let name = words.next()?;
         let written = words.nth(usize::from(&*line.key == "server-template"))?;
         let address = WrittenAddress::parse(written, 0);
         // Without a port, HAProxy uses the one that the client connected to.
-        let address = WrittenAddress { port: address.port.filter(|port| *port != 0), ..address };
-        let connect = || section.check_lines().find_map(|line| word_after(line_arguments(line), "port"));
+        let address = WrittenAddress {
+            port: address.port.filter(|port| *port != 0),
+            ..address
+        };
+        let connect = || {
+            section
+                .check_lines()
+                .find_map(|line| word_after(line_arguments(line), "port"))
+        };
         let check_port = connect().or_else(|| section.server_option(line, "port"));
         let check_port = check_port.map_or(address.port, |port| port.parse().ok());
         let may_be_pool = address.port.is_none_or(|port| pools.contains(&port));
-        Some(RoutedServer { line, name, address, check_port, may_be_pool, member: None })
+        Some(RoutedServer {
+            line,
+            name,
+            address,
+            check_port,
+            may_be_pool,
+            member: None,
+        })
     };
-    let servers: Vec<_> =
-        section.own_lines("server").chain(section.own_lines("server-template")).filter_map(read_server).collect();
+    let servers: Vec<_> = section
+        .own_lines("server")
+        .chain(section.own_lines("server-template"))
+        .filter_map(read_server)
+        .collect();
     let is_fixed = |server: &RoutedServer<'_>| &*server.line.key == "server" && server.address.host.is_some();
     let (admits, check) = classify_check(section, &servers);
-    let clients = entrances().filter_map(|entry| entry.key.split_whitespace().nth(1)).map(IntendedClients::from_name);
+    let clients = entrances()
+        .filter_map(|entry| entry.key.split_whitespace().nth(1))
+        .map(IntendedClients::from_name);
     RouterBackend {
         section,
-        binds: binds.flat_map(|list| list.split(',')).map(|bind| WrittenAddress::parse(bind, 0)).collect(),
+        binds: binds
+            .flat_map(|list| list.split(','))
+            .map(|bind| WrittenAddress::parse(bind, 0))
+            .collect(),
         clients: clients.min().unwrap_or(IntendedClients::Unstated),
         writers_route: find_writers_route(section, frontends),
         connection_limit: find_connection_limit(tree, section, frontends),
@@ -162,7 +199,10 @@ fn read_backend<'a>(
 fn find_writers_route<'a>(section: HaproxySection<'a>, frontends: &[&'a Entry]) -> Option<&'a Node> {
     let is_for_writers = |entry: &Entry| IntendedClients::from_name(&entry.key) == IntendedClients::Writers;
     let frontend = frontends.iter().copied().find(|frontend| is_for_writers(frontend))?;
-    frontend.value.get("default_backend").filter(|_| !is_for_writers(section.entry))
+    frontend
+        .value
+        .get("default_backend")
+        .filter(|_| !is_for_writers(section.entry))
 }
 
 fn find_connection_limit<'a>(
@@ -175,7 +215,11 @@ fn find_connection_limit<'a>(
         [only] => only.value.get("maxconn"),
         _ => None,
     };
-    let written = tree.get("global").and_then(|global| global.get("maxconn")).into_iter().chain(own);
+    let written = tree
+        .get("global")
+        .and_then(|global| global.get("maxconn"))
+        .into_iter()
+        .chain(own);
     let limits = written.filter_map(|node| Some((text_at(node, &[])?.trim().parse::<u64>().ok()?, node)));
     limits.filter(|(limit, _)| *limit > 0).min_by_key(|(limit, _)| *limit)
 }
@@ -196,7 +240,9 @@ fn classify_check<'a>(
 ) -> (AdmittedMembers, Option<&'a Entry>) {
     let is_expectation = |line: &&Entry| line_arguments(line).starts_with("expect");
     let is_delegated = |server: &RoutedServer<'_>| {
-        ["agent-check", "track"].iter().any(|flag| section.has_server_flag(server.line, flag))
+        ["agent-check", "track"]
+            .iter()
+            .any(|flag| section.has_server_flag(server.line, flag))
     };
     if section.option("external-check").is_some()
         || section.all_lines("tcp-check").any(|line| is_expectation(&line))
@@ -205,9 +251,14 @@ fn classify_check<'a>(
         return (AdmittedMembers::Unknown, None);
     }
     let Some(httpchk) = section.http_check() else {
-        return (AdmittedMembers::Listening, section.option("pgsql-check").or_else(|| section.option("tcp-check")));
+        return (
+            AdmittedMembers::Listening,
+            section.option("pgsql-check").or_else(|| section.option("tcp-check")),
+        );
     };
-    let sent = section.check_lines().find_map(|line| Some((line, word_after(line_arguments(line), "uri")?)));
+    let sent = section
+        .check_lines()
+        .find_map(|line| Some((line, word_after(line_arguments(line), "uri")?)));
     let (line, path) =
         sent.unwrap_or_else(|| (httpchk, split_arguments(httpchk).skip(1).take(2).last().unwrap_or("/")));
     let path = path.trim_matches(['"', '\'']).split('?').next().unwrap_or_default();
@@ -220,7 +271,9 @@ fn classify_check<'a>(
         Some(endpoint) if endpoint.starts_with("read-only") => AdmittedMembers::Running,
         _ => AdmittedMembers::Unknown,
     };
-    let Some(expect) = section.check_lines().find(is_expectation) else { return (admits, Some(line)) };
+    let Some(expect) = section.check_lines().find(is_expectation) else {
+        return (admits, Some(line));
+    };
     let statuses = line_arguments(expect).strip_prefix("expect status").map(str::trim);
     // Patroni answers 503 if the member does not have the role.
     match statuses.map(|statuses| (has_status(statuses, 200), has_status(statuses, 503))) {
@@ -269,14 +322,23 @@ fn assign_members<'a>(servers: &mut [RoutedServer<'a>], members: &[DatabaseMembe
     for server in servers.iter_mut().filter(|server| server.address.host.is_some()) {
         let exact = members.iter().position(|member| member.address == server.address);
         let on_host = |member: &DatabaseMember<'_>| member.address.host == server.address.host;
-        let checked = || members.iter().position(|member| on_host(member) && member.api_port == server.check_port);
+        let checked = || {
+            members
+                .iter()
+                .position(|member| on_host(member) && member.api_port == server.check_port)
+        };
         server.member = exact.or_else(checked).or_else(|| members.iter().position(on_host));
     }
     // Beside addresses that match, a name with another address is a mistake and not the member.
     if servers.iter().all(|server| server.member.is_none()) {
         for server in servers {
-            let names = [Some(server.name), server.address.host.and_then(|host| host.split('.').next())];
-            server.member = members.iter().position(|member| member.name.is_none() || names.contains(&member.name));
+            let names = [
+                Some(server.name),
+                server.address.host.and_then(|host| host.split('.').next()),
+            ];
+            server.member = members
+                .iter()
+                .position(|member| member.name.is_none() || names.contains(&member.name));
         }
     }
 }
@@ -287,7 +349,10 @@ fn carries_sql(backend: &RouterBackend<'_>, members: &[DatabaseMember<'_>]) -> b
         return backend.admits == AdmittedMembers::Primary && backend.section.has_template_lines();
     }
     // Of several servers at once, only one can take writes, whatever manages them.
-    let active = backend.servers.iter().filter(|server| !backend.section.has_server_flag(server.line, "backup"));
+    let active = backend
+        .servers
+        .iter()
+        .filter(|server| !backend.section.has_server_flag(server.line, "backup"));
     if backend.clients == IntendedClients::Writers
         && active.filter(|it| it.address.port == Some(POSTGRES_PORT)).count() > 1
     {
@@ -307,8 +372,15 @@ fn carries_sql(backend: &RouterBackend<'_>, members: &[DatabaseMember<'_>]) -> b
 /// If no backend of a file finds the primary or is named after it, the first one with a neutral name has the writers.
 fn presume_writers(backends: &mut [RouterBackend<'_>]) {
     let cluster = |backend: &RouterBackend<'_>| backend.cluster.map(|link| link.to);
-    let mut served: BTreeSet<_> = backends.iter().filter(|backend| backend.serves_writers()).map(cluster).collect();
-    for backend in backends.iter_mut().filter(|backend| backend.clients == IntendedClients::Unstated) {
+    let mut served: BTreeSet<_> = backends
+        .iter()
+        .filter(|backend| backend.serves_writers())
+        .map(cluster)
+        .collect();
+    for backend in backends
+        .iter_mut()
+        .filter(|backend| backend.clients == IntendedClients::Unstated)
+    {
         if served.insert(cluster(backend)) {
             backend.clients = IntendedClients::Writers;
             backend.is_presumed = true;

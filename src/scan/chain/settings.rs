@@ -56,14 +56,25 @@ pub(crate) struct PgFileSetting<'a> {
 impl<'a> PgFileSetting<'a> {
     /// The last line of a block that sets a name.
     pub(crate) fn find(block: &'a Node, name: &str) -> Option<Self> {
-        let entry = block.map()?.iter().rev().find(|entry| entry.key.eq_ignore_ascii_case(name))?;
-        Some(Self { entry, text: entry.value.scalar()?.text.trim() })
+        let entry = block
+            .map()?
+            .iter()
+            .rev()
+            .find(|entry| entry.key.eq_ignore_ascii_case(name))?;
+        Some(Self {
+            entry,
+            text: entry.value.scalar()?.text.trim(),
+        })
     }
 
     /// The place of the value, or of the key if the value is empty.
     pub(crate) fn place(self) -> Place {
         let value = self.entry.value.span;
-        Place::Span(if value.start < value.end { value } else { self.entry.key_span })
+        Place::Span(if value.start < value.end {
+            value
+        } else {
+            self.entry.key_span
+        })
     }
 }
 
@@ -77,8 +88,14 @@ pub(crate) struct PgServerConfig<'a> {
 
 /// All servers whose parameters are written.
 pub(crate) fn server_configs(files: &FileSet) -> impl Iterator<Item = PgServerConfig<'_>> {
-    let plain = files.of(Kind::Postgres).map(|tree| PgServerConfig { tree, patroni: false });
-    plain.chain(files.of(Kind::Patroni).map(|tree| PgServerConfig { tree, patroni: true }))
+    let plain = files
+        .of(Kind::Postgres)
+        .map(|tree| PgServerConfig { tree, patroni: false });
+    plain.chain(
+        files
+            .of(Kind::Patroni)
+            .map(|tree| PgServerConfig { tree, patroni: true }),
+    )
 }
 
 impl<'a> PgServerConfig<'a> {
@@ -92,18 +109,25 @@ impl<'a> PgServerConfig<'a> {
         } else {
             [node_at(self.tree, &["postgresql", "parameters"]), shared()]
         };
-        blocks.into_iter().flatten().find_map(|block| PgFileSetting::find(block, name))
+        blocks
+            .into_iter()
+            .flatten()
+            .find_map(|block| PgFileSetting::find(block, name))
     }
 
     pub(crate) fn restore_command(self) -> Option<PgFileSetting<'a>> {
         let of_patroni = patroni_option(self.tree, "recovery_conf");
         let command = of_patroni.and_then(|block| PgFileSetting::find(block, "restore_command"));
-        command.or_else(|| self.setting("restore_command")).filter(|command| !command.text.is_empty())
+        command
+            .or_else(|| self.setting("restore_command"))
+            .filter(|command| !command.text.is_empty())
     }
 
     /// The commands of the methods with which Patroni creates a replica.
     pub(crate) fn replica_commands(self) -> impl Iterator<Item = PgFileSetting<'a>> {
-        let methods = patroni_option(self.tree, "create_replica_methods").into_iter().flat_map(list_items);
+        let methods = patroni_option(self.tree, "create_replica_methods")
+            .into_iter()
+            .flat_map(list_items);
         methods.filter_map(move |name| PgFileSetting::find(patroni_option(self.tree, text_at(name, &[])?)?, "command"))
     }
 
@@ -112,11 +136,19 @@ impl<'a> PgServerConfig<'a> {
         if self.patroni {
             return bootstrap_dcs(self.tree).is_none();
         }
-        self.tree.map().unwrap_or_default().iter().any(|entry| entry.key.to_ascii_lowercase().starts_with("include"))
+        self.tree
+            .map()
+            .unwrap_or_default()
+            .iter()
+            .any(|entry| entry.key.to_ascii_lowercase().starts_with("include"))
     }
 
     /// The name to use in messages.
     pub(crate) fn name(self) -> &'a str {
-        if self.patroni { text_at(self.tree, &["scope"]).unwrap_or("Patroni") } else { "PostgreSQL" }
+        if self.patroni {
+            text_at(self.tree, &["scope"]).unwrap_or("Patroni")
+        } else {
+            "PostgreSQL"
+        }
     }
 }

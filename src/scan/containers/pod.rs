@@ -6,7 +6,15 @@ use crate::scan::objects::Object;
 use crate::scan::shell::expansion::basename;
 
 /// The sources of volumes that end with their pod.
-const POD_BOUND: [&str; 7] = ["emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI", "image"];
+const POD_BOUND: [&str; 7] = [
+    "emptyDir",
+    "ephemeral",
+    "configMap",
+    "secret",
+    "projected",
+    "downwardAPI",
+    "image",
+];
 
 /// Returns the object of a kind and a name in the pod's namespace, or null.
 pub(crate) type FindObject<'f, 'a, T> = &'f dyn Fn(&str, &str) -> &'a T;
@@ -23,7 +31,13 @@ pub(crate) struct WorkloadPod<'a, T> {
 impl<'a> WorkloadPod<'a, Node> {
     pub(crate) fn new(object: Object<'a>, template: &'a Node) -> Self {
         let spec = template.at("spec");
-        Self { kind: object.kind(), name: object.name(), namespace: object.namespace(), object: object.node, spec }
+        Self {
+            kind: object.kind(),
+            name: object.name(),
+            namespace: object.namespace(),
+            object: object.node,
+            spec,
+        }
     }
 }
 
@@ -35,12 +49,19 @@ impl<'a, T: ObjectTree> WorkloadPod<'a, T> {
 
     /// A volume, or null. A claim template replaces the volume of its name.
     pub(crate) fn volume(&self, name: &str) -> &'a T {
-        let volume = self.spec.at("volumes").items().iter().find(|volume| volume.text("name") == name);
+        let volume = self
+            .spec
+            .at("volumes")
+            .items()
+            .iter()
+            .find(|volume| volume.text("name") == name);
         self.claim_template(name).or(volume).unwrap_or(T::null())
     }
 
     pub(crate) fn outlives_pod(&self, volume: &str) -> bool {
-        self.volume(volume).entries().any(|(key, source)| key != "name" && source.is_set() && !POD_BOUND.contains(&key))
+        self.volume(volume)
+            .entries()
+            .any(|(key, source)| key != "name" && source.is_set() && !POD_BOUND.contains(&key))
     }
 
     /// The names of the volumes that outlive the pod.
@@ -69,10 +90,16 @@ pub(crate) struct ConfigReference<'a, T> {
 impl<'a, T: ObjectTree> ConfigReference<'a, T> {
     /// Reads the field `configMap` or `secret` with this suffix.
     pub(super) fn find(holder: &'a T, suffix: &str) -> Option<Self> {
-        [("ConfigMap", "configMap"), ("Secret", "secret")].into_iter().find_map(|(kind, field)| {
-            let source = holder.child(&format!("{field}{suffix}"));
-            Some(Self { kind, name: source.at("name").string().or(source.at("secretName").string())?, source })
-        })
+        [("ConfigMap", "configMap"), ("Secret", "secret")]
+            .into_iter()
+            .find_map(|(kind, field)| {
+                let source = holder.child(&format!("{field}{suffix}"));
+                Some(Self {
+                    kind,
+                    name: source.at("name").string().or(source.at("secretName").string())?,
+                    source,
+                })
+            })
     }
 
     /// The name of the file as which a mount shows an entry. `items` and `subPath` may hide it.
@@ -94,6 +121,12 @@ pub(crate) fn is_within(path: &str, directory: &str) -> bool {
 
 /// The name of the volume that holds a path of a container.
 pub(crate) fn volume_at<'a>(container: &'a impl ObjectTree, path: &str) -> Option<&'a str> {
-    let above = container.at("volumeMounts").items().iter().filter(|mount| is_within(path, mount.text("mountPath")));
-    above.max_by_key(|mount| mount.text("mountPath").len()).map(|mount| mount.text("name"))
+    let above = container
+        .at("volumeMounts")
+        .items()
+        .iter()
+        .filter(|mount| is_within(path, mount.text("mountPath")));
+    above
+        .max_by_key(|mount| mount.text("mountPath").len())
+        .map(|mount| mount.text("name"))
 }

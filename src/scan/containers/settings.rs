@@ -28,12 +28,16 @@ impl FoundSetting {
 }
 
 pub(crate) fn is_on(value: &str) -> bool {
-    ["yes", "true", "on", "1", "quorum"].iter().any(|word| value.eq_ignore_ascii_case(word))
+    ["yes", "true", "on", "1", "quorum"]
+        .iter()
+        .any(|word| value.eq_ignore_ascii_case(word))
 }
 
 fn words_after(line: &str, name: &str) -> Option<Vec<String>> {
     let line = line.replace("\\n", " ");
-    let words = line.split([' ', '\t', '=', '(', ')', ':', ';']).filter(|word| !word.is_empty());
+    let words = line
+        .split([' ', '\t', '=', '(', ')', ':', ';'])
+        .filter(|word| !word.is_empty());
     let words = Vec::from_iter(words.map(|word| word.trim_matches(['"', '\'', '\\', '}'])));
     let is_name = |at: &usize| {
         let before = words[..*at].iter().rfind(|word| !word.is_empty());
@@ -57,7 +61,10 @@ impl<'v, T: ObjectTree> ServerSettings<'v, T> {
         };
         let mut texts: Vec<(&'v ContainerView<'v, T>, ContainerText<'v>)> = Vec::new();
         for &view in &views {
-            let files = view.files.iter().filter(|file| FILE_ENDINGS.iter().any(|end| file.name.ends_with(end)));
+            let files = view
+                .files
+                .iter()
+                .filter(|file| FILE_ENDINGS.iter().any(|end| file.name.ends_with(end)));
             texts.extend(files.map(|file| (view, borrow(file))));
         }
         // One ConfigMap often holds the files of both the primary and the replicas.
@@ -67,10 +74,21 @@ impl<'v, T: ObjectTree> ServerSettings<'v, T> {
         }
         for &view in &views {
             texts.extend(view.scripts.iter().rev().map(|script| (view, borrow(script))));
-            for name in view.variables.keys().filter(|name| VARIABLE_ENDINGS.iter().any(|end| name.ends_with(end))) {
+            for name in view
+                .variables
+                .keys()
+                .filter(|name| VARIABLE_ENDINGS.iter().any(|end| name.ends_with(end)))
+            {
                 // JSON has all of its keys on one line.
                 let text = view.variable(name).unwrap_or_default().replace(['{', ','], "\n").into();
-                texts.push((view, ContainerText { name: "", text, origin: view.origin("env") }));
+                texts.push((
+                    view,
+                    ContainerText {
+                        name: "",
+                        text,
+                        origin: view.origin("env"),
+                    },
+                ));
             }
         }
         Self(texts)
@@ -83,7 +101,10 @@ impl<'v, T: ObjectTree> ServerSettings<'v, T> {
             for name in names.iter().filter(|name| text.text.contains(**name)) {
                 let lines = text.code_lines().rev().filter(|line| line.contains(name));
                 let found = lines.filter_map(|line| words_after(&view.expand(line, &BTreeMap::new()), name));
-                all.extend(found.map(|words| FoundSetting { words, origin: text.origin.clone() }));
+                all.extend(found.map(|words| FoundSetting {
+                    words,
+                    origin: text.origin.clone(),
+                }));
             }
         }
         all

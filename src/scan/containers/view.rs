@@ -67,20 +67,35 @@ pub(crate) struct ContainerView<'a, T = Value> {
 }
 
 pub(crate) fn command_line(container: &impl ObjectTree) -> Vec<&str> {
-    container.at("command").items().iter().chain(container.at("args").items()).map(|word| word.text("")).collect()
+    container
+        .at("command")
+        .items()
+        .iter()
+        .chain(container.at("args").items())
+        .map(|word| word.text(""))
+        .collect()
 }
 
 fn entry_keys(object: &impl ObjectTree) -> impl Iterator<Item = &str> {
-    object.at("data").entries().chain(object.at("stringData").entries()).map(|(key, _)| key)
+    object
+        .at("data")
+        .entries()
+        .chain(object.at("stringData").entries())
+        .map(|(key, _)| key)
 }
 
 fn entry_text<'a>(object: &'a impl ObjectTree, key: &str) -> Option<Cow<'a, str>> {
     let plain = object.at("stringData").child(key).string();
     let data = object.at("data").child(key).string();
     if plain.is_some() || object.text("kind") != "Secret" {
-        return plain.or(data).filter(|_| !object.at("sops").is_set()).map(Cow::Borrowed);
+        return plain
+            .or(data)
+            .filter(|_| !object.at("sops").is_set())
+            .map(Cow::Borrowed);
     }
-    String::from_utf8(data_encoding::BASE64_MIME.decode(data?.as_bytes()).ok()?).ok().map(Cow::Owned)
+    String::from_utf8(data_encoding::BASE64_MIME.decode(data?.as_bytes()).ok()?)
+        .ok()
+        .map(Cow::Owned)
 }
 
 /// A command line in the syntax of a shell.
@@ -93,11 +108,18 @@ fn shell_text(words: &[&str]) -> String {
         }
     };
     let has_shell = words.iter().take(2).any(|word| is_shell(word));
-    let flag = words.iter().position(|word| word.starts_with('-') && !word.starts_with("--") && word.contains('c'));
-    let script = flag
-        .filter(|_| has_shell)
-        .and_then(|at| words[at..].iter().find(|word| !word.starts_with('-') && **word != "pipefail"));
-    script.map_or_else(|| Vec::from_iter(words.iter().map(quote)).join(" "), |text| (*text).to_owned())
+    let flag = words
+        .iter()
+        .position(|word| word.starts_with('-') && !word.starts_with("--") && word.contains('c'));
+    let script = flag.filter(|_| has_shell).and_then(|at| {
+        words[at..]
+            .iter()
+            .find(|word| !word.starts_with('-') && **word != "pipefail")
+    });
+    script.map_or_else(
+        || Vec::from_iter(words.iter().map(quote)).join(" "),
+        |text| (*text).to_owned(),
+    )
 }
 
 impl<'a, T: ObjectTree> ContainerView<'a, T> {
@@ -106,11 +128,21 @@ impl<'a, T: ObjectTree> ContainerView<'a, T> {
         let mut views = Vec::new();
         for (at, container) in pod.spec.at(list).items().iter().enumerate() {
             let variables = BTreeMap::new();
-            let mut view = Self { container, variables, scripts: Vec::new(), files: Vec::new(), missing: Vec::new() };
+            let mut view = Self {
+                container,
+                variables,
+                scripts: Vec::new(),
+                files: Vec::new(),
+                missing: Vec::new(),
+            };
             view.read_variables(pod, find);
             view.read_files(pod, find);
             let field = pod_field(pod.kind, &format!("{list}[{at}]"));
-            view.read_scripts(ObjectField { kind: pod.kind.into(), name: pod.name.into(), field });
+            view.read_scripts(ObjectField {
+                kind: pod.kind.into(),
+                name: pod.name.into(),
+                field,
+            });
             views.push(view);
         }
         views
@@ -118,17 +150,27 @@ impl<'a, T: ObjectTree> ContainerView<'a, T> {
 
     /// The init containers, and then the others.
     pub(crate) fn read_pod(pod: &WorkloadPod<'a, T>, find: FindObject<'_, 'a, T>) -> Vec<Self> {
-        ["initContainers", "containers"].into_iter().flat_map(|list| Self::read_all(pod, find, list)).collect()
+        ["initContainers", "containers"]
+            .into_iter()
+            .flat_map(|list| Self::read_all(pod, find, list))
+            .collect()
     }
 
     fn read_variables(&mut self, pod: &WorkloadPod<'a, T>, find: FindObject<'_, 'a, T>) {
         for from in self.container.at("envFrom").items() {
-            let Some(ConfigReference { kind, name, .. }) = ConfigReference::find(from, "Ref") else { continue };
+            let Some(ConfigReference { kind, name, .. }) = ConfigReference::find(from, "Ref") else {
+                continue;
+            };
             let object = find(kind, name);
             let prefix = from.text("prefix");
-            self.missing.extend((!object.is_set()).then_some(MissingObject { kind, name, mount_path: "" }));
+            self.missing.extend((!object.is_set()).then_some(MissingObject {
+                kind,
+                name,
+                mount_path: "",
+            }));
             for key in entry_keys(object) {
-                self.variables.insert(format!("{prefix}{key}"), entry_text(object, key).map(Cow::into_owned));
+                self.variables
+                    .insert(format!("{prefix}{key}"), entry_text(object, key).map(Cow::into_owned));
             }
         }
         for variable in self.container.at("env").items() {
@@ -148,12 +190,26 @@ impl<'a, T: ObjectTree> ContainerView<'a, T> {
                 let ConfigReference { kind, name, source } = reference;
                 let object = find(kind, name);
                 if !object.is_set() && source.at("optional").literal() != "true" {
-                    self.missing.push(MissingObject { kind, name, mount_path: mount.text("mountPath") });
+                    self.missing.push(MissingObject {
+                        kind,
+                        name,
+                        mount_path: mount.text("mountPath"),
+                    });
                 }
                 for key in entry_keys(object) {
-                    let Some(file) = reference.file_name(mount, key) else { continue };
-                    let origin = ObjectField { kind: kind.into(), name: name.into(), field: format!("data.{key}") };
-                    self.files.extend(entry_text(object, key).map(|text| ContainerText { name: file, text, origin }));
+                    let Some(file) = reference.file_name(mount, key) else {
+                        continue;
+                    };
+                    let origin = ObjectField {
+                        kind: kind.into(),
+                        name: name.into(),
+                        field: format!("data.{key}"),
+                    };
+                    self.files.extend(entry_text(object, key).map(|text| ContainerText {
+                        name: file,
+                        text,
+                        origin,
+                    }));
                 }
             }
         }
@@ -166,7 +222,11 @@ impl<'a, T: ObjectTree> ContainerView<'a, T> {
 
     fn read_scripts(&mut self, origin: ObjectField) {
         let text = self.expand_references(&shell_text(&command_line(self.container)));
-        self.scripts.push(ContainerText { name: "", text: text.into(), origin });
+        self.scripts.push(ContainerText {
+            name: "",
+            text: text.into(),
+            origin,
+        });
         for _ in 0..SCRIPT_DEPTH {
             let is_called = |file: &mut ContainerText<'_>| {
                 file.is_script() && self.scripts.iter().any(|script| script.mentions(file.name))
@@ -181,7 +241,9 @@ impl<'a, T: ObjectTree> ContainerView<'a, T> {
         let mut parts = text.split("$(");
         let mut out = parts.next().unwrap_or_default().to_owned();
         for part in parts {
-            let known = part.split_once(')').and_then(|(name, rest)| Some([self.variable(name)?, rest]));
+            let known = part
+                .split_once(')')
+                .and_then(|(name, rest)| Some([self.variable(name)?, rest]));
             out.extend(known.filter(|_| out.len() < MAX_EXPANDED_BYTES).unwrap_or(["$(", part]));
         }
         out
@@ -218,7 +280,10 @@ impl<'a, T: ObjectTree> ContainerView<'a, T> {
     /// The origin of one of the container's fields.
     pub(crate) fn origin(&self, field: &str) -> ObjectField {
         let container = self.scripts[0].origin.clone();
-        ObjectField { field: format!("{}.{field}", container.field), ..container }
+        ObjectField {
+            field: format!("{}.{field}", container.field),
+            ..container
+        }
     }
 
     /// The volume's name and the path of each mount.

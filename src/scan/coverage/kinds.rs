@@ -5,14 +5,28 @@ use crate::kubernetes::versions::is_built_in;
 /// The kinds that rules judge without a reader of their own, by API group.
 const JUDGED: [(&str, &str); 4] = [
     ("cert-manager.io", "Certificate"),
-    ("gateway.networking.k8s.io", "Gateway GRPCRoute HTTPRoute TCPRoute TLSRoute UDPRoute"),
-    ("monitoring.coreos.com", "PodMonitor Prometheus PrometheusRule ServiceMonitor ThanosRuler"),
+    (
+        "gateway.networking.k8s.io",
+        "Gateway GRPCRoute HTTPRoute TCPRoute TLSRoute UDPRoute",
+    ),
+    (
+        "monitoring.coreos.com",
+        "PodMonitor Prometheus PrometheusRule ServiceMonitor ThanosRuler",
+    ),
     ("networking.istio.io", "DestinationRule ServiceEntry VirtualService"),
 ];
 
 /// The groups of Kubernetes itself that hold workloads, traffic and storage.
-pub(crate) const BUILT_IN: [&str; 8] =
-    ["", "apps", "autoscaling", "batch", "extensions", "networking.k8s.io", "policy", "storage.k8s.io"];
+pub(crate) const BUILT_IN: [&str; 8] = [
+    "",
+    "apps",
+    "autoscaling",
+    "batch",
+    "extensions",
+    "networking.k8s.io",
+    "policy",
+    "storage.k8s.io",
+];
 
 /// Access, admission, secrets, dashboards and the sources of deployments: they run no pods, hold no data and route no
 /// requests. `*` is every kind of the group.
@@ -31,7 +45,10 @@ const OUT_OF_SCOPE: [(&str, &str); 28] = [
     ("external-secrets.io", "*"),
     ("gateway.networking.k8s.io", "GatewayClass ReferenceGrant"),
     ("generators.external-secrets.io", "*"),
-    ("grafana.integreatly.org", "GrafanaDashboard GrafanaDatasource GrafanaFolder"),
+    (
+        "grafana.integreatly.org",
+        "GrafanaDashboard GrafanaDatasource GrafanaFolder",
+    ),
     ("image.toolkit.fluxcd.io", "*"),
     ("keda.sh", "ClusterTriggerAuthentication TriggerAuthentication"),
     ("kyverno.io", "*"),
@@ -49,8 +66,12 @@ const OUT_OF_SCOPE: [(&str, &str); 28] = [
 
 /// Whether rules judge a kind, or it has no bearing on availability and recovery.
 pub(crate) fn is_covered(group: &str, kind: &str) -> bool {
-    let tables: &[&[(&str, &str)]] =
-        &[&JUDGED, &OUT_OF_SCOPE, crate::scan::workloads::KINDS, crate::scan::stores::KINDS];
+    let tables: &[&[(&str, &str)]] = &[
+        &JUDGED,
+        &OUT_OF_SCOPE,
+        crate::scan::workloads::KINDS,
+        crate::scan::stores::KINDS,
+    ];
     let mut rows = tables.iter().copied().flatten();
     BUILT_IN.contains(&group) && is_built_in(kind) && kind != "ReplicationController"
         || rows.any(|(own, kinds)| *own == group && kinds.split(' ').any(|own| own == "*" || own == kind))

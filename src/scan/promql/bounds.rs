@@ -24,7 +24,12 @@ pub(crate) const HEALTH_SERIES: [&str; 9] = [
 
 /// `recorded` has the bounds of the series of recording rules.
 pub(crate) fn value_bounds(expression: &Expression, recorded: &BTreeMap<&str, ValueBounds>) -> ValueBounds {
-    let last = || expression.children().next_back().map_or(UNBOUNDED, |inside| value_bounds(inside, recorded));
+    let last = || {
+        expression
+            .children()
+            .next_back()
+            .map_or(UNBOUNDED, |inside| value_bounds(inside, recorded))
+    };
     match expression {
         Expression::Number(number) => (*number, *number),
         Expression::Series(series) => {
@@ -56,7 +61,11 @@ pub(crate) fn value_bounds(expression: &Expression, recorded: &BTreeMap<&str, Va
 
 /// Whether one expression counts some of what the other counts.
 fn is_part_of(part: &Expression, whole: &Expression) -> bool {
-    let is_inside = || part.children().zip(whole.children()).all(|(part, whole)| is_part_of(part, whole));
+    let is_inside = || {
+        part.children()
+            .zip(whole.children())
+            .all(|(part, whole)| is_part_of(part, whole))
+    };
     match (part, whole) {
         (Expression::Series(part), Expression::Series(whole)) => {
             (&part.name, part.range, part.offset) == (&whole.name, whole.range, whole.offset)

@@ -30,16 +30,24 @@ pub(crate) fn find_rejection(text: &str, parsed: Option<&Expression>) -> Option<
         let reason = validate(&normalize_syntax(text)).err()?;
         return find_extension(text).or(Some(Rejection::Invalid(reason)));
     };
-    let mut patterns = parsed.series().flat_map(|series| &series.matchers).filter(|own| own.operator.ends_with('~'));
+    let mut patterns = parsed
+        .series()
+        .flat_map(|series| &series.matchers)
+        .filter(|own| own.operator.ends_with('~'));
     if let Some(matcher) = patterns.find(|matcher| !is_go_pattern(&matcher.value)) {
-        return Some(Rejection::Invalid(format!("the regular expression for `{}` is not valid in Go", matcher.label)));
+        return Some(Rejection::Invalid(format!(
+            "the regular expression for `{}` is not valid in Go",
+            matcher.label
+        )));
     }
     let takes_number = |part: &Expression| match part {
         Expression::Call("exp" | "ln" | "log2" | "log10", inside) => matches!(inside[..], [Expression::Number(_)]),
         _ => false,
     };
     if parsed.walk().any(takes_number) {
-        return Some(Rejection::Invalid("logarithms and `exp` take a vector, not a number".to_owned()));
+        return Some(Rejection::Invalid(
+            "logarithms and `exp` take a vector, not a number".to_owned(),
+        ));
     }
     let optional = parsed.walk().find_map(|part| match part {
         Expression::Call(name, _) | Expression::Aggregation(name, ..) => {
@@ -66,7 +74,10 @@ fn find_extension(text: &str) -> Option<Rejection> {
         return Some(Rejection::Invalid("`or` cannot join label matchers".to_owned()));
     }
     let found = OPTIONAL.as_ref()?.find(&code).filter(|_| is_balanced(text))?;
-    Some(Rejection::Optional(format!("`{}`", found.as_str().trim_end_matches('(').trim())))
+    Some(Rejection::Optional(format!(
+        "`{}`",
+        found.as_str().trim_end_matches('(').trim()
+    )))
 }
 
 /// Whether Go accepts a regular expression that Rust accepts inside a group.
@@ -96,7 +107,10 @@ fn is_go_pattern(pattern: &str) -> bool {
             '*' | '+' | '?' => was_repeat = true,
             '{' => {
                 let counts = rest.split_once('}').map_or("", |(counts, _)| counts);
-                if counts.split(',').any(|count| count.parse().is_ok_and(|count: u32| count > MAX_REPEAT)) {
+                if counts
+                    .split(',')
+                    .any(|count| count.parse().is_ok_and(|count: u32| count > MAX_REPEAT))
+                {
                     return false;
                 }
             }
@@ -120,7 +134,9 @@ pub(crate) fn is_balanced(text: &str) -> bool {
     let code = strip_literals(text);
     let pairs = [('(', ')'), ('[', ']'), ('{', '}')];
     !code.trim().is_empty()
-        && pairs.iter().all(|(open, close)| code.matches(*open).count() == code.matches(*close).count())
+        && pairs
+            .iter()
+            .all(|(open, close)| code.matches(*open).count() == code.matches(*close).count())
 }
 
 /// An expression without its comments, and with each string replaced. `#{name}` is a placeholder and stays.
@@ -152,22 +168,37 @@ fn normalize_syntax(text: &str) -> String {
         LazyLock::new(|| Regex::new(r"\b(\d+)(?:_\d+)+\b|\soffset 0[smhdwy]?\b|([(,] ?[A-Za-z_]\w*):[\w:]+").ok());
     let text = replace_strings(text, |string| match string.strip_prefix('`') {
         _ if OF_GO.as_ref().is_some_and(|of_go| of_go.is_match(string)) => "\"x\"".to_owned(),
-        Some(raw) => format!("\"{}\"", raw.trim_end_matches('`').replace('\\', "\\\\").replace(['"', '\n'], "x")),
+        Some(raw) => format!(
+            "\"{}\"",
+            raw.trim_end_matches('`')
+                .replace('\\', "\\\\")
+                .replace(['"', '\n'], "x")
+        ),
         None => string.to_owned(),
     });
-    DROPPED.as_ref().map_or_else(|| text.clone(), |dropped| dropped.replace_all(&text, "$1$2").into_owned())
+    DROPPED.as_ref().map_or_else(
+        || text.clone(),
+        |dropped| dropped.replace_all(&text, "$1$2").into_owned(),
+    )
 }
 
 /// Whether a text is LogQL, which Loki reads from files of the same form: a selector with a filter or a parser of lines
 /// behind it.
 pub(crate) fn is_logql(text: &str) -> bool {
-    strip_literals(text).split('}').skip(1).map(str::trim_start).any(|behind| {
-        let filter = ["!=", "!~", "!>"].iter().find_map(|operator| behind.strip_prefix(operator)).map(str::trim_start);
-        // A filter may also follow the range. `a || b` is a slip in PromQL.
-        let rest = behind
-            .strip_prefix('[')
-            .and_then(|range| range.split_once(']'))
-            .map_or(behind, |(_, rest)| rest.trim_start());
-        rest.starts_with('|') && !rest.starts_with("||") || filter.is_some_and(|behind| behind.starts_with('"'))
-    })
+    strip_literals(text)
+        .split('}')
+        .skip(1)
+        .map(str::trim_start)
+        .any(|behind| {
+            let filter = ["!=", "!~", "!>"]
+                .iter()
+                .find_map(|operator| behind.strip_prefix(operator))
+                .map(str::trim_start);
+            // A filter may also follow the range. `a || b` is a slip in PromQL.
+            let rest = behind
+                .strip_prefix('[')
+                .and_then(|range| range.split_once(']'))
+                .map_or(behind, |(_, rest)| rest.trim_start());
+            rest.starts_with('|') && !rest.starts_with("||") || filter.is_some_and(|behind| behind.starts_with('"'))
+        })
 }

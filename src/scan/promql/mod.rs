@@ -62,12 +62,17 @@ impl Matcher {
 impl Series {
     /// Whether a label must have a value.
     pub fn requires_label(&self, label: &str, value: &str) -> bool {
-        self.matchers.iter().any(|matcher| matcher.label == label && matcher.operator == "=" && matcher.value == value)
+        self.matchers
+            .iter()
+            .any(|matcher| matcher.label == label && matcher.operator == "=" && matcher.value == value)
     }
 
     /// The value of a label's first `=` or `=~` matcher.
     pub fn label_value(&self, label: &str) -> Option<&str> {
-        let mut positive = self.matchers.iter().filter(|positive| positive.label == label && positive.is_positive());
+        let mut positive = self
+            .matchers
+            .iter()
+            .filter(|positive| positive.label == label && positive.is_positive());
         positive.next().map(|positive| &*positive.value)
     }
 }
@@ -122,7 +127,8 @@ impl Expression {
 
     /// Whether an operator is below it.
     pub fn has_operator(&self, operator: &str) -> bool {
-        self.walk().any(|part| matches!(part, Self::Binary(op, _, _) if *op == operator))
+        self.walk()
+            .any(|part| matches!(part, Self::Binary(op, _, _) if *op == operator))
     }
 
     /// The comparisons with a number in it: what is compared, the operator as if the number stood on the right, the
@@ -133,7 +139,9 @@ impl Expression {
 
     /// This expression as a comparison, with the number on the right.
     pub fn as_comparison(&self) -> Option<(&Self, &'static str, f64)> {
-        let Self::Binary(op, left, right) = self else { return None };
+        let Self::Binary(op, left, right) = self else {
+            return None;
+        };
         let mirrored = match *op {
             ">" => "<",
             "<" => ">",
@@ -158,14 +166,27 @@ mod tests {
     fn expressions_are_read_as_prometheus_does() {
         let read =
             read("sum by (a) (rate(x{b=~\"5..\"}[5m])) / sum(rate(x[5m] offset 1h)) > 0.05 or absent(x)").unwrap();
-        assert_eq!(read.series().map(|series| &*series.name).collect::<Vec<_>>(), ["x", "x", "x"]);
-        let Expression::Binary("or", left, _) = &read else { panic!("{read:?}") };
+        assert_eq!(
+            read.series().map(|series| &*series.name).collect::<Vec<_>>(),
+            ["x", "x", "x"]
+        );
+        let Expression::Binary("or", left, _) = &read else {
+            panic!("{read:?}")
+        };
         let compared: Vec<_> = left.comparisons().map(|(_, op, number)| (op, number)).collect();
         assert_eq!(compared, [(">", 0.05)]);
         assert!(read.has_operator("/") && read.calls_any(&["absent"]) && !read.calls_any(&["irate"]));
         let read = super::read("-1 < bool up{job=\"a\"} == on (b) group_left (c) y # why").unwrap();
         assert_eq!(read.series().next().and_then(|up| up.label_value("job")), Some("a"));
-        assert_eq!(super::read("{__name__=\"up\"} == 0").unwrap().series().next().unwrap().name, "up");
+        assert_eq!(
+            super::read("{__name__=\"up\"} == 0")
+                .unwrap()
+                .series()
+                .next()
+                .unwrap()
+                .name,
+            "up"
+        );
     }
 
     #[test]
@@ -173,9 +194,15 @@ mod tests {
         for text in ["SUM BY (a) (x) > 1", "sum(x) BY (a) > 1", "Sum by (a) (x) > 1"] {
             let read = read(text).unwrap();
             let (part, _, _) = read.as_comparison().unwrap();
-            assert!(matches!(part, Expression::Aggregation("sum", Kept::By(labels), _) if labels == &["a"]), "{text}");
+            assert!(
+                matches!(part, Expression::Aggregation("sum", Kept::By(labels), _) if labels == &["a"]),
+                "{text}"
+            );
         }
         assert!(read("x OR y").unwrap().has_operator("or"));
-        assert!(matches!(read("sum WITHOUT (a) (x)").unwrap(), Expression::Aggregation(_, Kept::Without(_), _)));
+        assert!(matches!(
+            read("sum WITHOUT (a) (x)").unwrap(),
+            Expression::Aggregation(_, Kept::Without(_), _)
+        ));
     }
 }

@@ -101,7 +101,9 @@ fn check_limits(text: &str) -> Result<(), String> {
         return Err(format!("it is longer than {MAX_LENGTH} bytes"));
     }
     let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
-    let mut operators = words.filter(|word| ["and", "or", "unless", "atan2"].contains(word)).count();
+    let mut operators = words
+        .filter(|word| ["and", "or", "unless", "atan2"].contains(word))
+        .count();
     let mut depth = 0usize;
     let mut deepest = 0usize;
     let mut bytes = text.bytes();
@@ -148,27 +150,36 @@ fn convert_expression(read: &Expr, patterns: &[&str], shift: Duration) -> Expres
         Expr::NumberLiteral(number) => Expression::Number(number.val),
         Expr::StringLiteral(_) | Expr::Extension(_) => Expression::Text,
         Expr::VectorSelector(selector) => Expression::Series(series(selector)),
-        Expr::MatrixSelector(selector) => {
-            Expression::Series(Series { range: Some(selector.range), ..series(&selector.vs) })
-        }
+        Expr::MatrixSelector(selector) => Expression::Series(Series {
+            range: Some(selector.range),
+            ..series(&selector.vs)
+        }),
         Expr::Paren(inside) => expression(&inside.expr),
-        Expr::Unary(inside) => {
-            Expression::Binary("-", Box::new(Expression::Number(0.0)), Box::new(expression(&inside.expr)))
-        }
+        Expr::Unary(inside) => Expression::Binary(
+            "-",
+            Box::new(Expression::Number(0.0)),
+            Box::new(expression(&inside.expr)),
+        ),
         Expr::Subquery(inside) => {
             let shift = add_offset(shift.saturating_add(inside.range), inside.offset.as_ref());
             convert_expression(&inside.expr, patterns, shift)
         }
-        Expr::Call(call) => {
-            Expression::Call(call.func.name, call.args.args.iter().map(|argument| expression(argument)).collect())
-        }
+        Expr::Call(call) => Expression::Call(
+            call.func.name,
+            call.args.args.iter().map(|argument| expression(argument)).collect(),
+        ),
         Expr::Aggregate(aggregate) => {
             let kept = match &aggregate.modifier {
                 None => Kept::None,
                 Some(LabelModifier::Include(labels)) => Kept::By(labels.labels.clone()),
                 Some(LabelModifier::Exclude(labels)) => Kept::Without(labels.labels.clone()),
             };
-            let inside = aggregate.param.iter().chain([&aggregate.expr]).map(|part| expression(part)).collect();
+            let inside = aggregate
+                .param
+                .iter()
+                .chain([&aggregate.expr])
+                .map(|part| expression(part))
+                .collect();
             Expression::Aggregation(token_text(aggregate.op), kept, inside)
         }
         Expr::Binary(binary) => Expression::Binary(
@@ -220,22 +231,40 @@ fn token_text(token: TokenType) -> &'static str {
 
 #[cfg(feature = "promql")]
 fn convert_selector(selector: &VectorSelector, patterns: &[&str], shift: Duration) -> Series {
-    let pattern = |value: &str| patterns.get(value.strip_prefix(STAND_IN)?.parse::<usize>().ok()?).copied();
+    let pattern = |value: &str| {
+        patterns
+            .get(value.strip_prefix(STAND_IN)?.parse::<usize>().ok()?)
+            .copied()
+    };
     let Matchers { matchers, or_matchers } = &selector.matchers;
-    let all = matchers.iter().chain(or_matchers.iter().flatten()).map(|matcher| Matcher {
-        label: matcher.name.clone(),
-        operator: match matcher.op {
-            MatchOp::Equal => "=",
-            MatchOp::NotEqual => "!=",
-            MatchOp::Re(_) => "=~",
-            MatchOp::NotRe(_) => "!~",
-        },
-        value: pattern(&matcher.value).unwrap_or(&matcher.value).to_owned(),
-    });
+    let all = matchers
+        .iter()
+        .chain(or_matchers.iter().flatten())
+        .map(|matcher| Matcher {
+            label: matcher.name.clone(),
+            operator: match matcher.op {
+                MatchOp::Equal => "=",
+                MatchOp::NotEqual => "!=",
+                MatchOp::Re(_) => "=~",
+                MatchOp::NotRe(_) => "!~",
+            },
+            value: pattern(&matcher.value).unwrap_or(&matcher.value).to_owned(),
+        });
     let matchers: Vec<Matcher> = all.collect();
-    let named = matchers.iter().find(|matcher| matcher.label == "__name__" && matcher.operator == "=");
-    let name = selector.name.clone().or_else(|| named.map(|matcher| matcher.value.clone())).unwrap_or_default();
-    Series { name, matchers, range: None, offset: add_offset(shift, selector.offset.as_ref()) }
+    let named = matchers
+        .iter()
+        .find(|matcher| matcher.label == "__name__" && matcher.operator == "=");
+    let name = selector
+        .name
+        .clone()
+        .or_else(|| named.map(|matcher| matcher.value.clone()))
+        .unwrap_or_default();
+    Series {
+        name,
+        matchers,
+        range: None,
+        offset: add_offset(shift, selector.offset.as_ref()),
+    }
 }
 
 const MAX_CACHED_SHAPES: usize = 4096;
@@ -296,7 +325,10 @@ mod tests {
 
     #[test]
     fn a_long_pattern_is_read_and_judged_like_a_short_one() {
-        let list = (0..50).map(|number| format!("service-{number}")).collect::<Vec<_>>().join("|");
+        let list = (0..50)
+            .map(|number| format!("service-{number}"))
+            .collect::<Vec<_>>()
+            .join("|");
         let Ok(Expression::Series(series)) = read(&format!("up{{a=\"=~\",pod=~\"({list})-.+\",job=~\"{list}\"}}"))
         else {
             panic!("it is no series");
@@ -304,7 +336,10 @@ mod tests {
         let values: Vec<&str> = series.matchers.iter().map(|matcher| matcher.value.as_str()).collect();
         assert_eq!(values, ["=~", &format!("({list})-.+"), &list]);
         assert!(read(&format!("up{{pod=~\"({list}\"}}")).is_err());
-        assert!(read(&format!("{{pod=~\"{list}|\"}}")).is_err(), "it also matches series without the label");
+        assert!(
+            read(&format!("{{pod=~\"{list}|\"}}")).is_err(),
+            "it also matches series without the label"
+        );
     }
 
     #[test]
@@ -314,10 +349,18 @@ mod tests {
             validate("sum({a=\"x\"})").is_ok() && validate("sum({a=\"\"})").is_err(),
             "the shape keeps what is empty"
         );
-        for (right, wrong) in [("x", "("), ("a[0-9]", "a[9-0]"), ("a{2,3}", "a{3,2}"), ("a+", "+a"), ("(?i)a", "(?z)a")]
-        {
+        for (right, wrong) in [
+            ("x", "("),
+            ("a[0-9]", "a[9-0]"),
+            ("a{2,3}", "a{3,2}"),
+            ("a+", "+a"),
+            ("(?i)a", "(?z)a"),
+        ] {
             let of = |text: &str| validate(&format!("up{{a=~\"{text}\"}}"));
-            assert!(of(right).is_ok() && of(wrong).is_err(), "the shape keeps regular expressions: {right} {wrong}");
+            assert!(
+                of(right).is_ok() && of(wrong).is_err(),
+                "the shape keeps regular expressions: {right} {wrong}"
+            );
         }
         for broken in ["sum(", "rate(up)", "", "up ==", "nosuch(up)"] {
             assert!(validate(broken).is_err(), "{broken}");
@@ -326,7 +369,13 @@ mod tests {
 
     #[test]
     fn oversized_expressions_are_rejected() {
-        for (text, times) in [("(", 30_000), ("a+", 30_000), ("-", 60_000), ("a or ", 12_000), ("'\\'' or ", 6_000)] {
+        for (text, times) in [
+            ("(", 30_000),
+            ("a+", 30_000),
+            ("-", 60_000),
+            ("a or ", 12_000),
+            ("'\\'' or ", 6_000),
+        ] {
             assert!(validate(&format!("{}a", text.repeat(times))).is_err(), "{text}");
         }
     }

@@ -11,7 +11,9 @@ use crate::scan::{FileSet, Kind};
 
 /// The `Changes` list, with or without the `ChangeBatch` wrapper.
 pub(crate) fn batch_changes(batch: &Node) -> Option<&Node> {
-    batch.get("Changes").or_else(|| node_at(batch, &["ChangeBatch", "Changes"]))
+    batch
+        .get("Changes")
+        .or_else(|| node_at(batch, &["ChangeBatch", "Changes"]))
 }
 
 /// The records that exist once the batches are applied.
@@ -20,7 +22,8 @@ pub(super) fn read_records(files: &FileSet) -> impl Iterator<Item = ZoneRecord<'
         let changes = batch_changes(batch).into_iter().flat_map(list_items);
         let kept = changes.filter(|change| text_at(change, &["Action"]) != Some("DELETE"));
         let sets = kept.filter_map(|change| change.get("ResourceRecordSet"));
-        sets.chain(list_at(batch, &["ResourceRecordSets"])).map(move |set| read_record(batch, set))
+        sets.chain(list_at(batch, &["ResourceRecordSets"]))
+            .map(move |set| read_record(batch, set))
     })
 }
 
@@ -31,14 +34,22 @@ fn stated_text<'a>(node: &'a Node, key: &'static str) -> Option<Stated<&'a str>>
 
 fn read_record<'a>(batch: &'a Node, set: &'a Node) -> ZoneRecord<'a> {
     let [name, kind] = ["Name", "Type"].map(|key| stated_text(set, key).unwrap_or(Stated::new("", set.span, key)));
-    let stated_key = |key| Some(Stated::new((), set.entry(key).filter(|own| !own.value.is_null())?.key_span, key));
+    let stated_key = |key| {
+        Some(Stated::new(
+            (),
+            set.entry(key).filter(|own| !own.value.is_null())?.key_span,
+            key,
+        ))
+    };
     let alias = set.get("AliasTarget").map(|target| RecordAlias {
         name: stated_text(target, "DNSName"),
         zone: stated_text(target, "HostedZoneId"),
         evaluates_health: parse_stated(stated_text(target, "EvaluateTargetHealth")),
         stray_key: stated_key("TTL").or_else(|| stated_key("ResourceRecords")),
     });
-    let values: Vec<_> = list_at(set, &["ResourceRecords"]).filter_map(|item| stated_text(item, "Value")).collect();
+    let values: Vec<_> = list_at(set, &["ResourceRecords"])
+        .filter_map(|item| stated_text(item, "Value"))
+        .collect();
     let check = stated_text(set, "HealthCheckId").filter(|id| !id.value.is_empty());
     ZoneRecord {
         origin: DnsOrigin::Api(batch.span),
@@ -50,7 +61,9 @@ fn read_record<'a>(batch: &'a Node, set: &'a Node) -> ZoneRecord<'a> {
         routing: read_routing(set).unwrap_or(Stated::new(RecordRouting::Simple, name.span, "simple")),
         ttl: parse_stated(stated_text(set, "TTL")),
         values_key: stated_key("ResourceRecords").map(|key| key.span),
-        targets: alias.as_ref().map_or_else(|| values.clone(), |alias| Vec::from_iter(alias.name)),
+        targets: alias
+            .as_ref()
+            .map_or_else(|| values.clone(), |alias| Vec::from_iter(alias.name)),
         check: check.map(|id| Stated::new(Some(strip_token(id.value)), id.span, id.field)),
         alias,
         values,
@@ -66,29 +79,53 @@ fn read_routing(set: &Node) -> Option<Stated<RecordRouting<'_>>> {
     let [continent, country, subdivision] =
         ["ContinentCode", "CountryCode", "SubdivisionCode"].map(|key| text_at(set, &["GeoLocation", key]));
     let policies = [
-        ("Failover", RecordRouting::Failover(text_at(set, &["Failover"]).and_then(FailoverRole::parse))),
-        ("GeoLocation", RecordRouting::Location(ClientLocation { continent, country, subdivision })),
-        ("Weight", RecordRouting::Weight(parse_stated(stated_text(set, "Weight")).map(|weight| weight.value))),
+        (
+            "Failover",
+            RecordRouting::Failover(text_at(set, &["Failover"]).and_then(FailoverRole::parse)),
+        ),
+        (
+            "GeoLocation",
+            RecordRouting::Location(ClientLocation {
+                continent,
+                country,
+                subdivision,
+            }),
+        ),
+        (
+            "Weight",
+            RecordRouting::Weight(parse_stated(stated_text(set, "Weight")).map(|weight| weight.value)),
+        ),
         ("Region", RecordRouting::Latency),
         ("MultiValueAnswer", RecordRouting::MultiValue),
         ("GeoProximityLocation", RecordRouting::Proximity),
         ("CidrRoutingConfig", RecordRouting::Cidr),
     ];
-    let mut policies = policies.into_iter().filter(|(key, _)| text_at(set, &[key]) != Some("false"));
+    let mut policies = policies
+        .into_iter()
+        .filter(|(key, _)| text_at(set, &[key]) != Some("false"));
     policies.find_map(|(key, routing)| Some(Stated::new(routing, set.entry(key)?.key_span, key)))
 }
 
 pub(super) fn read_checks(files: &FileSet) -> impl Iterator<Item = ZoneHealthCheck<'_>> {
-    files.of(Kind::Route53HealthCheck).flat_map(health_check_nodes).map(read_check)
+    files
+        .of(Kind::Route53HealthCheck)
+        .flat_map(health_check_nodes)
+        .map(read_check)
 }
 
 /// The health checks of a document: a request, its bare configuration, a response, or a list of these.
 pub(crate) fn health_check_nodes(document: &Node) -> impl Iterator<Item = &Node> {
-    let inner = document.get("HealthChecks").or_else(|| document.get("HealthCheck")).unwrap_or(document);
+    let inner = document
+        .get("HealthChecks")
+        .or_else(|| document.get("HealthCheck"))
+        .unwrap_or(document);
     list_items(inner).chain([inner]).filter(|node| {
         let has = |key: &str| node.get(key).is_some();
         has("HealthCheckConfig")
-            || has("Type") && ["FullyQualifiedDomainName", "RequestInterval", "ChildHealthChecks"].into_iter().any(has)
+            || has("Type")
+                && ["FullyQualifiedDomainName", "RequestInterval", "ChildHealthChecks"]
+                    .into_iter()
+                    .any(has)
     })
 }
 

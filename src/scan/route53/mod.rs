@@ -34,7 +34,9 @@ impl<'a> HostedZones<'a> {
         let mut places = BTreeMap::new();
         let mut groups_by_host: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for record in api::read_records(files).chain(resources::read_records(files, &apexes)) {
-            let at = *places.entry((record.zone, record.host.clone(), record.kind.value)).or_insert(groups.len());
+            let at = *places
+                .entry((record.zone, record.host.clone(), record.kind.value))
+                .or_insert(groups.len());
             if at == groups.len() {
                 groups.push(Vec::new());
                 if matches!(record.kind.value, "A" | "CNAME") {
@@ -44,7 +46,11 @@ impl<'a> HostedZones<'a> {
             groups[at].push(record);
         }
         let checks: Vec<_> = api::read_checks(files).chain(resources::read_checks(files)).collect();
-        let mut used_ids: BTreeSet<_> = groups.iter().flatten().filter_map(|record| record.check?.value).collect();
+        let mut used_ids: BTreeSet<_> = groups
+            .iter()
+            .flatten()
+            .filter_map(|record| record.check?.value)
+            .collect();
         let mut checks_by_id: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (at, check) in checks.iter().enumerate() {
             used_ids.extend(check.children.iter().flatten().copied());
@@ -52,7 +58,14 @@ impl<'a> HostedZones<'a> {
                 checks_by_id.entry(id).or_default().push(at);
             }
         }
-        Self { groups, checks, apexes, groups_by_host, checks_by_id, used_ids }
+        Self {
+            groups,
+            checks,
+            apexes,
+            groups_by_host,
+            checks_by_id,
+            used_ids,
+        }
     }
 
     pub(crate) fn records(&self) -> impl Iterator<Item = &ZoneRecord<'a>> {
@@ -67,7 +80,11 @@ impl<'a> HostedZones<'a> {
     /// The check that an id means. Two plans may have the same address, so a check beside the reference comes first.
     fn find_check(&self, id: &str, from: DnsOrigin<'a>) -> Option<&ZoneHealthCheck<'a>> {
         let mut checks = self.checks_by_id.get(id)?.iter().map(|at| &self.checks[*at]);
-        if checks.len() == 1 { checks.next() } else { checks.find(|check| check.origin.is_beside(from)) }
+        if checks.len() == 1 {
+            checks.next()
+        } else {
+            checks.find(|check| check.origin.is_beside(from))
+        }
     }
 
     /// The health check of a record, if the files tell which one it is.
@@ -77,12 +94,18 @@ impl<'a> HostedZones<'a> {
 
     /// Whether the files prove that a record or another check depends on this one.
     pub(crate) fn is_used(&self, check: &ZoneHealthCheck<'a>) -> bool {
-        check.id.into_iter().chain(check.reference).any(|id| self.used_ids.contains(id))
+        check
+            .id
+            .into_iter()
+            .chain(check.reference)
+            .any(|id| self.used_ids.contains(id))
     }
 
     /// The record of a name, if it has only one.
     pub(crate) fn simple_record(&self, name: &str) -> Option<&ZoneRecord<'a>> {
-        let [at] = self.groups_by_host.get(&normalize_name(name))?[..] else { return None };
+        let [at] = self.groups_by_host.get(&normalize_name(name))?[..] else {
+            return None;
+        };
         let [record] = &self.groups[at][..] else { return None };
         (record.routing.value == RecordRouting::Simple).then_some(record)
     }
@@ -91,7 +114,9 @@ impl<'a> HostedZones<'a> {
     pub(crate) fn resolve(&self, name: &str) -> String {
         let mut name = name;
         for _ in 0..MAX_HOPS {
-            let Some([target]) = self.simple_record(name).map(|record| &record.targets[..]) else { break };
+            let Some([target]) = self.simple_record(name).map(|record| &record.targets[..]) else {
+                break;
+            };
             name = target.value;
         }
         normalize_name(name).trim_start_matches("dualstack.").to_owned()

@@ -48,7 +48,9 @@ pub(crate) enum FailoverRole {
 
 impl FailoverRole {
     pub(super) fn parse(text: &str) -> Option<Self> {
-        [Self::Primary, Self::Secondary].into_iter().find(|role| role.name() == text)
+        [Self::Primary, Self::Secondary]
+            .into_iter()
+            .find(|role| role.name() == text)
     }
 
     pub(crate) const fn name(self) -> &'static str {
@@ -129,11 +131,19 @@ impl<'a> ZoneRecord<'a> {
     }
 
     pub(crate) const fn role(&self) -> Option<FailoverRole> {
-        if let RecordRouting::Failover(role) = self.routing.value { role } else { None }
+        if let RecordRouting::Failover(role) = self.routing.value {
+            role
+        } else {
+            None
+        }
     }
 
     pub(crate) const fn location(&self) -> Option<ClientLocation<'a>> {
-        if let RecordRouting::Location(location) = self.routing.value { Some(location) } else { None }
+        if let RecordRouting::Location(location) = self.routing.value {
+            Some(location)
+        } else {
+            None
+        }
     }
 
     pub(crate) fn alias_name(&self) -> Option<Stated<&'a str>> {
@@ -149,7 +159,11 @@ impl<'a> ZoneRecord<'a> {
 
     /// Whether the answer for its name is meant to change in an outage.
     pub(crate) fn fails_over(&self) -> bool {
-        let evaluates = self.alias.as_ref().and_then(|alias| alias.evaluates_health).is_some_and(|flag| flag.value);
+        let evaluates = self
+            .alias
+            .as_ref()
+            .and_then(|alias| alias.evaluates_health)
+            .is_some_and(|flag| flag.value);
         matches!(self.routing.value, RecordRouting::Failover(_))
             || self.routing.value != RecordRouting::Simple && (evaluates || self.check.is_some())
     }
@@ -185,7 +199,10 @@ impl ZoneHealthCheck<'_> {
     /// A name in backticks.
     pub(crate) fn label(&self) -> String {
         match self.origin {
-            DnsOrigin::Api(_) => format!("`{}`", self.host.or(self.reference).unwrap_or("without name").escape_debug()),
+            DnsOrigin::Api(_) => format!(
+                "`{}`",
+                self.host.or(self.reference).unwrap_or("without name").escape_debug()
+            ),
             DnsOrigin::Terraform(_, address) => format!("`{address}`"),
         }
     }

@@ -11,7 +11,11 @@ use crate::scan::stores::model::Stated;
 use crate::scan::terraform::resource::{ShownAttribute, ShownResource};
 
 fn resources_of_type<'a>(files: &'a FileSet, kind: &'static str) -> impl Iterator<Item = &'a ShownResource> {
-    files.terraform().resources.iter().filter(move |resource| resource.kind == kind)
+    files
+        .terraform()
+        .resources
+        .iter()
+        .filter(move |resource| resource.kind == kind)
 }
 
 fn stated_text(attribute: &ShownAttribute) -> Option<Stated<&str>> {
@@ -25,12 +29,19 @@ fn stated_reference(attribute: &ShownAttribute) -> Option<Stated<&str>> {
 /// The normalized names of the hosted zones, by id, or in a plan by address.
 pub(super) fn read_zone_names(files: &FileSet) -> BTreeMap<&str, String> {
     resources_of_type(files, "aws_route53_zone")
-        .filter_map(|zone| Some((zone.text("zone_id").unwrap_or(&zone.address), normalize_name(zone.text("name")?))))
+        .filter_map(|zone| {
+            Some((
+                zone.text("zone_id").unwrap_or(&zone.address),
+                normalize_name(zone.text("name")?),
+            ))
+        })
         .collect()
 }
 
 pub(super) fn read_records<'a>(files: &'a FileSet, zones: &BTreeMap<&str, String>) -> Vec<ZoneRecord<'a>> {
-    resources_of_type(files, "aws_route53_record").filter_map(|resource| read_record(resource, zones)).collect()
+    resources_of_type(files, "aws_route53_record")
+        .filter_map(|resource| read_record(resource, zones))
+        .collect()
 }
 
 fn read_record<'a>(resource: &'a ShownResource, zones: &BTreeMap<&str, String>) -> Option<ZoneRecord<'a>> {
@@ -38,15 +49,24 @@ fn read_record<'a>(resource: &'a ShownResource, zones: &BTreeMap<&str, String>) 
         return None;
     }
     let text = |path| resource.get(path).and_then(stated_text);
-    let zone = resource.get("zone_id").and_then(ShownAttribute::reference).unwrap_or_default();
-    let name = resource.text("fqdn").or_else(|| resource.text("name")).unwrap_or_default();
+    let zone = resource
+        .get("zone_id")
+        .and_then(ShownAttribute::reference)
+        .unwrap_or_default();
+    let name = resource
+        .text("fqdn")
+        .or_else(|| resource.text("name"))
+        .unwrap_or_default();
     // The provider appends the name of the zone to a relative name.
     let host = match (normalize_name(name), zones.get(zone)) {
         (host, Some(apex)) if host.is_empty() => apex.clone(),
         (host, Some(apex)) if !host.ends_with(apex) => format!("{host}.{apex}"),
         (host, _) => host,
     };
-    let targets = resource.all("alias.name").chain(resource.all("records")).map(stated_reference);
+    let targets = resource
+        .all("alias.name")
+        .chain(resource.all("records"))
+        .map(stated_reference);
     Some(ZoneRecord {
         origin: DnsOrigin::Terraform(resource.span.file, &resource.address),
         zone,
@@ -66,13 +86,19 @@ fn read_record<'a>(resource: &'a ShownResource, zones: &BTreeMap<&str, String>) 
         values_key: resource.get("records").map(|records| records.key_span),
         values: resource.all("records").filter_map(stated_text).collect(),
         targets: targets.collect::<Option<_>>().unwrap_or_default(),
-        check: resource.get("health_check_id").map(|id| Stated::new(id.reference(), id.span, id.path)),
+        check: resource
+            .get("health_check_id")
+            .map(|id| Stated::new(id.reference(), id.span, id.path)),
     })
 }
 
 fn read_routing(resource: &ShownResource) -> Option<Stated<RecordRouting<'_>>> {
-    let role = resource.text("failover_routing_policy.type").and_then(FailoverRole::parse);
-    let weight = resource.text("weighted_routing_policy.weight").and_then(|weight| weight.parse().ok());
+    let role = resource
+        .text("failover_routing_policy.type")
+        .and_then(FailoverRole::parse);
+    let weight = resource
+        .text("weighted_routing_policy.weight")
+        .and_then(|weight| weight.parse().ok());
     let location = ClientLocation {
         continent: resource.text("geolocation_routing_policy.continent"),
         country: resource.text("geolocation_routing_policy.country"),
@@ -88,7 +114,9 @@ fn read_routing(resource: &ShownResource) -> Option<Stated<RecordRouting<'_>>> {
         ("cidr_routing_policy", RecordRouting::Cidr),
     ];
     policies.into_iter().find_map(|(path, routing)| {
-        let policy = resource.get(path).filter(|policy| !policy.is_unknown() && policy.text() != Some("false"))?;
+        let policy = resource
+            .get(path)
+            .filter(|policy| !policy.is_unknown() && policy.text() != Some("false"))?;
         Some(Stated::new(routing, policy.key_span, path))
     })
 }
@@ -103,7 +131,10 @@ pub(super) fn read_checks(files: &FileSet) -> impl Iterator<Item = ZoneHealthChe
             id: Some(resource.text("id").unwrap_or(&resource.address)),
             reference: resource.text("reference_name"),
             kind: text("type"),
-            endpoint: resource.get("ip_address").or_else(|| resource.get("fqdn")).and_then(stated_reference),
+            endpoint: resource
+                .get("ip_address")
+                .or_else(|| resource.get("fqdn"))
+                .and_then(stated_reference),
             host: resource.text("fqdn"),
             // Its query may hold a token.
             path: None,

@@ -50,7 +50,10 @@ impl Pattern {
     const MAX_CACHED: usize = 256;
 
     fn new(source: &str) -> Self {
-        Self { source: source.to_owned(), ..Self::default() }
+        Self {
+            source: source.to_owned(),
+            ..Self::default()
+        }
     }
 
     pub(super) fn accepts(&self, text: &str) -> bool {
@@ -86,19 +89,34 @@ pub(super) fn compile_schema(json: &Json) -> CompiledSchema {
         Some(Json::Array(items)) => items.iter().map(compile_schema).collect(),
         _ => Vec::new(),
     };
-    let subschema =
-        |key: &str| map.get(key).filter(|value| value.is_object()).map(|value| Box::new(compile_schema(value)));
+    let subschema = |key: &str| {
+        map.get(key)
+            .filter(|value| value.is_object())
+            .map(|value| Box::new(compile_schema(value)))
+    };
     let number = |key: &str| map.get(key).and_then(Json::as_f64);
     let count = |keys: [&str; 3]| keys.iter().find_map(|key| map.get(*key).and_then(Json::as_u64));
     let whole = match map.get("format").and_then(Json::as_str) {
         Some("int32") => (Some(f64::from(i32::MIN)), Some(f64::from(i32::MAX))),
         _ => (None, None),
     };
-    let properties: BTreeMap<_, _> = map.get("properties").and_then(Json::as_object).into_iter().flatten().collect();
+    let properties: BTreeMap<_, _> = map
+        .get("properties")
+        .and_then(Json::as_object)
+        .into_iter()
+        .flatten()
+        .collect();
     CompiledSchema {
-        reference: map.get("$ref").and_then(Json::as_str).and_then(|r| r.strip_prefix("#/$defs/")).map(str::to_owned),
+        reference: map
+            .get("$ref")
+            .and_then(Json::as_str)
+            .and_then(|r| r.strip_prefix("#/$defs/"))
+            .map(str::to_owned),
         types: map.get("type").map_or(0, type_bits),
-        properties: properties.into_iter().map(|(name, schema)| (name.clone(), compile_schema(schema))).collect(),
+        properties: properties
+            .into_iter()
+            .map(|(name, schema)| (name.clone(), compile_schema(schema)))
+            .collect(),
         additional: match map.get("additionalProperties") {
             _ if map.get("x-kubernetes-preserve-unknown-fields") == Some(&Json::Bool(true)) => Additional::Any,
             Some(Json::Bool(false)) => Additional::None,
@@ -115,9 +133,15 @@ pub(super) fn compile_schema(json: &Json) -> CompiledSchema {
             (_, Some(only)) => vec![only.clone()],
             _ => Vec::new(),
         },
-        pattern: map.get("pattern").and_then(Json::as_str).map(|pattern| Box::new(Pattern::new(pattern))),
+        pattern: map
+            .get("pattern")
+            .and_then(Json::as_str)
+            .map(|pattern| Box::new(Pattern::new(pattern))),
         range: (number("minimum").or(whole.0), number("maximum").or(whole.1)),
-        length: (count(["minLength", "minItems", "minProperties"]), count(["maxLength", "maxItems", "maxProperties"])),
+        length: (
+            count(["minLength", "minItems", "minProperties"]),
+            count(["maxLength", "maxItems", "maxProperties"]),
+        ),
         all_of: list("allOf"),
         any_of: list("anyOf"),
         one_of: list("oneOf"),
@@ -153,7 +177,11 @@ pub(super) fn type_names(bits: u8) -> String {
         (types::BOOL, "true or false"),
         (types::NULL, "nothing"),
     ];
-    let known: Vec<&str> = names.iter().filter(|(bit, _)| bits & bit != 0).map(|(_, name)| *name).collect();
+    let known: Vec<&str> = names
+        .iter()
+        .filter(|(bit, _)| bits & bit != 0)
+        .map(|(_, name)| *name)
+        .collect();
     known.join(" or ")
 }
 

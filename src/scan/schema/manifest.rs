@@ -34,7 +34,10 @@ impl SchemaInput for Node {
     }
 
     fn fields(&self) -> impl Iterator<Item = (&str, Span, &Self)> {
-        self.map().unwrap_or_default().iter().map(|entry| (&*entry.key, entry.key_span, &entry.value))
+        self.map()
+            .unwrap_or_default()
+            .iter()
+            .map(|entry| (&*entry.key, entry.key_span, &entry.value))
     }
 }
 
@@ -44,6 +47,11 @@ fn parse_number(text: &str) -> Option<f64> {
     }
     let text = text.replace('_', "");
     let parse_based = |(prefix, radix)| u64::from_str_radix(text.strip_prefix(prefix)?, radix).ok();
-    let based = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8)].into_iter().find_map(parse_based);
-    based.map(|number| number as f64).or_else(|| text.parse().ok()).filter(|number| number.is_finite())
+    let based = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8)]
+        .into_iter()
+        .find_map(parse_based);
+    based
+        .map(|number| number as f64)
+        .or_else(|| text.parse().ok())
+        .filter(|number| number.is_finite())
 }

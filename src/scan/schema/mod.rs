@@ -43,7 +43,10 @@ impl Schemas {
             Some((kind, name))
         });
         let kinds = kinds.collect();
-        let definitions = part("$defs").into_iter().map(|(name, schema)| (name, (schema, OnceLock::new()))).collect();
+        let definitions = part("$defs")
+            .into_iter()
+            .map(|(name, schema)| (name, (schema, OnceLock::new())))
+            .collect();
         Self { kinds, definitions }
     }
 
@@ -54,16 +57,24 @@ impl Schemas {
 
     /// Validates a value against a kind's schema. Returns `None` if the kind is unknown.
     pub(crate) fn validate<'t, T: SchemaInput>(&'t self, kind: &str, node: &'t T) -> Option<Vec<Violation<'t, T>>> {
-        Some(validate::find_violations(self, self.definition(self.kinds.get(kind)?)?, node))
+        Some(validate::find_violations(
+            self,
+            self.definition(self.kinds.get(kind)?)?,
+            node,
+        ))
     }
 
     /// Validates a part of an object, such as an `io.k8s.api.core.v1.Container`.
     pub(crate) fn validate_definition<'t>(&'t self, name: &str, value: &'t Json) -> Vec<Violation<'t, Json>> {
-        self.definition(name).map(|schema| validate::find_violations(self, schema, value)).unwrap_or_default()
+        self.definition(name)
+            .map(|schema| validate::find_violations(self, schema, value))
+            .unwrap_or_default()
     }
 
     pub(crate) fn has_field(&self, definition: &str, key: &str) -> bool {
-        self.definitions.get(definition).is_some_and(|(schema, _)| schema["properties"].get(key).is_some())
+        self.definitions
+            .get(definition)
+            .is_some_and(|(schema, _)| schema["properties"].get(key).is_some())
     }
 
     /// Writes the defaults of a kind into a value where nothing is written, as the API server does for custom
@@ -87,7 +98,9 @@ impl Schemas {
         match value {
             Json::Object(map) => {
                 for (name, schema) in schema.get("properties").and_then(Json::as_object).into_iter().flatten() {
-                    let default = schema.get("default").or_else(|| self.resolve_ref(schema)?.get("default"));
+                    let default = schema
+                        .get("default")
+                        .or_else(|| self.resolve_ref(schema)?.get("default"));
                     match (map.get_mut(name), default) {
                         (Some(value), _) => self.fill_in(schema, value),
                         (None, Some(default)) => {

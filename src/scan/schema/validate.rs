@@ -29,7 +29,10 @@ impl SchemaInput for Json {
         Some(match self {
             Self::Null => InputValue::Null,
             Self::Bool(value) => InputValue::Bool(*value),
-            Self::Number(number) => number.as_i64().map(InputValue::Int).or(number.as_f64().map(InputValue::Float))?,
+            Self::Number(number) => number
+                .as_i64()
+                .map(InputValue::Int)
+                .or(number.as_f64().map(InputValue::Float))?,
             Self::String(text) => InputValue::Text(text),
             Self::Array(items) => InputValue::List(items),
             Self::Object(_) => InputValue::Map,
@@ -37,7 +40,10 @@ impl SchemaInput for Json {
     }
 
     fn fields(&self) -> impl Iterator<Item = (&str, (), &Self)> {
-        self.as_object().into_iter().flatten().map(|(key, value)| (key.as_str(), (), value))
+        self.as_object()
+            .into_iter()
+            .flatten()
+            .map(|(key, value)| (key.as_str(), (), value))
     }
 }
 
@@ -98,7 +104,11 @@ pub(super) fn find_violations<'t, T: SchemaInput>(
     schema: &'t CompiledSchema,
     node: &'t T,
 ) -> Vec<Violation<'t, T>> {
-    let mut validator = SchemaValidator { schemas, steps: Vec::new(), violations: Vec::new() };
+    let mut validator = SchemaValidator {
+        schemas,
+        steps: Vec::new(),
+        violations: Vec::new(),
+    };
     validator.check_value(schema, node);
     validator.violations
 }
@@ -116,7 +126,10 @@ impl<'t, T: SchemaInput> SchemaValidator<'t, T> {
             WalkStep::Key(key, ..) => format!(".{key}"),
             WalkStep::Item(at) => format!("[{at}]"),
         });
-        (steps.collect::<String>() + rest).chars().skip_while(|c| *c == '.').collect()
+        (steps.collect::<String>() + rest)
+            .chars()
+            .skip_while(|c| *c == '.')
+            .collect()
     }
 
     fn report(&mut self, node: &'t T, breach: Breach<'t>) {
@@ -124,17 +137,30 @@ impl<'t, T: SchemaInput> SchemaValidator<'t, T> {
             WalkStep::Key(key, position, _) => Some((*key, *position)),
             WalkStep::Item(_) => None,
         });
-        let position = key.filter(|_| matches!(breach, Breach::Unknown(_))).map_or(node.position(), |(_, at)| at);
+        let position = key
+            .filter(|_| matches!(breach, Breach::Unknown(_)))
+            .map_or(node.position(), |(_, at)| at);
         let steps = self.steps.iter().map(|step| match step {
             WalkStep::Key(key, ..) => Step::Key((*key).to_owned()),
             WalkStep::Item(index) => Step::Index(*index),
         });
         let path = self.path_text(self.steps.len(), "");
-        self.violations.push(Violation { node, position, path, steps: steps.collect(), key, breach });
+        self.violations.push(Violation {
+            node,
+            position,
+            path,
+            steps: steps.collect(),
+            key,
+            breach,
+        });
     }
 
     fn resolve(&self, schema: &'t CompiledSchema) -> &'t CompiledSchema {
-        schema.reference.as_ref().and_then(|name| self.schemas.definition(name)).unwrap_or(schema)
+        schema
+            .reference
+            .as_ref()
+            .and_then(|name| self.schemas.definition(name))
+            .unwrap_or(schema)
     }
 
     fn check_value(&mut self, schema: &'t CompiledSchema, node: &'t T) {
@@ -157,7 +183,14 @@ impl<'t, T: SchemaInput> SchemaValidator<'t, T> {
         if schema.types != 0 && schema.types & bits == 0 {
             let takes_literal = schema.types & (types::INT | types::BOOL) != 0;
             let expected = type_names(schema.types);
-            return self.report(node, Breach::Type { found: type_names(bits), expected, takes_literal });
+            return self.report(
+                node,
+                Breach::Type {
+                    found: type_names(bits),
+                    expected,
+                    takes_literal,
+                },
+            );
         }
         match value {
             InputValue::Map => self.check_map(schema, node),
@@ -199,7 +232,11 @@ impl<'t, T: SchemaInput> SchemaValidator<'t, T> {
             }
             self.steps.pop();
         }
-        for name in schema.required.iter().filter(|name| node.fields().all(|(key, ..)| key != *name)) {
+        for name in schema
+            .required
+            .iter()
+            .filter(|name| node.fields().all(|(key, ..)| key != *name))
+        {
             // The server fills in defaults before it validates.
             if !property(schema, name).is_some_and(|field| field.has_default || self.resolve(field).has_default) {
                 self.report(node, Breach::Missing(name));
@@ -210,11 +247,18 @@ impl<'t, T: SchemaInput> SchemaValidator<'t, T> {
     /// Looks for an unknown key of a map in the maps above it, in those below it, and among similar names.
     fn find_hint(&self, schema: &'t CompiledSchema, map: &'t T, key: &str) -> Option<FieldHint<'t>> {
         let has_key = |step: &WalkStep<'t, _>| matches!(step, WalkStep::Key(.., own) if property(own, key).is_some());
-        let above = || self.steps.iter().rposition(has_key).map(|depth| self.path_text(depth, &format!(".{key}")));
+        let above = || {
+            self.steps
+                .iter()
+                .rposition(has_key)
+                .map(|depth| self.path_text(depth, &format!(".{key}")))
+        };
         let below = |levels| Some(self.path_text(self.steps.len() - 1, &self.path_below(schema, map, key, levels)?));
         let names = schema.properties.iter().map(|(name, _)| name.as_str());
         let spelling = nearest(key, names).filter(|near| map.fields().all(|(key, ..)| key != *near));
-        spelling.map(FieldHint::Spelling).or_else(|| below(1).or_else(above).or_else(|| below(3)).map(FieldHint::Place))
+        spelling
+            .map(FieldHint::Spelling)
+            .or_else(|| below(1).or_else(above).or_else(|| below(3)).map(FieldHint::Place))
     }
 
     /// Searches only below the fields that are written, because common names exist in many unused ones.
@@ -222,9 +266,15 @@ impl<'t, T: SchemaInput> SchemaValidator<'t, T> {
         let levels = levels.checked_sub(1)?;
         map.fields().find_map(|(name, _, value)| {
             let child = self.resolve(property(schema, name)?);
-            let (child, mark) = child.items.as_ref().map_or((child, ""), |item| (self.resolve(item), "[]"));
+            let (child, mark) = child
+                .items
+                .as_ref()
+                .map_or((child, ""), |item| (self.resolve(item), "[]"));
             let rest = property(child, key).map(|_| format!(".{key}"));
-            Some(format!(".{name}{mark}{}", rest.or_else(|| self.path_below(child, value, key, levels))?))
+            Some(format!(
+                ".{name}{mark}{}",
+                rest.or_else(|| self.path_below(child, value, key, levels))?
+            ))
         })
     }
 
@@ -239,10 +289,16 @@ impl<'t, T: SchemaInput> SchemaValidator<'t, T> {
 
     fn check_length(&mut self, schema: &CompiledSchema, node: &'t T, length: impl Fn() -> usize) {
         if let Some(least) = schema.length.0.filter(|least| *least > length() as u64) {
-            self.report(node, Breach::Constraint(format!("its length is {}, at least {least} is needed", length())));
+            self.report(
+                node,
+                Breach::Constraint(format!("its length is {}, at least {least} is needed", length())),
+            );
         }
         if let Some(most) = schema.length.1.filter(|most| *most < length() as u64) {
-            self.report(node, Breach::Constraint(format!("its length is {}, at most {most} is allowed", length())));
+            self.report(
+                node,
+                Breach::Constraint(format!("its length is {}, at most {most} is allowed", length())),
+            );
         }
     }
 
@@ -253,7 +309,10 @@ impl<'t, T: SchemaInput> SchemaValidator<'t, T> {
         let schemas = self.schemas;
         let holds = |part: &'t CompiledSchema| find_violations(schemas, part, node).is_empty();
         if !schema.any_of.is_empty() && !schema.any_of.iter().any(holds) {
-            self.report(node, Breach::Constraint("the value matches none of the allowed forms".to_owned()));
+            self.report(
+                node,
+                Breach::Constraint("the value matches none of the allowed forms".to_owned()),
+            );
         }
         let forms = schema.one_of.len();
         let fitting = schema.one_of.iter().filter(|part| holds(part)).count();
@@ -268,7 +327,11 @@ impl<'t, T: SchemaInput> SchemaValidator<'t, T> {
 }
 
 fn property<'s>(schema: &'s CompiledSchema, key: &str) -> Option<&'s CompiledSchema> {
-    schema.properties.iter().find(|(name, _)| name == key).map(|(_, child)| child)
+    schema
+        .properties
+        .iter()
+        .find(|(name, _)| name == key)
+        .map(|(_, child)| child)
 }
 
 fn equals_json<T>(choice: &Json, value: &InputValue<'_, T>) -> bool {

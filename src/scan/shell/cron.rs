@@ -11,8 +11,12 @@ pub(crate) fn detect_kind(name: &str, text: &str) -> Option<Kind> {
     const SHELLS: [&str; 5] = ["sh", "bash", "ash", "dash", "ksh"];
     let first = text.lines().next().unwrap_or_default();
     let interpreter = first.strip_prefix("#!").map(|line| {
-        let mut words = line.split_whitespace().map(|word| word.rsplit('/').next().unwrap_or(word));
-        words.find(|word| *word != "env" && !word.starts_with('-')).unwrap_or_default()
+        let mut words = line
+            .split_whitespace()
+            .map(|word| word.rsplit('/').next().unwrap_or(word));
+        words
+            .find(|word| *word != "env" && !word.starts_with('-'))
+            .unwrap_or_default()
     });
     match interpreter {
         Some(program) => SHELLS.contains(&program).then_some(Kind::Shell),
@@ -38,7 +42,10 @@ pub(crate) struct CrontabEntry<'a> {
 }
 
 pub(crate) fn parse_crontab(text: &str) -> Vec<CrontabEntry<'_>> {
-    let lines = text.split('\n').map(str::trim_end).filter(|line| !is_blank_or_comment(line) && !is_setting(line));
+    let lines = text
+        .split('\n')
+        .map(str::trim_end)
+        .filter(|line| !is_blank_or_comment(line) && !is_setting(line));
     let mut found: Vec<CrontabEntry<'_>> = Vec::new();
     for line in lines {
         let Some(command) = strip_schedule(line) else { continue };
@@ -63,11 +70,17 @@ pub(crate) fn parse_crontab(text: &str) -> Vec<CrontabEntry<'_>> {
             job.command = rest;
             job.has_user = true;
         }
-    } else if found
-        .iter()
-        .any(|job| first(job) && job.command.split_whitespace().nth(1).is_some_and(|it| !it.starts_with('-')))
-    {
-        found.iter_mut().for_each(|job| job.lacks_user = starts_with_program(job.command));
+    } else if found.iter().any(|job| {
+        first(job)
+            && job
+                .command
+                .split_whitespace()
+                .nth(1)
+                .is_some_and(|it| !it.starts_with('-'))
+    }) {
+        found
+            .iter_mut()
+            .for_each(|job| job.lacks_user = starts_with_program(job.command));
     }
     found
 }
@@ -76,23 +89,37 @@ pub(crate) fn parse_crontab(text: &str) -> Vec<CrontabEntry<'_>> {
 fn find_percent(command: &str) -> Option<usize> {
     static PERCENT_TOKEN: LazyLock<Option<Regex>> =
         LazyLock::new(|| Regex::new(r"\\%|<%.*?%>|\{%.*?%\}|%\{[ ~_][^}]*\}|%\(\w+\)s|%[A-Z]{2}[A-Z0-9_]+%|%").ok());
-    let at = PERCENT_TOKEN.as_ref()?.find_iter(command).find(|token| token.as_str() == "%")?.start();
-    let is_unquoted = |code: &str| ['"', '\''].iter().all(|quote| code.matches(*quote).count().is_multiple_of(2));
-    let is_comment = command[..at].split_once(" #").is_some_and(|(code, _)| is_unquoted(code));
+    let at = PERCENT_TOKEN
+        .as_ref()?
+        .find_iter(command)
+        .find(|token| token.as_str() == "%")?
+        .start();
+    let is_unquoted = |code: &str| {
+        ['"', '\'']
+            .iter()
+            .all(|quote| code.matches(*quote).count().is_multiple_of(2))
+    };
+    let is_comment = command[..at]
+        .split_once(" #")
+        .is_some_and(|(code, _)| is_unquoted(code));
     (!is_comment).then_some(at)
 }
 
 /// No user has a `/` in the name, and no command begins with an option.
 fn starts_with_program(command: &str) -> bool {
     let mut words = command.split_whitespace();
-    words.next().is_some_and(|word| word.contains('/') || word.starts_with("pg_dump"))
+    words
+        .next()
+        .is_some_and(|word| word.contains('/') || word.starts_with("pg_dump"))
         || words.next().is_none_or(|word| word.starts_with('-'))
 }
 
 /// Whether a word is a user that jobs commonly run as.
 fn is_user(word: &str) -> bool {
-    ["root", "postgres", "backup", "mysql", "redis", "www-data", "ubuntu", "admin", "deploy", "barman", "nobody"]
-        .contains(&word)
+    [
+        "root", "postgres", "backup", "mysql", "redis", "www-data", "ubuntu", "admin", "deploy", "barman", "nobody",
+    ]
+    .contains(&word)
 }
 
 fn is_blank_or_comment(line: &str) -> bool {
@@ -104,7 +131,10 @@ fn is_blank_or_comment(line: &str) -> bool {
 fn is_setting(line: &str) -> bool {
     line.split_once('=').is_some_and(|(name, _)| {
         let name = name.trim();
-        !name.is_empty() && name.bytes().all(|b| b.is_ascii_uppercase() || b.is_ascii_digit() || b == b'_')
+        !name.is_empty()
+            && name
+                .bytes()
+                .all(|b| b.is_ascii_uppercase() || b.is_ascii_digit() || b == b'_')
     })
 }
 
@@ -112,7 +142,16 @@ fn strip_schedule(line: &str) -> Option<&str> {
     let mut rest = line.trim_start();
     if rest.starts_with('@') {
         let (word, command) = rest.split_once(char::is_whitespace)?;
-        let known = ["@reboot", "@yearly", "@annually", "@monthly", "@weekly", "@daily", "@midnight", "@hourly"];
+        let known = [
+            "@reboot",
+            "@yearly",
+            "@annually",
+            "@monthly",
+            "@weekly",
+            "@daily",
+            "@midnight",
+            "@hourly",
+        ];
         return known.contains(&word).then(|| command.trim_start());
     }
     for _ in 0..5 {
@@ -132,7 +171,10 @@ fn strip_schedule(line: &str) -> Option<&str> {
 
 /// Every line must have a schedule, and one a `*` or `@`, which rules out tables of numbers.
 fn is_crontab(text: &str) -> bool {
-    let lines = || text.lines().filter(|line| !is_blank_or_comment(line) && !is_setting(line));
+    let lines = || {
+        text.lines()
+            .filter(|line| !is_blank_or_comment(line) && !is_setting(line))
+    };
     let open = |line: &str| {
         line.trim_start().starts_with('@') || line.split_whitespace().take(5).any(|field| field.starts_with('*'))
     };

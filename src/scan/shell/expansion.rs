@@ -21,7 +21,9 @@ pub(crate) fn expand_variables(text: &str, value: impl Fn(&str, Option<&str>) ->
             let behind = &rest[at + 1..];
             let braced = behind.strip_prefix('{');
             let inside = braced.unwrap_or(behind);
-            let length = inside.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(inside.len());
+            let length = inside
+                .find(|c: char| !c.is_ascii_alphanumeric() && c != '_')
+                .unwrap_or(inside.len());
             let (name, mut left) = inside.split_at(length);
             // `${name:-default}`
             let mut default = None;

@@ -62,7 +62,10 @@ pub(crate) struct PipelinePart {
 #[derive(Debug)]
 pub(crate) enum PipelinePartKind {
     /// A simple command, with its leading variable assignments.
-    Command { assigned: Vec<ScriptWord>, words: Vec<ScriptWord> },
+    Command {
+        assigned: Vec<ScriptWord>,
+        words: Vec<ScriptWord>,
+    },
     /// `if`, `while`, `{ … }` and the like.
     Block(CompoundCommand),
 }

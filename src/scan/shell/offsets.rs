@@ -24,11 +24,25 @@ impl Offsets {
     /// A part of the text as a place in the file.
     pub(crate) fn span(&self, file: u32, start: usize, end: usize) -> Span {
         match self {
-            Self::Plain(from) => Span { file, start: from + start as u32, end: from + end as u32 },
+            Self::Plain(from) => Span {
+                file,
+                start: from + start as u32,
+                end: from + end as u32,
+            },
             Self::Each(offsets) => {
-                let at = |byte: usize| offsets.get(byte).or_else(|| offsets.last()).copied().unwrap_or_default();
+                let at = |byte: usize| {
+                    offsets
+                        .get(byte)
+                        .or_else(|| offsets.last())
+                        .copied()
+                        .unwrap_or_default()
+                };
                 // End after the last byte, because the next one may be on another line.
-                Span { file, start: at(start), end: at(end.saturating_sub(1)) + 1 }
+                Span {
+                    file,
+                    start: at(start),
+                    end: at(end.saturating_sub(1)) + 1,
+                }
             }
             Self::Whole(span) => *span,
         }
@@ -54,7 +68,9 @@ fn align_offsets(written: &str, text: &str, from: u32) -> Option<Vec<u32>> {
         loop {
             let rest = written.get(at..)?;
             let escaped = quote == Some('"')
-                && ["\\n", "\\t", "\\r", "\\ ", "\\\n"].iter().any(|escape| rest.starts_with(escape));
+                && ["\\n", "\\t", "\\r", "\\ ", "\\\n"]
+                    .iter()
+                    .any(|escape| rest.starts_with(escape));
             match rest.chars().next()? {
                 _ if escaped => at += 2,
                 blank if blank.is_whitespace() => at += blank.len_utf8(),

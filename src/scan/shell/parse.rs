@@ -30,7 +30,13 @@ pub(super) struct Parser<'a> {
 
 impl<'a> Parser<'a> {
     pub(crate) const fn new(text: &'a str, at: usize, depth: usize) -> Self {
-        Self { text, position: at, depth, heredoc_delimiters: Vec::new(), log: None }
+        Self {
+            text,
+            position: at,
+            depth,
+            heredoc_delimiters: Vec::new(),
+            log: None,
+        }
     }
 
     pub(crate) fn rest(&self) -> &'a str {
@@ -86,7 +92,9 @@ impl<'a> Parser<'a> {
                 if !self.is_tokenizing() {
                     return line.trim() == delimiter;
                 }
-                line.trim_end_matches('\n').trim_start_matches(|c| strips_tabs && c == '\t') == delimiter
+                line.trim_end_matches('\n')
+                    .trim_start_matches(|c| strips_tabs && c == '\t')
+                    == delimiter
             });
             if !is_closed {
                 self.log_error(start, TokenError::HereDocument(delimiter));
@@ -110,7 +118,9 @@ impl<'a> Parser<'a> {
         if rest.starts_with(";;") || rest.starts_with(";&") {
             return ";;";
         }
-        let end = rest.find(|c: char| c.is_whitespace() || ";&|()<>\"'$`\\".contains(c)).unwrap_or(rest.len());
+        let end = rest
+            .find(|c: char| c.is_whitespace() || ";&|()<>\"'$`\\".contains(c))
+            .unwrap_or(rest.len());
         &rest[..end]
     }
 
@@ -153,7 +163,12 @@ impl<'a> Parser<'a> {
             let joint = match () {
                 () if self.eat("&&") => AndOrOperator::And,
                 () if self.eat("||") => AndOrOperator::Or,
-                () => return Some(AndOrList { pipelines, background: false }),
+                () => {
+                    return Some(AndOrList {
+                        pipelines,
+                        background: false,
+                    });
+                }
             };
             self.skip_trivia();
             pipelines.push((Some(joint), self.parse_pipeline()?));
@@ -180,7 +195,9 @@ impl<'a> Parser<'a> {
 
     fn parse_part(&mut self) -> Option<PipelinePart> {
         let start = self.position;
-        let Some(block) = self.parse_block()? else { return self.parse_command(start) };
+        let Some(block) = self.parse_block()? else {
+            return self.parse_command(start);
+        };
         let mut redirects = Vec::new();
         loop {
             self.skip_blanks();
@@ -200,7 +217,13 @@ impl<'a> Parser<'a> {
 
     /// A construct, where one begins here.
     fn parse_block(&mut self) -> Option<Option<CompoundCommand>> {
-        let of = |kind, conditions, bodies| Some(Some(CompoundCommand { kind, conditions, bodies }));
+        let of = |kind, conditions, bodies| {
+            Some(Some(CompoundCommand {
+                kind,
+                conditions,
+                bodies,
+            }))
+        };
         if self.rest().starts_with("((") {
             self.position += 2;
             self.skip_arithmetic()?;
@@ -208,7 +231,11 @@ impl<'a> Parser<'a> {
         }
         if self.eat("(") {
             let body = self.parse_list()?;
-            return if self.eat(")") { of(BlockKind::Group, Vec::new(), vec![body]) } else { None };
+            return if self.eat(")") {
+                of(BlockKind::Group, Vec::new(), vec![body])
+            } else {
+                None
+            };
         }
         let word = self.peek_keyword();
         match word {
@@ -280,15 +307,23 @@ impl<'a> Parser<'a> {
                 bodies.push(self.parse_list()?);
             }
             self.expect("fi")?;
-            return Some(Some(CompoundCommand { kind: BlockKind::Choice, conditions, bodies }));
+            return Some(Some(CompoundCommand {
+                kind: BlockKind::Choice,
+                conditions,
+                bodies,
+            }));
         }
     }
 
     /// Consumes `name()` if it comes next.
     fn eat_function_name(&mut self, name: &str) -> bool {
         let behind = self.rest()[name.len()..].trim_start_matches([' ', '\t']);
-        let Some(inside) = behind.strip_prefix('(') else { return false };
-        let Some(rest) = inside.trim_start_matches([' ', '\t']).strip_prefix(')') else { return false };
+        let Some(inside) = behind.strip_prefix('(') else {
+            return false;
+        };
+        let Some(rest) = inside.trim_start_matches([' ', '\t']).strip_prefix(')') else {
+            return false;
+        };
         self.position = self.text.len() - rest.len();
         true
     }
@@ -299,9 +334,21 @@ impl<'a> Parser<'a> {
         self.enter_nested()?;
         let body = self.parse_part()?;
         self.depth -= 1;
-        let step =
-            AndOrList { pipelines: vec![(None, Pipeline { negated: false, parts: vec![body] })], background: false };
-        Some(Some(CompoundCommand { kind: BlockKind::Function, conditions: Vec::new(), bodies: vec![vec![step]] }))
+        let step = AndOrList {
+            pipelines: vec![(
+                None,
+                Pipeline {
+                    negated: false,
+                    parts: vec![body],
+                },
+            )],
+            background: false,
+        };
+        Some(Some(CompoundCommand {
+            kind: BlockKind::Function,
+            conditions: Vec::new(),
+            bodies: vec![vec![step]],
+        }))
     }
 
     /// `do … done`
@@ -342,7 +389,10 @@ mod tests {
     /// The first words of all commands at the top.
     fn command_names(text: &str) -> Vec<String> {
         let list = parse_script(text).unwrap_or_else(|| panic!("not read: {text}"));
-        let parts = list.iter().flat_map(|step| &step.pipelines).flat_map(|(_, pipeline)| &pipeline.parts);
+        let parts = list
+            .iter()
+            .flat_map(|step| &step.pipelines)
+            .flat_map(|(_, pipeline)| &pipeline.parts);
         let name = |part: &PipelinePart| match &part.kind {
             PipelinePartKind::Command { words, .. } => {
                 words.first().map_or_else(|| "=".to_owned(), |word| word.text.clone())
@@ -354,16 +404,40 @@ mod tests {
 
     #[test]
     fn common_syntax_parses() {
-        assert_eq!(command_names("a | b && c || d; e & f\n# g\nh \\\n  i"), ["a", "b", "c", "d", "e", "f", "h"]);
-        assert_eq!(command_names("x=1 y=\"$(date +%F)\"\nPGPASSWORD=a pg_dump 'b c' >\"$x\" 2>&1"), ["=", "pg_dump"]);
-        assert_eq!(command_names("if [ -s a ]; then b; elif c; then d; else e; fi | f"), ["Choice", "f"]);
-        assert_eq!(command_names("for i in 1 2 \"$@\"; do a; done\nwhile read -r x; do a; done <b"), ["Loop", "Loop"]);
+        assert_eq!(
+            command_names("a | b && c || d; e & f\n# g\nh \\\n  i"),
+            ["a", "b", "c", "d", "e", "f", "h"]
+        );
+        assert_eq!(
+            command_names("x=1 y=\"$(date +%F)\"\nPGPASSWORD=a pg_dump 'b c' >\"$x\" 2>&1"),
+            ["=", "pg_dump"]
+        );
+        assert_eq!(
+            command_names("if [ -s a ]; then b; elif c; then d; else e; fi | f"),
+            ["Choice", "f"]
+        );
+        assert_eq!(
+            command_names("for i in 1 2 \"$@\"; do a; done\nwhile read -r x; do a; done <b"),
+            ["Loop", "Loop"]
+        );
         assert_eq!(command_names("case $1 in a|b) c ;; (*) d;; esac; e"), ["Choice", "e"]);
-        assert_eq!(command_names("f() { a; }\nfunction g { b; }\nf"), ["Function", "Function", "f"]);
+        assert_eq!(
+            command_names("f() { a; }\nfunction g { b; }\nf"),
+            ["Function", "Function", "f"]
+        );
         assert_eq!(command_names("cat <<EOF | b\nif (\nEOF\nc"), ["cat", "b", "c"]);
-        assert_eq!(command_names("[[ $a && ( $b < 1 ) ]] && c; (( a = 1 + (2) )); d"), ["[[", "c", "Group", "d"]);
-        assert_eq!(command_names("a=(1 2 \"3\")\nb ${c:-\"$(d \"e\")\"} ${#a} $((1 << 2)) `f g` <(h)"), ["=", "b"]);
-        assert_eq!(command_names("[[ $a =~ ^(b|c)$ ]]; a=(); b=`c \\`d\\``; e"), ["[[", "=", "=", "e"]);
+        assert_eq!(
+            command_names("[[ $a && ( $b < 1 ) ]] && c; (( a = 1 + (2) )); d"),
+            ["[[", "c", "Group", "d"]
+        );
+        assert_eq!(
+            command_names("a=(1 2 \"3\")\nb ${c:-\"$(d \"e\")\"} ${#a} $((1 << 2)) `f g` <(h)"),
+            ["=", "b"]
+        );
+        assert_eq!(
+            command_names("[[ $a =~ ^(b|c)$ ]]; a=(); b=`c \\`d\\``; e"),
+            ["[[", "=", "=", "e"]
+        );
         assert_eq!(command_names("a {b,c} {} \\; # d\n{ e; } >f"), ["a", "Group"]);
         for broken in ["if a; then b", "a \"b", "a 'b", "(a", "a )", "done", "a $(b"] {
             assert!(parse_script(broken).is_none(), "{broken}");

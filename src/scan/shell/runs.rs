@@ -83,11 +83,21 @@ pub(crate) fn flatten_commands<'a>(
     script: &'a CommandList,
     options: ShellOptions,
 ) -> Vec<ScriptCommand<'a>> {
-    let mut walk = CommandVisitor { text, options, branch_count: 0, found: Vec::new() };
+    let mut walk = CommandVisitor {
+        text,
+        options,
+        branch_count: 0,
+        found: Vec::new(),
+    };
     // The script's status is that of its last command.
     walk.visit_list(
         script,
-        EnclosingScope { on_failure: FailureHandling::Checked, branch: 0, in_loop: false, in_function: false },
+        EnclosingScope {
+            on_failure: FailureHandling::Checked,
+            branch: 0,
+            in_loop: false,
+            in_function: false,
+        },
     );
     walk.found.sort_by_key(|run| run.start);
     walk.found
@@ -133,7 +143,9 @@ impl<'a> CommandVisitor<'a> {
         let parts = || step.pipelines.iter().flat_map(|(_, pipeline)| &pipeline.parts);
         let Some(first) = parts().next() else { return false };
         let Some(last) = parts().last() else { return false };
-        self.text.get(first.start..last.end).is_some_and(|text| text.contains(needle))
+        self.text
+            .get(first.start..last.end)
+            .is_some_and(|text| text.contains(needle))
     }
 
     fn visit_step(&mut self, step: &'a AndOrList, next: Option<&'a AndOrList>, scope: EnclosingScope) {
@@ -145,8 +157,20 @@ impl<'a> CommandVisitor<'a> {
                 None => scope.on_failure,
             };
             let checks_pipestatus = next.is_some_and(|next| self.step_contains(next, "PIPESTATUS"));
-            let branch = if joint.is_some() { self.next_branch() } else { scope.branch };
-            self.visit_pipeline(pipeline, checks_pipestatus, EnclosingScope { on_failure, branch, ..scope });
+            let branch = if joint.is_some() {
+                self.next_branch()
+            } else {
+                scope.branch
+            };
+            self.visit_pipeline(
+                pipeline,
+                checks_pipestatus,
+                EnclosingScope {
+                    on_failure,
+                    branch,
+                    ..scope
+                },
+            );
         }
     }
 
@@ -171,19 +195,35 @@ impl<'a> CommandVisitor<'a> {
 
     fn visit_block(&mut self, block: &'a CompoundCommand, scope: EnclosingScope) {
         for condition in &block.conditions {
-            self.visit_list(condition, EnclosingScope { on_failure: FailureHandling::Checked, ..scope });
+            self.visit_list(
+                condition,
+                EnclosingScope {
+                    on_failure: FailureHandling::Checked,
+                    ..scope
+                },
+            );
         }
         let inside = match block.kind {
             // Only the last iteration's status is returned.
-            BlockKind::Loop if scope.on_failure == FailureHandling::Checked => {
-                EnclosingScope { on_failure: FailureHandling::Ignored, in_loop: true, ..scope }
-            }
+            BlockKind::Loop if scope.on_failure == FailureHandling::Checked => EnclosingScope {
+                on_failure: FailureHandling::Ignored,
+                in_loop: true,
+                ..scope
+            },
             BlockKind::Loop => EnclosingScope { in_loop: true, ..scope },
             BlockKind::Group | BlockKind::Choice => scope,
-            BlockKind::Function => EnclosingScope { on_failure: FailureHandling::Checked, in_function: true, ..scope },
+            BlockKind::Function => EnclosingScope {
+                on_failure: FailureHandling::Checked,
+                in_function: true,
+                ..scope
+            },
         };
         for body in &block.bodies {
-            let branch = if block.kind == BlockKind::Choice { self.next_branch() } else { inside.branch };
+            let branch = if block.kind == BlockKind::Choice {
+                self.next_branch()
+            } else {
+                inside.branch
+            };
             self.visit_list(body, EnclosingScope { branch, ..inside });
         }
     }
@@ -202,7 +242,9 @@ impl<'a> CommandVisitor<'a> {
         scope: EnclosingScope,
     ) {
         match words.first().map(|word| word.text.as_str()) {
-            Some("set") => self.options.apply_flags(words[1..].iter().map(|word| word.text.as_str())),
+            Some("set") => self
+                .options
+                .apply_flags(words[1..].iter().map(|word| word.text.as_str())),
             // An `ERR` trap fires wherever `set -e` would exit.
             Some("trap") if words.iter().any(|word| word.text == "ERR") => self.options.errexit = true,
             _ => {}
@@ -210,22 +252,40 @@ impl<'a> CommandVisitor<'a> {
         let targets = part.redirects.iter().map(|redirect| &redirect.target);
         for word in assigned.iter().chain(words).chain(targets) {
             for inner in &word.inner {
-                self.visit_list(inner, EnclosingScope { on_failure: FailureHandling::Checked, ..scope });
+                self.visit_list(
+                    inner,
+                    EnclosingScope {
+                        on_failure: FailureHandling::Checked,
+                        ..scope
+                    },
+                );
             }
         }
         for (at, word) in words.iter().enumerate() {
             let Some(script) = &word.script else { continue };
             // Another shell: it has switches of its own.
-            let first =
-                words[..at].iter().rposition(|word| !word.text.starts_with(['-', '+']) && !is_option(&word.text));
+            let first = words[..at]
+                .iter()
+                .rposition(|word| !word.text.starts_with(['-', '+']) && !is_option(&word.text));
             let mut own = ShellOptions::default();
-            own.apply_flags(words[first.map_or(0, |first| first + 1)..at].iter().map(|word| word.text.as_str()));
+            own.apply_flags(
+                words[first.map_or(0, |first| first + 1)..at]
+                    .iter()
+                    .map(|word| word.text.as_str()),
+            );
             let before = std::mem::replace(&mut self.options, own);
             self.visit_list(script, scope);
             self.options = before;
         }
-        let EnclosingScope { on_failure, branch, in_loop, in_function } = scope;
-        let PipelinePart { redirects, start, end, .. } = part;
+        let EnclosingScope {
+            on_failure,
+            branch,
+            in_loop,
+            in_function,
+        } = scope;
+        let PipelinePart {
+            redirects, start, end, ..
+        } = part;
         let start = *start;
         let end = *end;
         let options = self.options;
@@ -252,10 +312,18 @@ fn is_option(word: &str) -> bool {
 
 /// Whether a pipeline does nothing and succeeds.
 fn is_noop(pipeline: &Pipeline) -> bool {
-    let [PipelinePart { kind: PipelinePartKind::Command { words, .. }, .. }] = pipeline.parts.as_slice() else {
+    let [
+        PipelinePart {
+            kind: PipelinePartKind::Command { words, .. },
+            ..
+        },
+    ] = pipeline.parts.as_slice()
+    else {
         return false;
     };
-    words.first().is_some_and(|word| matches!(word.text.as_str(), "true" | ":"))
+    words
+        .first()
+        .is_some_and(|word| matches!(word.text.as_str(), "true" | ":"))
 }
 
 #[cfg(test)]
@@ -288,7 +356,10 @@ mod tests {
             ("dump | gzip >a || exit 1", FailureHandling::MaskedByPipe),
             ("set -euo pipefail\ndump | gzip >a", FailureHandling::Exits),
             ("set -o pipefail\ndump | gzip >a\necho done", FailureHandling::Ignored),
-            ("dump | gzip >a\n[ ${PIPESTATUS[0]} = 0 ] || exit", FailureHandling::Checked),
+            (
+                "dump | gzip >a\n[ ${PIPESTATUS[0]} = 0 ] || exit",
+                FailureHandling::Checked,
+            ),
             ("for i in a b; do dump $i >$i; done", FailureHandling::Ignored),
             ("set -e\n{ dump; echo; } | gzip >a", FailureHandling::MaskedByPipe),
             ("set -e\nsh -c 'dump | gzip >a'", FailureHandling::MaskedByPipe),

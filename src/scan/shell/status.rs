@@ -20,7 +20,12 @@ pub(crate) fn hides_failure(line: &str) -> bool {
 }
 
 fn always_succeeds(part: &PipelinePart) -> bool {
-    let PipelinePartKind::Command { words, .. } = &part.kind else { return false };
+    let PipelinePartKind::Command { words, .. } = &part.kind else {
+        return false;
+    };
     let words: Vec<&str> = words.iter().filter_map(|word| word.text.rsplit('/').next()).collect();
-    matches!(words[..], ["true" | ":" | "echo" | "logger" | "tee", ..] | ["exit", "0"])
+    matches!(
+        words[..],
+        ["true" | ":" | "echo" | "logger" | "tee", ..] | ["exit", "0"]
+    )
 }

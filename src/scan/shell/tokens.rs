@@ -24,7 +24,11 @@ pub(crate) fn strip_comments(text: &str) -> Option<String> {
     let log = log_tokens(text);
     let mut code = String::new();
     let mut from = 0;
-    for comment in log.comments.iter().filter(|comment| comment.start > 0 || !text.starts_with("#!")) {
+    for comment in log
+        .comments
+        .iter()
+        .filter(|comment| comment.start > 0 || !text.starts_with("#!"))
+    {
         code.push_str(text.get(from..comment.start)?.trim_end_matches([' ', '\t']));
         from = comment.end;
     }
@@ -32,11 +36,16 @@ pub(crate) fn strip_comments(text: &str) -> Option<String> {
     // After a backslash, an empty line ends the command.
     let mut is_continued = false;
     let counts = |line: &&str| std::mem::replace(&mut is_continued, line.ends_with('\\')) || !line.is_empty();
-    log.error.is_none().then(|| code.lines().filter(counts).flat_map(|line| [line, "\n"]).collect())
+    log.error
+        .is_none()
+        .then(|| code.lines().filter(counts).flat_map(|line| [line, "\n"]).collect())
 }
 
 fn log_tokens(text: &str) -> TokenLog {
-    let mut parser = Parser { log: Some(TokenLog::default()), ..Parser::new(text, 0, 0) };
+    let mut parser = Parser {
+        log: Some(TokenLog::default()),
+        ..Parser::new(text, 0, 0)
+    };
     // Every other failure has logged its own error by now.
     if parser.scan_tokens(Scope::Script).is_none() {
         parser.log_error(parser.position, TokenError::TrailingBackslash);
@@ -96,9 +105,9 @@ impl Parser<'_> {
                     self.read_or_log(TokenError::MissingDelimiter, Self::read_delimiter)?;
                     "here-document"
                 }
-                [b'<' | b'>' | b'(' | b')' | b';' | b'&' | b'|', ..] => {
-                    ["<<<", "<", ">", "(", ")", ";", "&", "|"].into_iter().find(|operator| self.eat(operator))?
-                }
+                [b'<' | b'>' | b'(' | b')' | b';' | b'&' | b'|', ..] => ["<<<", "<", ">", "(", ")", ";", "&", "|"]
+                    .into_iter()
+                    .find(|operator| self.eat(operator))?,
                 _ => {
                     in_case = rest.starts_with("case ") || in_case && !rest.starts_with("esac");
                     self.parse_word()?;

@@ -44,7 +44,9 @@ impl Parser<'_> {
                     words.push(self.parse_regex()?);
                     continue;
                 }
-                let operator = ["&&", "||", "<", ">", "(", ")"].into_iter().find(|operator| self.eat(operator));
+                let operator = ["&&", "||", "<", ">", "(", ")"]
+                    .into_iter()
+                    .find(|operator| self.eat(operator));
                 if let Some(operator) = operator {
                     words.push(ScriptWord {
                         text: operator.to_owned(),
@@ -84,7 +86,12 @@ impl Parser<'_> {
         .flatten()
         .max()?;
         self.parse_inline_scripts(&mut words);
-        Some(PipelinePart { kind: PipelinePartKind::Command { assigned, words }, redirects, start, end })
+        Some(PipelinePart {
+            kind: PipelinePartKind::Command { assigned, words },
+            redirects,
+            start,
+            end,
+        })
     }
 
     /// The regular expression behind `=~`: brackets and bars in it are its own.
@@ -133,13 +140,20 @@ impl Parser<'_> {
             if !is_c_flag || !word.text.contains(' ') || self.depth >= MAX_DEPTH {
                 continue;
             }
-            let Some(raw) = self.text.get(word.start + 1..word.end.saturating_sub(1)).filter(|raw| *raw == word.text)
+            let Some(raw) = self
+                .text
+                .get(word.start + 1..word.end.saturating_sub(1))
+                .filter(|raw| *raw == word.text)
             else {
                 continue;
             };
             // The places in it are those of the whole text.
             let until = word.start + 1 + raw.len();
-            let mut inside = Parser::new(self.text.get(..until).unwrap_or_default(), word.start + 1, self.depth + 1);
+            let mut inside = Parser::new(
+                self.text.get(..until).unwrap_or_default(),
+                word.start + 1,
+                self.depth + 1,
+            );
             word.script = inside.parse_list().filter(|_| inside.position >= until);
         }
     }
@@ -149,7 +163,10 @@ impl Parser<'_> {
         let rest = self.rest();
         let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
         let behind = &rest[digits..];
-        let operator = REDIRECTS.into_iter().chain(["<"]).find(|operator| behind.starts_with(operator));
+        let operator = REDIRECTS
+            .into_iter()
+            .chain(["<"])
+            .find(|operator| behind.starts_with(operator));
         let process = behind.starts_with("<(") || behind.starts_with(">(");
         let Some(operator) = operator.filter(|operator| !process && (digits == 0 || !operator.starts_with('&'))) else {
             return Some(None);
@@ -161,12 +178,19 @@ impl Parser<'_> {
         if matches!(operator, "<<" | "<<-") {
             self.heredoc_delimiters.push((target.text.clone(), operator == "<<-"));
         }
-        Some(Some(Redirect { operator, stream, target }))
+        Some(Some(Redirect {
+            operator,
+            stream,
+            target,
+        }))
     }
 
     /// Parses a word up to a blank or metacharacter.
     pub(crate) fn parse_word(&mut self) -> Option<ScriptWord> {
-        let mut word = ScriptWord { start: self.position, ..ScriptWord::default() };
+        let mut word = ScriptWord {
+            start: self.position,
+            ..ScriptWord::default()
+        };
         loop {
             let rest = self.rest();
             let Some(next) = rest.chars().next() else { break };
@@ -178,7 +202,9 @@ impl Parser<'_> {
                     self.position += 1 + escaped.len_utf8();
                 }
                 '\'' => {
-                    let inside = self.read_or_log(TokenError::SingleQuote, |_| rest[1..].split_once('\''))?.0;
+                    let inside = self
+                        .read_or_log(TokenError::SingleQuote, |_| rest[1..].split_once('\''))?
+                        .0;
                     word.text.push_str(inside);
                     self.position += inside.len() + 2;
                 }
@@ -252,7 +278,8 @@ impl Parser<'_> {
             let end = self.read_or_log(TokenError::Backtick, |parser| parser.find_unescaped('`'))?;
             // With escapes the shell reads another text than the one that stands there.
             if !self.is_tokenizing() && !self.text[self.position..end].contains('\\') {
-                word.inner.push(Parser::new(&self.text[..end], self.position, self.depth).parse_list()?);
+                word.inner
+                    .push(Parser::new(&self.text[..end], self.position, self.depth).parse_list()?);
             }
             self.position = end + 1;
         } else if self.is_tokenizing() && self.eat("$'") {
@@ -283,7 +310,9 @@ impl Parser<'_> {
             match self.peek()? {
                 '"' => {
                     self.position += 1;
-                    self.read_or_log(TokenError::DoubleQuote, |parser| parser.parse_double_quoted(&mut inside))?;
+                    self.read_or_log(TokenError::DoubleQuote, |parser| {
+                        parser.parse_double_quoted(&mut inside)
+                    })?;
                 }
                 '\\' => self.position += 1 + self.rest().chars().nth(1)?.len_utf8(),
                 '$' | '`' => self.parse_expansion(&mut inside)?,
@@ -308,9 +337,14 @@ impl Parser<'_> {
 
 /// Whether a word sets a variable: `name=value`.
 fn is_assignment(text: &str) -> bool {
-    let Some((name, _)) = text.split_once('=') else { return false };
+    let Some((name, _)) = text.split_once('=') else {
+        return false;
+    };
     let name = name.trim_end_matches('+');
     !name.is_empty()
         && !name.starts_with(|c: char| c.is_ascii_digit())
-        && name.split('[').next().is_some_and(|name| name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_'))
+        && name
+            .split('[')
+            .next()
+            .is_some_and(|name| name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_'))
 }

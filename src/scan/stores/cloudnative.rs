@@ -32,9 +32,10 @@ pub(super) fn read_clusters(files: &FileSet) -> Vec<DataStore<'_>> {
         store.source = read_source(cluster, &buckets);
         store.restored_from = read_recovery(cluster, &buckets);
         for schedule in schedules.referrers(cluster) {
-            store
-                .backups
-                .push(StoreBackup { object: Some(schedule), ..read_backup(&store, cluster.node, schedule.node) });
+            store.backups.push(StoreBackup {
+                object: Some(schedule),
+                ..read_backup(&store, cluster.node, schedule.node)
+            });
         }
         for pooler in poolers.referrers(cluster) {
             add_pooler(&mut store, pooler);
@@ -66,14 +67,20 @@ fn read_cluster(cluster: Object<'_>) -> DataStore<'_> {
     };
     let data = size("spec.storage");
     let wal = size("spec.walStorage");
-    let volume = StoreVolume::Persistent { size: data.map(|it| it.value), wal_size: wal.map(|it| it.value) };
+    let volume = StoreVolume::Persistent {
+        size: data.map(|it| it.value),
+        wal_size: wal.map(|it| it.value),
+    };
     store.volume = wal.or(data).map(|at| at.with(volume));
     store.memory = stated_text(node, "spec.resources.limits.memory");
     store.failover_delay = stated_count(node, "spec.failoverDelay");
     store.keeps_slots = flag(node, "spec.replicationSlots.highAvailability.enabled", false).is_none();
     store.switched_off = read_duties(node);
     store.parameters = entries(node, "spec.postgresql.parameters").iter().collect();
-    store.configs.push((Kind::Postgres, map_node(store.span, store.parameters.iter().copied().cloned())));
+    store.configs.push((
+        Kind::Postgres,
+        map_node(store.span, store.parameters.iter().copied().cloned()),
+    ));
     add_hba(&mut store, items(node, "spec.postgresql.pg_hba"));
     add_members(&mut store, node);
     read_placement(&mut store, node);
@@ -82,10 +89,18 @@ fn read_cluster(cluster: Object<'_>) -> DataStore<'_> {
 }
 
 fn list_secrets(node: &Node, name: &str) -> Vec<String> {
-    let owners = entries(node, "spec.bootstrap").iter().map(|method| text(&method.value, "secret.name"));
+    let owners = entries(node, "spec.bootstrap")
+        .iter()
+        .map(|method| text(&method.value, "secret.name"));
     let roles = items(node, "spec.managed.roles").map(|role| text(role, "passwordSecret.name"));
-    let given = owners.chain(roles).chain([text(node, "spec.superuserSecret.name")]).flatten().map(str::to_owned);
-    given.chain(["app", "superuser"].map(|suffix| format!("{name}-{suffix}"))).collect()
+    let given = owners
+        .chain(roles)
+        .chain([text(node, "spec.superuserSecret.name")])
+        .flatten()
+        .map(str::to_owned);
+    given
+        .chain(["app", "superuser"].map(|suffix| format!("{name}-{suffix}")))
+        .collect()
 }
 
 fn read_replication(node: &Node) -> Option<Stated<StoreReplication>> {
@@ -94,16 +109,26 @@ fn read_replication(node: &Node) -> Option<Stated<StoreReplication>> {
         let most = count_or(node, "spec.maxSyncReplicas", 0)?;
         return Some(most.with(match most.value {
             0 => StoreReplication::Asynchronous,
-            standbys => StoreReplication::Synchronous { standbys, strict: false },
+            standbys => StoreReplication::Synchronous {
+                standbys,
+                strict: false,
+            },
         }));
     };
     // Standbys outside the Cluster may confirm commits too.
-    if items(synchronous, "standbyNamesPre").chain(items(synchronous, "standbyNamesPost")).next().is_some() {
+    if items(synchronous, "standbyNamesPre")
+        .chain(items(synchronous, "standbyNamesPost"))
+        .next()
+        .is_some()
+    {
         return None;
     }
     let number = stated_count(node, "spec.postgresql.synchronous.number")?;
     let strict = text(synchronous, "dataDurability") != Some("preferred");
-    Some(number.with(StoreReplication::Synchronous { standbys: number.value, strict }))
+    Some(number.with(StoreReplication::Synchronous {
+        standbys: number.value,
+        strict,
+    }))
 }
 
 fn read_duties(node: &Node) -> Vec<Stated<StoreDuty>> {
@@ -114,16 +139,30 @@ fn read_duties(node: &Node) -> Vec<Stated<StoreDuty>> {
     ];
     let annotations = [
         ("cnpg.io/skipWalArchiving", "enabled", StoreDuty::Archiving),
-        ("cnpg.io/skipEmptyWalArchiveCheck", "enabled", StoreDuty::EmptyArchiveCheck),
+        (
+            "cnpg.io/skipEmptyWalArchiveCheck",
+            "enabled",
+            StoreDuty::EmptyArchiveCheck,
+        ),
         ("cnpg.io/reconciliationLoop", "disabled", StoreDuty::Failover),
         ("cnpg.io/hibernation", "on", StoreDuty::Serving),
     ];
     let mut duties = read_switches(node, &flags);
     for (name, value, duty) in annotations {
-        duties.extend(annotation(node, name).filter(|found| found.value == value).map(|at| at.with(duty)));
+        duties.extend(
+            annotation(node, name)
+                .filter(|found| found.value == value)
+                .map(|at| at.with(duty)),
+        );
     }
     let fenced = annotation(node, "cnpg.io/fencedInstances").filter(|list| list.value.contains('"'));
-    let duty = |list: &str| if list.contains('*') { StoreDuty::Serving } else { StoreDuty::SomeMembers };
+    let duty = |list: &str| {
+        if list.contains('*') {
+            StoreDuty::Serving
+        } else {
+            StoreDuty::SomeMembers
+        }
+    };
     duties.extend(fenced.map(|list| list.with(duty(list.value))));
     duties
 }
@@ -133,7 +172,14 @@ fn read_placement(store: &mut DataStore<'_>, node: &Node) {
     let key = stated_text(node, "spec.affinity.topologyKey");
     let key = key.unwrap_or(Stated::new(NODE, store.span, "spec.affinity.topologyKey"));
     let is_required = text(node, "spec.affinity.podAntiAffinityType") == Some("required");
-    let own = (key.value, if is_required { MemberSpread::Required } else { MemberSpread::Preferred });
+    let own = (
+        key.value,
+        if is_required {
+            MemberSpread::Required
+        } else {
+            MemberSpread::Preferred
+        },
+    );
     let fields = SchedulingFields {
         node_selector: field(node, "spec.affinity.nodeSelector"),
         node_affinity: field(node, "spec.affinity.nodeAffinity"),
@@ -158,12 +204,24 @@ fn add_members<'a>(store: &mut DataStore<'a>, node: &'a Node) {
         ("cnpg.io/podRole", "instance"),
         ("role", ""),
     ];
-    let pods = new_pods(StorePodRole::Members, store.members, &[field(node, "spec.inheritedMetadata.labels")], &labels);
+    let pods = new_pods(
+        StorePodRole::Members,
+        store.members,
+        &[field(node, "spec.inheritedMetadata.labels")],
+        &labels,
+    );
     let disabled = || items(node, "spec.managed.services.disabledDefaultServices").filter_map(Node::scalar);
-    let defaults = ["rw", "ro", "r"].into_iter().filter(|suffix| !disabled().any(|it| &*it.text == *suffix));
+    let defaults = ["rw", "ro", "r"]
+        .into_iter()
+        .filter(|suffix| !disabled().any(|it| &*it.text == *suffix));
     let additional = items(node, "spec.managed.services.additional")
         .filter_map(|service| text(service, "serviceTemplate.metadata.name").map(str::to_owned));
-    add_pods(store, pods, PORT, defaults.map(|suffix| format!("{name}-{suffix}")).chain(additional));
+    add_pods(
+        store,
+        pods,
+        PORT,
+        defaults.map(|suffix| format!("{name}-{suffix}")).chain(additional),
+    );
 }
 
 fn add_pooler<'a>(store: &mut DataStore<'a>, pooler: Object<'a>) {
@@ -177,12 +235,30 @@ fn add_pooler<'a>(store: &mut DataStore<'a>, pooler: Object<'a>) {
         ("cnpg.io/podRole", "pooler"),
         ("cnpg.io/poolerName", pooler.name()),
     ];
-    let pods = new_pods(StorePodRole::Pooler, count, &[field(pooler.node, "spec.template.metadata.labels")], &labels);
+    let pods = new_pods(
+        StorePodRole::Pooler,
+        count,
+        &[field(pooler.node, "spec.template.metadata.labels")],
+        &labels,
+    );
     let pods = SchedulingFields::spread_pods(field(pooler.node, "spec.template.spec"), pods);
-    add_pods(store, StorePods { object: Some(pooler), ..pods }, PORT, [pooler.name().to_owned()]);
-    store.switched_off.extend(read_switches(pooler.node, &[("spec.pgbouncer.paused", true, StoreDuty::Pooling)]));
+    add_pods(
+        store,
+        StorePods {
+            object: Some(pooler),
+            ..pods
+        },
+        PORT,
+        [pooler.name().to_owned()],
+    );
+    store.switched_off.extend(read_switches(
+        pooler.node,
+        &[("spec.pgbouncer.paused", true, StoreDuty::Pooling)],
+    ));
     if text(pooler.node, "spec.type").is_none_or(|kind| kind == "rw") {
-        store.pools.extend(pool_connections(count, field(pooler.node, "spec.pgbouncer.parameters")));
+        store
+            .pools
+            .extend(pool_connections(count, field(pooler.node, "spec.pgbouncer.parameters")));
     }
 }
 
@@ -204,12 +280,16 @@ fn read_archives<'a>(store: &mut DataStore<'a>, cluster: Object<'a>, buckets: &R
         }
         if !is_archiver && store.archives.is_empty() {
             let span = field(plugin, "isWALArchiver").map_or(name_span(plugin), |value| value.span);
-            store.switched_off.push(Stated::new(StoreDuty::ArchiverCheck, span, "isWALArchiver"));
+            store
+                .switched_off
+                .push(Stated::new(StoreDuty::ArchiverCheck, span, "isWALArchiver"));
         }
         let site = plugin_site(cluster, plugin, store.name, buckets);
         store.archives.push(site.unwrap_or(BackupSite::new(name_span(plugin))));
     }
-    store.switched_off.extend(disabled.filter(|_| store.archives.is_empty()));
+    store
+        .switched_off
+        .extend(disabled.filter(|_| store.archives.is_empty()));
 }
 
 fn plugin_site<'a>(
@@ -218,15 +298,25 @@ fn plugin_site<'a>(
     server: &str,
     buckets: &ResourceIndex<'a>,
 ) -> Option<BackupSite<'a>> {
-    let bucket = buckets.resolve(cluster, text(plugin, "parameters.barmanObjectName")?)?.node;
-    let site =
-        barman_site(field(bucket, "spec.configuration")?, text(plugin, "parameters.serverName").unwrap_or(server));
+    let bucket = buckets
+        .resolve(cluster, text(plugin, "parameters.barmanObjectName")?)?
+        .node;
+    let site = barman_site(
+        field(bucket, "spec.configuration")?,
+        text(plugin, "parameters.serverName").unwrap_or(server),
+    );
     let object_store = text(bucket, "metadata.name");
-    Some(BackupSite { object_store, retention: read_retention(bucket, "spec.retentionPolicy"), ..site })
+    Some(BackupSite {
+        object_store,
+        retention: read_retention(bucket, "spec.retentionPolicy"),
+        ..site
+    })
 }
 
 fn barman_site<'a>(bucket: &'a Node, server: &str) -> BackupSite<'a> {
-    let Some(path) = stated_text(bucket, "destinationPath") else { return BackupSite::new(bucket.span) };
+    let Some(path) = stated_text(bucket, "destinationPath") else {
+        return BackupSite::new(bucket.span);
+    };
     let endpoint = text(bucket, "endpointURL").unwrap_or_default();
     let address = format!("{endpoint} {}/{server}", path.value.trim_end_matches('/'));
     BackupSite {
@@ -238,7 +328,8 @@ fn barman_site<'a>(bucket: &'a Node, server: &str) -> BackupSite<'a> {
 }
 
 fn is_in_cluster(url: &str) -> bool {
-    url.split([':', '/']).any(|part| part.ends_with(".svc") || part.ends_with(".svc.cluster.local"))
+    url.split([':', '/'])
+        .any(|part| part.ends_with(".svc") || part.ends_with(".svc.cluster.local"))
 }
 
 fn read_retention(node: &Node, path: &'static str) -> Option<Stated<BackupRetention>> {
@@ -246,7 +337,9 @@ fn read_retention(node: &Node, path: &'static str) -> Option<Stated<BackupRetent
         return Some(Stated::new(BackupRetention::Forever, name_span(node), path));
     };
     let in_days = |(unit, days)| policy.value.strip_suffix(unit)?.parse::<u32>().ok()?.checked_mul(days);
-    Some(policy.with(BackupRetention::Days([('d', 1), ('w', 7), ('m', 31)].into_iter().find_map(in_days)?)))
+    Some(policy.with(BackupRetention::Days(
+        [('d', 1), ('w', 7), ('m', 31)].into_iter().find_map(in_days)?,
+    )))
 }
 
 fn read_backup<'a>(store: &DataStore<'a>, cluster: &Node, schedule: &'a Node) -> StoreBackup<'a> {
@@ -260,7 +353,10 @@ fn read_backup<'a>(store: &DataStore<'a>, cluster: &Node, schedule: &'a Node) ->
     let (form, lacks) = match method.value {
         "barmanObjectStore" => (BackupForm::Base, absent("spec.backup.barmanObjectStore")),
         "volumeSnapshot" => (BackupForm::Snapshot, absent("spec.backup.volumeSnapshot")),
-        "plugin" => (BackupForm::Base, (!items(cluster, "spec.plugins").any(runs_it)).then_some("spec.plugins")),
+        "plugin" => (
+            BackupForm::Base,
+            (!items(cluster, "spec.plugins").any(runs_it)).then_some("spec.plugins"),
+        ),
         _ => (BackupForm::Base, None),
     };
     // The first of six fields is the second.

@@ -42,9 +42,16 @@ pub(super) fn count_or(node: &Node, path: &'static str, default: u32) -> Option<
 
 /// The field, if it has this truth value. kubectl reads YAML 1.1, which has several words for each.
 pub(super) fn flag(node: &Node, path: &'static str, value: bool) -> Option<Stated<()>> {
-    let words = if value { ["true", "on", "yes"] } else { ["false", "off", "no"] };
+    let words = if value {
+        ["true", "on", "yes"]
+    } else {
+        ["false", "off", "no"]
+    };
     let written = stated_text(node, path)?;
-    words.iter().any(|word| written.value.eq_ignore_ascii_case(word)).then_some(written.with(()))
+    words
+        .iter()
+        .any(|word| written.value.eq_ignore_ascii_case(word))
+        .then_some(written.with(()))
 }
 
 pub(super) fn annotation<'a>(node: &'a Node, name: &'static str) -> Option<Stated<&'a str>> {
@@ -53,16 +60,24 @@ pub(super) fn annotation<'a>(node: &'a Node, name: &'static str) -> Option<State
 }
 
 pub(super) fn name_span(node: &Node) -> Span {
-    field(node, "metadata.name").or_else(|| node.get("name")).map_or(node.span, |name| name.span)
+    field(node, "metadata.name")
+        .or_else(|| node.get("name"))
+        .map_or(node.span, |name| name.span)
 }
 
 /// The duties that flags switch off. Each row has the flag's path and the value that does so.
 pub(super) fn read_switches(node: &Node, flags: &[(&'static str, bool, StoreDuty)]) -> Vec<Stated<StoreDuty>> {
-    flags.iter().filter_map(|(path, value, duty)| Some(flag(node, path, *value)?.with(*duty))).collect()
+    flags
+        .iter()
+        .filter_map(|(path, value, duty)| Some(flag(node, path, *value)?.with(*duty)))
+        .collect()
 }
 
 pub(super) fn new_store(object: Object<'_>, engine: StoreEngine, runner: StoreRunner) -> DataStore<'_> {
-    DataStore { object: Some(object), ..DataStore::new(object.name(), name_span(object.node), engine, runner) }
+    DataStore {
+        object: Some(object),
+        ..DataStore::new(object.name(), name_span(object.node), engine, runner)
+    }
 }
 
 /// Pods with the labels that the user gives them, and the operator's. An empty value is one that varies.
@@ -75,8 +90,18 @@ pub(super) fn new_pods<'a>(
     let given = given.iter().flat_map(|labels| string_map(*labels));
     let given = given.filter(|(key, _)| !own.iter().any(|(name, _)| name == key));
     let mut labels: Vec<_> = given.map(|(key, value)| (key, Some(value.to_owned()))).collect();
-    labels.extend(own.iter().map(|(key, value)| (*key, (!value.is_empty()).then(|| (*value).to_owned()))));
-    StorePods { part, count, labels, object: None, hosts: Vec::new(), spread: None }
+    labels.extend(
+        own.iter()
+            .map(|(key, value)| (*key, (!value.is_empty()).then(|| (*value).to_owned()))),
+    );
+    StorePods {
+        part,
+        count,
+        labels,
+        object: None,
+        hosts: Vec::new(),
+        spread: None,
+    }
 }
 
 /// Adds pods with the names of the Services that lead to them.
@@ -87,20 +112,40 @@ pub(super) fn add_pods<'a>(
     services: impl IntoIterator<Item = String>,
 ) {
     let hosts = Vec::from_iter(services);
-    store.services.extend(hosts.iter().map(|name| StoreService { name: name.clone(), port }));
+    store.services.extend(hosts.iter().map(|name| StoreService {
+        name: name.clone(),
+        port,
+    }));
     store.pods.push(StorePods { hosts, ..pods });
 }
 
 pub(super) fn map_node(span: Span, entries: impl IntoIterator<Item = Entry>) -> Node {
-    Node { span, kind: NodeKind::Map(entries.into_iter().collect()) }
+    Node {
+        span,
+        kind: NodeKind::Map(entries.into_iter().collect()),
+    }
 }
 
 pub(super) fn new_entry(key: &str, value: Node) -> Entry {
-    Entry { key: key.into(), key_span: value.span, key_plain: true, value }
+    Entry {
+        key: key.into(),
+        key_span: value.span,
+        key_plain: true,
+        value,
+    }
 }
 
 pub(super) fn text_entry(key: &str, text: &str, span: Span) -> Entry {
-    new_entry(key, Node { span, kind: NodeKind::Scalar(Scalar { text: text.into(), plain: true }) })
+    new_entry(
+        key,
+        Node {
+            span,
+            kind: NodeKind::Scalar(Scalar {
+                text: text.into(),
+                plain: true,
+            }),
+        },
+    )
 }
 
 /// Reads a list item that is a line of pg_hba.conf or redis.conf.

@@ -17,42 +17,83 @@ const ZONES: &str = "availability_zone preferred_cache_cluster_azs settings.loca
 
 /// The provider's name of a store, or else that of its resource.
 pub(crate) fn provider_name(resource: &ShownResource) -> &str {
-    let local = || resource.address.rsplit(&format!("{}.", resource.kind)).next().unwrap_or_default();
-    resource.texts(NAMES).next().and_then(|path| path.rsplit('/').next()).unwrap_or_else(local)
+    let local = || {
+        resource
+            .address
+            .rsplit(&format!("{}.", resource.kind))
+            .next()
+            .unwrap_or_default()
+    };
+    resource
+        .texts(NAMES)
+        .next()
+        .and_then(|path| path.rsplit('/').next())
+        .unwrap_or_else(local)
 }
 
 pub(crate) fn resource_region(resource: &ShownResource) -> Option<&str> {
-    let in_arn = resource.texts("arn id").filter_map(|arn| arn.strip_prefix("arn:")?.split(':').nth(2));
-    let in_host = resource.texts(ADDRESSES).filter_map(|host| host.split_once(".rds.amazonaws.")?.0.rsplit('.').next());
-    let zones = resource.texts(ZONES).chain(resource.texts("availability_zones location_id"));
+    let in_arn = resource
+        .texts("arn id")
+        .filter_map(|arn| arn.strip_prefix("arn:")?.split(':').nth(2));
+    let in_host = resource
+        .texts(ADDRESSES)
+        .filter_map(|host| host.split_once(".rds.amazonaws.")?.0.rsplit('.').next());
+    let zones = resource
+        .texts(ZONES)
+        .chain(resource.texts("availability_zones location_id"));
     let in_zone = zones.filter_map(|zone| Some(zone.strip_suffix(char::is_alphabetic)?.trim_end_matches('-')));
-    in_arn.chain(resource.texts("region location")).chain(in_zone).chain(in_host).find(|region| !region.is_empty())
+    in_arn
+        .chain(resource.texts("region location"))
+        .chain(in_zone)
+        .chain(in_host)
+        .find(|region| !region.is_empty())
 }
 
 /// The words of a text that name an instance of Cloud SQL: `project:europe-west1:db`.
 pub(crate) fn connection_names(text: &str) -> impl Iterator<Item = &str> {
-    const AREAS: [&str; 8] = ["africa", "asia", "australia", "europe", "me", "northamerica", "southamerica", "us"];
-    text.split(|c: char| !c.is_ascii_alphanumeric() && !"-.:".contains(c)).filter(|word| {
-        let region = word.rsplit(':').nth(1).filter(|_| word.matches(':').count() >= 2);
-        region.and_then(|region| region.split_once('-')).is_some_and(|(area, rest)| {
-            AREAS.contains(&area) && !rest.contains(['-', '.']) && rest.ends_with(|c: char| c.is_ascii_digit())
+    const AREAS: [&str; 8] = [
+        "africa",
+        "asia",
+        "australia",
+        "europe",
+        "me",
+        "northamerica",
+        "southamerica",
+        "us",
+    ];
+    text.split(|c: char| !c.is_ascii_alphanumeric() && !"-.:".contains(c))
+        .filter(|word| {
+            let region = word.rsplit(':').nth(1).filter(|_| word.matches(':').count() >= 2);
+            region
+                .and_then(|region| region.split_once('-'))
+                .is_some_and(|(area, rest)| {
+                    AREAS.contains(&area) && !rest.contains(['-', '.']) && rest.ends_with(|c: char| c.is_ascii_digit())
+                })
         })
-    })
 }
 
 /// The ARN of the writer, by that of each member of a global database of Aurora.
 pub(super) fn global_writers(resources: &[ShownResource]) -> BTreeMap<&str, &str> {
-    let globals = resources.iter().filter_map(|global| Some((global, global_writer(global)?)));
+    let globals = resources
+        .iter()
+        .filter_map(|global| Some((global, global_writer(global)?)));
     globals
-        .flat_map(|(global, writer)| global.texts("global_cluster_members.db_cluster_arn").map(move |it| (it, writer)))
+        .flat_map(|(global, writer)| {
+            global
+                .texts("global_cluster_members.db_cluster_arn")
+                .map(move |it| (it, writer))
+        })
         .collect()
 }
 
 fn global_writer(global: &ShownResource) -> Option<&str> {
-    global.attributes.split(|own| own.value == ShownValue::Block).find_map(|member| match member {
-        [arn, flag] if flag.path == "global_cluster_members.is_writer" && flag.text() == Some("true") => arn.text(),
-        _ => None,
-    })
+    global
+        .attributes
+        .split(|own| own.value == ShownValue::Block)
+        .find_map(|member| match member {
+            [arn, flag] if flag.path == "global_cluster_members.is_writer" && flag.text() == Some("true") => arn.text(),
+            _ => None,
+        })
 }
 
 /// The references between stores and other resources, across all states.
@@ -69,26 +110,46 @@ impl<'a> HostingIndex<'a> {
             global_replication_group_id global_cluster_identifier global_cluster_members.db_cluster_arn";
         let mut by_value: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for resource in resources {
-            for value in resource.texts(NAMES).chain(resource.texts(REFERENCES)).chain([resource.address.as_str()]) {
-                by_value.entry((resource.kind.as_str(), value.trim_end_matches('.'))).or_default().push(resource);
+            for value in resource
+                .texts(NAMES)
+                .chain(resource.texts(REFERENCES))
+                .chain([resource.address.as_str()])
+            {
+                by_value
+                    .entry((resource.kind.as_str(), value.trim_end_matches('.')))
+                    .or_default()
+                    .push(resource);
             }
         }
         let instances = AttachedResources::new(resources, "aws_rds_cluster_instance", "cluster_identifier");
-        Self { instances, by_value, writers: global_writers(resources) }
+        Self {
+            instances,
+            by_value,
+            writers: global_writers(resources),
+        }
     }
 
     fn find(&self, kind: &'a str, value: Option<&'a str>) -> Vec<&'a ShownResource> {
-        value.and_then(|value| self.by_value.get(&(kind, value))).cloned().unwrap_or_default()
+        value
+            .and_then(|value| self.by_value.get(&(kind, value)))
+            .cloned()
+            .unwrap_or_default()
     }
 
     fn cluster_instances(&self, store: &'a ShownResource) -> Vec<&'a ShownResource> {
-        self.instances.of(store).filter(|_| store.kind == "aws_rds_cluster").unwrap_or_default()
+        self.instances
+            .of(store)
+            .filter(|_| store.kind == "aws_rds_cluster")
+            .unwrap_or_default()
     }
 
     /// The store that this one follows, if a state has it.
     pub(crate) fn source(&self, store: &'a ShownResource) -> Option<&'a ShownResource> {
         let reference = |path: &'static str| store.get(path).and_then(ShownAttribute::reference);
-        let global = self.find("aws_elasticache_global_replication_group", reference("global_replication_group_id"));
+        let global = self.find(
+            "aws_elasticache_global_replication_group",
+            reference("global_replication_group_id"),
+        );
         let is_secondary = store.get("source_region").is_some();
         let name = (store.text("arn").and_then(|arn| self.writers.get(arn).copied()))
             .or_else(|| reference("replicate_source_db"))
@@ -99,23 +160,38 @@ impl<'a> HostingIndex<'a> {
         // A name is unique only in its region. The primary's state has the global resource.
         let home = global.first().map_or(store.span.file, |global| global.span.file);
         let rank = |it: &&ShownResource| {
-            (it.texts("replicate_source_db source_region").next().is_some(), it.span.file != home)
+            (
+                it.texts("replicate_source_db source_region").next().is_some(),
+                it.span.file != home,
+            )
         };
-        self.find(&store.kind, name).into_iter().min_by_key(rank).filter(|source| source.span != store.span)
+        self.find(&store.kind, name)
+            .into_iter()
+            .min_by_key(rank)
+            .filter(|source| source.span != store.span)
     }
 
     /// The known zones of the members, the primary's first.
     pub(crate) fn member_zones(&self, store: &'a ShownResource) -> Vec<&'a str> {
         let mut instances = self.cluster_instances(store);
         instances.sort_by_key(|instance| instance.text("writer") != Some("true"));
-        let of_instances = instances.into_iter().map_while(|instance| instance.text("availability_zone"));
-        let mut zones: Vec<&str> = of_instances.chain(store.texts(ZONES)).chain(store.texts("nodes.zone")).collect();
+        let of_instances = instances
+            .into_iter()
+            .map_while(|instance| instance.text("availability_zone"));
+        let mut zones: Vec<&str> = of_instances
+            .chain(store.texts(ZONES))
+            .chain(store.texts("nodes.zone"))
+            .collect();
         if zones.is_empty() {
             zones.extend(store.texts("location_id alternative_location_id"));
         }
         let current = store.text("current_location_id");
         zones.sort_by_key(|zone| Some(*zone) != current);
-        if zones.is_empty() { Vec::from_iter(current) } else { zones }
+        if zones.is_empty() {
+            Vec::from_iter(current)
+        } else {
+            zones
+        }
     }
 
     /// The names and IP addresses that lead to a store, also through a proxy or a record of Route 53.
@@ -126,11 +202,19 @@ impl<'a> HostingIndex<'a> {
             .chain(self.find("aws_rds_cluster_endpoint", name))
             .chain(self.find("aws_rds_global_cluster", store.text("arn")))
             .chain(self.cluster_instances(store));
-        let addresses = related.chain([store]).flat_map(|it| it.texts(ADDRESSES)).flat_map(|list| list.split(','));
-        let own: Vec<&str> = addresses.map(|it| UrlParts::split(it).host_and_port().0.trim_end_matches('.')).collect();
+        let addresses = related
+            .chain([store])
+            .flat_map(|it| it.texts(ADDRESSES))
+            .flat_map(|list| list.split(','));
+        let own: Vec<&str> = addresses
+            .map(|it| UrlParts::split(it).host_and_port().0.trim_end_matches('.'))
+            .collect();
         let records = own.iter().flat_map(|host| self.find("aws_route53_record", Some(*host)));
         let aliases = records.filter_map(|record| record.texts("fqdn name").next());
-        aliases.chain(own.iter().copied()).chain(store.text("connection_name")).collect()
+        aliases
+            .chain(own.iter().copied())
+            .chain(store.text("connection_name"))
+            .collect()
     }
 
     /// The resources that copy the backups of an RDS instance to other regions.

@@ -78,29 +78,48 @@ fn find_switch<T>(fields: &RowFields<'_, Node>, paths: &'static FieldPaths, valu
 
 fn read_store<'a>(files: &'a FileSet, object: Object<'a>, row: &'static OperatorRow) -> ListedStore<'a> {
     let fields = RowFields::new(object.node);
-    let traits = row.modes.iter().find(|mode| fields.is_on(&mode.when)).map_or(&row.store, |mode| &mode.store);
+    let traits = row
+        .modes
+        .iter()
+        .find(|mode| fields.is_on(&mode.when))
+        .map_or(&row.store, |mode| &mode.store);
     let pools = labelled_objects(files, object, row.pools.as_ref());
     let mut entries = Vec::from_iter(pools.iter().map(|pool| fields.within(pool.node.at("spec"))));
     if entries.is_empty() {
         entries = fields.each(&row.each);
     }
-    entries
-        .extend(row.extra.iter().filter(|extra| fields.is_on(&extra.when)).flat_map(|extra| fields.each(&extra.each)));
+    entries.extend(
+        row.extra
+            .iter()
+            .filter(|extra| fields.is_on(&extra.when))
+            .flat_map(|extra| fields.each(&extra.each)),
+    );
     if entries.iter().any(|entry| entry.count(&row.members) != Some(0)) {
         entries.retain(|entry| entry.count(&row.members) != Some(0));
     }
     let groups = entries.iter().map(|entry| read_group(object, entry, row));
     let joined = groups.reduce(|all, group| join_groups(all, &group, traits));
     let mut store = joined.unwrap_or_else(|| new_store(object, StoreEngine::Other, StoreRunner::Listed));
-    store.switched_off.extend(find_switch(&fields, &row.paused, StoreDuty::Serving));
-    store.switched_off.extend(find_switch(&fields, &row.manual, StoreDuty::Failover));
+    store
+        .switched_off
+        .extend(find_switch(&fields, &row.paused, StoreDuty::Serving));
+    store
+        .switched_off
+        .extend(find_switch(&fields, &row.manual, StoreDuty::Failover));
     store.pods.extend(read_proxy(&fields, row));
     let mut hosts = BTreeSet::new();
     for host in row.hosts.iter().map(|host| host.replace("{name}", object.name())) {
-        hosts.extend(entries.iter().map(|group| host.replace("{entry}", group.entry.text("name"))));
+        hosts.extend(
+            entries
+                .iter()
+                .map(|group| host.replace("{entry}", group.entry.text("name"))),
+        );
     }
-    let is_single =
-        |topic: &Object<'_>| row.topics.as_ref().is_some_and(|topics| RowFields::new(topic.node).is_on(&topics.single));
+    let is_single = |topic: &Object<'_>| {
+        row.topics
+            .as_ref()
+            .is_some_and(|topics| RowFields::new(topic.node).is_on(&topics.single))
+    };
     ListedStore {
         store,
         row,
@@ -108,7 +127,9 @@ fn read_store<'a>(files: &'a FileSet, object: Object<'a>, row: &'static Operator
         classes: entries.iter().map(|entry| storage_class(entry, row)).collect(),
         ready: fields.count(&row.ready),
         hosts,
-        single_copy: labelled_objects(files, object, row.topics.as_ref()).into_iter().find(is_single),
+        single_copy: labelled_objects(files, object, row.topics.as_ref())
+            .into_iter()
+            .find(is_single),
     }
 }
 
@@ -131,23 +152,45 @@ fn read_group<'a>(object: Object<'a>, fields: &RowFields<'a, Node>, row: &'stati
     let mut store = new_store(object, StoreEngine::Other, StoreRunner::Listed);
     let defaults = &row.defaults;
     store.members = match fields.first(&row.members) {
-        Some(node) => fields.count(&row.members).map(|count| Stated::new(count, node.span, row.members.name())),
-        None => defaults.members.map(|count| Stated::new(count, store.span, row.members.name())),
+        Some(node) => fields
+            .count(&row.members)
+            .map(|count| Stated::new(count, node.span, row.members.name())),
+        None => defaults
+            .members
+            .map(|count| Stated::new(count, store.span, row.members.name())),
     };
-    let lasting = Stated::new(StoreVolume::Persistent { size: None, wal_size: None }, store.span, row.claim.name());
+    let lasting = Stated::new(
+        StoreVolume::Persistent {
+            size: None,
+            wal_size: None,
+        },
+        store.span,
+        row.claim.name(),
+    );
     let has_claim = defaults.claim || fields.is_on(&row.claim);
     store.volume = find_switch(fields, &row.ephemeral, StoreVolume::Ephemeral).or(has_claim.then_some(lasting));
-    let labels = row.labels.iter().map(|(key, value)| (key.as_str(), Some(value.replace("{name}", object.name()))));
+    let labels = row
+        .labels
+        .iter()
+        .map(|(key, value)| (key.as_str(), Some(value.replace("{name}", object.name()))));
     let given = Vec::from_iter(fields.all(&row.pod_labels).into_iter().map(Some));
     let mut pods = new_pods(StorePodRole::Members, store.members, &given, &[]);
     pods.labels.extend(labels);
     store.pods.push(pods);
     let placing = [&row.required_apart, &row.spread, &row.affinity];
-    let has_default = [&defaults.required_apart, &defaults.preferred_apart, &defaults.preferred_spread]
-        .iter()
-        .any(|key| key.is_some());
+    let has_default = [
+        &defaults.required_apart,
+        &defaults.preferred_apart,
+        &defaults.preferred_spread,
+    ]
+    .iter()
+    .any(|key| key.is_some());
     // A row that is silent on placement cannot show that nothing keeps the members apart.
-    if let Some(paths) = placing.into_iter().find(|paths| !paths.0.is_empty()).or(has_default.then_some(&row.members)) {
+    if let Some(paths) = placing
+        .into_iter()
+        .find(|paths| !paths.0.is_empty())
+        .or(has_default.then_some(&row.members))
+    {
         let span = fields.first(paths).map_or(store.span, |node| node.span);
         let advised = if row.spread.0.is_empty() { paths } else { &row.spread };
         read_scheduling(fields, row).apply(&mut store, Stated::new((), span, advised.name()));
@@ -164,13 +207,27 @@ fn read_scheduling<'a>(fields: &RowFields<'a, Node>, row: &'static OperatorRow) 
         anti_affinity: field(affinity, "podAntiAffinity"),
         constraints: fields.all(&row.spread),
         knows_plain_labels: !row.pod_labels.0.is_empty(),
-        implied: Vec::from_iter(defaults.preferred_spread.as_deref().map(|key| (key, MemberSpread::Preferred))),
+        implied: Vec::from_iter(
+            defaults
+                .preferred_spread
+                .as_deref()
+                .map(|key| (key, MemberSpread::Preferred)),
+        ),
     };
-    scheduling.implied.extend(fields.is_on(&row.over_zones).then_some((ZONE, MemberSpread::Required)));
+    scheduling
+        .implied
+        .extend(fields.is_on(&row.over_zones).then_some((ZONE, MemberSpread::Required)));
     if scheduling.node_affinity.or(scheduling.anti_affinity).is_none() {
         let required = topology_key(fields.text(&row.required_apart), defaults.required_apart.as_deref());
-        scheduling.implied.extend(required.map(|key| (key, MemberSpread::Required)));
-        scheduling.implied.extend(defaults.preferred_apart.as_deref().map(|key| (key, MemberSpread::Preferred)));
+        scheduling
+            .implied
+            .extend(required.map(|key| (key, MemberSpread::Required)));
+        scheduling.implied.extend(
+            defaults
+                .preferred_apart
+                .as_deref()
+                .map(|key| (key, MemberSpread::Preferred)),
+        );
     }
     scheduling
 }
@@ -182,16 +239,22 @@ fn weaker<T: Ord + Copy>(one: Option<Stated<T>>, other: Option<Stated<T>>) -> Op
 /// With a known replication each group is a shard, and the weakest decides. Otherwise any group may hold the copies
 /// of another, so only what they have in common is known.
 fn join_groups<'a>(mut all: DataStore<'a>, group: &DataStore<'a>, traits: &StoreTraits) -> DataStore<'a> {
-    all.volume.take_if(|volume| group.volume.is_none_or(|other| other.value != volume.value));
+    all.volume
+        .take_if(|volume| group.volume.is_none_or(|other| other.value != volume.value));
     all.over_nodes = weaker(all.over_nodes, group.over_nodes);
     if traits.replication.is_some() {
         all.members = weaker(all.members, group.members);
         all.over_zones = weaker(all.over_zones, group.over_zones);
     } else {
-        all.members = all.members.zip(group.members).map(|(sum, more)| sum.with(sum.value.saturating_add(more.value)));
+        all.members = all
+            .members
+            .zip(group.members)
+            .map(|(sum, more)| sum.with(sum.value.saturating_add(more.value)));
 
         let is_alike = all.over_zones.map(|spread| spread.value) == group.over_zones.map(|spread| spread.value);
-        all.over_zones = all.over_zones.filter(|_| is_alike && all.pinned_zone == group.pinned_zone);
+        all.over_zones = all
+            .over_zones
+            .filter(|_| is_alike && all.pinned_zone == group.pinned_zone);
     }
     all.pinned_zone.take_if(|zone| group.pinned_zone.as_ref() != Some(zone));
     all
@@ -199,16 +262,35 @@ fn join_groups<'a>(mut all: DataStore<'a>, group: &DataStore<'a>, traits: &Store
 
 fn read_proxy<'a>(fields: &RowFields<'a, Node>, row: &'static OperatorRow) -> Option<StorePods<'a>> {
     let proxy = &row.proxy;
-    let at = if proxy.enabled.0.is_empty() { 0 } else { fields.find_on(&proxy.enabled)?.0 };
+    let at = if proxy.enabled.0.is_empty() {
+        0
+    } else {
+        fields.find_on(&proxy.enabled)?.0
+    };
     let size = proxy.members.0.get(at)?;
     let count = fields
         .follow(size)
         .first()
         .and_then(|node| Some(Stated::new(node.literal().parse().ok()?, node.span, &size.keys)));
     let pods = new_pods(StorePodRole::Pooler, count, &[], &[]);
-    let written = proxy.required_apart.0.get(at).and_then(|path| fields.follow(path).first().copied()?.string());
+    let written = proxy
+        .required_apart
+        .0
+        .get(at)
+        .and_then(|path| fields.follow(path).first().copied()?.string());
     let apart = topology_key(written, row.defaults.required_apart.as_deref()).map(|key| (key, MemberSpread::Required));
-    let node_selector = proxy.node_selector.0.get(at).and_then(|path| fields.follow(path).first().copied());
-    let scheduling = SchedulingFields { node_selector, implied: Vec::from_iter(apart), ..SchedulingFields::default() };
-    Some(StorePods { spread: Some(scheduling.group_spread(&pods)), ..pods })
+    let node_selector = proxy
+        .node_selector
+        .0
+        .get(at)
+        .and_then(|path| fields.follow(path).first().copied());
+    let scheduling = SchedulingFields {
+        node_selector,
+        implied: Vec::from_iter(apart),
+        ..SchedulingFields::default()
+    };
+    Some(StorePods {
+        spread: Some(scheduling.group_spread(&pods)),
+        ..pods
+    })
 }

@@ -51,7 +51,10 @@ pub(crate) fn read_stores(files: &FileSet) -> Vec<DataStore<'_>> {
     ];
     let mut stores: Vec<DataStore<'_>> = readers.iter().flat_map(|read| read(files)).collect();
     let patches = std::cell::LazyCell::new(|| resources::patch_files(files));
-    for store in stores.iter_mut().filter(|store| store.is_partial || patches.contains(&store.span.file)) {
+    for store in stores
+        .iter_mut()
+        .filter(|store| store.is_partial || patches.contains(&store.span.file))
+    {
         forget_defaults(store);
     }
     stores
@@ -73,6 +76,8 @@ fn forget_defaults(store: &mut DataStore<'_>) {
     for pods in &mut store.pods {
         pods.count.take_if(|it| it.span == name || it.span.file != name.file);
     }
-    store.backups.retain(|it| it.span.file == name.file && it.lacks.is_none());
+    store
+        .backups
+        .retain(|it| it.span.file == name.file && it.lacks.is_none());
     store.pools.clear();
 }

@@ -166,25 +166,38 @@ impl<'a> DataStore<'a> {
     }
 
     pub(crate) fn parameter(&self, name: &'static str) -> Option<Stated<&'a str>> {
-        let entry = *self.parameters.iter().rev().find(|entry| entry.key.eq_ignore_ascii_case(name))?;
+        let entry = *self
+            .parameters
+            .iter()
+            .rev()
+            .find(|entry| entry.key.eq_ignore_ascii_case(name))?;
         Some(Stated::new(entry.value.scalar()?.text.trim(), entry.value.span, name))
     }
 
     pub(crate) fn configs_of(&self, kind: Kind) -> impl Iterator<Item = &Node> {
-        self.configs.iter().filter(move |(own, _)| *own == kind).map(|(_, tree)| tree)
+        self.configs
+            .iter()
+            .filter(move |(own, _)| *own == kind)
+            .map(|(_, tree)| tree)
     }
 
     /// A number among the settings of its Sentinels.
     pub(crate) fn sentinel_option(&self, name: &'static str) -> Option<Stated<u32>> {
-        self.configs_of(Kind::Sentinel).filter_map(Node::map).flatten().find_map(|line| {
-            let number = line.value.scalar()?.text.strip_prefix(name)?.rsplit(' ').next()?;
-            Some(Stated::new(number.parse().ok()?, line.value.span, name))
-        })
+        self.configs_of(Kind::Sentinel)
+            .filter_map(Node::map)
+            .flatten()
+            .find_map(|line| {
+                let number = line.value.scalar()?.text.strip_prefix(name)?.rsplit(' ').next()?;
+                Some(Stated::new(number.parse().ok()?, line.value.span, name))
+            })
     }
 
     /// The sizes of its groups of pods with one job.
     pub(crate) fn pod_counts(&self, part: StorePodRole) -> impl Iterator<Item = Stated<u32>> {
-        self.pods.iter().filter(move |pods| pods.part == part).filter_map(|pods| pods.count)
+        self.pods
+            .iter()
+            .filter(move |pods| pods.part == part)
+            .filter_map(|pods| pods.count)
     }
 
     /// The setting that switches a duty off.
@@ -229,7 +242,10 @@ pub(crate) enum StoreVolume<'a> {
     /// Lost with the pod.
     Ephemeral,
     /// The sizes are Kubernetes quantities. `wal_size` is that of a separate volume for the write-ahead log.
-    Persistent { size: Option<&'a str>, wal_size: Option<&'a str> },
+    Persistent {
+        size: Option<&'a str>,
+        wal_size: Option<&'a str>,
+    },
 }
 
 /// Something that a setting can switch off.
@@ -281,7 +297,15 @@ pub(crate) struct StoreBackup<'a> {
 
 impl StoreBackup<'_> {
     pub(crate) const fn new(span: Span, method: BackupForm) -> Self {
-        Self { span, object: None, method, schedule: None, suspended: None, lacks: None, location: None }
+        Self {
+            span,
+            object: None,
+            method,
+            schedule: None,
+            suspended: None,
+            lacks: None,
+            location: None,
+        }
     }
 }
 

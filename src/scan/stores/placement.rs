@@ -35,7 +35,11 @@ impl<'a> SchedulingFields<'a> {
 
     /// Sets the spread of a store whose pods are known. `at` is the field that changes it.
     pub(super) fn apply(&self, store: &mut DataStore<'_>, at: Stated<()>) {
-        let members: Vec<_> = store.pods.iter().filter(|pods| pods.part == StorePodRole::Members).collect();
+        let members: Vec<_> = store
+            .pods
+            .iter()
+            .filter(|pods| pods.part == StorePodRole::Members)
+            .collect();
         let [nodes, zones] = self.strongest_rules(&members);
         store.over_nodes = self.pin(NODE).or(Some(at.with(nodes)));
         store.over_zones = self.pin(ZONE).or(Some(at.with(zones)));
@@ -44,7 +48,10 @@ impl<'a> SchedulingFields<'a> {
 
     /// Poolers or Sentinels with the spread that fields named as in a pod give them.
     pub(super) fn spread_pods<'p>(spec: Option<&'a Node>, pods: StorePods<'p>) -> StorePods<'p> {
-        StorePods { spread: spec.map(|spec| Self::from_pod(spec).group_spread(&pods)), ..pods }
+        StorePods {
+            spread: spec.map(|spec| Self::from_pod(spec).group_spread(&pods)),
+            ..pods
+        }
     }
 
     pub(super) fn group_spread(&self, pods: &StorePods<'_>) -> [MemberSpread; 2] {
@@ -59,7 +66,11 @@ impl<'a> SchedulingFields<'a> {
             // Pods in different zones or racks are on different nodes too. Two racks may share a zone.
             nodes = nodes.max(spread);
             if key != NODE {
-                zones = zones.max(if is_zone(key) { spread } else { spread.min(MemberSpread::Preferred) });
+                zones = zones.max(if is_zone(key) {
+                    spread
+                } else {
+                    spread.min(MemberSpread::Preferred)
+                });
             }
         }
         [nodes, zones]
@@ -67,7 +78,8 @@ impl<'a> SchedulingFields<'a> {
 
     /// The field that allows only one value of a node label.
     fn pin(&self, label: &str) -> Option<Stated<MemberSpread>> {
-        self.pinned_value(label).map(|(value, field)| Stated::new(MemberSpread::Together, value.span, field))
+        self.pinned_value(label)
+            .map(|(value, field)| Stated::new(MemberSpread::Together, value.span, field))
     }
 
     fn pinned_zone(&self) -> Option<String> {
@@ -89,24 +101,47 @@ impl<'a> SchedulingFields<'a> {
             }
         };
         let applies = |rule: &Node| !self.knows_plain_labels || groups.iter().all(|pods| may_select_pods(rule, pods));
-        let terms = |name| self.anti_affinity.into_iter().flat_map(move |affinity| items(affinity, name));
-        let required =
-            terms(REQUIRED).filter(|term| applies(term)).map(|term| (text(term, "topologyKey"), strength(term)));
+        let terms = |name| {
+            self.anti_affinity
+                .into_iter()
+                .flat_map(move |affinity| items(affinity, name))
+        };
+        let required = terms(REQUIRED)
+            .filter(|term| applies(term))
+            .map(|term| (text(term, "topologyKey"), strength(term)));
         let preferred = terms("preferredDuringSchedulingIgnoredDuringExecution")
             .filter(|term| applies(term.at("podAffinityTerm")))
             .map(|term| (text(term, "podAffinityTerm.topologyKey"), MemberSpread::Preferred));
-        let constraints = self.constraints.iter().filter(|constraint| applies(constraint)).map(|constraint| {
-            let is_soft = text(constraint, "whenUnsatisfiable") == Some("ScheduleAnyway")
-                || text(constraint, "maxSkew").is_some_and(|skew| skew != "1");
-            (text(constraint, "topologyKey"), if is_soft { MemberSpread::Preferred } else { strength(constraint) })
-        });
-        let written = required.chain(preferred).chain(constraints).filter_map(|(key, spread)| Some((key?, spread)));
+        let constraints = self
+            .constraints
+            .iter()
+            .filter(|constraint| applies(constraint))
+            .map(|constraint| {
+                let is_soft = text(constraint, "whenUnsatisfiable") == Some("ScheduleAnyway")
+                    || text(constraint, "maxSkew").is_some_and(|skew| skew != "1");
+                (
+                    text(constraint, "topologyKey"),
+                    if is_soft {
+                        MemberSpread::Preferred
+                    } else {
+                        strength(constraint)
+                    },
+                )
+            });
+        let written = required
+            .chain(preferred)
+            .chain(constraints)
+            .filter_map(|(key, spread)| Some((key?, spread)));
         written.chain(self.implied.iter().copied()).collect()
     }
 }
 
 fn may_select_pods(rule: &Node, pods: &StorePods<'_>) -> bool {
-    let fixed = pods.labels.iter().filter_map(|(key, value)| Some((*key, value.as_deref()?))).collect();
+    let fixed = pods
+        .labels
+        .iter()
+        .filter_map(|(key, value)| Some((*key, value.as_deref()?)))
+        .collect();
     let is_unlisted = |key: &str| key.contains('/') && pods.labels.iter().all(|(known, _)| *known != key);
     Selector::Labels(rule.at("labelSelector"))
         .requirements()
@@ -115,7 +150,11 @@ fn may_select_pods(rule: &Node, pods: &StorePods<'_>) -> bool {
 }
 
 fn selects_pods(rule: &Node, pods: &StorePods<'_>) -> bool {
-    let fixed = pods.labels.iter().filter_map(|(key, value)| Some((*key, value.as_deref()?))).collect();
+    let fixed = pods
+        .labels
+        .iter()
+        .filter_map(|(key, value)| Some((*key, value.as_deref()?)))
+        .collect();
     field(rule, "labelSelector").is_some_and(|selector| {
         let requirements = Selector::Labels(selector).requirements();
         requirements
@@ -126,5 +165,8 @@ fn selects_pods(rule: &Node, pods: &StorePods<'_>) -> bool {
 
 /// Whether a pod's specification spreads it over zones.
 pub(crate) fn spreads_over_zones(spec: &Node) -> bool {
-    SchedulingFields::from_pod(spec).rules(&[]).into_iter().any(|(key, _)| is_zone(key))
+    SchedulingFields::from_pod(spec)
+        .rules(&[])
+        .into_iter()
+        .any(|(key, _)| is_zone(key))
 }

@@ -9,7 +9,9 @@ use crate::scan::Kind;
 pub(super) const PORT: u16 = 5432;
 
 pub(super) fn add_hba<'a>(store: &mut DataStore<'_>, lines: impl Iterator<Item = &'a Node>) {
-    store.configs.push((Kind::PgHba, map_node(store.span, lines.filter_map(line_entry))));
+    store
+        .configs
+        .push((Kind::PgHba, map_node(store.span, lines.filter_map(line_entry))));
 }
 
 /// Adds the patroni.yml that has these dynamic settings and the store's parameters.
@@ -20,9 +22,14 @@ pub(super) fn add_patroni(store: &mut DataStore<'_>, mut settings: Vec<Entry>) {
     settings.push(new_entry("postgresql", map_node(span, [parameters])));
     let dcs = map_node(span, settings);
     store.replication = patroni_replication(&dcs);
-    store.switched_off.extend(flag(&dcs, "pause", true).map(|at| at.with(StoreDuty::Failover)));
+    store
+        .switched_off
+        .extend(flag(&dcs, "pause", true).map(|at| at.with(StoreDuty::Failover)));
     let bootstrap = new_entry("bootstrap", map_node(span, [new_entry("dcs", dcs)]));
-    store.configs.push((Kind::Patroni, map_node(span, [text_entry("scope", store.name, span), bootstrap])));
+    store.configs.push((
+        Kind::Patroni,
+        map_node(span, [text_entry("scope", store.name, span), bootstrap]),
+    ));
 }
 
 fn patroni_replication(dcs: &Node) -> Option<Stated<StoreReplication>> {
@@ -35,8 +42,14 @@ fn patroni_replication(dcs: &Node) -> Option<Stated<StoreReplication>> {
     }
     // Patroni lowers `synchronous_node_count` to the standbys that it has, so strict mode needs only one.
     Some(match flag(dcs, "synchronous_mode_strict", true) {
-        Some(strict) => strict.with(StoreReplication::Synchronous { standbys: 1, strict: true }),
-        None => mode.with(StoreReplication::Synchronous { standbys: 1, strict: false }),
+        Some(strict) => strict.with(StoreReplication::Synchronous {
+            standbys: 1,
+            strict: true,
+        }),
+        None => mode.with(StoreReplication::Synchronous {
+            standbys: 1,
+            strict: false,
+        }),
     })
 }
 
@@ -47,7 +60,15 @@ pub(super) fn pool_connections(pods: Option<Stated<u32>>, settings: Option<&Node
     let settings = settings.unwrap_or(&empty);
     let value = |name, default| Some(count_or(settings, name, default)?.value);
     let size = value("default_pool_size", 20)?.saturating_add(value("reserve_pool_size", 0)?);
-    let limits = [value("max_db_connections", 0)?, value("max_user_connections", 0)?, value("max_client_conn", 100)?];
+    let limits = [
+        value("max_db_connections", 0)?,
+        value("max_user_connections", 0)?,
+        value("max_client_conn", 100)?,
+    ];
     let size = limits.into_iter().filter(|limit| *limit > 0).fold(size, u32::min);
-    Some(stated_count(settings, "default_pool_size").unwrap_or(pods).with(size.saturating_mul(pods.value)))
+    Some(
+        stated_count(settings, "default_pool_size")
+            .unwrap_or(pods)
+            .with(size.saturating_mul(pods.value)),
+    )
 }

@@ -19,7 +19,10 @@ pub(super) fn read_managed_stores(files: &FileSet) -> Vec<DataStore<'_>> {
     let instances = AttachedResources::new(resources, "aws_rds_cluster_instance", "cluster_identifier");
     let writers = global_writers(resources);
     let mut groups = BTreeMap::new();
-    for group in resources.iter().filter(|resource| resource.kind.ends_with("_parameter_group")) {
+    for group in resources
+        .iter()
+        .filter(|resource| resource.kind.ends_with("_parameter_group"))
+    {
         let names = group.text("name").into_iter().chain([group.address.as_str()]);
         groups.extend(names.map(|name| ((group.span.file, group.kind.as_str(), name), group)));
     }
@@ -30,9 +33,10 @@ pub(super) fn read_managed_stores(files: &FileSet) -> Vec<DataStore<'_>> {
             Some(read_parameters(group, "parameter"))
         };
         let (mut store, parameters) = match resource.kind.as_str() {
-            "aws_db_instance" => {
-                (read_rds_instance(resource), take_group("aws_db_parameter_group", "parameter_group_name"))
-            }
+            "aws_db_instance" => (
+                read_rds_instance(resource),
+                take_group("aws_db_parameter_group", "parameter_group_name"),
+            ),
             "aws_rds_cluster" => (
                 read_rds_cluster(resource, &instances.of(resource).unwrap_or_default(), &writers),
                 take_group("aws_rds_cluster_parameter_group", "db_cluster_parameter_group_name"),
@@ -41,12 +45,14 @@ pub(super) fn read_managed_stores(files: &FileSet) -> Vec<DataStore<'_>> {
                 read_replication_group(resource),
                 take_group("aws_elasticache_parameter_group", "parameter_group_name"),
             ),
-            "aws_elasticache_cluster" => {
-                (read_cache_node(resource)?, take_group("aws_elasticache_parameter_group", "parameter_group_name"))
-            }
-            "google_sql_database_instance" => {
-                (read_cloud_sql(resource), Some(read_parameters(resource, "settings.database_flags")))
-            }
+            "aws_elasticache_cluster" => (
+                read_cache_node(resource)?,
+                take_group("aws_elasticache_parameter_group", "parameter_group_name"),
+            ),
+            "google_sql_database_instance" => (
+                read_cloud_sql(resource),
+                Some(read_parameters(resource, "settings.database_flags")),
+            ),
             "google_redis_instance" => (read_memorystore(resource), None),
             "google_redis_cluster" | "google_memorystore_instance" => (read_memorystore_cluster(resource), None),
             _ => return None,
@@ -64,11 +70,17 @@ pub(super) fn read_managed_stores(files: &FileSet) -> Vec<DataStore<'_>> {
 
 /// Reads blocks of a name and a value as the lines of a configuration file.
 fn read_parameters(resource: &ShownResource, block: &str) -> Node {
-    let attributes: Vec<_> = resource.attributes.iter().filter(|own| own.path.starts_with(block)).collect();
-    let entries = attributes.split(|own| own.value == ShownValue::Block).filter_map(|pair| {
-        let [name, value] = pair else { return None };
-        Some(text_entry(name.text()?, value.text()?, value.span))
-    });
+    let attributes: Vec<_> = resource
+        .attributes
+        .iter()
+        .filter(|own| own.path.starts_with(block))
+        .collect();
+    let entries = attributes
+        .split(|own| own.value == ShownValue::Block)
+        .filter_map(|pair| {
+            let [name, value] = pair else { return None };
+            Some(text_entry(name.text()?, value.text()?, value.span))
+        });
     map_node(resource.span, entries)
 }
 
@@ -86,7 +98,9 @@ fn setting_or<T: FromStr>(resource: &ShownResource, path: &'static str, default:
 
 /// The duty that a flag switches off if it is false, which is its default.
 fn switch_off(resource: &ShownResource, path: &'static str, duty: StoreDuty) -> Option<Stated<StoreDuty>> {
-    setting_or(resource, path, false).filter(|flag| !flag.value).map(|flag| flag.with(duty))
+    setting_or(resource, path, false)
+        .filter(|flag| !flag.value)
+        .map(|flag| flag.with(duty))
 }
 
 /// The engine of a name or a version: `aurora-postgresql`, `POSTGRES_17`.
@@ -100,7 +114,10 @@ fn engine_at(resource: &ShownResource, path: &'static str) -> StoreEngine {
 
 fn new_store(resource: &ShownResource, engine: StoreEngine, service: ManagedService) -> DataStore<'_> {
     let store = DataStore::new(&resource.address, resource.span, engine, StoreRunner::Provider(service));
-    DataStore { resource: Some(resource), ..store }
+    DataStore {
+        resource: Some(resource),
+        ..store
+    }
 }
 
 /// A read replica does not count as a member: the provider never promotes it by itself.
@@ -108,7 +125,10 @@ fn set_zonal_standby(store: &mut DataStore<'_>, has_standby: Option<Stated<bool>
     store.members = has_standby.map(|flag| flag.with(1 + u32::from(flag.value)));
     if let Some(flag) = has_standby.filter(|flag| flag.value) {
         store.over_zones = Some(flag.with(MemberSpread::Required));
-        store.replication = Some(flag.with(StoreReplication::Synchronous { standbys: 1, strict: false }));
+        store.replication = Some(flag.with(StoreReplication::Synchronous {
+            standbys: 1,
+            strict: false,
+        }));
     }
 }
 
@@ -119,27 +139,52 @@ fn set_daily_backups(store: &mut DataStore<'_>, days: Option<Stated<u32>>) {
         return;
     }
     let retention = Some(days.with(BackupRetention::Days(days.value)));
-    let location = Some(BackupSite { retention, ..BackupSite::new(days.span) });
-    store.backups.push(StoreBackup { location, ..StoreBackup::new(days.span, BackupForm::Snapshot) });
+    let location = Some(BackupSite {
+        retention,
+        ..BackupSite::new(days.span)
+    });
+    store.backups.push(StoreBackup {
+        location,
+        ..StoreBackup::new(days.span, BackupForm::Snapshot)
+    });
 }
 
 /// The spread of two or more members whose zones are all known.
 fn zone_spread<'a>(zones: impl Iterator<Item = Option<&'a ShownAttribute>>) -> Option<Stated<MemberSpread>> {
-    let zones: Vec<&ShownAttribute> =
-        zones.map(|zone| zone.filter(|zone| !zone.is_unknown())).collect::<Option<_>>()?;
+    let zones: Vec<&ShownAttribute> = zones
+        .map(|zone| zone.filter(|zone| !zone.is_unknown()))
+        .collect::<Option<_>>()?;
     let second = zones.get(1)?;
     let is_one = zones.iter().all(|zone| zone.value == second.value);
-    Some(Stated::new(if is_one { MemberSpread::Together } else { MemberSpread::Required }, second.span, second.path))
+    Some(Stated::new(
+        if is_one {
+            MemberSpread::Together
+        } else {
+            MemberSpread::Required
+        },
+        second.span,
+        second.path,
+    ))
 }
 
 fn set_rds_safeguards(store: &mut DataStore<'_>, resource: &ShownResource, default_days: u32) {
     set_daily_backups(store, setting_or(resource, "backup_retention_period", default_days));
-    store.archives.extend(store.backups.iter().map(|backup| BackupSite::new(backup.span)));
-    store.switched_off.extend(switch_off(resource, "deletion_protection", StoreDuty::DeletionProtection));
+    store
+        .archives
+        .extend(store.backups.iter().map(|backup| BackupSite::new(backup.span)));
+    store.switched_off.extend(switch_off(
+        resource,
+        "deletion_protection",
+        StoreDuty::DeletionProtection,
+    ));
     let plain = setting::<bool>(resource, "storage_encrypted").filter(|flag| !flag.value);
-    store.switched_off.extend(plain.map(|flag| flag.with(StoreDuty::Encryption)));
+    store
+        .switched_off
+        .extend(plain.map(|flag| flag.with(StoreDuty::Encryption)));
     let skipped = setting::<bool>(resource, "skip_final_snapshot").filter(|flag| flag.value);
-    store.switched_off.extend(skipped.map(|flag| flag.with(StoreDuty::FinalBackup)));
+    store
+        .switched_off
+        .extend(skipped.map(|flag| flag.with(StoreDuty::FinalBackup)));
 }
 
 fn read_rds_instance(resource: &ShownResource) -> DataStore<'_> {
@@ -162,11 +207,17 @@ fn read_rds_cluster<'a>(
     let mut store = new_store(
         resource,
         engine_at(resource, "engine"),
-        if class.is_some() { ManagedService::Rds } else { ManagedService::Aurora },
+        if class.is_some() {
+            ManagedService::Rds
+        } else {
+            ManagedService::Aurora
+        },
     );
     store.is_standby = match resource.text("arn").and_then(|arn| writers.get_key_value(arn)) {
         Some((own, writer)) => own != writer,
-        None => ["replication_source_identifier", "source_region"].iter().any(|key| resource.get(key).is_some()),
+        None => ["replication_source_identifier", "source_region"]
+            .iter()
+            .any(|key| resource.get(key).is_some()),
     };
     if store.is_standby {
         return store;
@@ -175,7 +226,11 @@ fn read_rds_cluster<'a>(
         store.members = Some(class.with(3));
         store.over_zones = Some(class.with(MemberSpread::Required));
     } else if !instances.is_empty() {
-        store.members = Some(Stated::new(instances.len() as u32, resource.span, "aws_rds_cluster_instance"));
+        store.members = Some(Stated::new(
+            instances.len() as u32,
+            resource.span,
+            "aws_rds_cluster_instance",
+        ));
         store.over_zones = zone_spread(instances.iter().map(|instance| instance.get("availability_zone")));
     }
     set_rds_safeguards(&mut store, resource, 1);
@@ -194,14 +249,22 @@ fn read_replication_group(resource: &ShownResource) -> DataStore<'_> {
     let nodes = setting(resource, "num_cache_clusters").filter(|_| store.shards.is_none());
     store.members = nodes.or_else(|| setting(resource, "replicas_per_node_group").map(with_primary));
     if store.members.is_none_or(|members| members.value > 1) {
-        store.switched_off.extend(switch_off(resource, "automatic_failover_enabled", StoreDuty::Failover));
+        store
+            .switched_off
+            .extend(switch_off(resource, "automatic_failover_enabled", StoreDuty::Failover));
         store.over_zones = zone_spread(resource.all("preferred_cache_cluster_azs").map(Some)).or_else(|| {
             let flag = setting_or(resource, "multi_az_enabled", false)?;
-            Some(flag.with(if flag.value { MemberSpread::Required } else { MemberSpread::Unconstrained }))
+            Some(flag.with(if flag.value {
+                MemberSpread::Required
+            } else {
+                MemberSpread::Unconstrained
+            }))
         });
     }
     // The snapshots of a Global Datastore may be taken in another region.
-    let is_global = resource.get("global_replication_group_id").is_some_and(|id| id.reference().is_some());
+    let is_global = resource
+        .get("global_replication_group_id")
+        .is_some_and(|id| id.reference().is_some());
     let days = setting_or(resource, "snapshot_retention_limit", 0);
     set_daily_backups(&mut store, days.filter(|days| days.value > 0 || !is_global));
     store
@@ -221,8 +284,14 @@ fn read_cache_node(resource: &ShownResource) -> Option<DataStore<'_>> {
 fn read_cloud_sql(resource: &ShownResource) -> DataStore<'_> {
     const RETAINED: &str = "settings.backup_configuration.backup_retention_settings.retained_backups";
     const RECOVERY: &str = "settings.backup_configuration.point_in_time_recovery_enabled";
-    let mut store = new_store(resource, engine_at(resource, "database_version"), ManagedService::CloudSql);
-    store.is_standby = resource.get("master_instance_name").is_some_and(|name| name.reference().is_some());
+    let mut store = new_store(
+        resource,
+        engine_at(resource, "database_version"),
+        ManagedService::CloudSql,
+    );
+    store.is_standby = resource
+        .get("master_instance_name")
+        .is_some_and(|name| name.reference().is_some());
     let availability = setting_or(resource, "settings.availability_type", "ZONAL".to_owned());
     set_zonal_standby(&mut store, availability.map(|kind| kind.with(kind.value == "REGIONAL")));
     if store.is_standby {
@@ -233,21 +302,31 @@ fn read_cloud_sql(resource: &ShownResource) -> DataStore<'_> {
     } else {
         set_daily_backups(&mut store, setting_or(resource, RETAINED, 7));
         if store.engine == StoreEngine::Postgres {
-            store.switched_off.extend(switch_off(resource, RECOVERY, StoreDuty::Archiving));
+            store
+                .switched_off
+                .extend(switch_off(resource, RECOVERY, StoreDuty::Archiving));
         }
         let recovery = setting::<bool>(resource, RECOVERY).filter(|flag| flag.value);
         store.archives.extend(recovery.map(|flag| BackupSite::new(flag.span)));
     }
     // Terraform and the API each have a protection, and either stops an apply.
-    let in_api = switch_off(resource, "settings.deletion_protection_enabled", StoreDuty::DeletionProtection);
+    let in_api = switch_off(
+        resource,
+        "settings.deletion_protection_enabled",
+        StoreDuty::DeletionProtection,
+    );
     let in_terraform = setting::<bool>(resource, "deletion_protection").filter(|flag| !flag.value);
-    store.switched_off.extend(in_api.zip(in_terraform).map(|(duty, flag)| flag.with(duty.value)));
+    store
+        .switched_off
+        .extend(in_api.zip(in_terraform).map(|(duty, flag)| flag.with(duty.value)));
     store
 }
 
 fn read_memorystore(resource: &ShownResource) -> DataStore<'_> {
     let mut store = new_store(resource, StoreEngine::Redis, ManagedService::Memorystore);
-    let Some(tier) = setting_or(resource, "tier", "BASIC".to_owned()) else { return store };
+    let Some(tier) = setting_or(resource, "tier", "BASIC".to_owned()) else {
+        return store;
+    };
     if tier.value == "BASIC" {
         store.members = Some(tier.with(1));
     } else {
@@ -263,7 +342,11 @@ fn read_memorystore_cluster(resource: &ShownResource) -> DataStore<'_> {
     store.shards = setting::<u32>(resource, "shard_count").filter(|shards| shards.value > 1);
     store.members = setting_or(resource, "replica_count", 0).map(with_primary);
     store.over_zones = setting_or(resource, "zone_distribution_config.mode", "MULTI_ZONE".to_owned()).map(|mode| {
-        mode.with(if mode.value == "SINGLE_ZONE" { MemberSpread::Together } else { MemberSpread::Required })
+        mode.with(if mode.value == "SINGLE_ZONE" {
+            MemberSpread::Together
+        } else {
+            MemberSpread::Required
+        })
     });
     store
 }
@@ -296,7 +379,10 @@ pub(crate) fn read_buckets(files: &FileSet) -> Vec<ManagedBucket<'_>> {
             }
             _ => return None,
         };
-        Some(ManagedBucket { name: &bucket.address, keeps_versions })
+        Some(ManagedBucket {
+            name: &bucket.address,
+            keeps_versions,
+        })
     });
     buckets.collect()
 }

@@ -43,7 +43,9 @@ fn read_failover(object: Object<'_>) -> DataStore<'_> {
     store.memory = stated_text(node, "spec.redis.resources.limits.memory");
     store.volume = Some(read_volume(node, "spec.redis.storage.persistentVolumeClaim"));
     let lines = |path| items(node, path).filter_map(line_entry);
-    store.configs.push((Kind::Redis, map_node(store.span, lines("spec.redis.customConfig"))));
+    store
+        .configs
+        .push((Kind::Redis, map_node(store.span, lines("spec.redis.customConfig"))));
     let options = lines("spec.sentinel.customConfig").filter_map(|line| sentinel_option(name, &line.key, &line.value));
     store.configs.push((Kind::Sentinel, map_node(store.span, options)));
     let pods = |part, count, component| {
@@ -57,13 +59,25 @@ fn read_failover(object: Object<'_>) -> DataStore<'_> {
         ];
         new_pods(part, count, &[field(node, "metadata.labels")], &labels)
     };
-    let port = text(node, "spec.redis.port").and_then(|port| port.parse().ok()).unwrap_or(PORT);
+    let port = text(node, "spec.redis.port")
+        .and_then(|port| port.parse().ok())
+        .unwrap_or(PORT);
     let members = pods(StorePodRole::Members, store.members, "redis");
-    add_pods(&mut store, members, port, ["rfrm", "rfrs", "rfr"].map(|prefix| format!("{prefix}-{name}")));
+    add_pods(
+        &mut store,
+        members,
+        port,
+        ["rfrm", "rfrs", "rfr"].map(|prefix| format!("{prefix}-{name}")),
+    );
     read_scheduling(node, "spec.redis").apply(&mut store, Stated::new((), name_span(node), "spec.redis.affinity"));
     let sentinels = pods(StorePodRole::Sentinels, count("spec.sentinel.replicas"), "sentinel");
     let spread = Some(read_scheduling(node, "spec.sentinel").group_spread(&sentinels));
-    add_pods(&mut store, StorePods { spread, ..sentinels }, SENTINEL_PORT, [format!("rfs-{name}")]);
+    add_pods(
+        &mut store,
+        StorePods { spread, ..sentinels },
+        SENTINEL_PORT,
+        [format!("rfs-{name}")],
+    );
     store
 }
 
@@ -71,7 +85,9 @@ fn read_failover(object: Object<'_>) -> DataStore<'_> {
 fn read_scheduling<'a>(node: &'a Node, path: &str) -> SchedulingFields<'a> {
     let mut fields = field(node, path).map(SchedulingFields::from_pod).unwrap_or_default();
     let has_affinity = field(node, &format!("{path}.affinity")).is_some();
-    fields.implied.extend((!has_affinity).then_some((NODE, MemberSpread::Preferred)));
+    fields
+        .implied
+        .extend((!has_affinity).then_some((NODE, MemberSpread::Preferred)));
     fields
 }
 
@@ -80,24 +96,38 @@ fn new_redis<'a>(object: Object<'a>, runner: StoreRunner, password: &'static str
     store.replication = Some(Stated::new(StoreReplication::Asynchronous, store.span, "kind"));
     let secret = text(object.node, password).or_else(|| text(field(object.node, password)?, "name"));
     store.secrets.extend(secret.map(str::to_owned));
-    if [password, "spec.acl"].iter().all(|path| field(object.node, path).is_none()) {
-        store.switched_off.push(Stated::new(StoreDuty::Authentication, store.span, password));
+    if [password, "spec.acl"]
+        .iter()
+        .all(|path| field(object.node, path).is_none())
+    {
+        store
+            .switched_off
+            .push(Stated::new(StoreDuty::Authentication, store.span, password));
     }
     store
 }
 
 fn read_volume<'a>(node: &'a Node, path: &'static str) -> Stated<StoreVolume<'a>> {
-    let Some(claim) = field(node, path) else { return Stated::new(StoreVolume::Ephemeral, name_span(node), path) };
+    let Some(claim) = field(node, path) else {
+        return Stated::new(StoreVolume::Ephemeral, name_span(node), path);
+    };
     let size = text(claim, "spec.resources.requests.storage");
     Stated::new(StoreVolume::Persistent { size, wal_size: None }, claim.span, path)
 }
 
 fn sentinel_option(primary: &str, option: &str, value: &Node) -> Option<Entry> {
-    Some(text_entry("sentinel", &format!("{option} {primary} {}", value.scalar()?.text), value.span))
+    Some(text_entry(
+        "sentinel",
+        &format!("{option} {primary} {}", value.scalar()?.text),
+        value.span,
+    ))
 }
 
 pub(super) fn read_container_kit(files: &FileSet) -> Vec<DataStore<'_>> {
-    let objects: Vec<_> = [STANDALONE, REPLICATION, CLUSTER].into_iter().flat_map(|it| resources(files, it)).collect();
+    let objects: Vec<_> = [STANDALONE, REPLICATION, CLUSTER]
+        .into_iter()
+        .flat_map(|it| resources(files, it))
+        .collect();
     if objects.is_empty() {
         return Vec::new();
     }
@@ -111,27 +141,51 @@ pub(super) fn read_container_kit(files: &FileSet) -> Vec<DataStore<'_>> {
         if let Some(name) = settings.and_then(|settings| stated_text(settings, "additionalRedisConfig")) {
             let file = maps.resolve(object, name.value).and_then(|map| {
                 let span = map.node.span;
-                embedded.range(span..).next().filter(|(at, _)| at.file == span.file && at.start < span.end)
+                embedded
+                    .range(span..)
+                    .next()
+                    .filter(|(at, _)| at.file == span.file && at.start < span.end)
             });
             match file {
                 Some((_, file)) => lines.extend_from_slice(file.map().unwrap_or_default()),
                 None => lines.push(text_entry("include", name.value, name.span)),
             }
         }
-        lines.extend(settings.into_iter().flat_map(|it| items(it, "dynamicConfig")).filter_map(line_entry));
+        lines.extend(
+            settings
+                .into_iter()
+                .flat_map(|it| items(it, "dynamicConfig"))
+                .filter_map(line_entry),
+        );
         if let Some(share) = settings.and_then(|settings| stated_count(settings, "maxMemoryPercentOfLimit")) {
             lines.insert(0, text_entry("maxmemory", "${REDIS_MAX_MEMORY}", share.span));
         }
-        lines.extend(store.shards.map(|shards| text_entry("cluster-enabled", "yes", shards.span)));
+        lines.extend(
+            store
+                .shards
+                .map(|shards| text_entry("cluster-enabled", "yes", shards.span)),
+        );
         store.configs.push((Kind::Redis, map_node(store.span, lines)));
         if let Some(own) = field(object.node, "spec.sentinel") {
             let name = format!("{}-s", store.name);
             add_sentinels(&mut store, &name, stated_count(own, "size"), own, None);
         }
-        for sentinel in sentinels.referrers(object).into_iter().filter(|_| object.kind() == REPLICATION.1) {
-            let Some(settings) = field(sentinel.node, "spec.redisSentinelConfig") else { continue };
+        for sentinel in sentinels
+            .referrers(object)
+            .into_iter()
+            .filter(|_| object.kind() == REPLICATION.1)
+        {
+            let Some(settings) = field(sentinel.node, "spec.redisSentinelConfig") else {
+                continue;
+            };
             let count = count_or(sentinel.node, "spec.clusterSize", 3);
-            add_sentinels(&mut store, &format!("{}-sentinel", sentinel.name()), count, settings, Some(sentinel));
+            add_sentinels(
+                &mut store,
+                &format!("{}-sentinel", sentinel.name()),
+                count,
+                settings,
+                Some(sentinel),
+            );
         }
         store
     };
@@ -146,9 +200,14 @@ fn read_servers(object: Object<'_>) -> DataStore<'_> {
     store.memory = stated_text(node, "spec.redisLeader.resources.limits.memory")
         .or_else(|| stated_text(node, "spec.kubernetesConfig.resources.limits.memory"));
     store.volume = Some(read_volume(node, "spec.storage.volumeClaimTemplate"));
-    for name in ["redisreplication.opstreelabs.in/skip-reconcile", "rediscluster.opstreelabs.in/skip-reconcile"] {
+    for name in [
+        "redisreplication.opstreelabs.in/skip-reconcile",
+        "rediscluster.opstreelabs.in/skip-reconcile",
+    ] {
         let skips = annotation(node, name).filter(|found| found.value == "true");
-        store.switched_off.extend(skips.map(|at| at.with(StoreDuty::Reconciliation)));
+        store
+            .switched_off
+            .extend(skips.map(|at| at.with(StoreDuty::Reconciliation)));
     }
     let size = stated_count(node, "spec.clusterSize");
     let (groups, scheduled, affinity) = if object.kind() == CLUSTER.1 {
@@ -157,21 +216,42 @@ fn read_servers(object: Object<'_>) -> DataStore<'_> {
         store.shards = leaders;
         store.members =
             followers.and_then(|all| Some(all.with(all.value.checked_div(leaders?.value)?.saturating_add(1))));
-        let groups = vec![(format!("{name}-leader"), leaders), (format!("{name}-follower"), followers)];
+        let groups = vec![
+            (format!("{name}-leader"), leaders),
+            (format!("{name}-follower"), followers),
+        ];
         (groups, "spec.redisLeader", "spec.redisLeader.affinity")
     } else {
-        store.members = if object.kind() == STANDALONE.1 { Some(Stated::new(1, store.span, "kind")) } else { size };
+        store.members = if object.kind() == STANDALONE.1 {
+            Some(Stated::new(1, store.span, "kind"))
+        } else {
+            size
+        };
         (vec![(name.to_owned(), store.members)], "spec", "spec.affinity")
     };
-    let port = text(node, "spec.port").and_then(|port| port.parse().ok()).unwrap_or(PORT);
-    let mut by_role = if object.kind() == STANDALONE.1 { Vec::new() } else { vec!["master", "replica"] };
+    let port = text(node, "spec.port")
+        .and_then(|port| port.parse().ok())
+        .unwrap_or(PORT);
+    let mut by_role = if object.kind() == STANDALONE.1 {
+        Vec::new()
+    } else {
+        vec!["master", "replica"]
+    };
     for (group, count) in groups {
-        let labels = [("app", &*group), ("cluster", ""), ("redis-role", ""), ("redis_setup_type", ""), ("role", "")];
+        let labels = [
+            ("app", &*group),
+            ("cluster", ""),
+            ("redis-role", ""),
+            ("redis_setup_type", ""),
+            ("role", ""),
+        ];
         let pods = new_pods(StorePodRole::Members, count, &[field(node, "metadata.labels")], &labels);
         let by_role = by_role.drain(..).map(|role| format!("{name}-{role}"));
         add_pods(&mut store, pods, port, service_names(&group).into_iter().chain(by_role));
     }
-    let fields = field(node, scheduled).map(SchedulingFields::from_pod).unwrap_or_default();
+    let fields = field(node, scheduled)
+        .map(SchedulingFields::from_pod)
+        .unwrap_or_default();
     fields.apply(&mut store, Stated::new((), name_span(node), affinity));
     store
 }
@@ -189,11 +269,24 @@ fn add_sentinels<'a>(
 ) {
     let labels = [("app", name), ("redis_setup_type", "sentinel"), ("role", "sentinel")];
     let services = service_names(name).into_iter().chain([format!("{name}-hl")]);
-    let pods = StorePods { object, ..new_pods(StorePodRole::Sentinels, count, &[], &labels) };
+    let pods = StorePods {
+        object,
+        ..new_pods(StorePodRole::Sentinels, count, &[], &labels)
+    };
     let scheduled = object.map_or(Some(settings), |own| field(own.node, "spec"));
-    add_pods(store, SchedulingFields::spread_pods(scheduled, pods), SENTINEL_PORT, services);
-    let options = [("quorum", "quorum"), ("down-after-milliseconds", "downAfterMilliseconds")];
-    let options = options.iter().filter_map(|(option, key)| sentinel_option(store.name, option, field(settings, key)?));
+    add_pods(
+        store,
+        SchedulingFields::spread_pods(scheduled, pods),
+        SENTINEL_PORT,
+        services,
+    );
+    let options = [
+        ("quorum", "quorum"),
+        ("down-after-milliseconds", "downAfterMilliseconds"),
+    ];
+    let options = options
+        .iter()
+        .filter_map(|(option, key)| sentinel_option(store.name, option, field(settings, key)?));
     let config = map_node(store.span, options);
     store.configs.push((Kind::Sentinel, config));
 }

@@ -20,11 +20,18 @@ pub(crate) struct UnresolvedName<'a> {
 /// The references on which backups depend.
 pub(crate) fn unresolved_for_backups(files: &FileSet) -> Vec<UnresolvedName<'_>> {
     let mut found = unresolved(files, cloudnative::SCHEDULE, cloudnative::CLUSTER, cluster_name);
-    found.extend(unresolved(files, cloudnative::CLUSTER, cloudnative::OBJECT_STORE, |node| {
-        let sources = items(node, "spec.externalClusters").filter_map(|source| field(source, "plugin"));
-        let plugins = items(node, "spec.plugins").chain(sources.filter(|_| field(node, "spec.replica").is_some()));
-        plugins.filter_map(|plugin| stated_text(plugin, "parameters.barmanObjectName")).collect()
-    }));
+    found.extend(unresolved(
+        files,
+        cloudnative::CLUSTER,
+        cloudnative::OBJECT_STORE,
+        |node| {
+            let sources = items(node, "spec.externalClusters").filter_map(|source| field(source, "plugin"));
+            let plugins = items(node, "spec.plugins").chain(sources.filter(|_| field(node, "spec.replica").is_some()));
+            plugins
+                .filter_map(|plugin| stated_text(plugin, "parameters.barmanObjectName"))
+                .collect()
+        },
+    ));
     // Velero's installer creates the location `default`.
     found.extend(unresolved(files, velero::SCHEDULE, velero::LOCATION, |node| {
         Vec::from_iter(stated_text(node, "spec.template.storageLocation").filter(|name| name.value != "default"))
@@ -37,7 +44,9 @@ pub(crate) fn unresolved_for_poolers(files: &FileSet) -> Vec<UnresolvedName<'_>>
 }
 
 pub(crate) fn unresolved_for_sentinels(files: &FileSet) -> Vec<UnresolvedName<'_>> {
-    unresolved(files, redis::SENTINEL, redis::REPLICATION, |node| Vec::from_iter(stated_text(node, redis::WATCHED)))
+    unresolved(files, redis::SENTINEL, redis::REPLICATION, |node| {
+        Vec::from_iter(stated_text(node, redis::WATCHED))
+    })
 }
 
 fn cluster_name(node: &Node) -> Vec<Stated<&str>> {
@@ -54,7 +63,11 @@ fn unresolved(
     let targets = ResourceIndex::by_name(files, to);
     resources(files, from)
         .filter(|_| !targets.is_empty())
-        .flat_map(|from| names(from.node).into_iter().map(move |name| UnresolvedName { from, name, kind: to.1 }))
+        .flat_map(|from| {
+            names(from.node)
+                .into_iter()
+                .map(move |name| UnresolvedName { from, name, kind: to.1 })
+        })
         .filter(|it| !has_template_marker(it.name.value) && targets.all(it.from, it.name.value).is_empty())
         .collect()
 }

@@ -27,11 +27,20 @@ pub(super) struct ResourceIndex<'a> {
 
 impl<'a> ResourceIndex<'a> {
     pub(super) fn new(files: &'a FileSet, objects: impl Iterator<Item = Object<'a>>, path: &str) -> Self {
-        let mut index = Self { files, objects: BTreeMap::new() };
+        let mut index = Self {
+            files,
+            objects: BTreeMap::new(),
+        };
         for object in objects {
             let Some(key) = text(object.node, path) else { continue };
             let namespace = text(object.node, "metadata.namespace");
-            index.objects.entry(key).or_default().entry(namespace).or_default().push(object);
+            index
+                .objects
+                .entry(key)
+                .or_default()
+                .entry(namespace)
+                .or_default()
+                .push(object);
         }
         index
     }
@@ -50,16 +59,25 @@ impl<'a> ResourceIndex<'a> {
     }
 
     pub(super) fn in_namespace(&self, namespace: Option<&'a str>, key: &str) -> Vec<Object<'a>> {
-        let Some(found) = self.objects.get(key) else { return Vec::new() };
+        let Some(found) = self.objects.get(key) else {
+            return Vec::new();
+        };
         match namespace {
             None => found.values().flatten().copied().collect(),
-            own => [own, None].iter().filter_map(|namespace| found.get(namespace)).flatten().copied().collect(),
+            own => [own, None]
+                .iter()
+                .filter_map(|namespace| found.get(namespace))
+                .flatten()
+                .copied()
+                .collect(),
         }
     }
 
     /// The object that a reference means. Nearness in the tree breaks a tie.
     pub(super) fn resolve(&self, from: Object<'a>, key: &str) -> Option<Object<'a>> {
-        self.all(from, key).into_iter().max_by_key(|other| self.nearness(from, *other))
+        self.all(from, key)
+            .into_iter()
+            .max_by_key(|other| self.nearness(from, *other))
     }
 
     /// The objects that refer to `target`. Of several definitions of one, the nearest counts.
@@ -72,8 +90,15 @@ impl<'a> ResourceIndex<'a> {
 
     fn nearness(&self, from: Object<'_>, other: Object<'_>) -> usize {
         let path = |object: Object<'_>| {
-            self.files.sources.get(object.node.span.file as usize).map_or("", |source| &*source.name).split('/')
+            self.files
+                .sources
+                .get(object.node.span.file as usize)
+                .map_or("", |source| &*source.name)
+                .split('/')
         };
-        path(from).zip(path(other)).take_while(|(left, right)| left == right).count()
+        path(from)
+            .zip(path(other))
+            .take_while(|(left, right)| left == right)
+            .count()
     }
 }

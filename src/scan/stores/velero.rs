@@ -42,14 +42,19 @@ pub(crate) struct VeleroSchedule<'a> {
 }
 
 pub(crate) fn started_at(run: &Node) -> Option<u64> {
-    ["status.startTimestamp", "metadata.creationTimestamp"].iter().find_map(|path| timestamp_seconds(run.text(path)))
+    ["status.startTimestamp", "metadata.creationTimestamp"]
+        .iter()
+        .find_map(|path| timestamp_seconds(run.text(path)))
 }
 
 /// Whether a Backup saved its volumes. `None` if it failed for some of its items, and does not say for which.
 pub(crate) fn saved_volumes(run: &Node, by_snapshot: bool) -> Option<bool> {
     let count = |end: &str| -> u64 {
         let kinds = ["volumeSnapshots", "csiVolumeSnapshots", "backupItemOperations"];
-        kinds.iter().map(|kind| u64::from(run.text(&format!("status.{kind}{end}")).parse::<u32>().unwrap_or(0))).sum()
+        kinds
+            .iter()
+            .map(|kind| u64::from(run.text(&format!("status.{kind}{end}")).parse::<u32>().unwrap_or(0)))
+            .sum()
     };
     // Velero skips a volume that no plugin takes, and completes all the same.
     match run.text("status.phase") {
@@ -93,7 +98,10 @@ pub(crate) fn velero_schedules(files: &FileSet) -> Vec<VeleroSchedule<'_>> {
         let mode = location.and_then(|location| stated_text(location.node, "spec.accessMode"));
         let mut runs = Vec::from_iter(resources(files, RUN).map(|run| run.node).filter(|run| {
             run.at("metadata.labels").child("velero.io/schedule-name").text("") == object.name()
-                && matches!(run.text("status.phase"), "Completed" | "PartiallyFailed" | "Failed" | "FailedValidation")
+                && matches!(
+                    run.text("status.phase"),
+                    "Completed" | "PartiallyFailed" | "Failed" | "FailedValidation"
+                )
         }));
         runs.sort_by_cached_key(|run| std::cmp::Reverse(started_at(run)));
         let mut schedule = VeleroSchedule {
@@ -121,7 +129,13 @@ impl<'a> VeleroSchedule<'a> {
     /// A field whose default is a flag of the server. Velero writes that default into each Backup, so it is unknown
     /// only without one.
     pub(crate) fn setting(&self, key: &str) -> Option<&'a str> {
-        let written = self.object.node.at("spec.template").child(key).string().filter(|value| *value != "0s");
+        let written = self
+            .object
+            .node
+            .at("spec.template")
+            .child(key)
+            .string()
+            .filter(|value| *value != "0s");
         written.or_else(|| Some(self.runs.first()?.at("spec").text(key)))
     }
 
@@ -133,8 +147,14 @@ impl<'a> VeleroSchedule<'a> {
     /// Whether it takes an object with these labels.
     pub(crate) fn selects(&self, labels: &impl ObjectTree) -> bool {
         let template = self.object.node.at("spec.template");
-        let selectors = template.at("orLabelSelectors").items().iter().chain([template.at("labelSelector")]);
-        let mut selectors = selectors.filter(|selector| selector.entries().next().is_some()).peekable();
+        let selectors = template
+            .at("orLabelSelectors")
+            .items()
+            .iter()
+            .chain([template.at("labelSelector")]);
+        let mut selectors = selectors
+            .filter(|selector| selector.entries().next().is_some())
+            .peekable();
         labels.child(EXCLUDED).text("") != "true"
             && (selectors.peek().is_none() || selectors.any(|selector| selects_labels(selector, labels)))
     }
@@ -144,7 +164,9 @@ impl<'a> VeleroSchedule<'a> {
         let included = self.included_namespaces();
         !self.excluded.contains(namespace)
             && (included.is_empty() || included.iter().any(matches))
-            && !names(self.object.node, "spec.template.excludedNamespaces").iter().any(matches)
+            && !names(self.object.node, "spec.template.excludedNamespaces")
+                .iter()
+                .any(matches)
     }
 
     pub(crate) fn saves_volumes_of(&self, namespace: &str) -> bool {
@@ -153,7 +175,9 @@ impl<'a> VeleroSchedule<'a> {
 }
 
 fn names<'a>(node: &'a Node, path: &'static str) -> Vec<Stated<&'a str>> {
-    items(node, path).filter_map(|name| Some(Stated::new(&*name.scalar()?.text, name.span, path))).collect()
+    items(node, path)
+        .filter_map(|name| Some(Stated::new(&*name.scalar()?.text, name.span, path)))
+        .collect()
 }
 
 fn find_data_gap(template: &Node, copies_files: bool) -> Option<Stated<VeleroDataGap>> {
@@ -169,7 +193,11 @@ fn find_data_gap(template: &Node, copies_files: bool) -> Option<Stated<VeleroDat
     let excluded = list(["excludedResources", "excludedNamespaceScopedResources"]);
     let exclusion = |kind| excluded.iter().find(|name| is_one_of(name, kind));
     let omission = |kind| {
-        exclusion(kind).or_else(|| included.first().filter(|_| !included.iter().any(|name| is_one_of(name, kind))))
+        exclusion(kind).or_else(|| {
+            included
+                .first()
+                .filter(|_| !included.iter().any(|name| is_one_of(name, kind)))
+        })
     };
     let no_claims = omission(CLAIMS).filter(|_| omission(VOLUMES).is_some() && omission(PODS).is_some());
     let no_claims = exclusion(CLAIMS).or(no_claims).map(|at| at.with(VeleroDataGap::Claims));

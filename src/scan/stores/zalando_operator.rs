@@ -17,8 +17,17 @@ pub(super) const BUCKETS: [(&str, &str); 3] = [
 
 /// Whether a ConfigMap may configure the operator or its pods from another namespace.
 pub(crate) fn may_configure_spilo(map: &impl ObjectTree) -> bool {
-    const STARTS: [&str; 6] = ["WAL", "wal_", "BACKUP_", "pod_environment_", "logical_backup_", "enable_p"];
-    map.at("data").entries().any(|(key, _)| STARTS.iter().any(|start| key.starts_with(start)))
+    const STARTS: [&str; 6] = [
+        "WAL",
+        "wal_",
+        "BACKUP_",
+        "pod_environment_",
+        "logical_backup_",
+        "enable_p",
+    ];
+    map.at("data")
+        .entries()
+        .any(|(key, _)| STARTS.iter().any(|start| key.starts_with(start)))
 }
 
 pub(super) struct OperatorSources<'a> {
@@ -52,7 +61,8 @@ impl<'a> SpiloEnvironment<'a> {
 
     fn add_map(&mut self, map: Option<Object<'a>>) {
         self.is_partial |= map.is_none();
-        self.variables.extend(map.into_iter().flat_map(|map| map.node.at("data").entries()));
+        self.variables
+            .extend(map.into_iter().flat_map(|map| map.node.at("data").entries()));
     }
 }
 
@@ -62,7 +72,12 @@ impl<'a> OperatorSources<'a> {
         let sections = configurations.flat_map(|object| object.node.at("configuration").entries());
         let mut sections = Vec::from_iter(sections.map(|(_, section)| section));
         let is_complete = !sections.is_empty();
-        sections.extend(files.objects("ConfigMap").filter(|map| may_configure_spilo(*map)).map(|map| map.at("data")));
+        sections.extend(
+            files
+                .objects("ConfigMap")
+                .filter(|map| may_configure_spilo(*map))
+                .map(|map| map.at("data")),
+        );
         let workloads = objects_of_kind(files, "StatefulSet").chain(objects_of_kind(files, "CronJob"));
         Self {
             is_complete,
@@ -78,7 +93,11 @@ impl<'a> OperatorSources<'a> {
 
     /// The StatefulSet or the CronJob of a cluster, which shows what all settings came to.
     pub(super) fn generated(&self, cluster: Object<'a>, kind: &str) -> Option<&'a Node> {
-        let mut objects = self.generated.all(cluster, cluster.name()).into_iter().map(|object| object.node);
+        let mut objects = self
+            .generated
+            .all(cluster, cluster.name())
+            .into_iter()
+            .map(|object| object.node);
         objects.find(|node| node.text("kind") == kind && node.text("metadata.labels.application").starts_with("spilo"))
     }
 
@@ -88,9 +107,10 @@ impl<'a> OperatorSources<'a> {
         let holder = container.unwrap_or(cluster.node.at("spec"));
         let mut environment = SpiloEnvironment::default();
         for variable in items(holder, "env") {
-            environment
-                .variables
-                .push((variable.text("name"), field(variable, "valueFrom").unwrap_or(variable.at("value"))));
+            environment.variables.push((
+                variable.text("name"),
+                field(variable, "valueFrom").unwrap_or(variable.at("value")),
+            ));
         }
         if container.is_none() {
             self.add_shared_variables(cluster, &mut environment);
@@ -115,7 +135,9 @@ impl<'a> OperatorSources<'a> {
             let is_presumed = named.is_none() && !self.is_complete && variable.starts_with("WAL");
             let value =
                 |section: &&'a Node| field(section, setting).or(field(section, variable).filter(|_| is_presumed));
-            environment.variables.extend(self.sections.iter().find_map(value).map(|value| (variable, value)));
+            environment
+                .variables
+                .extend(self.sections.iter().find_map(value).map(|value| (variable, value)));
         }
     }
 }

@@ -48,16 +48,21 @@ type ModuleVariables = BTreeMap<String, PlanTimeValue>;
 
 fn evaluate(expression: &Value, variables: &ModuleVariables) -> PlanTimeValue {
     let of_reference = |reference: &Value| {
-        let name = reference.as_str().and_then(|text| text.strip_prefix("var.")?.split(['.', '[']).next());
-        name.and_then(|name| variables.get(name).copied()).unwrap_or(PlanTimeValue::Hidden)
+        let name = reference
+            .as_str()
+            .and_then(|text| text.strip_prefix("var.")?.split(['.', '[']).next());
+        name.and_then(|name| variables.get(name).copied())
+            .unwrap_or(PlanTimeValue::Hidden)
     };
     match expression.get("constant_value") {
         Some(Value::Null) => PlanTimeValue::Null,
         Some(_) => PlanTimeValue::Known,
         None if expression.is_null() => PlanTimeValue::Null,
-        None => {
-            array_or_empty(&expression["references"]).iter().map(of_reference).max().unwrap_or(PlanTimeValue::Hidden)
-        }
+        None => array_or_empty(&expression["references"])
+            .iter()
+            .map(of_reference)
+            .max()
+            .unwrap_or(PlanTimeValue::Hidden),
     }
 }
 
@@ -68,30 +73,58 @@ fn bind_variables(module: &ConfiguredModule, argument: impl Fn(&str) -> Option<P
         None if variable["default"].is_null() => PlanTimeValue::Null,
         None => PlanTimeValue::Known,
     };
-    Rc::new(module.variables.iter().map(|(name, variable)| (name.clone(), bind(name, variable))).collect())
+    Rc::new(
+        module
+            .variables
+            .iter()
+            .map(|(name, variable)| (name.clone(), bind(name, variable)))
+            .collect(),
+    )
 }
 
 /// Drops the unknown arguments that nobody wrote, so that their defaults apply, and follows references to resources.
 pub(super) fn settle_unknown_values(plan: &JsonMembers<'_>, resources: &mut [ShownResource]) {
-    let Some(root) = plan.get("configuration").members().get("root_module").parse::<ConfiguredModule>() else { return };
+    let Some(root) = plan
+        .get("configuration")
+        .members()
+        .get("root_module")
+        .parse::<ConfiguredModule>()
+    else {
+        return;
+    };
     let given = plan.get("variables").members();
     let variables = bind_variables(&root, |name| {
         let is_null = given.get(name).parse::<Value>()?["value"].is_null();
-        Some(if is_null { PlanTimeValue::Null } else { PlanTimeValue::Known })
+        Some(if is_null {
+            PlanTimeValue::Null
+        } else {
+            PlanTimeValue::Known
+        })
     });
     let mut modules = vec![(String::new(), root, variables)];
     let mut expressions = BTreeMap::new();
     while let Some((prefix, module, variables)) = modules.pop() {
         for resource in module.resources {
-            expressions.insert(prefix.clone() + &resource.address, (resource.expressions, Rc::clone(&variables)));
+            expressions.insert(
+                prefix.clone() + &resource.address,
+                (resource.expressions, Rc::clone(&variables)),
+            );
         }
         for (name, call) in module.module_calls {
-            let bound = bind_variables(&call.module, |name| Some(evaluate(call.expressions.get(name)?, &variables)));
+            let bound = bind_variables(&call.module, |name| {
+                Some(evaluate(call.expressions.get(name)?, &variables))
+            });
             modules.push((format!("{prefix}module.{name}."), call.module, bound));
         }
     }
     let addresses: BTreeSet<String> = resources.iter().map(|resource| resource.address.clone()).collect();
-    for ShownResource { address, kind, attributes, .. } in resources {
+    for ShownResource {
+        address,
+        kind,
+        attributes,
+        ..
+    } in resources
+    {
         let Some((paths, (written, variables))) = read_attributes(kind).zip(expressions.get(&strip_keys(address)))
         else {
             continue;
@@ -106,8 +139,10 @@ pub(super) fn settle_unknown_values(plan: &JsonMembers<'_>, resources: &mut [Sho
             if attribute.value != ShownValue::Unknown {
                 return true;
             }
-            let expression =
-                attribute.path.split('.').fold(written, |block, name| &block.get(0).unwrap_or(block)[name]);
+            let expression = attribute
+                .path
+                .split('.')
+                .fold(written, |block, name| &block.get(0).unwrap_or(block)[name]);
             if let Some(source) = referenced_address(expression, module, key, &addresses) {
                 attribute.value = ShownValue::TakenFrom(source);
             }
@@ -129,11 +164,18 @@ fn referenced_address(expression: &Value, module: &str, key: &str, addresses: &B
         return None;
     }
     let key = if keys.is_empty() { "" } else { key };
-    references.iter().map(|name| format!("{module}{name}{key}")).find(|address| addresses.contains(address))
+    references
+        .iter()
+        .map(|name| format!("{module}{name}{key}"))
+        .find(|address| addresses.contains(address))
 }
 
 /// An address without the keys of `count` and `for_each`.
 fn strip_keys(address: &str) -> String {
     let mut parts = address.split('[');
-    parts.next().into_iter().chain(parts.filter_map(|part| Some(part.rsplit_once(']')?.1))).collect()
+    parts
+        .next()
+        .into_iter()
+        .chain(parts.filter_map(|part| Some(part.rsplit_once(']')?.1)))
+        .collect()
 }

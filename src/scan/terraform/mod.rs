@@ -38,7 +38,11 @@ impl TerraformOutputs {
         let mut outputs = Self::default();
         picked.retain(|at| {
             let source = &sources[*at];
-            let start = Span { file: *at as u32, start: 0, end: 0 };
+            let start = Span {
+                file: *at as u32,
+                start: 0,
+                end: 0,
+            };
             let mut shown = String::new();
             match parse_output(&source.text, start.file) {
                 Ok(None) => return true,
@@ -50,7 +54,9 @@ impl TerraformOutputs {
                 Err(why @ (TerraformRefusal::RawState | TerraformRefusal::Log)) => outputs.skipped.push((start, why)),
                 Err(why) => {
                     let title = format!("Terraform's output cannot be checked: {}", why.cause());
-                    outputs.problems.push(Diagnostic::error("BP001", Place::Span(start), title).fix(why.hint()));
+                    outputs
+                        .problems
+                        .push(Diagnostic::error("BP001", Place::Span(start), title).fix(why.hint()));
                 }
             }
             Arc::make_mut(sources)[*at] = Source::new(source.name.clone(), shown);
@@ -60,7 +66,10 @@ impl TerraformOutputs {
     }
 
     pub(super) fn gaps(&self) -> impl Iterator<Item = CoverageGap> {
-        let skipped = self.skipped.iter().map(|(span, why)| CoverageGap::new(GapReason::Terraform, *span, why.cause()));
+        let skipped = self
+            .skipped
+            .iter()
+            .map(|(span, why)| CoverageGap::new(GapReason::Terraform, *span, why.cause()));
         skipped.chain(self.resources.iter().filter_map(resource_gap))
     }
 
@@ -96,7 +105,9 @@ fn parse_output(text: &str, file: u32) -> Result<Option<Vec<ShownResource>>, Ter
     }
     let output = JsonSlice::new(text, file);
     match recognise_output(text)? {
-        Some(form) => parse::parse_resources(output, form).map(Some).ok_or(TerraformRefusal::Malformed),
+        Some(form) => parse::parse_resources(output, form)
+            .map(Some)
+            .ok_or(TerraformRefusal::Malformed),
         None if is_marked && begins && output.parse::<IgnoredAny>().is_none() => Err(TerraformRefusal::Malformed),
         None => Ok(None),
     }
@@ -109,13 +120,31 @@ fn blank_unread_text(text: &str, resources: &[ShownResource]) -> String {
     let mut is_kept = vec![false; text.len()];
     for resource in resources {
         // The byte behind a key is its colon.
-        let spans =
-            resource.attributes.iter().flat_map(|own| [Span { end: own.key_span.end + 1, ..own.key_span }, own.span]);
+        let spans = resource.attributes.iter().flat_map(|own| {
+            [
+                Span {
+                    end: own.key_span.end + 1,
+                    ..own.key_span
+                },
+                own.span,
+            ]
+        });
         for span in spans.chain([resource.span]) {
-            is_kept.get_mut(span.start as usize..span.end as usize).unwrap_or_default().fill(true);
+            is_kept
+                .get_mut(span.start as usize..span.end as usize)
+                .unwrap_or_default()
+                .fill(true);
         }
     }
-    text.char_indices().map(|(at, c)| if is_kept[at] || c == '\n' { c } else { BLANKS[c.len_utf8() - 1] }).collect()
+    text.char_indices()
+        .map(|(at, c)| {
+            if is_kept[at] || c == '\n' {
+                c
+            } else {
+                BLANKS[c.len_utf8() - 1]
+            }
+        })
+        .collect()
 }
 
 /// The gap of a resource that bears on a recovery and is not judged, or only in part.
@@ -125,9 +154,15 @@ fn resource_gap(resource: &ShownResource) -> Option<CoverageGap> {
         // ElastiCache derives each of these from the other.
         const SIZES: [&str; 2] = ["num_cache_clusters", "replicas_per_node_group"];
         let has_size = SIZES.iter().any(|path| resource.text(path).is_some());
-        let needed = resource.attributes.iter().filter(|attribute| !(has_size && SIZES.contains(&attribute.path)));
+        let needed = resource
+            .attributes
+            .iter()
+            .filter(|attribute| !(has_size && SIZES.contains(&attribute.path)));
         let mut unknown = needed.filter(|attribute| attribute.value == ShownValue::Unknown);
-        format!("{kind} with unknown `{}`", unknown.find(|own| types::is_decisive(own.path))?.path)
+        format!(
+            "{kind} with unknown `{}`",
+            unknown.find(|own| types::is_decisive(own.path))?.path
+        )
     } else {
         types::bears_on_recovery(kind).then(|| kind.clone())?
     };

@@ -18,7 +18,12 @@ pub(super) fn parse_resources(output: JsonSlice<'_>, form: ShownForm) -> Option<
     let top = output.members();
     let mut resources = Vec::new();
     let mut changed = BTreeSet::new();
-    for written in top.get("resource_changes").items().map(JsonSlice::members).filter(is_current) {
+    for written in top
+        .get("resource_changes")
+        .items()
+        .map(JsonSlice::members)
+        .filter(is_current)
+    {
         let change = written.get("change").members();
         if change.get("after").is_object() {
             let marks = ["after_unknown", "after_sensitive"].map(|key| change.get(key));
@@ -38,7 +43,12 @@ pub(super) fn parse_resources(output: JsonSlice<'_>, form: ShownForm) -> Option<
         }
         let module = module.members();
         modules.extend(module.get("child_modules").items().map(|child| (child, depth + 1)));
-        for written in module.get("resources").items().map(JsonSlice::members).filter(is_current) {
+        for written in module
+            .get("resources")
+            .items()
+            .map(JsonSlice::members)
+            .filter(is_current)
+        {
             if !changed.contains(&written.get("address").scalar()?) {
                 let marks = [JsonSlice::default(), written.get("sensitive_values")];
                 resources.push(parse_resource(&written, written.get("values"), marks, is_plan)?);
@@ -53,7 +63,9 @@ pub(super) fn parse_resources(output: JsonSlice<'_>, form: ShownForm) -> Option<
 /// Data sources belong to another root module, and the next apply destroys a deposed object.
 fn is_current(written: &JsonMembers<'_>) -> bool {
     is_managed(&written.get("mode").scalar().unwrap_or_default())
-        && ["deposed", "deposed_key"].iter().all(|key| written.get(key).scalar().is_none())
+        && ["deposed", "deposed_key"]
+            .iter()
+            .all(|key| written.get(key).scalar().is_none())
 }
 
 /// The marks have the form of the values, with `true` for each that is unknown or sensitive.
@@ -65,10 +77,23 @@ fn parse_resource(
 ) -> Option<ShownResource> {
     let address = written.get("address");
     let kind = written.get("type").scalar()?;
-    let mut resource = ShownResource { address: address.scalar()?, kind, span: address.span, attributes: Vec::new() };
-    for paths in [read_attributes(&resource.kind), hosting_attributes(&resource.kind)].into_iter().flatten() {
+    let mut resource = ShownResource {
+        address: address.scalar()?,
+        kind,
+        span: address.span,
+        attributes: Vec::new(),
+    };
+    for paths in [read_attributes(&resource.kind), hosting_attributes(&resource.kind)]
+        .into_iter()
+        .flatten()
+    {
         let marks = marks.map(|marks| marks.parse::<Value>().unwrap_or_default());
-        AttributeReader { paths, omits_unknown, resource: &mut resource }.read_block("", values, marks.each_ref());
+        AttributeReader {
+            paths,
+            omits_unknown,
+            resource: &mut resource,
+        }
+        .read_block("", values, marks.each_ref());
     }
     Some(resource)
 }
@@ -93,13 +118,21 @@ impl AttributeReader<'_> {
             let entry = members.entry(name);
             let marks = marks.map(|marks| &marks[name]);
             let key_span = entry.map_or(self.resource.span, |(key, _)| key.span);
-            let attribute = |span, value| ShownAttribute { path, key_span, span, value };
+            let attribute = |span, value| ShownAttribute {
+                path,
+                key_span,
+                span,
+                value,
+            };
             if is_hidden || is_marked(marks) || entry.is_none() && self.omits_unknown && is_decisive(path) {
                 self.resource.attributes.push(attribute(key_span, ShownValue::Unknown));
                 continue;
             }
             let value = entry.unwrap_or_default().1;
-            let items = value.items().enumerate().map(|(at, item)| (item, marks.map(|marks| &marks[at])));
+            let items = value
+                .items()
+                .enumerate()
+                .map(|(at, item)| (item, marks.map(|marks| &marks[at])));
             for (item, marks) in items.chain((!value.is_list()).then_some((value, marks))) {
                 if is_marked(marks) {
                     self.resource.attributes.push(attribute(key_span, ShownValue::Unknown));
@@ -107,7 +140,9 @@ impl AttributeReader<'_> {
                     self.resource.attributes.push(attribute(key_span, ShownValue::Block));
                     self.read_block(path, item, marks);
                 } else if let Some(text) = item.scalar().filter(|text| !text.is_empty()) {
-                    self.resource.attributes.push(attribute(item.span, ShownValue::Known(text)));
+                    self.resource
+                        .attributes
+                        .push(attribute(item.span, ShownValue::Known(text)));
                 }
             }
         }

@@ -39,12 +39,20 @@ pub(crate) enum ShownValue {
 
 impl ShownAttribute {
     pub(crate) fn text(&self) -> Option<&str> {
-        if let ShownValue::Known(text) = &self.value { Some(text) } else { None }
+        if let ShownValue::Known(text) = &self.value {
+            Some(text)
+        } else {
+            None
+        }
     }
 
     /// The name, id or address of the thing that it refers to.
     pub(crate) fn reference(&self) -> Option<&str> {
-        if let ShownValue::TakenFrom(address) = &self.value { Some(address) } else { self.text() }
+        if let ShownValue::TakenFrom(address) = &self.value {
+            Some(address)
+        } else {
+            self.text()
+        }
     }
 
     pub(crate) const fn is_unknown(&self) -> bool {
@@ -67,13 +75,21 @@ impl ShownResource {
 
     /// The known values of some attributes, whose paths are separated by spaces.
     pub(crate) fn texts(&self, paths: &'static str) -> impl Iterator<Item = &str> {
-        paths.split(' ').flat_map(|path| self.all(path)).filter_map(ShownAttribute::text)
+        paths
+            .split(' ')
+            .flat_map(|path| self.all(path))
+            .filter_map(ShownAttribute::text)
     }
 
     /// Whether an attribute, or a block around it, is unknown.
     pub(crate) fn is_unknown(&self, path: &str) -> bool {
-        let covers = |own: &str| path.strip_prefix(own).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'));
-        self.attributes.iter().any(|attribute| attribute.is_unknown() && covers(attribute.path))
+        let covers = |own: &str| {
+            path.strip_prefix(own)
+                .is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+        };
+        self.attributes
+            .iter()
+            .any(|attribute| attribute.is_unknown() && covers(attribute.path))
     }
 }
 
@@ -96,7 +112,11 @@ impl<'a> AttachedResources<'a> {
 
     /// `None` if the owner is still to be created and a resource has an unknown owner.
     pub(crate) fn of(&self, owner: &'a ShownResource) -> Option<Vec<&'a ShownResource>> {
-        let names = owner.text(self.path).or_else(|| owner.text("id")).into_iter().chain([owner.address.as_str()]);
+        let names = owner
+            .text(self.path)
+            .or_else(|| owner.text("id"))
+            .into_iter()
+            .chain([owner.address.as_str()]);
         let attached = names.filter_map(|name| self.by_owner.get(&(owner.span.file, Some(name))));
         let is_open = owner.text("id").is_none() && self.by_owner.contains_key(&(owner.span.file, None));
         (!is_open).then(|| attached.flatten().copied().collect())

@@ -22,8 +22,10 @@ const INITIAL_BACKOFF: Duration = Duration::from_millis(250);
 /// Environment variables, each with the header that it sets.
 type HeaderVariables = &'static [(&'static str, &'static str)];
 
-const PROMETHEUS_HEADERS: HeaderVariables =
-    &[("HAGEN_PROMETHEUS_AUTHORIZATION", "Authorization"), ("HAGEN_PROMETHEUS_TENANT", "X-Scope-OrgID")];
+const PROMETHEUS_HEADERS: HeaderVariables = &[
+    ("HAGEN_PROMETHEUS_AUTHORIZATION", "Authorization"),
+    ("HAGEN_PROMETHEUS_TENANT", "X-Scope-OrgID"),
+];
 const PATRONI_HEADERS: HeaderVariables = &[("HAGEN_PATRONI_AUTHORIZATION", "Authorization")];
 const PUSH_HEADERS: HeaderVariables = &[("HAGEN_PUSH_AUTHORIZATION", "Authorization")];
 
@@ -48,9 +50,16 @@ impl JsonHttpClient {
     /// The groups of rules that a Prometheus has loaded.
     pub(crate) fn fetch_rules(&self, source: &str, addresses: &[String]) -> Result<Vec<Value>, SourceError> {
         let mut response = self.get_from_any(source, addresses, "/api/v1/rules", PROMETHEUS_HEADERS)?;
-        let groups = response.pointer_mut("/data/groups").and_then(Value::as_array_mut).map(std::mem::take);
+        let groups = response
+            .pointer_mut("/data/groups")
+            .and_then(Value::as_array_mut)
+            .map(std::mem::take);
         groups.ok_or_else(|| {
-            SourceError::new(source, "the response has no `data.groups`", "does a Prometheus answer at this address?")
+            SourceError::new(
+                source,
+                "the response has no `data.groups`",
+                "does a Prometheus answer at this address?",
+            )
         })
     }
 
@@ -59,7 +68,11 @@ impl JsonHttpClient {
         let response = self.get_from_any(source, addresses, "/config", PATRONI_HEADERS)?;
         if response.get("loop_wait").or_else(|| response.get("ttl")).is_none() {
             let hint = "does the REST API of Patroni answer at this address?";
-            return Err(SourceError::new(source, "the response is not a Patroni configuration", hint));
+            return Err(SourceError::new(
+                source,
+                "the response is not a Patroni configuration",
+                hint,
+            ));
         }
         Ok(response)
     }
@@ -74,7 +87,11 @@ impl JsonHttpClient {
     ) -> Result<Value, SourceError> {
         let mut failures = Vec::new();
         for address in addresses {
-            let base = if address.contains("://") { address.clone() } else { format!("http://{address}") };
+            let base = if address.contains("://") {
+                address.clone()
+            } else {
+                format!("http://{address}")
+            };
             let url = format!("{}{path}", base.trim_end_matches('/'));
             match self.get_with_retries(&url, headers) {
                 Ok(response) => return Ok(response),
@@ -84,8 +101,13 @@ impl JsonHttpClient {
         let hint = if failures.iter().any(|why| why.contains("UnknownIssuer")) {
             "set HAGEN_TLS_CA to the file with the certificate of its authority".to_owned()
         } else {
-            let settings = headers.iter().map(|(variable, header)| format!("{variable} sets the {header} header"));
-            format!("check that it is reachable from here; {}", settings.collect::<Vec<_>>().join(", and "))
+            let settings = headers
+                .iter()
+                .map(|(variable, header)| format!("{variable} sets the {header} header"));
+            format!(
+                "check that it is reachable from here; {}",
+                settings.collect::<Vec<_>>().join(", and ")
+            )
         };
         Err(SourceError::new(source, failures.join("; "), hint))
     }
@@ -95,7 +117,12 @@ impl JsonHttpClient {
         for last in (0..MAX_ATTEMPTS).map(|attempt| attempt + 1 == MAX_ATTEMPTS) {
             let why = match prepare_request(self.0.get(url), url, headers)?.call() {
                 Ok(mut response) if response.status().is_success() => {
-                    return response.body_mut().with_config().limit(MAX_RESPONSE_BYTES).read_json().map_err(Into::into);
+                    return response
+                        .body_mut()
+                        .with_config()
+                        .limit(MAX_RESPONSE_BYTES)
+                        .read_json()
+                        .map_err(Into::into);
                 }
                 Ok(response) if matches!(response.status().as_u16(), 429 | 502 | 503 | 504) => {
                     format!("the server answers {}", response.status())
@@ -122,7 +149,11 @@ pub fn push(url: &str, text: &str, options: QueryOptions) -> Result<(), SourceEr
         .map_err(|why| SourceError::new(url, why, "correct that variable"))?;
     match request.header("Content-Type", "text/plain; version=0.0.4").send(text) {
         Ok(response) if response.status().is_success() => Ok(()),
-        Ok(response) => Err(SourceError::new(url, format!("the server answers {}", response.status()), hint)),
+        Ok(response) => Err(SourceError::new(
+            url,
+            format!("the server answers {}", response.status()),
+            hint,
+        )),
         Err(error) => Err(SourceError::new(url, format!("{error}{}", proxy_note(url)), hint)),
     }
 }
@@ -139,7 +170,9 @@ fn prepare_request<Body>(
             request = request.header(*header, HeaderValue::from_str(value.trim()).map_err(invalid)?);
         }
     }
-    let Some(proxy) = ProxyConvention::Http.choose_proxy(url)? else { return Ok(request) };
+    let Some(proxy) = ProxyConvention::Http.choose_proxy(url)? else {
+        return Ok(request);
+    };
     // The proxy resolves the name, as it does for kubectl.
     let proxy = Proxy::new(&proxy.url.to_string().replacen("socks5://", "socks5h://", 1))?;
     Ok(request.config().proxy(Some(proxy)).build())
@@ -147,7 +180,9 @@ fn prepare_request<Body>(
 
 fn proxy_note(url: &str) -> String {
     let proxy = ProxyConvention::Http.choose_proxy(url).ok().flatten();
-    proxy.map(|proxy| format!(" ({})", proxy.description())).unwrap_or_default()
+    proxy
+        .map(|proxy| format!(" ({})", proxy.description()))
+        .unwrap_or_default()
 }
 
 fn tls_config(tls: &ClientTlsFiles) -> anyhow::Result<TlsConfig> {
@@ -158,7 +193,11 @@ fn tls_config(tls: &ClientTlsFiles) -> anyhow::Result<TlsConfig> {
                 all.push(certificate);
             }
         }
-        if all.is_empty() { Err(anyhow!("{name} holds no certificate")) } else { Ok(all) }
+        if all.is_empty() {
+            Err(anyhow!("{name} holds no certificate"))
+        } else {
+            Ok(all)
+        }
     };
     let mut config = TlsConfig::builder();
     if let Some(pem) = &tls.ca {
@@ -167,8 +206,10 @@ fn tls_config(tls: &ClientTlsFiles) -> anyhow::Result<TlsConfig> {
     }
     if let Some((certificate, key)) = &tls.client_identity {
         let key = PrivateKey::from_pem(key).map_err(|_| anyhow!("HAGEN_TLS_KEY holds no readable key"))?;
-        config =
-            config.client_cert(Some(ClientCert::new_with_certs(&certificates("HAGEN_TLS_CERT", certificate)?, key)));
+        config = config.client_cert(Some(ClientCert::new_with_certs(
+            &certificates("HAGEN_TLS_CERT", certificate)?,
+            key,
+        )));
     }
     Ok(config.build())
 }

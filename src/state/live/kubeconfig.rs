@@ -30,9 +30,15 @@ pub(super) async fn build_client(
     let (mut config, proxy_url) = load_config(context).map_err(|why| SourceError::new(source, why, hint))?;
     let proxy = choose_proxy(&config, proxy_url.as_deref())
         .map_err(|why| SourceError::new(source, why, "correct that setting, or remove it to connect directly"))?;
-    login_plugin::log_in(&mut config.auth_info, timeout).await.map_err(|why| {
-        SourceError::new(source, why, "log in with kubectl first; raise `--timeout` if the login needs more time")
-    })?;
+    login_plugin::log_in(&mut config.auth_info, timeout)
+        .await
+        .map_err(|why| {
+            SourceError::new(
+                source,
+                why,
+                "log in with kubectl first; raise `--timeout` if the login needs more time",
+            )
+        })?;
     // Such a token would make the client panic.
     let token = config.auth_info.token.as_ref().map(ExposeSecret::expose_secret);
     if token.is_some_and(|token| token.chars().any(char::is_control)) {
@@ -53,8 +59,14 @@ fn choose_proxy(config: &Config, proxy_url: Option<&str>) -> anyhow::Result<Opti
         Some(url) => Some(ProxyChoice::parse("`proxy-url`", url)?),
         None => ProxyConvention::Kubectl.choose_proxy(&config.cluster_url.to_string())?,
     };
-    if let Some(proxy) = proxy.as_ref().filter(|proxy| proxy.is_socks() && proxy.url.to_string().contains('@')) {
-        bail!("{} has a login, which hagen's Kubernetes client cannot send to a SOCKS proxy", proxy.setting);
+    if let Some(proxy) = proxy
+        .as_ref()
+        .filter(|proxy| proxy.is_socks() && proxy.url.to_string().contains('@'))
+    {
+        bail!(
+            "{} has a login, which hagen's Kubernetes client cannot send to a SOCKS proxy",
+            proxy.setting
+        );
     }
     Ok(proxy)
 }
@@ -63,7 +75,10 @@ fn choose_proxy(config: &Config, proxy_url: Option<&str>) -> anyhow::Result<Opti
 fn load_config(context: Option<&str>) -> anyhow::Result<(Config, Option<String>)> {
     let list = env::var_os("KUBECONFIG").unwrap_or_default();
     let paths: Vec<PathBuf> = if list.is_empty() {
-        env::home_dir().map(|home| home.join(".kube").join("config")).into_iter().collect()
+        env::home_dir()
+            .map(|home| home.join(".kube").join("config"))
+            .into_iter()
+            .collect()
     } else {
         env::split_paths(&list).collect()
     };
@@ -87,7 +102,10 @@ fn merge_files(paths: &[PathBuf]) -> anyhow::Result<Option<Kubeconfig>> {
             Err(KubeconfigError::ReadConfig(error, _)) if error.kind() == ErrorKind::NotFound => continue,
             // The parser quotes the lines around a fault, which may hold a key.
             Err(KubeconfigError::Parse(_)) => {
-                bail!("{} is not a valid kubeconfig; `kubectl config view` names the fault", path.display())
+                bail!(
+                    "{} is not a valid kubeconfig; `kubectl config view` names the fault",
+                    path.display()
+                )
             }
             Err(error) => bail!(error_chain(&error)),
         };
@@ -99,28 +117,59 @@ fn merge_files(paths: &[PathBuf]) -> anyhow::Result<Option<Kubeconfig>> {
 }
 
 fn select_context(file: &Kubeconfig, name: Option<&str>) -> anyhow::Result<(Config, Option<String>)> {
-    let Some(name) = name.or(file.current_context.as_deref()) else { bail!("the kubeconfig has no current context") };
-    let context = file.contexts.iter().find(|item| item.name == name).and_then(|item| item.context.as_ref());
-    let Some(context) = context else { bail!("the kubeconfig has no context `{name}`") };
-    let cluster = file.clusters.iter().find(|item| item.name == context.cluster).and_then(|item| item.cluster.as_ref());
-    let Some(cluster) = cluster else { bail!("the kubeconfig has no cluster `{}`", context.cluster) };
-    let invalid = |field: &str| anyhow!("the cluster `{}` in the kubeconfig has no valid `{field}`", context.cluster);
+    let Some(name) = name.or(file.current_context.as_deref()) else {
+        bail!("the kubeconfig has no current context")
+    };
+    let context = file
+        .contexts
+        .iter()
+        .find(|item| item.name == name)
+        .and_then(|item| item.context.as_ref());
+    let Some(context) = context else {
+        bail!("the kubeconfig has no context `{name}`")
+    };
+    let cluster = file
+        .clusters
+        .iter()
+        .find(|item| item.name == context.cluster)
+        .and_then(|item| item.cluster.as_ref());
+    let Some(cluster) = cluster else {
+        bail!("the kubeconfig has no cluster `{}`", context.cluster)
+    };
+    let invalid = |field: &str| {
+        anyhow!(
+            "the cluster `{}` in the kubeconfig has no valid `{field}`",
+            context.cluster
+        )
+    };
     let server = cluster.server.as_deref().and_then(|url| url.parse().ok());
     let mut config = Config::new(server.ok_or_else(|| invalid("server"))?);
     // This conversion reads the authority from its file or from Base64.
     let loaded = ExecAuthCluster::try_from(cluster).map_err(|error| anyhow!(error_chain(&error)))?;
     if let Some(pem) = &loaded.certificate_authority_data {
         let certificates = CertificateDer::pem_slice_iter(pem).map(|item| item.map(|der| der.to_vec()));
-        config.root_cert = Some(certificates.collect::<Result<_, _>>().map_err(|_| invalid("certificate-authority"))?);
+        config.root_cert = Some(
+            certificates
+                .collect::<Result<_, _>>()
+                .map_err(|_| invalid("certificate-authority"))?,
+        );
     }
     config.accept_invalid_certs = cluster.insecure_skip_tls_verify.unwrap_or(false);
     config.tls_server_name.clone_from(&cluster.tls_server_name);
     if let Some(namespace) = &context.namespace {
         config.default_namespace.clone_from(namespace);
     }
-    let user = file.auth_infos.iter().find(|item| Some(&item.name) == context.user.as_ref());
+    let user = file
+        .auth_infos
+        .iter()
+        .find(|item| Some(&item.name) == context.user.as_ref());
     config.auth_info = user.and_then(|item| item.auth_info.clone()).unwrap_or_default();
-    if let Some(plugin) = config.auth_info.exec.as_mut().filter(|plugin| plugin.provide_cluster_info) {
+    if let Some(plugin) = config
+        .auth_info
+        .exec
+        .as_mut()
+        .filter(|plugin| plugin.provide_cluster_info)
+    {
         plugin.cluster = Some(loaded);
     }
     Ok((config, cluster.proxy_url.clone()))

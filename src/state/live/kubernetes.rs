@@ -60,8 +60,14 @@ async fn query_cluster(cluster: &Cluster, options: QueryOptions, manager: &str) 
         Ok(connection) => connection,
         Err(problem) => return (None, vec![problem]),
     };
-    let reader =
-        ClusterReader { client, proxy, options, manager: manager.to_owned(), source, narrowed: Cell::new(false) };
+    let reader = ClusterReader {
+        client,
+        proxy,
+        options,
+        manager: manager.to_owned(),
+        source,
+        narrowed: Cell::new(false),
+    };
     match reader.read_cluster(cluster).await {
         Ok((dump, problems)) => (Some(dump), problems),
         Err(problem) => (None, vec![problem]),
@@ -97,11 +103,21 @@ impl ClusterReader {
         let source = "kubernetes".to_owned();
         let hint = "select the file with KUBECONFIG, and the context with `--context`";
         let (client, proxy) = build_client(&source, context, hint, options.timeout).await?;
-        Ok(Self { client, proxy, options, manager: String::new(), source, narrowed: Cell::new(false) })
+        Ok(Self {
+            client,
+            proxy,
+            options,
+            manager: String::new(),
+            source,
+            narrowed: Cell::new(false),
+        })
     }
 
     pub(super) fn connection_error(&self, error: &kube::Error) -> SourceError {
-        let route = self.proxy.as_ref().map_or_else(|| "from here".to_owned(), ProxyChoice::description);
+        let route = self
+            .proxy
+            .as_ref()
+            .map_or_else(|| "from here".to_owned(), ProxyChoice::description);
         let hint = format!("is the API server reachable {route}, and are the credentials valid?");
         SourceError::new(&self.source, error_message(error), hint)
     }
@@ -118,7 +134,11 @@ impl ClusterReader {
             let is_autoscaler = matches!(&*known.resource.kind, "HorizontalPodAutoscaler" | "ScaledObject");
             let selector = if is_autoscaler { "" } else { cluster.selector.as_str() };
             match self.list_labelled(known, selector, &cluster.objects).await {
-                Ok(found) => objects.extend(found.into_iter().filter_map(|value| Some((ObjectId::of(&value)?, value)))),
+                Ok(found) => objects.extend(
+                    found
+                        .into_iter()
+                        .filter_map(|value| Some((ObjectId::of(&value)?, value))),
+                ),
                 Err(error) if is_code(&error, 403) => unlisted.add(known.resource.kind.clone(), error_message(&error)),
                 Err(error) => failed.add(format!("all {}", known.resource.plural), error_message(&error)),
             }
@@ -174,7 +194,11 @@ impl ClusterReader {
         dry_runs.unsure.extend(untried.summarize(
             "this login may not apply these objects as a dry run, so hagen infers their defaults and owners itself",
         ));
-        problems.extend(hidden.summarize("these could not be read").map(|why| self.permission_error(why)));
+        problems.extend(
+            hidden
+                .summarize("these could not be read")
+                .map(|why| self.permission_error(why)),
+        );
         let again =
             "check whether an admission webhook is down; the reason is in brackets; raise `--timeout` to wait longer";
         let no_answer = failed.summarize("the API server did not answer for these");
@@ -202,8 +226,11 @@ impl ClusterReader {
         cluster: &Cluster,
     ) -> Result<(BTreeMap<(String, String), Option<DiscoveredKind>>, Vec<SourceError>), SourceError> {
         let text = |object: &Value, key: &str| object.get(key).and_then(Value::as_str).unwrap_or_default().to_owned();
-        let wanted: BTreeSet<(String, String)> =
-            cluster.objects.iter().map(|object| (text(object, "apiVersion"), text(object, "kind"))).collect();
+        let wanted: BTreeSet<(String, String)> = cluster
+            .objects
+            .iter()
+            .map(|object| (text(object, "apiVersion"), text(object, "kind")))
+            .collect();
         let others = cluster.kinds.iter().filter(|kind| !wanted.contains(*kind)).cloned();
         let all: BTreeSet<(String, String)> = wanted.iter().cloned().chain(others).collect();
         let mut kinds = BTreeMap::new();
@@ -212,9 +239,10 @@ impl ClusterReader {
             let (group, number) = version.split_once('/').unwrap_or(("", &version));
             let gvk = GroupVersionKind::gvk(group, number, &kind);
             let known = match self.with_timeout(discovery::pinned_kind(&self.client, &gvk)).await {
-                Ok((resource, capabilities)) => {
-                    Some(DiscoveredKind { resource, namespaced: capabilities.scope == Scope::Namespaced })
-                }
+                Ok((resource, capabilities)) => Some(DiscoveredKind {
+                    resource,
+                    namespaced: capabilities.scope == Scope::Namespaced,
+                }),
                 Err(error) if matches!(error, kube::Error::Discovery(_)) || is_code(&error, 404) => {
                     if !wanted.contains(&(version.clone(), kind.clone())) {
                         continue;
@@ -244,8 +272,12 @@ impl ClusterReader {
         let everywhere = Api::<DynamicObject>::all_with(self.client.clone(), &known.resource);
         match self.list_paginated(&everywhere, known, selector).await {
             Err(error) if is_code(&error, 403) && known.namespaced => {
-                let namespace_of =
-                    |object: &Value| object.pointer("/metadata/namespace").and_then(Value::as_str).map(str::to_owned);
+                let namespace_of = |object: &Value| {
+                    object
+                        .pointer("/metadata/namespace")
+                        .and_then(Value::as_str)
+                        .map(str::to_owned)
+                };
                 let namespaces: BTreeSet<String> = objects.iter().filter_map(namespace_of).collect();
                 let mut all = Vec::new();
                 self.narrowed.set(true);
@@ -261,17 +293,31 @@ impl ClusterReader {
 
     /// The pods and the network policies of the namespaces that are rendered for, whoever made them.
     async fn list_neighbours(&self, objects: &[Value]) -> Result<BTreeMap<ObjectId, Value>, kube::Error> {
-        let namespace_of =
-            |object: &Value| object.pointer("/metadata/namespace").and_then(Value::as_str).map(str::to_owned);
+        let namespace_of = |object: &Value| {
+            object
+                .pointer("/metadata/namespace")
+                .and_then(Value::as_str)
+                .map(str::to_owned)
+        };
         let namespaces: BTreeSet<String> = objects.iter().filter_map(namespace_of).collect();
         let mut all = BTreeMap::new();
-        for (group, kind, plural) in [("", "Pod", "pods"), ("networking.k8s.io", "NetworkPolicy", "networkpolicies")] {
+        for (group, kind, plural) in [
+            ("", "Pod", "pods"),
+            ("networking.k8s.io", "NetworkPolicy", "networkpolicies"),
+        ] {
             let resource = ApiResource::from_gvk_with_plural(&GroupVersionKind::gvk(group, "v1", kind), plural);
-            let known = DiscoveredKind { resource, namespaced: true };
+            let known = DiscoveredKind {
+                resource,
+                namespaced: true,
+            };
             for namespace in &namespaces {
                 let api = Api::<DynamicObject>::namespaced_with(self.client.clone(), namespace, &known.resource);
                 let found = self.list_paginated(&api, &known, "").await?;
-                all.extend(found.into_iter().filter_map(|value| Some((ObjectId::of(&value)?, value))));
+                all.extend(
+                    found
+                        .into_iter()
+                        .filter_map(|value| Some((ObjectId::of(&value)?, value))),
+                );
             }
         }
         Ok(all)
@@ -301,7 +347,9 @@ impl ClusterReader {
                 None => return Ok(all),
             }
         }
-        Err(kube::Error::Service(format!("the paginated list does not end: more than {} objects", all.len()).into()))
+        Err(kube::Error::Service(
+            format!("the paginated list does not end: more than {} objects", all.len()).into(),
+        ))
     }
 
     /// An object, and what it would be after applying the rendered one.
@@ -314,7 +362,10 @@ impl ClusterReader {
     ) -> ObjectLookup {
         let text = |key: &str| rendered.get(key).and_then(Value::as_str).unwrap_or_default().to_owned();
         let Some(Some(known)) = kinds.get(&(text("apiVersion"), text("kind"))) else {
-            return ObjectLookup { id, state: LiveObjectState::Absent(None) };
+            return ObjectLookup {
+                id,
+                state: LiveObjectState::Absent(None),
+            };
         };
         let api = match (known.namespaced, &*id.namespace) {
             (false, _) => Api::<DynamicObject>::all_with(self.client.clone(), &known.resource),
@@ -332,9 +383,17 @@ impl ClusterReader {
                         // Usually the namespace is missing too, and that is reported separately.
                         DryRunError::Forbidden(_) | DryRunError::RequestFailed(_) => None,
                     });
-                    return ObjectLookup { id, state: LiveObjectState::Absent(why) };
+                    return ObjectLookup {
+                        id,
+                        state: LiveObjectState::Absent(why),
+                    };
                 }
-                Err(error) => return ObjectLookup { id, state: LiveObjectState::Unreadable(error_message(&error)) },
+                Err(error) => {
+                    return ObjectLookup {
+                        id,
+                        state: LiveObjectState::Unreadable(error_message(&error)),
+                    };
+                }
             },
         };
         let outcome = self.dry_run_apply(&api, &id, rendered, known).await;
@@ -347,7 +406,10 @@ impl ClusterReader {
             },
             _ => live,
         };
-        ObjectLookup { id, state: LiveObjectState::Present(live, outcome) }
+        ObjectLookup {
+            id,
+            state: LiveObjectState::Present(live, outcome),
+        }
     }
 
     /// Returns the result of a server-side dry-run apply.
@@ -364,7 +426,10 @@ impl ClusterReader {
             field_manager: Some(self.manager.clone()),
             ..PatchParams::default()
         };
-        match self.with_timeout(api.patch(&id.name, &params, &Patch::Apply(rendered))).await {
+        match self
+            .with_timeout(api.patch(&id.name, &params, &Patch::Apply(rendered)))
+            .await
+        {
             Ok(applied) => Ok(with_type_meta(applied, known)),
             Err(kube::Error::Api(status)) if matches!(status.code, 400 | 409 | 413 | 422) => {
                 Err(DryRunError::Rejected(status.message.clone()))
@@ -374,7 +439,11 @@ impl ClusterReader {
                 let is_rbac = status.message.contains(" cannot patch resource ")
                     || status.message.contains(" cannot create resource ")
                     || status.message.contains("attempting to grant RBAC permissions");
-                let refused = if is_rbac { DryRunError::Forbidden } else { DryRunError::Rejected };
+                let refused = if is_rbac {
+                    DryRunError::Forbidden
+                } else {
+                    DryRunError::Rejected
+                };
                 Err(refused(status.message.clone()))
             }
             Err(error) => Err(DryRunError::RequestFailed(error_message(&error))),
@@ -387,7 +456,9 @@ impl ClusterReader {
     ) -> Result<T, kube::Error> {
         match tokio::time::timeout(self.options.timeout, request).await {
             Ok(answer) => answer,
-            Err(_) => Err(kube::Error::Service(format!("no answer within {:?}", self.options.timeout).into())),
+            Err(_) => Err(kube::Error::Service(
+                format!("no answer within {:?}", self.options.timeout).into(),
+            )),
         }
     }
 }
@@ -398,16 +469,18 @@ fn needs_pod_list(rendered: &[Value], live: &BTreeMap<ObjectId, Value>) -> bool 
         let current = ObjectId::of(object).and_then(|id| live.get(&id));
         current.and_then(|current| current.pointer(pointer)) != object.pointer(pointer)
     };
-    rendered.iter().any(|object| match object.get("kind").and_then(Value::as_str) {
-        Some("NetworkPolicy") => differs(object, "/spec"),
-        Some("Namespace") => differs(object, "/metadata/labels/pod-security.kubernetes.io~1enforce"),
-        Some("StatefulSet") => {
-            let status = ObjectId::of(object).and_then(|id| live.get(&id)?.get("status"));
-            let pods = |key: &str| status.and_then(|status| status.get(key)?.as_i64()).unwrap_or(0);
-            pods("updatedReplicas") < pods("replicas")
-        }
-        _ => false,
-    })
+    rendered
+        .iter()
+        .any(|object| match object.get("kind").and_then(Value::as_str) {
+            Some("NetworkPolicy") => differs(object, "/spec"),
+            Some("Namespace") => differs(object, "/metadata/labels/pod-security.kubernetes.io~1enforce"),
+            Some("StatefulSet") => {
+                let status = ObjectId::of(object).and_then(|id| live.get(&id)?.get("status"));
+                let pods = |key: &str| status.and_then(|status| status.get(key)?.as_i64()).unwrap_or(0);
+                pods("updatedReplicas") < pods("replicas")
+            }
+            _ => false,
+        })
 }
 
 struct ObjectLookup {
@@ -451,7 +524,11 @@ impl FailureSummary {
         const MAX_NAMED: usize = 4;
         let named: Vec<&str> = self.subjects.iter().take(MAX_NAMED).map(String::as_str).collect();
         let more = self.subjects.len().saturating_sub(MAX_NAMED);
-        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+        let more = if more > 0 {
+            format!(" and {more} more")
+        } else {
+            String::new()
+        };
         (!named.is_empty()).then(|| format!("{about}: {}{more} ({})", named.join(", "), self.first_error))
     }
 }

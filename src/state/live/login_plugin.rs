@@ -17,10 +17,18 @@ pub(super) async fn log_in(user: &mut AuthInfo, timeout: Duration) -> anyhow::Re
     let has_key = user.client_key.is_some() || user.client_key_data.is_some();
     let has_login =
         has_certificate && has_key || user.token.is_some() || user.token_file.is_some() || user.password.is_some();
-    let Some(plugin) = user.exec.take().filter(|_| !has_login) else { return Ok(()) };
-    let Some(program) = &plugin.command else { bail!("`exec` in the kubeconfig has no `command`") };
+    let Some(plugin) = user.exec.take().filter(|_| !has_login) else {
+        return Ok(());
+    };
+    let Some(program) = &plugin.command else {
+        bail!("`exec` in the kubeconfig has no `command`")
+    };
     let child = build_command(program, &plugin).spawn().map_err(|error| {
-        let hint = plugin.install_hint.as_ref().map(|hint| format!("; {}", hint.trim())).unwrap_or_default();
+        let hint = plugin
+            .install_hint
+            .as_ref()
+            .map(|hint| format!("; {}", hint.trim()))
+            .unwrap_or_default();
         anyhow!("cannot start the login plugin `{program}`: {error}{hint}")
     })?;
     let output = tokio::time::timeout(timeout, child.wait_with_output())
@@ -28,11 +36,16 @@ pub(super) async fn log_in(user: &mut AuthInfo, timeout: Duration) -> anyhow::Re
         .map_err(|_| anyhow!("the login plugin `{program}` did not finish within {timeout:?}"))??;
     if !output.status.success() {
         let reason = String::from_utf8_lossy(&output.stderr);
-        bail!(format!("the login plugin `{program}` failed ({}) {reason}", output.status).trim_end().to_owned());
+        bail!(
+            format!("the login plugin `{program}` failed ({}) {reason}", output.status)
+                .trim_end()
+                .to_owned()
+        );
     }
     // kubectl accepts YAML too.
-    let answer: Value =
-        serde_json::from_slice(&output.stdout).or_else(|_| serde_yaml::from_slice(&output.stdout)).unwrap_or_default();
+    let answer: Value = serde_json::from_slice(&output.stdout)
+        .or_else(|_| serde_yaml::from_slice(&output.stdout))
+        .unwrap_or_default();
     let field = |name: &str| answer["status"][name].as_str().filter(|text| !text.is_empty());
     user.token = field("token").map(Into::into);
     if let Some(certificate) = field("clientCertificateData")
@@ -57,12 +70,26 @@ fn build_command(program: &str, plugin: &ExecConfig) -> Command {
     let mut command = Command::new(program);
     command
         .args(plugin.args.iter().flatten())
-        .envs(plugin.env.iter().flatten().filter_map(|entry| entry.get("name").zip(entry.get("value"))))
+        .envs(
+            plugin
+                .env
+                .iter()
+                .flatten()
+                .filter_map(|entry| entry.get("name").zip(entry.get("value"))),
+        )
         .env("KUBERNETES_EXEC_INFO", request.to_string())
-        .stdin(if is_interactive { Stdio::inherit() } else { Stdio::null() })
+        .stdin(if is_interactive {
+            Stdio::inherit()
+        } else {
+            Stdio::null()
+        })
         .stdout(Stdio::piped())
         // A person must see the prompts. But a pipeline would wait for any process that inherited its pipe.
-        .stderr(if is_interactive || io::stderr().is_terminal() { Stdio::inherit() } else { Stdio::piped() })
+        .stderr(if is_interactive || io::stderr().is_terminal() {
+            Stdio::inherit()
+        } else {
+            Stdio::piped()
+        })
         .kill_on_drop(true);
     command
 }

@@ -107,7 +107,10 @@ fn query_http_sources(
 fn query_redis_nodes(wanted: &Wanted, options: QueryOptions, state: &mut State, errors: &mut Vec<SourceError>) {
     let mut seen: Vec<Layout> = Vec::new();
     let mut standalone: BTreeMap<(Option<String>, String), Layout> = BTreeMap::new();
-    for (server, address) in wanted.redis.iter().flat_map(|server| server.addresses.iter().map(move |at| (server, at)))
+    for (server, address) in wanted
+        .redis
+        .iter()
+        .flat_map(|server| server.addresses.iter().map(move |at| (server, at)))
     {
         let source = format!("redis/{address}");
         let name = (!server.name.is_empty()).then(|| server.name.clone());
@@ -117,20 +120,38 @@ fn query_redis_nodes(wanted: &Wanted, options: QueryOptions, state: &mut State, 
                 let ids = |nodes: &[Member]| nodes.iter().map(|node| node.id.clone()).collect::<BTreeSet<_>>();
                 let nodes = info.nodes.unwrap_or_default();
                 if !nodes.is_empty() && !seen.iter().any(|known| !ids(&known.nodes).is_disjoint(&ids(&nodes))) {
-                    seen.push(Layout { source: source.clone(), name: name.clone(), nodes });
+                    seen.push(Layout {
+                        source: source.clone(),
+                        name: name.clone(),
+                        nodes,
+                    });
                 }
                 // Under Sentinel a node knows only its primary, so group the nodes by primary.
                 if let Some(member) = info.standalone {
                     let primary = member.primary.clone().unwrap_or_else(|| member.id.clone());
-                    let empty = || Layout { source: source.clone(), name: name.clone(), nodes: Vec::new() };
-                    standalone.entry((name.clone(), primary)).or_insert_with(empty).nodes.push(member);
+                    let empty = || Layout {
+                        source: source.clone(),
+                        name: name.clone(),
+                        nodes: Vec::new(),
+                    };
+                    standalone
+                        .entry((name.clone(), primary))
+                        .or_insert_with(empty)
+                        .nodes
+                        .push(member);
                 }
-                state.deployed.push(Deployed::Redis(Node { source, name, settings: info.settings }));
+                state.deployed.push(Deployed::Redis(Node {
+                    source,
+                    name,
+                    settings: info.settings,
+                }));
             }
             Err(problem) => errors.push(problem),
         }
     }
-    state.deployed.extend(seen.into_iter().chain(standalone.into_values()).map(Deployed::Layout));
+    state
+        .deployed
+        .extend(seen.into_iter().chain(standalone.into_values()).map(Deployed::Layout));
 }
 
 /// An error with what caused it: the outermost one alone often says nothing.

@@ -38,9 +38,16 @@ impl ProxyChoice {
             Some(_) => bail!("{setting} has an unknown scheme; use http, https or socks5"),
         };
         let (host, port) = parts.host_and_port();
-        let url = format!("{scheme}://{}{}", parts.authority(), if port.is_none() { default_port } else { "" });
+        let url = format!(
+            "{scheme}://{}{}",
+            parts.authority(),
+            if port.is_none() { default_port } else { "" }
+        );
         match url.parse::<Uri>() {
-            Ok(url) if !host.is_empty() && url.port_u16().is_some() => Ok(Self { setting: setting.to_owned(), url }),
+            Ok(url) if !host.is_empty() && url.port_u16().is_some() => Ok(Self {
+                setting: setting.to_owned(),
+                url,
+            }),
             _ => bail!("{setting} is not the URL of a proxy; write http://HOST:PORT, and percent-encode a password"),
         }
     }
@@ -74,13 +81,20 @@ impl ProxyConvention {
         };
         let url = url.to_ascii_lowercase();
         let url = UrlParts::split(&url);
-        let (name, default_port) =
-            if url.scheme == Some("https") { ("HTTPS_PROXY", "443") } else { ("HTTP_PROXY", "80") };
+        let (name, default_port) = if url.scheme == Some("https") {
+            ("HTTPS_PROXY", "443")
+        } else {
+            ("HTTP_PROXY", "80")
+        };
         let (host, port) = url.host_and_port();
         let host = host.trim_matches(['[', ']']);
         let port = port.unwrap_or(default_port);
         let exceptions = variable("NO_PROXY").unwrap_or_default().0.to_ascii_lowercase();
-        if self.is_local(host) || exceptions.split(',').any(|entry| self.covers_host(entry.trim(), host, port)) {
+        if self.is_local(host)
+            || exceptions
+                .split(',')
+                .any(|entry| self.covers_host(entry.trim(), host, port))
+        {
             return Ok(None);
         }
         let proxy = variable(name).or_else(|| variable("ALL_PROXY").filter(|_| self == Self::Http));
@@ -99,7 +113,10 @@ impl ProxyConvention {
     /// Whether an entry of `NO_PROXY` matches. A malformed one matches nothing.
     fn covers_host(self, entry: &str, host: &str, port: &str) -> bool {
         let address = host.parse::<IpAddr>().ok();
-        if let Ok(network) = entry.parse::<IpNet>().or_else(|_| entry.parse::<IpAddr>().map(IpNet::from)) {
+        if let Ok(network) = entry
+            .parse::<IpNet>()
+            .or_else(|_| entry.parse::<IpAddr>().map(IpNet::from))
+        {
             return address.is_some_and(|address| network.contains(&address));
         }
         let (name, only_port) = entry.rsplit_once(':').unwrap_or((entry, port));
@@ -119,7 +136,12 @@ mod tests {
     use super::ProxyConvention::{self, AwsCli, Http, Kubectl};
 
     fn chosen_setting(convention: ProxyConvention, url: &str, variables: &[(&str, &str)]) -> Option<String> {
-        let read = |name: &str| variables.iter().find(|(key, _)| *key == name).map(|(_, value)| (*value).to_owned());
+        let read = |name: &str| {
+            variables
+                .iter()
+                .find(|(key, _)| *key == name)
+                .map(|(_, value)| (*value).to_owned())
+        };
         convention.choose_from(url, read).unwrap().map(|proxy| proxy.setting)
     }
 

@@ -42,7 +42,9 @@ pub(crate) fn query_node(
         // The receiver may have timed out.
         let _ = done.send(connect(&at, tls, options).and_then(|stream| fetch_info(stream, &at)));
     });
-    let result = waiting.recv_timeout(options.timeout).unwrap_or_else(|_| Err(anyhow!("no answer in time")));
+    let result = waiting
+        .recv_timeout(options.timeout)
+        .unwrap_or_else(|_| Err(anyhow!("no answer in time")));
     result.map_err(|error| {
         let why = error.to_string();
         // The server may echo the password.
@@ -72,9 +74,17 @@ fn connect(address: &str, tls: bool, options: QueryOptions) -> anyhow::Result<Bo
         match TcpStream::connect_timeout(&socket, options.timeout) {
             Ok(stream) => {
                 let timeout = Some(options.timeout);
-                stream.set_read_timeout(timeout).map_err(|error| error_message(&error))?;
-                stream.set_write_timeout(timeout).map_err(|error| error_message(&error))?;
-                return if tls { wrap_tls(stream, address) } else { Ok(Box::new(stream)) };
+                stream
+                    .set_read_timeout(timeout)
+                    .map_err(|error| error_message(&error))?;
+                stream
+                    .set_write_timeout(timeout)
+                    .map_err(|error| error_message(&error))?;
+                return if tls {
+                    wrap_tls(stream, address)
+                } else {
+                    Ok(Box::new(stream))
+                };
             }
             Err(error) => why = error.into(),
         }
@@ -84,11 +94,15 @@ fn connect(address: &str, tls: bool, options: QueryOptions) -> anyhow::Result<Bo
 
 fn wrap_tls(stream: TcpStream, address: &str) -> anyhow::Result<Box<dyn ReadWrite>> {
     let tls = ClientTlsFiles::from_env()?;
-    let pem = tls.ca.context("the node requires TLS, but HAGEN_TLS_CA names no certificate authority")?;
+    let pem = tls
+        .ca
+        .context("the node requires TLS, but HAGEN_TLS_CA names no certificate authority")?;
     let mut roots = RootCertStore::empty();
     for certificate in CertificateDer::pem_slice_iter(&pem) {
         let certificate = certificate.map_err(|error| anyhow!("HAGEN_TLS_CA: {error}"))?;
-        roots.add(certificate).map_err(|error| anyhow!("HAGEN_TLS_CA: {error}"))?;
+        roots
+            .add(certificate)
+            .map_err(|error| anyhow!("HAGEN_TLS_CA: {error}"))?;
     }
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let config = ClientConfig::builder_with_provider(provider)
@@ -105,7 +119,10 @@ fn wrap_tls(stream: TcpStream, address: &str) -> anyhow::Result<Box<dyn ReadWrit
                 .map_err(|error| error_message(&error))?
         }
     };
-    let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
+    let host = address
+        .rsplit_once(':')
+        .map_or(address, |(host, _)| host)
+        .trim_matches(['[', ']']);
     let name = ServerName::try_from(host.to_owned()).map_err(|error| error_message(&error))?;
     let connection = ClientConnection::new(Arc::new(config), name).map_err(|error| error_message(&error))?;
     Ok(Box::new(StreamOwned::new(connection, stream)))
@@ -115,7 +132,11 @@ fn fetch_info(stream: Box<dyn ReadWrite>, address: &str) -> anyhow::Result<Redis
     let mut stream = BufReader::new(stream);
     if let Some(password) = env::var("REDISCLI_AUTH").ok().filter(|password| !password.is_empty()) {
         let user = env::var("HAGEN_REDIS_USER").ok().filter(|user| !user.is_empty());
-        let words: Vec<&str> = ["AUTH"].into_iter().chain(user.as_deref()).chain([password.as_str()]).collect();
+        let words: Vec<&str> = ["AUTH"]
+            .into_iter()
+            .chain(user.as_deref())
+            .chain([password.as_str()])
+            .collect();
         send_command(&mut stream, &words)?;
         read_reply(&mut stream)?;
     }
@@ -137,14 +158,23 @@ fn fetch_info(stream: Box<dyn ReadWrite>, address: &str) -> anyhow::Result<Redis
         let text = read_reply(&mut stream)?.into_iter().next().unwrap_or_default();
         standalone = layout::parse_replication(&text, address);
     }
-    Ok(RedisNodeInfo { settings, nodes, standalone })
+    Ok(RedisNodeInfo {
+        settings,
+        nodes,
+        standalone,
+    })
 }
 
 fn send_command(stream: &mut BufReader<Box<dyn ReadWrite>>, words: &[&str]) -> anyhow::Result<()> {
     let mut text = format!("*{}\r\n", words.len());
-    words.iter().for_each(|word| text.push_str(&format!("${}\r\n{word}\r\n", word.len())));
+    words
+        .iter()
+        .for_each(|word| text.push_str(&format!("${}\r\n{word}\r\n", word.len())));
     let stream = stream.get_mut();
-    stream.write_all(text.as_bytes()).and_then(|()| stream.flush()).map_err(|error| error_message(&error))
+    stream
+        .write_all(text.as_bytes())
+        .and_then(|()| stream.flush())
+        .map_err(|error| error_message(&error))
 }
 
 /// Reads one RESP reply as a list of strings.
@@ -191,7 +221,10 @@ fn read_bulk_string(stream: &mut impl BufRead, length_of: &str) -> anyhow::Resul
 
 fn read_line(stream: &mut impl BufRead) -> anyhow::Result<String> {
     let mut bytes = Vec::new();
-    stream.take(MAX_REPLY_BYTES as u64).read_until(b'\n', &mut bytes).map_err(|error| error_message(&error))?;
+    stream
+        .take(MAX_REPLY_BYTES as u64)
+        .read_until(b'\n', &mut bytes)
+        .map_err(|error| error_message(&error))?;
     if bytes.is_empty() {
         bail!("it closed the connection; does it require TLS?");
     }
@@ -208,10 +241,19 @@ mod tests {
     fn answers_are_read_as_redis_writes_them() {
         let read =
             |text: &str| read_reply(&mut Cursor::new(text.as_bytes().to_vec())).map_err(|error| error.to_string());
-        assert_eq!(read("*2\r\n$4\r\nsave\r\n$0\r\n\r\n"), Ok(vec!["save".to_owned(), String::new()]));
+        assert_eq!(
+            read("*2\r\n$4\r\nsave\r\n$0\r\n\r\n"),
+            Ok(vec!["save".to_owned(), String::new()])
+        );
         assert_eq!(read("+OK\r\n"), Ok(vec!["OK".to_owned()]));
         assert!(read("-NOAUTH Authentication required.\r\n").is_err_and(|why| why.contains("NOAUTH")));
-        for broken in ["", "HTTP/1.1 400 Bad Request\r\n", "*9999999999\r\n", "*1\r\n$5\r\nab", "*1\r\n+OK\r\n"] {
+        for broken in [
+            "",
+            "HTTP/1.1 400 Bad Request\r\n",
+            "*9999999999\r\n",
+            "*1\r\n$5\r\nab",
+            "*1\r\n+OK\r\n",
+        ] {
             assert!(read(broken).is_err(), "{broken:?}");
         }
     }

@@ -100,9 +100,11 @@ impl JsonObjectBuilder {
 
 fn record_json(record: &ResourceRecordSet) -> Value {
     let values = record.resource_records.as_ref().map(|values| {
-        Value::from_iter(
-            values.iter().map(|value| JsonObjectBuilder::default().with("Value", Some(value.value.as_str())).build()),
-        )
+        Value::from_iter(values.iter().map(|value| {
+            JsonObjectBuilder::default()
+                .with("Value", Some(value.value.as_str()))
+                .build()
+        }))
     });
     let alias = record.alias_target.as_ref().map(|alias| {
         JsonObjectBuilder::default()
@@ -166,13 +168,19 @@ fn health_check_json(check: &HealthCheck) -> Value {
                 .with("Name", Some(alarm.name.as_str()))
                 .build()
         });
-        let regions = config.regions.as_ref().map(|all| Value::from_iter(all.iter().map(|region| region.as_str())));
+        let regions = config
+            .regions
+            .as_ref()
+            .map(|all| Value::from_iter(all.iter().map(|region| region.as_str())));
         JsonObjectBuilder::default()
             .with("IPAddress", config.ip_address.as_deref())
             .with("Port", config.port)
             .with("Type", Some(config.r#type.as_str()))
             .with("ResourcePath", config.resource_path.as_deref())
-            .with("FullyQualifiedDomainName", config.fully_qualified_domain_name.as_deref())
+            .with(
+                "FullyQualifiedDomainName",
+                config.fully_qualified_domain_name.as_deref(),
+            )
             .with("SearchString", config.search_string.as_deref())
             .with("RequestInterval", config.request_interval)
             .with("FailureThreshold", config.failure_threshold)
@@ -184,7 +192,10 @@ fn health_check_json(check: &HealthCheck) -> Value {
             .with("EnableSNI", config.enable_sni)
             .with("Regions", regions)
             .with("AlarmIdentifier", alarm)
-            .with("InsufficientDataHealthStatus", config.insufficient_data_health_status.as_ref().map(|s| s.as_str()))
+            .with(
+                "InsufficientDataHealthStatus",
+                config.insufficient_data_health_status.as_ref().map(|s| s.as_str()),
+            )
             .with("RoutingControlArn", config.routing_control_arn.as_deref())
             .build()
     });

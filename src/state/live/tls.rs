@@ -18,13 +18,18 @@ impl ClientTlsFiles {
     pub(crate) fn from_env() -> anyhow::Result<Self> {
         let named = |name: &str| match env::var_os(name).filter(|path| !path.is_empty()) {
             None => Ok(None),
-            Some(path) => fs::read(&path).map(Some).map_err(|error| anyhow!("{name}={}: {error}", path.display())),
+            Some(path) => fs::read(&path)
+                .map(Some)
+                .map_err(|error| anyhow!("{name}={}: {error}", path.display())),
         };
         let own = match (named("HAGEN_TLS_CERT")?, named("HAGEN_TLS_KEY")?) {
             (Some(certificate), Some(key)) => Some((certificate, key)),
             (None, None) => None,
             _ => bail!("only one of HAGEN_TLS_CERT and HAGEN_TLS_KEY is set; set both"),
         };
-        Ok(Self { ca: named("HAGEN_TLS_CA")?, client_identity: own })
+        Ok(Self {
+            ca: named("HAGEN_TLS_CA")?,
+            client_identity: own,
+        })
     }
 }

@@ -85,7 +85,11 @@ impl RunningSources {
             return Err(SourceError::new(&name, "it is a Helm chart", hint));
         }
         if kustomize::changes_files(directory) {
-            return Err(SourceError::new(&name, "it is a Kustomization", "name it as a source if it is deployed"));
+            return Err(SourceError::new(
+                &name,
+                "it is a Kustomization",
+                "name it as a source if it is deployed",
+            ));
         }
         let entries = std::fs::read_dir(directory).and_then(Iterator::collect::<Result<Vec<_>, _>>);
         let mut entries = entries.map_err(|why| SourceError::new(&name, why, "name a readable directory"))?;
@@ -112,11 +116,18 @@ impl RunningSources {
                 }
                 Ok(kind) if kind.is_file() => self.read_found_file(&name, &path),
                 // A link may lead anywhere, and a pipe never ends.
-                _ => Err(SourceError::new(&name, "it is not a regular file", "name it as a source")),
+                _ => Err(SourceError::new(
+                    &name,
+                    "it is not a regular file",
+                    "name it as a source",
+                )),
             };
             self.gaps.extend(read.err());
         }
-        if self.texts[known..].iter().any(|text| Path::new(&text.name).parent() == Some(directory)) {
+        if self.texts[known..]
+            .iter()
+            .any(|text| Path::new(&text.name).parent() == Some(directory))
+        {
             self.paths.push(name);
         }
         Ok(())
@@ -139,18 +150,29 @@ impl RunningSources {
     fn add_bytes(&mut self, name: &str, bytes: Vec<u8>) -> Result<(), SourceError> {
         self.total_bytes += bytes.len() as u64;
         if self.total_bytes > MAX_FILE_BYTES {
-            return Err(SourceError::new(name, "the sources are larger than 1 GiB together", "dump one namespace"));
+            return Err(SourceError::new(
+                name,
+                "the sources are larger than 1 GiB together",
+                "dump one namespace",
+            ));
         }
         let mut text = recognise::decode_source(name, bytes)?;
         let index = self.texts.len();
         // This spares a large dump another pass.
-        let is_dump = text.trim_start().trim_start_matches('{').trim_start().starts_with("\"apiVersion\"");
+        let is_dump = text
+            .trim_start()
+            .trim_start_matches('{')
+            .trim_start()
+            .starts_with("\"apiVersion\"");
         if !is_dump {
             if let Some(shown) = show_raw_state(&text) {
                 self.generated.push(index);
                 text = shown;
             }
-            if recognise_output(&text).map_err(|why| SourceError::new(name, why.cause(), why.hint()))?.is_some() {
+            if recognise_output(&text)
+                .map_err(|why| SourceError::new(name, why.cause(), why.hint()))?
+                .is_some()
+            {
                 self.terraform.push(index);
                 self.texts.push(Source::new(name, text));
                 return Ok(());

@@ -45,7 +45,11 @@ pub(super) fn refuse_saved_plan(source: &str, bytes: &[u8]) -> Result<(), Source
     const NAME_OFFSET: usize = 30;
     if bytes.starts_with(b"PK\x03\x04") && bytes.get(NAME_OFFSET..).is_some_and(|name| name.starts_with(b"tf")) {
         let hint = "pass the output of `terraform show -json FILE`, run in the plan's root module";
-        return Err(SourceError::new(source, "it is a saved plan in Terraform's binary format", hint));
+        return Err(SourceError::new(
+            source,
+            "it is a saved plan in Terraform's binary format",
+            hint,
+        ));
     }
     Ok(())
 }
@@ -74,7 +78,11 @@ pub(crate) fn parse_output(source: &str, text: &str) -> Result<Option<TerraformC
 fn deserialize<T: DeserializeOwned>(source: &str, text: &str) -> Result<T, SourceError> {
     serde_json::from_str(text).map_err(|error| {
         // serde's own message quotes the value.
-        let why = format!("line {}, column {}: a field is missing or has the wrong form", error.line(), error.column());
+        let why = format!(
+            "line {}, column {}: a field is missing or has the wrong form",
+            error.line(),
+            error.column()
+        );
         SourceError::new(source, why, TerraformRefusal::Malformed.hint())
     })
 }

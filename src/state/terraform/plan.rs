@@ -92,13 +92,21 @@ impl From<WrittenResourceChange> for ResourceChange {
             _ => PlannedAction::Unknown,
         };
         // Later steps of a path can be keys of a sensitive map.
-        let forced_by = change.replace_paths.iter().flatten().filter_map(|path| path[0].as_str());
+        let forced_by = change
+            .replace_paths
+            .iter()
+            .flatten()
+            .filter_map(|path| path[0].as_str());
         Self {
             address: ResourceAddress::new(written.kind, &written.address, written.deposed),
             action,
             forced_by: forced_by.map(str::to_owned).collect(),
             before: change.before,
-            after: if action == PlannedAction::Keep { Value::Null } else { change.after },
+            after: if action == PlannedAction::Keep {
+                Value::Null
+            } else {
+                change.after
+            },
             after_unknown: change.after_unknown,
             is_managed: is_managed(&written.mode),
         }
@@ -126,7 +134,11 @@ impl From<WrittenPlan> for TerraformPlan {
         Self {
             changes: managed(written.resource_changes),
             drift: managed(written.resource_drift),
-            invocations: written.action_invocations.into_iter().map(|action| action.address).collect(),
+            invocations: written
+                .action_invocations
+                .into_iter()
+                .map(|action| action.address)
+                .collect(),
             deferred: written.deferred_changes.len(),
             is_partial: written.complete == Some(false),
         }

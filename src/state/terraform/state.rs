@@ -20,9 +20,16 @@ pub(crate) struct ResourceAddress {
 
 impl ResourceAddress {
     pub(super) fn new(kind: String, address: &str, deposed: Option<String>) -> Self {
-        let start = address.rfind(&format!(".{kind}.")).filter(|_| address.starts_with("module."));
+        let start = address
+            .rfind(&format!(".{kind}."))
+            .filter(|_| address.starts_with("module."));
         let (module, local) = address.split_at(start.map_or(0, |dot| dot + 1));
-        Self { kind, module: module.to_owned(), local: local.to_owned(), deposed }
+        Self {
+            kind,
+            module: module.to_owned(),
+            local: local.to_owned(),
+            deposed,
+        }
     }
 }
 

@@ -23,7 +23,9 @@ pub(crate) fn verify_file_lists(artifacts: &[&Artifact], lists: &[File]) -> Vec<
     for file in lists {
         let artifact = artifacts[file.index as usize];
         let directory = artifact.path.rsplit_once('/').map_or("", |(directory, _)| directory);
-        let Some(document) = file.documents.first() else { continue };
+        let Some(document) = file.documents.first() else {
+            continue;
+        };
         match artifact.kind {
             ArtifactKind::Kustomization => {
                 let resources: Vec<&Node> = list_at(document, &["resources"]).collect();
@@ -31,7 +33,10 @@ pub(crate) fn verify_file_lists(artifacts: &[&Artifact], lists: &[File]) -> Vec<
                 if !names.is_sorted() || names.windows(2).any(|pair| pair[0] == pair[1]) {
                     found.push((
                         file.index,
-                        Fault::at(document.span.start, "the resources are not sorted, or one appears twice"),
+                        Fault::at(
+                            document.span.start,
+                            "the resources are not sorted, or one appears twice",
+                        ),
                     ));
                 }
                 for resource in resources {
@@ -39,9 +44,10 @@ pub(crate) fn verify_file_lists(artifacts: &[&Artifact], lists: &[File]) -> Vec<
                     match applied.get_mut(path.as_str()) {
                         Some(seen) => *seen = true,
                         None if paths.contains(format!("{path}/kustomization.yaml").as_str()) => {}
-                        None => {
-                            found.push((file.index, Fault::at(resource.span.start, format!("there is no file {path}"))))
-                        }
+                        None => found.push((
+                            file.index,
+                            Fault::at(resource.span.start, format!("there is no file {path}")),
+                        )),
                     }
                 }
             }
@@ -49,7 +55,10 @@ pub(crate) fn verify_file_lists(artifacts: &[&Artifact], lists: &[File]) -> Vec<
                 for rules in list_at(document, &["rule_files"]) {
                     let path = resolve_path(directory, &text(rules));
                     if !paths.contains(path.as_str()) {
-                        found.push((file.index, Fault::at(rules.span.start, format!("there is no rule file {path}"))));
+                        found.push((
+                            file.index,
+                            Fault::at(rules.span.start, format!("there is no rule file {path}")),
+                        ));
                     }
                 }
             }
@@ -58,7 +67,10 @@ pub(crate) fn verify_file_lists(artifacts: &[&Artifact], lists: &[File]) -> Vec<
     }
     for (artifact, index) in artifacts.iter().zip(0..) {
         if applied.get(artifact.path.as_str()) == Some(&false) {
-            found.push((index, Fault::at(0, "no kustomization lists this file: it would never be applied")));
+            found.push((
+                index,
+                Fault::at(0, "no kustomization lists this file: it would never be applied"),
+            ));
         }
     }
     found
@@ -66,7 +78,11 @@ pub(crate) fn verify_file_lists(artifacts: &[&Artifact], lists: &[File]) -> Vec<
 
 /// A relative path, from a directory.
 fn resolve_path(directory: &str, path: &str) -> String {
-    let mut parts: Vec<&str> = if directory.is_empty() { Vec::new() } else { directory.split('/').collect() };
+    let mut parts: Vec<&str> = if directory.is_empty() {
+        Vec::new()
+    } else {
+        directory.split('/').collect()
+    };
     for part in path.split('/') {
         match part {
             "." | "" => {}

@@ -18,7 +18,9 @@ pub(crate) fn find_dead_ends(world: &RegionObjects<'_, '_>, domain: &str) -> Vec
     let hosts = objects_of_kind(world.files, "ServiceEntry").flat_map(|entry| list_at(entry.node, &["spec", "hosts"]));
     let declared: BTreeSet<&str> = hosts.filter_map(|host| Some(&*host.scalar()?.text)).collect();
     for rule in objects_of_kind(world.files, "VirtualService") {
-        let routes = ["http", "tls", "tcp"].into_iter().flat_map(|kind| list_at(rule.node, &["spec", kind]));
+        let routes = ["http", "tls", "tcp"]
+            .into_iter()
+            .flat_map(|kind| list_at(rule.node, &["spec", kind]));
         let targets = routes.flat_map(|route| list_at(route, &["route"]));
         for host in targets.filter_map(|way| node_at(way, &["destination", "host"])) {
             self::check_mesh_host(world, domain, &declared, (rule, host), &mut found);
@@ -63,15 +65,25 @@ fn check_parent_refs(world: &RegionObjects<'_, '_>, route: Object<'_>, found: &m
         // A Gateway that is named with its namespace may belong to somebody else.
         let Some(gateway) = world.get(kind, namespace, name) else {
             if parent.get("namespace").is_none() {
-                found.push(object_fault(route, parent, format!("there is no {kind} `{name}` to attach to")));
+                found.push(object_fault(
+                    route,
+                    parent,
+                    format!("there is no {kind} `{name}` to attach to"),
+                ));
             }
             continue;
         };
-        let Some(section) = parent.get("sectionName") else { continue };
+        let Some(section) = parent.get("sectionName") else {
+            continue;
+        };
         let wanted = section.scalar().map(|scalar| &*scalar.text);
         if !list_at(gateway.node, &["spec", "listeners"]).any(|listener| text_at(listener, &["name"]) == wanted) {
             let shown = wanted.unwrap_or_default();
-            found.push(object_fault(route, section, format!("{kind} `{name}` has no listener `{shown}`")));
+            found.push(object_fault(
+                route,
+                section,
+                format!("{kind} `{name}` has no listener `{shown}`"),
+            ));
         }
     }
 }
@@ -93,7 +105,11 @@ fn check_mesh_host(
         None if !host.contains(['.', '*']) => host,
         None => {
             if !host.starts_with('*') && !declared.contains(host) {
-                found.push(object_fault(by, at, format!("no ServiceEntry declares the host `{host}`")));
+                found.push(object_fault(
+                    by,
+                    at,
+                    format!("no ServiceEntry declares the host `{host}`"),
+                ));
             }
             return;
         }

@@ -15,9 +15,17 @@ fn require_object(
     (kind, name): (&str, &Node),
     found: &mut Vec<FileFault>,
 ) {
-    let namespace = if kind == "PriorityClass" { WHOLE_CLUSTER } else { by.namespace() };
+    let namespace = if kind == "PriorityClass" {
+        WHOLE_CLUSTER
+    } else {
+        by.namespace()
+    };
     if world.get(kind, namespace, scalar_text(name)).is_none() {
-        found.push(object_fault(by, name, format!("there is no {kind} `{}`", scalar_text(name))));
+        found.push(object_fault(
+            by,
+            name,
+            format!("there is no {kind} `{}`", scalar_text(name)),
+        ));
     }
 }
 
@@ -30,7 +38,9 @@ pub(crate) fn check_operator_selector(
 ) -> bool {
     let labels = selector.get("matchLabels").unwrap_or(selector);
     let owners = [("Cluster", CLUSTER_LABEL), ("Pooler", POOL_LABEL)];
-    let owner = owners.into_iter().find_map(|(kind, label)| Some((kind, labels.get(label)?)));
+    let owner = owners
+        .into_iter()
+        .find_map(|(kind, label)| Some((kind, labels.get(label)?)));
     let Some((kind, name)) = owner else { return false };
     let is_rendered = world.get(kind, by.namespace(), scalar_text(name)).is_some();
     if !is_rendered && !is_created_by_job(world, scalar_text(name)) {
@@ -41,10 +51,14 @@ pub(crate) fn check_operator_selector(
 
 /// Whether a Role lets a job create a Cluster of this name, as a test restore does.
 fn is_created_by_job(world: &RegionObjects<'_, '_>, name: &str) -> bool {
-    objects_of_kind(world.files, "Role").flat_map(|role| list_at(role.node, &["rules"])).any(|rule| {
-        let wanted = [("resourceNames", name), ("resources", "clusters"), ("verbs", "create")];
-        wanted.into_iter().all(|(field, value)| list_at(rule, &[field]).any(|item| scalar_text(item) == value))
-    })
+    objects_of_kind(world.files, "Role")
+        .flat_map(|role| list_at(role.node, &["rules"]))
+        .any(|rule| {
+            let wanted = [("resourceNames", name), ("resources", "clusters"), ("verbs", "create")];
+            wanted
+                .into_iter()
+                .all(|(field, value)| list_at(rule, &[field]).any(|item| scalar_text(item) == value))
+        })
 }
 
 /// Reports dangling references and schedules that the operator would accept and then wait on or misread.

@@ -20,7 +20,9 @@ pub(crate) fn find_missing_references(world: &RegionObjects<'_, '_>, external: &
         check_config_references(world, pods, (&secrets, external), &mut found);
     }
     for set in objects_of_kind(world.files, "StatefulSet") {
-        let Some(service) = node_at(set.node, &["spec", "serviceName"]) else { continue };
+        let Some(service) = node_at(set.node, &["spec", "serviceName"]) else {
+            continue;
+        };
         let name = scalar_text(service);
         if world.get("Service", set.namespace(), name).is_none() {
             found.push(object_fault(
@@ -54,7 +56,9 @@ fn index_secrets<'a>(world: &RegionObjects<'_, 'a>) -> SecretKeyIndex<'a> {
         let name = text_at(object.node, &["spec", "target", "name"]).unwrap_or(object.name());
         let any = [["spec", "dataFrom"].as_slice(), &["spec", "target", "template"]];
         let any = any.into_iter().any(|path| node_at(object.node, path).is_some());
-        let keys = list_at(object.node, &["spec", "data"]).filter_map(|data| text_at(data, &["secretKey"])).collect();
+        let keys = list_at(object.node, &["spec", "data"])
+            .filter_map(|data| text_at(data, &["secretKey"]))
+            .collect();
         secrets.insert((object.namespace(), name), if any { None } else { Some(keys) });
     }
     for object in objects_of_kind(world.files, "Certificate") {
@@ -91,7 +95,11 @@ fn check_pod_spec(
             && !external.contains(name)
             && world.get("PriorityClass", WHOLE_CLUSTER, name).is_none()
         {
-            found.push(object_fault(owner, class, format!("there is no PriorityClass `{name}`: no pod would start")));
+            found.push(object_fault(
+                owner,
+                class,
+                format!("there is no PriorityClass `{name}`: no pod would start"),
+            ));
         }
     }
 }
@@ -100,11 +108,17 @@ fn check_container(owner: Object<'_>, container: &Node, found: &mut Vec<FileFaul
     if container.get("image").is_none() {
         found.push(object_fault(owner, container, "a container has no image"));
     }
-    let handlers =
-        ["startupProbe", "livenessProbe", "readinessProbe"].into_iter().filter_map(|probe| container.get(probe));
-    let hooks = ["postStart", "preStop"].into_iter().filter_map(|hook| node_at(container, &["lifecycle", hook]));
+    let handlers = ["startupProbe", "livenessProbe", "readinessProbe"]
+        .into_iter()
+        .filter_map(|probe| container.get(probe));
+    let hooks = ["postStart", "preStop"]
+        .into_iter()
+        .filter_map(|hook| node_at(container, &["lifecycle", hook]));
     for handler in handlers.chain(hooks) {
-        for port in ["httpGet", "tcpSocket"].into_iter().filter_map(|kind| node_at(handler, &[kind, "port"])) {
+        for port in ["httpGet", "tcpSocket"]
+            .into_iter()
+            .filter_map(|kind| node_at(handler, &[kind, "port"]))
+        {
             let name = scalar_text(port);
             let named = |port: &Node| text_at(port, &["name"]) == Some(name);
             if name.parse::<i64>().is_err() && !list_at(container, &["ports"]).any(named) {
@@ -126,7 +140,11 @@ fn check_mounts(pods: &Pods<'_>, container: &Node, found: &mut Vec<FileFault>) {
             || claims.any(|claim| text_at(claim, &["metadata", "name"]) == name);
         if !exists {
             let shown = name.unwrap_or_default();
-            found.push(object_fault(pods.object, mount, format!("there is no volume `{shown}` to mount")));
+            found.push(object_fault(
+                pods.object,
+                mount,
+                format!("there is no volume `{shown}` to mount"),
+            ));
         }
     }
 }
@@ -136,7 +154,10 @@ fn config_references<'a>(pods: &Pods<'a>) -> Vec<(&'static str, &'a Node)> {
     let mut wanted = Vec::new();
     let mut collect = |node: &'a Node, keys: [&str; 2]| {
         wanted.extend(
-            ["ConfigMap", "Secret"].into_iter().zip(keys).filter_map(|(kind, key)| Some((kind, node.get(key)?))),
+            ["ConfigMap", "Secret"]
+                .into_iter()
+                .zip(keys)
+                .filter_map(|(kind, key)| Some((kind, node.get(key)?))),
         );
     };
     for container in all_containers(pods) {
@@ -162,20 +183,34 @@ fn check_config_references(
         if text_at(reference, &["optional"]) == Some("true") {
             continue;
         }
-        let name = text_at(reference, &["name"]).or_else(|| text_at(reference, &["secretName"])).unwrap_or_default();
+        let name = text_at(reference, &["name"])
+            .or_else(|| text_at(reference, &["secretName"]))
+            .unwrap_or_default();
         let items = list_at(reference, &["items"]).filter_map(|item| item.get("key"));
         let keys: Vec<&Node> = items.chain(reference.get("key")).collect();
         if kind == "ConfigMap" {
             let Some(map) = world.get("ConfigMap", owner.namespace(), name) else {
-                let missing =
-                    || object_fault(owner, reference, format!("there is no ConfigMap `{name}`: no pod would start"));
+                let missing = || {
+                    object_fault(
+                        owner,
+                        reference,
+                        format!("there is no ConfigMap `{name}`: no pod would start"),
+                    )
+                };
                 found.extend((!external.contains(name)).then(missing));
                 continue;
             };
-            let has =
-                |key: &str| ["data", "binaryData"].into_iter().any(|part| node_at(map.node, &[part, key]).is_some());
+            let has = |key: &str| {
+                ["data", "binaryData"]
+                    .into_iter()
+                    .any(|part| node_at(map.node, &[part, key]).is_some())
+            };
             for key in keys.into_iter().filter(|key| !has(scalar_text(key))) {
-                found.push(object_fault(owner, key, format!("ConfigMap `{name}` has no key `{}`", scalar_text(key))));
+                found.push(object_fault(
+                    owner,
+                    key,
+                    format!("ConfigMap `{name}` has no key `{}`", scalar_text(key)),
+                ));
             }
             continue;
         }
@@ -204,7 +239,10 @@ fn check_config_references(
 }
 
 fn are_certificate_keys(keys: &[&Node]) -> bool {
-    !keys.is_empty() && keys.iter().all(|key| matches!(scalar_text(key), "tls.crt" | "tls.key" | "ca.crt"))
+    !keys.is_empty()
+        && keys
+            .iter()
+            .all(|key| matches!(scalar_text(key), "tls.crt" | "tls.key" | "ca.crt"))
 }
 
 fn check_binding(world: &RegionObjects<'_, '_>, binding: Object<'_>, found: &mut Vec<FileFault>) {
@@ -212,7 +250,11 @@ fn check_binding(world: &RegionObjects<'_, '_>, binding: Object<'_>, found: &mut
         let part = |key: &str| text_at(role, &[key]).unwrap_or_default();
         let kind = part("kind");
         let name = part("name");
-        let namespace = if kind == "Role" { binding.namespace() } else { WHOLE_CLUSTER };
+        let namespace = if kind == "Role" {
+            binding.namespace()
+        } else {
+            WHOLE_CLUSTER
+        };
         let builtin = kind == "ClusterRole"
             && (name.starts_with("system:") || ["view", "edit", "admin", "cluster-admin"].contains(&name));
         if !builtin && world.get(kind, namespace, name).is_none() {
@@ -227,7 +269,11 @@ fn check_binding(world: &RegionObjects<'_, '_>, binding: Object<'_>, found: &mut
             && ours
             && world.get("ServiceAccount", namespace, name).is_none()
         {
-            found.push(object_fault(binding, subject, format!("there is no ServiceAccount `{name}`")));
+            found.push(object_fault(
+                binding,
+                subject,
+                format!("there is no ServiceAccount `{name}`"),
+            ));
         }
     }
 }

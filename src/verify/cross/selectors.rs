@@ -24,7 +24,9 @@ pub(crate) fn find_missing_targets(world: &RegionObjects<'_, '_>) -> Vec<FileFau
 }
 
 fn check_service(world: &RegionObjects<'_, '_>, service: Object<'_>, found: &mut Vec<FileFault>) {
-    let Some(selector) = service_selector(service) else { return };
+    let Some(selector) = service_selector(service) else {
+        return;
+    };
     if check_controller_selector(world, service, selector, found) {
         return;
     }
@@ -33,9 +35,16 @@ fn check_service(world: &RegionObjects<'_, '_>, service: Object<'_>, found: &mut
         return;
     }
     if let Some(pod) = text_at(selector, &["statefulset.kubernetes.io/pod-name"])
-        && !pods.iter().any(|p| pod.strip_prefix(p.object.name()).is_some_and(|rest| rest.starts_with('-')))
+        && !pods.iter().any(|p| {
+            pod.strip_prefix(p.object.name())
+                .is_some_and(|rest| rest.starts_with('-'))
+        })
     {
-        found.push(object_fault(service, selector, format!("no StatefulSet creates a pod `{pod}`")));
+        found.push(object_fault(
+            service,
+            selector,
+            format!("no StatefulSet creates a pod `{pod}`"),
+        ));
     }
     for target in service_ports(service).filter_map(|port| port.get("targetPort").or_else(|| port.get("port"))) {
         check_port(service, target, &pods, found);
@@ -63,22 +72,33 @@ pub(crate) fn check_controller_selector(
 
 /// Finds a port that none of the pods has.
 fn check_port(by: Object<'_>, port: &Node, pods: &[&Pods<'_>], found: &mut Vec<FileFault>) {
-    let Some(text) = port.scalar().map(|scalar| &*scalar.text) else { return };
+    let Some(text) = port.scalar().map(|scalar| &*scalar.text) else {
+        return;
+    };
     let has = |pods: &&Pods<'_>| {
         let injected = pods.labels.get("sidecar.istio.io/inject") == Some(&"true");
         let number = text.parse::<i64>().ok();
         injected && text == SIDECAR_METRICS
-            || pods.ports().into_iter().any(|(name, port)| name == text || Some(port) == number)
+            || pods
+                .ports()
+                .into_iter()
+                .any(|(name, port)| name == text || Some(port) == number)
     };
     if !pods.iter().any(has) {
-        found.push(object_fault(by, port, format!("no container of its pods has the port `{text}`")));
+        found.push(object_fault(
+            by,
+            port,
+            format!("no container of its pods has the port `{text}`"),
+        ));
     }
 }
 
 /// Checks that PodMonitors select pods that have the scraped port.
 fn check_pod_monitors(world: &RegionObjects<'_, '_>, found: &mut Vec<FileFault>) {
     for monitor in objects_of_kind(world.files, "PodMonitor") {
-        let Some(selector) = node_at(monitor.node, &["spec", "selector"]) else { continue };
+        let Some(selector) = node_at(monitor.node, &["spec", "selector"]) else {
+            continue;
+        };
         if check_controller_selector(world, monitor, selector, found) {
             continue;
         }
@@ -109,15 +129,28 @@ fn check_service_monitors(world: &RegionObjects<'_, '_>, found: &mut Vec<FileFau
         .map(|service| (service, string_map(node_at(service.node, &["metadata", "labels"]))))
         .collect();
     let mut labelled = ByLabel::default();
-    services.iter().enumerate().for_each(|(number, (_, labels))| labelled.add(number, labels));
+    services
+        .iter()
+        .enumerate()
+        .for_each(|(number, (_, labels))| labelled.add(number, labels));
     for monitor in objects_of_kind(world.files, "ServiceMonitor") {
-        let Some(selector) = node_at(monitor.node, &["spec", "selector"]) else { continue };
+        let Some(selector) = node_at(monitor.node, &["spec", "selector"]) else {
+            continue;
+        };
         let wanted = Selector::Labels(selector);
-        let near = labelled.candidates(wanted).unwrap_or_else(|| (0..services.len()).collect());
-        let picked = near.into_iter().filter_map(|number| services.get(number)).filter(|(_, has)| wanted.matches(has));
+        let near = labelled
+            .candidates(wanted)
+            .unwrap_or_else(|| (0..services.len()).collect());
+        let picked = near
+            .into_iter()
+            .filter_map(|number| services.get(number))
+            .filter(|(_, has)| wanted.matches(has));
         let picked: Vec<Object<'_>> = picked.map(|(service, _)| *service).collect();
         for namespace in monitored_namespaces(monitor) {
-            let in_namespace = picked.iter().copied().filter(|service| service.namespace() == namespace);
+            let in_namespace = picked
+                .iter()
+                .copied()
+                .filter(|service| service.namespace() == namespace);
             let in_namespace: Vec<Object<'_>> = in_namespace.collect();
             if in_namespace.is_empty() {
                 found.push(object_fault(
@@ -134,7 +167,11 @@ fn check_service_monitors(world: &RegionObjects<'_, '_>, found: &mut Vec<FileFau
                     .any(|service| service_ports(*service).any(|port| text_at(port, &["name"]) == text))
                 {
                     let shown = text.unwrap_or_default();
-                    found.push(object_fault(monitor, port, format!("no Service that it selects has a port `{shown}`")));
+                    found.push(object_fault(
+                        monitor,
+                        port,
+                        format!("no Service that it selects has a port `{shown}`"),
+                    ));
                 }
             }
         }
@@ -145,5 +182,9 @@ fn check_service_monitors(world: &RegionObjects<'_, '_>, found: &mut Vec<FileFau
 fn monitored_namespaces(monitor: Object<'_>) -> Vec<&str> {
     let names = list_at(monitor.node, &["spec", "namespaceSelector", "matchNames"]);
     let names: Vec<&str> = names.filter_map(|name| Some(&*name.scalar()?.text)).collect();
-    if names.is_empty() { vec![monitor.namespace()] } else { names }
+    if names.is_empty() {
+        vec![monitor.namespace()]
+    } else {
+        names
+    }
 }

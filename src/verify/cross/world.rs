@@ -26,9 +26,15 @@ impl<'v, 'a> RegionObjects<'v, 'a> {
     pub(crate) fn new(files: &'a FileSet, cluster: &'v Cluster<'a>) -> Self {
         let mut by_name = BTreeMap::new();
         for object in all_objects(files) {
-            by_name.entry((object.kind(), object.namespace(), object.name())).or_insert(object);
+            by_name
+                .entry((object.kind(), object.namespace(), object.name()))
+                .or_insert(object);
         }
-        Self { files, cluster, by_name }
+        Self {
+            files,
+            cluster,
+            by_name,
+        }
     }
 
     /// An object by kind, namespace and name.
@@ -52,9 +58,16 @@ impl<'v, 'a> RegionObjects<'v, 'a> {
             let group = version.rsplit_once('/').map_or("", |(group, _)| group);
             if let Some(first) = seen.insert((group, object.kind(), object.namespace(), object.name()), object) {
                 let line = first.node.span.start;
-                let place =
-                    if first.node.span.file == object.node.span.file { "in this file" } else { "in another file" };
-                found.push(object_fault(object, object.node, format!("appears twice, first on line {line} {place}")));
+                let place = if first.node.span.file == object.node.span.file {
+                    "in this file"
+                } else {
+                    "in another file"
+                };
+                found.push(object_fault(
+                    object,
+                    object.node,
+                    format!("appears twice, first on line {line} {place}"),
+                ));
             }
         }
         found
@@ -63,12 +76,28 @@ impl<'v, 'a> RegionObjects<'v, 'a> {
 
 /// A fault of an object, at a node in it.
 pub(crate) fn object_fault(object: Object<'_>, at: &Node, message: impl AsRef<str>) -> FileFault {
-    let line = if at.span.start > 0 { at.span.start } else { object.node.span.start };
-    (object.node.span.file, Fault::at(line, format!("{} {}: {}", object.kind(), object.name(), message.as_ref())))
+    let line = if at.span.start > 0 {
+        at.span.start
+    } else {
+        object.node.span.start
+    };
+    (
+        object.node.span.file,
+        Fault::at(
+            line,
+            format!("{} {}: {}", object.kind(), object.name(), message.as_ref()),
+        ),
+    )
 }
 
 pub(crate) fn format_selector(selector: &Node) -> String {
-    let labels = selector.get("matchLabels").unwrap_or(selector).map().unwrap_or_default();
-    let pairs = labels.iter().filter_map(|entry| Some(format!("{}={}", entry.key, entry.value.scalar()?.text)));
+    let labels = selector
+        .get("matchLabels")
+        .unwrap_or(selector)
+        .map()
+        .unwrap_or_default();
+    let pairs = labels
+        .iter()
+        .filter_map(|entry| Some(format!("{}={}", entry.key, entry.value.scalar()?.text)));
     pairs.collect::<Vec<_>>().join(",")
 }

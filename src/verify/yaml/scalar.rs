@@ -66,9 +66,16 @@ pub(crate) fn parse_plain(text: &str, line: u32) -> Result<Value<'_>, StrictYaml
         _ => {}
     }
     if first.is_ascii_alphabetic() || first == b'/' {
-        let word =
-            text.len() <= 3 && matches!(text.to_ascii_lowercase().as_str(), "y" | "n" | "yes" | "no" | "on" | "off");
-        return if word { Err(ambiguity_error(text, line)) } else { Ok(Value::Text(Cow::Borrowed(text))) };
+        let word = text.len() <= 3
+            && matches!(
+                text.to_ascii_lowercase().as_str(),
+                "y" | "n" | "yes" | "no" | "on" | "off"
+            );
+        return if word {
+            Err(ambiguity_error(text, line))
+        } else {
+            Ok(Value::Text(Cow::Borrowed(text)))
+        };
     }
     parse_numeric(text, line)
 }
@@ -114,7 +121,9 @@ fn parse_numeric(text: &str, line: u32) -> Result<Value<'_>, StrictYamlError> {
 
 /// Whether a text is a number for a reader of YAML 1.1: `1_000`, `22:22`, `.5`, `012.5`. An address is none.
 fn is_yaml11_number(text: &str) -> bool {
-    let form = text.bytes().all(|b| b.is_ascii_digit() || matches!(b, b'_' | b':' | b'.'));
+    let form = text
+        .bytes()
+        .all(|b| b.is_ascii_digit() || matches!(b, b'_' | b':' | b'.'));
     let first = text.split(':').next().unwrap_or(text);
     form && if first.len() < text.len() {
         !first.contains('.')
@@ -135,7 +144,10 @@ fn has_exponent(text: &str) -> bool {
 }
 
 fn ambiguity_error(text: &str, line: u32) -> StrictYamlError {
-    StrictYamlError::Fault(Fault::at(line, format!("`{text}` is not quoted, and YAML parsers disagree on its type")))
+    StrictYamlError::Fault(Fault::at(
+        line,
+        format!("`{text}` is not quoted, and YAML parsers disagree on its type"),
+    ))
 }
 
 fn parse_single_quoted(text: &str) -> Result<(Value<'_>, &str), StrictYamlError> {
@@ -147,7 +159,11 @@ fn parse_single_quoted(text: &str) -> Result<(Value<'_>, &str), StrictYamlError>
             continue;
         }
         let inner = &body[..at];
-        let value = if inner.contains("''") { Cow::Owned(inner.replace("''", "'")) } else { Cow::Borrowed(inner) };
+        let value = if inner.contains("''") {
+            Cow::Owned(inner.replace("''", "'"))
+        } else {
+            Cow::Borrowed(inner)
+        };
         return Ok((Value::Text(value), &body[at + 1..]));
     }
     Err(StrictYamlError::Unsupported)
@@ -222,7 +238,10 @@ fn parse_flow_list(text: &str, line: u32, depth: usize) -> Result<(Value<'_>, &s
         if let Some(rest) = rest.strip_prefix(']') {
             return Ok((Value::List(items), rest));
         }
-        rest = rest.strip_prefix(',').ok_or(StrictYamlError::Unsupported)?.trim_start_matches(' ');
+        rest = rest
+            .strip_prefix(',')
+            .ok_or(StrictYamlError::Unsupported)?
+            .trim_start_matches(' ');
     }
 }
 

@@ -20,8 +20,16 @@ fn missing_copies(sample: &Sample) -> BTreeSet<[&str; 3]> {
         is_unmet && !need["reason"].to_string().contains("expires")
     };
     let mut cells = sample.cells();
-    cells.retain(|cell| list(&cell.row["loss"]["steps"]).iter().flat_map(|step| list(&step["needs"])).any(is_missing));
-    cells.into_iter().map(|cell| [cell.scenario, cell.of, cell.item]).collect()
+    cells.retain(|cell| {
+        list(&cell.row["loss"]["steps"])
+            .iter()
+            .flat_map(|step| list(&step["needs"]))
+            .any(is_missing)
+    });
+    cells
+        .into_iter()
+        .map(|cell| [cell.scenario, cell.of, cell.item])
+        .collect()
 }
 
 #[test]
@@ -39,8 +47,10 @@ fn no_constant_creates_a_copy() {
         }
         let mut draft = sample.draft.clone();
         for name in &names {
-            let of_items =
-                missing.iter().filter(|_| !DECLARATIONS.contains(name)).map(|[.., item]| format!("{name}/{item}"));
+            let of_items = missing
+                .iter()
+                .filter(|_| !DECLARATIONS.contains(name))
+                .map(|[.., item]| format!("{name}/{item}"));
             for key in of_items.chain([(*name).to_owned()]) {
                 draft.fields["assessment"]["constants"][key] =
                     json!({"worst": "1s", "basis": "guess", "date": "2026-12-01"});

@@ -15,7 +15,9 @@ use crate::support::Shell;
 
 pub(super) fn read_table<T: DeserializeOwned>(name: &str) -> T {
     let path = format!("{}/tests/assess/properties/{name}.yaml", env!("CARGO_MANIFEST_DIR"));
-    let text = std::fs::read_to_string(path).unwrap().replace("@DIGEST", &format!("@sha256:{}", "5e".repeat(32)));
+    let text = std::fs::read_to_string(path)
+        .unwrap()
+        .replace("@DIGEST", &format!("@sha256:{}", "5e".repeat(32)));
     serde_yaml::from_str(&text).unwrap_or_else(|error| panic!("{name}: {error}"))
 }
 
@@ -44,13 +46,18 @@ pub(crate) struct Dice(pub u64);
 
 impl Dice {
     pub(crate) fn below(&mut self, limit: usize) -> usize {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.0 = self
+            .0
+            .wrapping_mul(6_364_136_223_846_793_005)
+            .wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) as usize % limit
     }
 }
 
 fn merge_into(base: &mut Value, patch: &Value) {
-    let Some(fields) = patch.as_object() else { return patch.clone_into(base) };
+    let Some(fields) = patch.as_object() else {
+        return patch.clone_into(base);
+    };
     if !base.is_object() {
         *base = json!({});
     }
@@ -73,8 +80,14 @@ pub(super) struct Draft {
 impl Draft {
     fn generate(seed: u64, platform: &str, dice: &mut Dice) -> Self {
         let mut fields = PLATFORMS.parts["common"].clone();
-        PLATFORMS.platforms[platform].iter().for_each(|part| merge_into(&mut fields, &PLATFORMS.parts[part]));
-        Self { name: format!("seed {seed}: {platform}"), fields }.with_some(&VARIATIONS, 3, dice)
+        PLATFORMS.platforms[platform]
+            .iter()
+            .for_each(|part| merge_into(&mut fields, &PLATFORMS.parts[part]));
+        Self {
+            name: format!("seed {seed}: {platform}"),
+            fields,
+        }
+        .with_some(&VARIATIONS, 3, dice)
     }
 
     /// Applies one in `odds` of the edits that fit.
@@ -89,7 +102,10 @@ impl Draft {
 
     fn with(mut self, name: &str, edit: &Edit) -> Self {
         merge_into(&mut self.fields, &edit.set);
-        Self { name: format!("{} +{name}", self.name), ..self }
+        Self {
+            name: format!("{} +{name}", self.name),
+            ..self
+        }
     }
 
     pub(super) fn satisfies(&self, conditions: &[String]) -> bool {
@@ -97,7 +113,10 @@ impl Draft {
             let positive = condition.trim_start_matches('!');
             let (pointer, values) = positive.split_once('=').unwrap_or((positive, ""));
             let matches = |found: &Value| {
-                values.is_empty() || values.split('|').any(|value| value == found.to_string().trim_matches('"'))
+                values.is_empty()
+                    || values
+                        .split('|')
+                        .any(|value| value == found.to_string().trim_matches('"'))
             };
             self.fields.pointer(pointer).is_some_and(matches) != condition.starts_with('!')
         })
@@ -110,9 +129,17 @@ impl Draft {
     pub(super) fn assess(self) -> Sample {
         let result = Shell::with_blueprint(&self.to_yaml()).run("assess b.yaml --format json");
         let assessment = serde_json::from_str(&result.out).unwrap_or_else(|_| panic!("{}\n{}", self.name, result.err));
-        let input = Input { name: "b.yaml".to_owned(), text: self.to_yaml(), directory: None };
+        let input = Input {
+            name: "b.yaml".to_owned(),
+            text: self.to_yaml(),
+            directory: None,
+        };
         let findings = hagen::rules::check(&hagen::loading::load(&parse(vec![input]), 0, None).blueprint.unwrap());
-        Sample { draft: self, assessment, findings }
+        Sample {
+            draft: self,
+            assessment,
+            findings,
+        }
     }
 }
 
@@ -165,7 +192,10 @@ pub(super) struct Samples {
 
 impl Samples {
     pub(super) fn all(&self) -> impl Iterator<Item = &Sample> {
-        self.sound.iter().chain(&self.mixed).chain(self.weakened.iter().map(|(.., sample)| sample))
+        self.sound
+            .iter()
+            .chain(&self.mixed)
+            .chain(self.weakened.iter().map(|(.., sample)| sample))
     }
 
     fn add_seed(&mut self, seed: u64) {
@@ -174,26 +204,38 @@ impl Samples {
         let platforms: Vec<&String> = PLATFORMS.platforms.keys().collect();
         for platform in &platforms {
             self.sound.push(Draft::generate(seed, platform, dice).assess());
-            self.mixed.push(Draft::generate(seed, platform, dice).with_some(&WEAKENINGS, 12, dice).assess());
+            self.mixed.push(
+                Draft::generate(seed, platform, dice)
+                    .with_some(&WEAKENINGS, 12, dice)
+                    .assess(),
+            );
         }
         for (name, edit) in WEAKENINGS.iter() {
-            let mut fitting: Vec<usize> =
-                (first..self.sound.len()).filter(|at| self.sound[*at].draft.satisfies(&edit.when)).collect();
+            let mut fitting: Vec<usize> = (first..self.sound.len())
+                .filter(|at| self.sound[*at].draft.satisfies(&edit.when))
+                .collect();
             if fitting.is_empty() {
-                let mut drafts =
-                    platforms.iter().cycle().take(500).map(|platform| Draft::generate(seed, platform, dice));
+                let mut drafts = platforms
+                    .iter()
+                    .cycle()
+                    .take(500)
+                    .map(|platform| Draft::generate(seed, platform, dice));
                 let draft = drafts.find(|draft| draft.satisfies(&edit.when));
                 fitting.push(self.sound.len());
-                self.sound.push(draft.unwrap_or_else(|| panic!("{name} fits no blueprint")).assess());
+                self.sound
+                    .push(draft.unwrap_or_else(|| panic!("{name} fits no blueprint")).assess());
             }
             let at = fitting[dice.below(fitting.len())];
-            self.weakened.push((at, edit, self.sound[at].draft.clone().with(name, edit).assess()));
+            self.weakened
+                .push((at, edit, self.sound[at].draft.clone().with(name, edit).assess()));
         }
     }
 }
 
 pub(crate) fn seeds() -> Range<u64> {
-    let Ok(text) = std::env::var("HAGEN_SEEDS") else { return 0..1 };
+    let Ok(text) = std::env::var("HAGEN_SEEDS") else {
+        return 0..1;
+    };
     let (from, to) = text.split_once("..").expect("HAGEN_SEEDS is a range, such as 0..20");
     from.parse().unwrap()..to.parse().unwrap()
 }

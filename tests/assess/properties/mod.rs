@@ -13,7 +13,11 @@ mod verdicts;
 
 /// A figure's bound (known, unknown, unbounded) and, if it is known, its worst case in whole seconds.
 fn severity(figure: &Value) -> (usize, u64) {
-    match ["known", "unknown", "unbounded"].iter().position(|bound| figure["bound"] == *bound).unwrap() {
+    match ["known", "unknown", "unbounded"]
+        .iter()
+        .position(|bound| figure["bound"] == *bound)
+        .unwrap()
+    {
         0 => (0, figure["worst"].as_f64().unwrap().ceil() as u64),
         bound => (bound, 0),
     }
@@ -35,7 +39,9 @@ impl Tally {
     fn record(&mut self, kind: &str, sample: &'static Sample, is_true: bool, describe: impl FnOnce() -> String) {
         *self.compared.entry(kind.to_owned()).or_default() += 1;
         if !is_true {
-            self.violations.entry(format!("{kind}: {}", describe())).or_insert(sample);
+            self.violations
+                .entry(format!("{kind}: {}", describe()))
+                .or_insert(sample);
         }
     }
 

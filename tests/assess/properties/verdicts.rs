@@ -12,7 +12,10 @@ use crate::assess::list;
 
 impl<'a> Cell<'a> {
     fn figures(self) -> impl Iterator<Item = (&'static str, &'a Value)> {
-        ["outage", "loss"].into_iter().map(move |name| (name, &self.row[name])).filter(|(_, figure)| !figure.is_null())
+        ["outage", "loss"]
+            .into_iter()
+            .map(move |name| (name, &self.row[name]))
+            .filter(|(_, figure)| !figure.is_null())
     }
 }
 
@@ -34,7 +37,9 @@ fn every_written_target_is_judged_or_listed() {
     let mut tally = Tally::default();
     for sample in SAMPLES.all() {
         let figures = sample.cells().into_iter().flat_map(Cell::figures);
-        let judged: BTreeSet<&str> = figures.filter_map(|(_, figure)| figure["target"]["source"].as_str()).collect();
+        let judged: BTreeSet<&str> = figures
+            .filter_map(|(_, figure)| figure["target"]["source"].as_str())
+            .collect();
         for (field, value) in written_targets("", &sample.draft.fields) {
             // Each availability objective of the generator has a value of its own.
             let has_figure = |group: &Value| {
@@ -43,8 +48,15 @@ fn every_written_target_is_judged_or_listed() {
             };
             let is_judged =
                 judged.contains(field.as_str()) || list(&sample.assessment["availability"]).iter().any(has_figure);
-            let is_listed = list(&sample.assessment["unjudged"]).iter().any(|target| target["source"] == field);
-            tally.record(if is_judged { "judged" } else { "listed" }, sample, is_judged != is_listed, || field);
+            let is_listed = list(&sample.assessment["unjudged"])
+                .iter()
+                .any(|target| target["source"] == field);
+            tally.record(
+                if is_judged { "judged" } else { "listed" },
+                sample,
+                is_judged != is_listed,
+                || field,
+            );
         }
     }
     tally.assert_holds("targets", &["judged", "listed"]);
@@ -59,7 +71,11 @@ fn everything_that_keeps_data_has_a_loss_wherever_it_is_hit() {
         for section in SECTIONS {
             let is_store = section != "services";
             let keeps_data = |fields: &Value| {
-                if is_store { fields["use"] != "cache" } else { fields.to_string().contains("\"claim") }
+                if is_store {
+                    fields["use"] != "cache"
+                } else {
+                    fields.to_string().contains("\"claim")
+                }
             };
             for (name, _) in entries(&sample.draft.fields[section]).filter(|(_, fields)| keeps_data(fields)) {
                 let item = format!("{section}.{name}");
@@ -74,7 +90,9 @@ fn everything_that_keeps_data_has_a_loss_wherever_it_is_hit() {
                 };
                 for cell in own().filter(hits) {
                     let has_loss = !cell.row["loss"].is_null();
-                    tally.record(section, sample, has_loss, || format!("{item} in {} {}", cell.scenario, cell.of));
+                    tally.record(section, sample, has_loss, || {
+                        format!("{item} in {} {}", cell.scenario, cell.of)
+                    });
                 }
             }
         }
@@ -97,10 +115,15 @@ fn no_scenario_holds_while_a_finding_says_that_it_cannot() {
     for sample in SAMPLES.all() {
         let cells = sample.cells();
         for finding in &sample.findings {
-            let Some(broken) = table.get(&*finding.id).filter(|broken| sample.draft.satisfies(&broken.when)) else {
+            let Some(broken) = table
+                .get(&*finding.id)
+                .filter(|broken| sample.draft.satisfies(&broken.when))
+            else {
                 continue;
             };
-            let (Place::Key(at) | Place::Value(at)) = &finding.primary.place else { panic!("{finding:?}") };
+            let (Place::Key(at) | Place::Value(at)) = &finding.primary.place else {
+                panic!("{finding:?}")
+            };
             let mut items = list(&sample.assessment["items"]).iter().filter_map(Value::as_str);
             let owner = items.find(|item| format!("{at}.").starts_with(&format!("{item}.")));
             for scenario in &broken.scenarios {
@@ -109,7 +132,9 @@ fn no_scenario_holds_while_a_finding_says_that_it_cannot() {
                     .flat_map(|cell| cell.figures());
                 // No target, however loose, may hold.
                 let is_open = figures.any(|(_, figure)| figure["bound"] != "known" && figure["verdict"] != "holds");
-                tally.record(&finding.id, sample, is_open, || format!("{scenario} can hold despite {at}"));
+                tally.record(&finding.id, sample, is_open, || {
+                    format!("{scenario} can hold despite {at}")
+                });
             }
         }
     }
@@ -126,8 +151,12 @@ fn a_caller_is_never_better_off_than_its_dependency() {
             for cell in cells.iter().filter(|cell| !service["needs"][cell.item].is_null()) {
                 let outage = |item: &str| {
                     let key = (cell.scenario, cell.of, item);
-                    let same = cells.iter().filter(|other| (other.scenario, other.of, other.item) == key);
-                    same.map(|other| severity(&other.row["outage"])).max().unwrap_or_default()
+                    let same = cells
+                        .iter()
+                        .filter(|other| (other.scenario, other.of, other.item) == key);
+                    same.map(|other| severity(&other.row["outage"]))
+                        .max()
+                        .unwrap_or_default()
                 };
                 let (kind, least) = match service["needs"][cell.item]["fallback"].as_str() {
                     Some(fallback) => ("fallback", outage(cell.item).min(outage(fallback))),
@@ -169,7 +198,12 @@ fn removing_a_protection_never_improves_a_verdict() {
             let new = after.get(&key).map(|figure| severity(figure)).unwrap_or_default();
             let describe = || format!("{} goes from {old:?} to {new:?}", key.join(" "));
             if is_missed(before) {
-                tally.record("verdict", weaker, after.get(&key).is_some_and(|figure| is_missed(figure)), describe);
+                tally.record(
+                    "verdict",
+                    weaker,
+                    after.get(&key).is_some_and(|figure| is_missed(figure)),
+                    describe,
+                );
             }
             // A shorter figure would improve the verdict of a target between the two.
             let is_trade = key[3] == "outage" && edit.may_shorten.iter().any(|scenario| scenario == key[0]);

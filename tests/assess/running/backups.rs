@@ -42,7 +42,11 @@ fn velero_object(kind: &str, name: &str, spec: &str) -> String {
 
 /// Imports the objects with the stores `db` and `other`, and the application `files`.
 fn import_with_stores(objects: &[String]) -> Value {
-    let files = stateful_set("files", 1, &["image: 'files:1', volumeMounts: [{name: data, mountPath: /files}]"]);
+    let files = stateful_set(
+        "files",
+        1,
+        &["image: 'files:1', volumeMounts: [{name: data, mountPath: /files}]"],
+    );
     let stores = ["db", "other"].map(|name| stateful_set(name, 1, &[POSTGRES])).concat();
     import_dump(&with_dump(&[files, stores, objects.concat()].concat()), "")
 }
@@ -52,14 +56,21 @@ fn a_dump_is_followed_to_its_destination() {
     let upload = "aws s3 cp $FILE s3://b/ --endpoint-url https://s3.eu-north-1.amazonaws.com";
     let blueprint = import_with_stores(&[
         config_map(&json!({"run.sh": format!("FILE=/tmp/$(date +%F)\npg_dump postgres://db/shop -f $FILE\n{upload}")})),
-        cron_job("kept", &format!("{DUMP}; find /out -mtime +6 -delete; curl https://example.com/ping"), ""),
+        cron_job(
+            "kept",
+            &format!("{DUMP}; find /out -mtime +6 -delete; curl https://example.com/ping"),
+            "",
+        ),
         cron_job("moved", "cd /tmp; pg_dumpall -h db | gzip >a.gz; mv a.gz /out/", ""),
         cron_job("sent", "/conf/run.sh", ""),
         cron_job("piped", "kubectl exec db-0 -- pg_dumpall | aws s3 cp - s3://b/a", ""),
         cron_job("lost", "pg_dumpall -h db >/tmp/all.sql", ""),
     ]);
     let backups = &blueprint["stores"]["db"]["backups"];
-    assert_fields(&backups["kept"], "maxAge: 6h, claim: dumps, retention: 7d, unusable: null");
+    assert_fields(
+        &backups["kept"],
+        "maxAge: 6h, claim: dumps, retention: 7d, unusable: null",
+    );
     assert_fields(&backups["moved"], "claim: dumps");
     assert_fields(&backups["sent"], "region: eu-north-1, claim: null, unusable: null");
     assert_fields(&backups["piped"], "region: null, claim: null, unusable: null");
@@ -74,7 +85,11 @@ fn a_job_counts_only_if_it_runs_and_saves_the_data() {
     let blueprint = import_with_stores(&[
         cron_job("suspended", DUMP, "  suspend: true"),
         cron_job("failing", DUMP, &format!("status: {{{started}}}")),
-        cron_job("stale", DUMP, &format!("status: {{{started}, lastSuccessfulTime: '2026-01-01T00:00:00Z'}}")),
+        cron_job(
+            "stale",
+            DUMP,
+            &format!("status: {{{started}, lastSuccessfulTime: '2026-01-01T00:00:00Z'}}"),
+        ),
         cron_job("schema", &DUMP.replace("-h", "--schema-only -h"), ""),
         cron_job("foreign", &DUMP.replace("db", "db.staging.svc"), ""),
         cron_job("backup", "/app/run", ""),
@@ -86,7 +101,11 @@ fn a_job_counts_only_if_it_runs_and_saves_the_data() {
     assert_fields(&backups["stale"], "maxAge: 18h");
     for name in ["foreign", "backup"] {
         assert!(backups[name].is_null());
-        assert!(blueprint["assessment"]["unread"].to_string().contains(&format!("CronJob {name} is not counted")));
+        assert!(
+            blueprint["assessment"]["unread"]
+                .to_string()
+                .contains(&format!("CronJob {name} is not counted"))
+        );
     }
 }
 
@@ -101,23 +120,39 @@ fn an_upload_saves_a_claim_and_a_download_does_not() {
 fn velero_covers_the_volumes_that_it_selects() {
     let schedule = |name, rest: &str| velero_object("Schedule", name, &format!("schedule: '@daily', {rest}"));
     let blueprint = import_with_stores(&[
-        velero_object("BackupStorageLocation", "default", "provider: aws, config: {region: eu-north-1}"),
+        velero_object(
+            "BackupStorageLocation",
+            "default",
+            "provider: aws, config: {region: eu-north-1}",
+        ),
         schedule("copies", "template: {defaultVolumesToFsBackup: true, ttl: 72h}"),
         schedule(
             "snapshots",
             "template: {labelSelector: {matchLabels: {app: db}}, snapshotMoveData: false, \
              defaultVolumesToFsBackup: false}",
         ),
-        schedule("objects", "template: {snapshotVolumes: false, defaultVolumesToFsBackup: false}"),
+        schedule(
+            "objects",
+            "template: {snapshotVolumes: false, defaultVolumesToFsBackup: false}",
+        ),
         schedule("paused", "paused: true, template: {}"),
         schedule("elsewhere", "template: {excludedNamespaces: [shop]}"),
     ]);
     let backups = &blueprint["stores"]["db"]["backups"];
-    assert_fields(&backups["copies"], "maxAge: 1d, retention: 3d, region: eu-north-1, unusable: null");
+    assert_fields(
+        &backups["copies"],
+        "maxAge: 1d, retention: 3d, region: eu-north-1, unusable: null",
+    );
     assert_fields(&backups["snapshots"], "retention: 30d, region: main, isolated: false");
     assert!(backups["objects"]["unusable"].is_string() && backups["paused"]["unusable"].is_string());
-    assert_fields(&blueprint["stores"]["other"]["backups"], "snapshots: null, elsewhere: null");
-    assert_fields(&blueprint["claims"]["data-files"]["backup"], "maxAge: 1d, region: eu-north-1");
+    assert_fields(
+        &blueprint["stores"]["other"]["backups"],
+        "snapshots: null, elsewhere: null",
+    );
+    assert_fields(
+        &blueprint["claims"]["data-files"]["backup"],
+        "maxAge: 1d, region: eu-north-1",
+    );
 }
 
 #[test]
@@ -132,9 +167,17 @@ fn copies_that_may_lack_data_are_not_judged() {
     ]);
     let backups = &blueprint["stores"]["db"]["backups"];
     let unread = blueprint["assessment"]["unread"].to_string();
-    for (name, reason) in [("most", "its dump"), ("audit", "its dump"), ("some", "its upload"), ("live", "a copy")] {
+    for (name, reason) in [
+        ("most", "its dump"),
+        ("audit", "its dump"),
+        ("some", "its upload"),
+        ("live", "a copy"),
+    ] {
         assert!(backups[name].is_null());
-        assert!(unread.contains(&format!("{name} is not counted as a backup: {reason}")), "{unread}");
+        assert!(
+            unread.contains(&format!("{name} is not counted as a backup: {reason}")),
+            "{unread}"
+        );
     }
     assert!(backups["empty"]["unusable"].is_string());
     assert_fields(&backups["whole"], "unusable: null");

@@ -28,19 +28,29 @@ struct Fixtures {
 
 fn verdicts(objects: &str) -> String {
     let all = assess_dump(&with_dump(objects), "--rto 2h --rpo 2h");
-    ["node-loss", "zone-loss", "data-corruption"].map(|scenario| standing(&all, scenario)).join(" ")
+    ["node-loss", "zone-loss", "data-corruption"]
+        .map(|scenario| standing(&all, scenario))
+        .join(" ")
 }
 
 fn check_section(section: &str) {
     let Fixtures { parts, sections } = serde_yaml::from_str(include_str!("catalog/rows.yaml")).unwrap();
     let catalog: Value = serde_yaml::from_str(include_str!("../../../src/knowledge/catalog/catalog.yaml")).unwrap();
-    let clustered = list(&catalog[section]).iter().filter(|engine| engine["quorum"].is_object());
-    let keys = catalog[section].as_object().into_iter().flat_map(|rows| rows.keys().map(String::as_str));
+    let clustered = list(&catalog[section])
+        .iter()
+        .filter(|engine| engine["quorum"].is_object());
+    let keys = catalog[section]
+        .as_object()
+        .into_iter()
+        .flat_map(|rows| rows.keys().map(String::as_str));
     let mut wrong = Vec::new();
     for row in keys.chain(clustered.filter_map(|engine| engine["name"].as_str())) {
         let fixture = sections[section].get(row).expect(row);
         let objects = String::from_iter(fixture.with.iter().map(|part| parts[part].as_str())) + &fixture.objects;
-        assert!(fixture.edits.iter().any(|[.., verdicts]| *verdicts != fixture.sound), "{row} has no weak input");
+        assert!(
+            fixture.edits.iter().any(|[.., verdicts]| *verdicts != fixture.sound),
+            "{row} has no weak input"
+        );
         let unchanged = [String::new(), String::new(), fixture.sound.clone()];
         for [old, new, expected] in fixture.edits.iter().chain([&unchanged]) {
             assert!(objects.contains(old), "{row}: {old}");
@@ -94,11 +104,19 @@ fn a_new_operator_is_a_row_for_every_command() {
     let all = assess_dump(&shell, &format!("{TARGETS} --catalog rows.yaml"));
     assert_eq!(standing(&all, "zone-loss"), "holds");
     assert_eq!(all["running"]["stores"][0]["callers"], json!(["services.web"]));
-    shell.run("assess --from dump.yaml --catalog rows.yaml").prints("From your catalog: example.com/Ledger");
-    shell.run("import dump.yaml --catalog rows.yaml").exits(0).prints("members: 3");
+    shell
+        .run("assess --from dump.yaml --catalog rows.yaml")
+        .prints("From your catalog: example.com/Ledger");
+    shell
+        .run("import dump.yaml --catalog rows.yaml")
+        .exits(0)
+        .prints("members: 3");
     shell.edit("dump.yaml", "size: 3", "size: 1");
     shell.run("check --files dump.yaml").lacks("PG130");
-    shell.run("check --files dump.yaml --catalog rows.yaml").prints("PG130").prints("spec.size");
+    shell
+        .run("check --files dump.yaml --catalog rows.yaml")
+        .prints("PG130")
+        .prints("spec.size");
 }
 
 #[test]
@@ -113,6 +131,9 @@ fn a_broken_row_is_named_by_its_line() {
         ("spec.apart", "a: b", 6),
     ] {
         shell.write("rows.yaml", &ROW.replace(old, new));
-        shell.run("assess --from dump.yaml --catalog rows.yaml").exits(2).prints(&format!("rows.yaml:{line}:"));
+        shell
+            .run("assess --from dump.yaml --catalog rows.yaml")
+            .exits(2)
+            .prints(&format!("rows.yaml:{line}:"));
     }
 }

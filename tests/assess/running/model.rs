@@ -21,7 +21,12 @@ fn assess_store(fields: &str) -> Value {
 }
 
 fn places(zones: &str) -> String {
-    let all = Vec::from_iter(zones.chars().enumerate().map(|(at, zone)| format!("{{zone: {zone}, node: n{at}}}")));
+    let all = Vec::from_iter(
+        zones
+            .chars()
+            .enumerate()
+            .map(|(at, zone)| format!("{{zone: {zone}, node: n{at}}}")),
+    );
     format!("places: [{}]", all.join(", "))
 }
 
@@ -46,7 +51,13 @@ fn with_pods(sets: &[(&str, &str)], rest: &str) -> Shell {
 
 /// The verdicts of the outage and of the loss.
 fn verdicts(all: &Value, scenario: &str, item: &str) -> String {
-    ["outage", "loss"].map(|name| row(all, scenario, "rows", item)[name]["verdict"].as_str().unwrap_or("-")).join(" ")
+    ["outage", "loss"]
+        .map(|name| {
+            row(all, scenario, "rows", item)[name]["verdict"]
+                .as_str()
+                .unwrap_or("-")
+        })
+        .join(" ")
 }
 
 #[track_caller]
@@ -59,7 +70,10 @@ fn assert_says(all: &Value, scenario: &str, item: &str, text: &str) {
 fn outcomes(shell: &Shell, item: &str) -> String {
     let outcome = |zone| {
         let all = assess_json(shell, &format!("--lose zone={zone}"));
-        let found = list(&all["state"]["regions"][0]["items"]).iter().find(|it| it["name"] == item).unwrap();
+        let found = list(&all["state"]["regions"][0]["items"])
+            .iter()
+            .find(|it| it["name"] == item)
+            .unwrap();
         found["outcome"].as_str().unwrap().to_owned()
     };
     ["a", "b", "c"].map(outcome).join(" ")
@@ -70,17 +84,47 @@ fn the_places_of_the_members_decide_a_zone_loss() {
     for (zones, more, expected, text) in [
         ("a", "", "fails fails", "a holds the only member of db"),
         ("bbb", "", "fails fails", "b holds all 3 members of db"),
-        ("abb", "majority: true", "fails holds", "b holds 2 of the 3 members of db, and the rest are not a majority"),
-        ("abc", "majority: true", "holds holds", "another member of db takes over"),
+        (
+            "abb",
+            "majority: true",
+            "fails holds",
+            "b holds 2 of the 3 members of db, and the rest are not a majority",
+        ),
+        (
+            "abc",
+            "majority: true",
+            "holds holds",
+            "another member of db takes over",
+        ),
         ("ab", "engine: mongodb", "fails holds", "the rest are not a majority"),
-        ("ab", "engine: mongodb, majority: false", "holds holds", "another member of db takes over"),
+        (
+            "ab",
+            "engine: mongodb, majority: false",
+            "holds holds",
+            "another member of db takes over",
+        ),
         ("ab", "engine: mysql", "holds holds", "another member of db takes over"),
         ("abc", "engine: etcd", "holds holds", "another member of db takes over"),
-        ("a", "backups: {b: {maxAge: 2m, retention: 1m, restoreTime: 1m}}", "fails fails", "the only member"),
-        ("ab", "strict: true", "fails holds", "writes wait for a synchronous standby"),
+        (
+            "a",
+            "backups: {b: {maxAge: 2m, retention: 1m, restoreTime: 1m}}",
+            "fails fails",
+            "the only member",
+        ),
+        (
+            "ab",
+            "strict: true",
+            "fails holds",
+            "writes wait for a synchronous standby",
+        ),
         ("aabbcc", "shards: 3", "unknown unknown", "may be every copy of a shard"),
         ("abc", "shards: 3", "fails fails", "no other member has that data"),
-        ("abc", "unread: [a Secret holds its settings]", "unknown unknown", "a Secret holds"),
+        (
+            "abc",
+            "unread: [a Secret holds its settings]",
+            "unknown unknown",
+            "a Secret holds",
+        ),
         ("abc", "stopped: true", "fails holds", "db is already stopped"),
     ] {
         let all = assess_store(&format!("{SYNC}, {}, {more}", places(zones)));
@@ -107,8 +151,16 @@ fn members_without_places_follow_their_spread() {
         let all = assess_store(&format!("{SYNC}, members: 3, spread: {{{spread}}}"));
         assert_eq!(verdicts(&all, "zone-loss", STORE), expected, "{spread}");
     }
-    assert_eq!(verdicts(&assess_store("engine: mysql"), "zone-loss", STORE), "unknown unknown");
-    assert_says(&assess_store(&places("abc")), "zone-loss", STORE, "the replication of db is unknown");
+    assert_eq!(
+        verdicts(&assess_store("engine: mysql"), "zone-loss", STORE),
+        "unknown unknown"
+    );
+    assert_says(
+        &assess_store(&places("abc")),
+        "zone-loss",
+        STORE,
+        "the replication of db is unknown",
+    );
 }
 
 #[test]
@@ -121,7 +173,11 @@ fn members_that_may_share_a_node_may_also_lose_the_lag() {
     ] {
         let spread = "spread: {nodes: unconstrained, zones: unconstrained}";
         let all = assess_store(&format!("{replication}, members: 3, volume: zone, lag: 3h, {spread}"));
-        assert_eq!(row(&all, "node-loss", "rows", STORE)["loss"]["verdict"], expected, "{replication}");
+        assert_eq!(
+            row(&all, "node-loss", "rows", STORE)["loss"]["verdict"],
+            expected,
+            "{replication}"
+        );
     }
 }
 
@@ -137,9 +193,16 @@ fn whatever_runs_a_store_brings_its_formula() {
         ("cloud-sql", "cloud-sql-failover", 60.0),
     ] {
         let all = assess_store(&format!("runBy: {runner}, {}", places("abc")));
-        assert_eq!(best_and_worst(step(&row(&all, "zone-loss", "rows", STORE)["outage"], id)).1, worst, "{runner}");
+        assert_eq!(
+            best_and_worst(step(&row(&all, "zone-loss", "rows", STORE)["outage"], id)).1,
+            worst,
+            "{runner}"
+        );
     }
-    assert_eq!(verdicts(&assess_store("runBy: sentinel, members: 3"), "store-primary", STORE), "holds unknown");
+    assert_eq!(
+        verdicts(&assess_store("runBy: sentinel, members: 3"), "store-primary", STORE),
+        "holds unknown"
+    );
 }
 
 #[test]
@@ -148,17 +211,52 @@ fn a_failover_needs_the_helpers() {
         let helper = format!("helpers: {{it: {{role: {role}, {}}}}}", places(zones));
         assess_store(&format!("runBy: {runner}, volume: zone, {}, {helper}", places("ab")))
     };
-    assert_says(&with_helper("sentinel", "sentinels", "aab"), "zone-loss", STORE, "a holds 2 of the 3 sentinels");
-    assert_says(&with_helper("cloudnative-pg", "operator", "a"), "node-loss", STORE, "n0 holds the only operator pod");
-    assert_says(&with_helper("zalando", "proxy", "c"), "zone-loss", STORE, "c holds the only proxy pod");
+    assert_says(
+        &with_helper("sentinel", "sentinels", "aab"),
+        "zone-loss",
+        STORE,
+        "a holds 2 of the 3 sentinels",
+    );
+    assert_says(
+        &with_helper("cloudnative-pg", "operator", "a"),
+        "node-loss",
+        STORE,
+        "n0 holds the only operator pod",
+    );
+    assert_says(
+        &with_helper("zalando", "proxy", "c"),
+        "zone-loss",
+        STORE,
+        "c holds the only proxy pod",
+    );
 }
 
 #[test]
 fn a_backup_that_was_not_found_differs_from_none() {
-    assert_says(&assess_store("members: 1"), "data-corruption", STORE, "no backup of db was found");
-    assert_says(&assess_store("noOtherBackups: true"), "data-corruption", STORE, "db has no backup");
-    assert_eq!(verdicts(&assess_store("members: 1, volume: pod"), "store-primary", STORE), "fails fails");
-    assert_eq!(verdicts(&assess_store("members: 1, volume: pod, cache: true"), "store-primary", STORE), "unknown -");
+    assert_says(
+        &assess_store("members: 1"),
+        "data-corruption",
+        STORE,
+        "no backup of db was found",
+    );
+    assert_says(
+        &assess_store("noOtherBackups: true"),
+        "data-corruption",
+        STORE,
+        "db has no backup",
+    );
+    assert_eq!(
+        verdicts(&assess_store("members: 1, volume: pod"), "store-primary", STORE),
+        "fails fails"
+    );
+    assert_eq!(
+        verdicts(
+            &assess_store("members: 1, volume: pod, cache: true"),
+            "store-primary",
+            STORE
+        ),
+        "unknown -"
+    );
 }
 
 #[test]
@@ -169,7 +267,9 @@ fn a_backup_counts_where_it_survives() {
         ("inCluster: true", "known unknown unbounded unbounded"),
         ("unusable: it is suspended", "unbounded unbounded unbounded unbounded"),
     ] {
-        let all = assess_store(&format!("members: 1, volume: zone, backups: {{hourly: {{{HOURLY}, {more}}}}}"));
+        let all = assess_store(&format!(
+            "members: 1, volume: zone, backups: {{hourly: {{{HOURLY}, {more}}}}}"
+        ));
         let bounds = ["data-corruption", "zone-loss", "region-loss", "account-loss"]
             .map(|scenario| row(&all, scenario, "rows", STORE)["loss"]["bound"].as_str().unwrap());
         assert_eq!(bounds.join(" "), expected, "{more}");
@@ -180,9 +280,16 @@ fn a_backup_counts_where_it_survives() {
 
 #[test]
 fn a_backup_on_a_claim_is_lost_with_its_zone() {
-    for (zone, expected) in [(", zone: a", "fails fails"), (", zone: b", "holds holds"), ("", "unknown unknown")] {
+    for (zone, expected) in [
+        (", zone: a", "fails fails"),
+        (", zone: b", "holds holds"),
+        ("", "unknown unknown"),
+    ] {
         let store = format!("stores: {{db: {{services: [db], backups: {{dump: {{{HOURLY}, claim: dumps}}}}}}}}");
-        let all = assess_json(&with_pods(&[("db", "a")], &format!("  dumps: {{scope: zone{zone}}}\n{store}")), "");
+        let all = assess_json(
+            &with_pods(&[("db", "a")], &format!("  dumps: {{scope: zone{zone}}}\n{store}")),
+            "",
+        );
         assert_eq!(verdicts(&all, "zone-loss", PODS), expected, "{zone}");
         assert_eq!(verdicts(&all, "data-corruption", PODS), "holds holds");
     }
@@ -193,8 +300,16 @@ fn a_read_replica_does_not_replace_its_primary() {
     let store = "stores: {db: {services: [db, read], replication: async, lag: 5s, failover: {mode: none}}}";
     let shell = with_pods(&[("db", "a"), ("read", "b")], store);
     let all = assess_json(&shell, "");
-    assert_eq!(["node-loss", "zone-loss"].map(|it| verdicts(&all, it, PODS)), ["holds holds", "fails holds"]);
-    assert_says(&all, "zone-loss", PODS, "a holds the primary of db, and nothing promotes a replica");
+    assert_eq!(
+        ["node-loss", "zone-loss"].map(|it| verdicts(&all, it, PODS)),
+        ["holds holds", "fails holds"]
+    );
+    assert_says(
+        &all,
+        "zone-loss",
+        PODS,
+        "a holds the primary of db, and nothing promotes a replica",
+    );
     assert_eq!(outcomes(&shell, "services.web"), "fails holds holds");
     assert_eq!(outcomes(&shell, "services.read"), "holds fails holds");
 }
@@ -203,23 +318,44 @@ fn a_read_replica_does_not_replace_its_primary() {
 fn pods_replicate_only_if_a_store_says_so() {
     let plain = assess_json(&with_pods(&[("db", "abc")], ""), "");
     assert_says(&plain, "zone-loss", PODS, "the replication of db is unknown");
-    for (fields, expected) in [(SYNC, "holds holds"), ("replication: none", "fails fails"), ("", "unknown unknown")] {
-        let shell = with_pods(&[("db", "abc")], &format!("stores: {{db: {{services: [db], {fields}}}}}"));
-        assert_eq!(verdicts(&assess_json(&shell, ""), "zone-loss", PODS), expected, "{fields}");
+    for (fields, expected) in [
+        (SYNC, "holds holds"),
+        ("replication: none", "fails fails"),
+        ("", "unknown unknown"),
+    ] {
+        let shell = with_pods(
+            &[("db", "abc")],
+            &format!("stores: {{db: {{services: [db], {fields}}}}}"),
+        );
+        assert_eq!(
+            verdicts(&assess_json(&shell, ""), "zone-loss", PODS),
+            expected,
+            "{fields}"
+        );
     }
 }
 
 #[test]
 fn a_chosen_zone_stops_a_store_and_its_callers() {
     let shell = with_store(&format!("{SYNC}, majority: true, {}", places("abb")));
-    assert_eq!([STORE, "services.web"].map(|item| outcomes(&shell, item)), ["holds fails holds"; 2]);
+    assert_eq!(
+        [STORE, "services.web"].map(|item| outcomes(&shell, item)),
+        ["holds fails holds"; 2]
+    );
 }
 
 #[test]
 fn a_missed_target_names_the_field_that_meets_it() {
     let targets = "objectives: {rpo: 10m, scenarios: {account-loss: {rpo: 1d}}}";
-    let all = assess_store(&format!("members: 1, {targets}, backups: {{hourly: {{{HOURLY}, isolated: true}}}}"));
-    assert_says(&all, "data-corruption", STORE, r#""field":"stores.db.backups.hourly.maxAge","value":"10m""#);
+    let all = assess_store(&format!(
+        "members: 1, {targets}, backups: {{hourly: {{{HOURLY}, isolated: true}}}}"
+    ));
+    assert_says(
+        &all,
+        "data-corruption",
+        STORE,
+        r#""field":"stores.db.backups.hourly.maxAge","value":"10m""#,
+    );
     assert_eq!(row(&all, "account-loss", "rows", STORE)["loss"]["verdict"], "holds");
 }
 

@@ -51,7 +51,10 @@ fn needs(blueprint: &Value, name: &str) -> String {
 }
 
 fn unread(blueprint: &Value, name: &str) -> String {
-    let all = blueprint["services"][name]["adopted"]["unread"].as_array().into_iter().flatten();
+    let all = blueprint["services"][name]["adopted"]["unread"]
+        .as_array()
+        .into_iter()
+        .flatten();
     Vec::from_iter(all.filter_map(Value::as_str)).join("; ")
 }
 
@@ -62,15 +65,22 @@ fn assert_texts(others: &str, texts: &[(&str, &str)], expected: &str, reason: &s
     for (at, (key, text)) in texts.iter().enumerate() {
         let name = format!("case{at}");
         let container = "image: example.com/app, volumeMounts: [{name: c, mountPath: /etc/app}]";
-        dump +=
-            &workload("Deployment", &name, container, &format!("volumes: [{{name: c, configMap: {{name: {name}}}}}]"));
+        dump += &workload(
+            "Deployment",
+            &name,
+            container,
+            &format!("volumes: [{{name: c, configMap: {{name: {name}}}}}]"),
+        );
         dump += &object("v1", "ConfigMap", &name, &format!("data: {}", json!({*key: text})));
     }
     let blueprint = import_dump(&with_dump(&dump), "");
-    let results = texts
-        .iter()
-        .enumerate()
-        .map(|(at, text)| (text, needs(&blueprint, &format!("case{at}")), unread(&blueprint, &format!("case{at}"))));
+    let results = texts.iter().enumerate().map(|(at, text)| {
+        (
+            text,
+            needs(&blueprint, &format!("case{at}")),
+            unread(&blueprint, &format!("case{at}")),
+        )
+    });
     let wrong: Vec<_> = results
         .filter(|(_, needs, unread)| {
             needs != expected || !unread.contains(reason) || unread.is_empty() != reason.is_empty()
@@ -89,11 +99,17 @@ fn a_host_is_found_in_any_syntax() {
         ("a.toml", "servers = [\n  \"orders\",\n]\n"),
         ("a.json", r#"{"db":{"user":"x","hostName":"orders","port":5432}}"#),
         ("a.xml", "<db><host>orders</host></db>"),
-        ("a.conf", "upstream pool {\n  server orders;\n}\nproxy_pass http://pool;\n"),
+        (
+            "a.conf",
+            "upstream pool {\n  server orders;\n}\nproxy_pass http://pool;\n",
+        ),
         ("a.php", "<?php\ndefine('DB_HOST', 'orders');\n"),
         ("a.php", "$c = ['dbhost' => 'orders'];\n"),
         ("a.py", "name = os.getenv('DB_HOST', 'orders')\n"),
-        ("a.properties", "url=jdbc:postgresql://localhost:5432,orders/x?user=a@b\n"),
+        (
+            "a.properties",
+            "url=jdbc:postgresql://localhost:5432,orders/x?user=a@b\n",
+        ),
         ("DSN", "user=x host=orders dbname=y"),
         ("DSN", "app:1234@tcp(orders:3306)/x"),
         ("DSN", "Server=orders,1433;Database=x"),
@@ -116,15 +132,27 @@ fn names_comments_and_public_sites_are_no_dependencies() {
         ("DATABASE_URL", "postgres://orders:1234@localhost/orders"),
         ("BACKUP_URL", "s3://orders/daily"),
         ("API_URL", "https://orders.example.com/orders"),
-        ("a.yaml", "# host: orders\nname: orders\nport: 1 # http://orders\nimage: orders:80\nhost: 0.0.0.0\n"),
+        (
+            "a.yaml",
+            "# host: orders\nname: orders\nport: 1 # http://orders\nimage: orders:80\nhost: 0.0.0.0\n",
+        ),
         ("a.php", "/*\n http://orders\n*/\n// http://orders\n"),
-        ("a.sh", "if [ -n \"$DB_HOST\" ]; then\n  port \"$HOSTNAME\" \"REDIS\"\nfi"),
+        (
+            "a.sh",
+            "if [ -n \"$DB_HOST\" ]; then\n  port \"$HOSTNAME\" \"REDIS\"\nfi",
+        ),
         ("STATSD_HOST", "shop-statsd"),
         ("POSTGRES_INITDB_ARGS", "--auth-host=scram-sha-256"),
         ("a.yaml", "initdb:\n  - auth-host: md5\n"),
         ("a.py", "host = settings.primary\n"),
-        ("a.conf", "server_name orders;\nroot /srv/orders;\nproxy_set_header Host $host;\n"),
-        ("a.sh", "psql -h localhost orders\nchown app:1000 /data\necho the host is döwn"),
+        (
+            "a.conf",
+            "server_name orders;\nroot /srv/orders;\nproxy_set_header Host $host;\n",
+        ),
+        (
+            "a.sh",
+            "psql -h localhost orders\nchown app:1000 /data\necho the host is döwn",
+        ),
     ];
     assert_texts(&server("orders", ""), &texts, "", "");
 }
@@ -133,10 +161,20 @@ fn names_comments_and_public_sites_are_no_dependencies() {
 fn every_name_of_a_workload_leads_to_it() {
     let others = postgres("")
         + &service("peers", "clusterIP: None, selector: {app: db}")
-        + &service("writer", "clusterIP: 10.96.0.7, selector: {app: db, role: master}, ports: [{port: 5432}]")
+        + &service(
+            "writer",
+            "clusterIP: 10.96.0.7, selector: {app: db, role: master}, ports: [{port: 5432}]",
+        )
         + &service("alias", "type: ExternalName, externalName: db.shop.svc.cluster.local");
-    let hosts =
-        ["db.shop", "db.shop.svc.cluster.local.", "peers", "db-0.peers.shop.svc", "writer", "10.96.0.7", "alias"];
+    let hosts = [
+        "db.shop",
+        "db.shop.svc.cluster.local.",
+        "peers",
+        "db-0.peers.shop.svc",
+        "writer",
+        "10.96.0.7",
+        "alias",
+    ];
     assert_texts(&others, &hosts.map(|host| ("HOST", host)), "db", "");
 }
 
@@ -144,7 +182,10 @@ fn every_name_of_a_workload_leads_to_it() {
 fn a_host_that_leads_nowhere_is_unread() {
     let others = server("orders", "") + &service("empty", "selector: {app: gone}, ports: [{port: 80}]");
     for (texts, reason) in [
-        ([("HOST", "orders.billing"), ("X", "orders.ops.svc.cluster.local")], "another namespace"),
+        (
+            [("HOST", "orders.billing"), ("X", "orders.ops.svc.cluster.local")],
+            "another namespace",
+        ),
         ([("HOST", "empty"), ("X", "http://empty.shop")], "no known workload"),
         ([("HOST", "gone"), ("X", "http://gone")], "without a Service"),
     ] {
@@ -152,7 +193,10 @@ fn a_host_that_leads_nowhere_is_unread() {
     }
     assert_texts(
         &others,
-        &[("X", "mysql://a.example.com/x"), ("a.yaml", "database:\n  host: a.example.com\n")],
+        &[
+            ("X", "mysql://a.example.com/x"),
+            ("a.yaml", "database:\n  host: a.example.com\n"),
+        ],
         "stores.a",
         "",
     );
@@ -162,8 +206,19 @@ fn a_host_that_leads_nowhere_is_unread() {
 fn variables_are_expanded_and_secret_values_stay_hidden() {
     let dump = server("orders", "")
         + &client("web", &(variable("NAME", "ord") + ", args: ['--to=http://$(NAME)ers']"))
-        + &client("worker", &format!("envFrom: [{{secretRef: {{name: s}}}}], {}", variable("A", "redis://$(NAME)")))
-        + &object("v1", "Secret", "s", "stringData: {NAME: hidden, URL: 'http://u:hidden@orders', HOST: hidden2}");
+        + &client(
+            "worker",
+            &format!(
+                "envFrom: [{{secretRef: {{name: s}}}}], {}",
+                variable("A", "redis://$(NAME)")
+            ),
+        )
+        + &object(
+            "v1",
+            "Secret",
+            "s",
+            "stringData: {NAME: hidden, URL: 'http://u:hidden@orders', HOST: hidden2}",
+        );
     (with_dump(&dump).run("import dump.yaml").exits(0).lacks("hidden"))
         .prints("It needs services.orders (evidence: the command of container main).")
         .prints("It needs services.orders (evidence: stringData.URL of Secret s).")
@@ -173,19 +228,37 @@ fn variables_are_expanded_and_secret_values_stay_hidden() {
 #[test]
 fn a_secret_without_values_leads_to_its_store_and_never_back() {
     let shared = "envFrom: [{configMapRef: {name: shared}}]";
-    let dump = postgres(&format!("{shared}, {}", secret_variable("POSTGRES_PASSWORD", "all", "db-password")))
-        + &server("api", &format!("{shared}, {}", secret_variable("PASSWORD", "all", "db-password")))
-        + &server("web", &secret_variable("SESSION_KEY", "all", "session"))
+    let dump = postgres(&format!(
+        "{shared}, {}",
+        secret_variable("POSTGRES_PASSWORD", "all", "db-password")
+    )) + &server(
+        "api",
+        &format!("{shared}, {}", secret_variable("PASSWORD", "all", "db-password")),
+    ) + &server("web", &secret_variable("SESSION_KEY", "all", "session"))
         + &client("worker", &secret_variable("QUEUE_URL", "all", "queue"))
         + &object("v1", "ConfigMap", "shared", "data: {WEB_URL: 'http://web'}")
-        + &object("postgresql.cnpg.io/v1", "Cluster", "books", "spec: {instances: 3, storage: {size: 1Gi}}")
+        + &object(
+            "postgresql.cnpg.io/v1",
+            "Cluster",
+            "books",
+            "spec: {instances: 3, storage: {size: 1Gi}}",
+        )
         + &server("books", &secret_variable("DATABASE_URL", "books-app", "uri"))
         + &client("report", &variable("HOSTS", "books-ro,books"));
     let blueprint = import_dump(&with_dump(&dump), "");
-    let expected =
-        [("db", ""), ("api", "db web"), ("web", ""), ("books", "stores.books"), ("report", "books stores.books")];
+    let expected = [
+        ("db", ""),
+        ("api", "db web"),
+        ("web", ""),
+        ("books", "stores.books"),
+        ("report", "books stores.books"),
+    ];
     for (name, expected) in expected {
-        assert_eq!([needs(&blueprint, name), unread(&blueprint, name)], [expected, ""], "{name}");
+        assert_eq!(
+            [needs(&blueprint, name), unread(&blueprint, name)],
+            [expected, ""],
+            "{name}"
+        );
     }
     assert!(unread(&blueprint, "worker").starts_with("the key queue of Secret all was not read"));
 }
@@ -214,13 +287,27 @@ fn an_unread_reference_keeps_a_workload_and_its_callers_unjudged_until_an_overla
     shell.run("import dump.yaml -o b.yaml").exits(0);
     let overlay =
         |name: &str, text: &str| shell.write(name, &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{text}"));
-    overlay("zones.yaml", "regions: {main: {zones: [a, b, c], nodes: {count: 6, cpu: '8', memory: 32Gi}}}");
+    overlay(
+        "zones.yaml",
+        "regions: {main: {zones: [a, b, c], nodes: {count: 6, cpu: '8', memory: 32Gi}}}",
+    );
     overlay("clear.yaml", "services: {api: {adopted: {unread: []}}}");
-    shell.run("assess b.yaml").prints("api: Secret env was not read").prints("web: it depends on");
-    shell.run("assess b.yaml zones.yaml --lose zone=a").exits(1).prints("Unknown: services.api, services.web.");
-    shell.run("assess b.yaml zones.yaml clear.yaml --lose zone=a").prints("The loss stops nothing.");
+    shell
+        .run("assess b.yaml")
+        .prints("api: Secret env was not read")
+        .prints("web: it depends on");
+    shell
+        .run("assess b.yaml zones.yaml --lose zone=a")
+        .exits(1)
+        .prints("Unknown: services.api, services.web.");
+    shell
+        .run("assess b.yaml zones.yaml clear.yaml --lose zone=a")
+        .prints("The loss stops nothing.");
     let listed = &assess_dump(&shell, "")["unreadReferences"];
-    assert_eq!([&listed[1]["item"], &listed[1]["source"]], ["services.web", "services.api.adopted.unread"]);
+    assert_eq!(
+        [&listed[1]["item"], &listed[1]["source"]],
+        ["services.web", "services.api.adopted.unread"]
+    );
 }
 
 #[test]
@@ -245,7 +332,10 @@ fn encoded_options_seeds_and_one_line_upstreams_name_hosts() {
 #[test]
 fn an_srv_name_counts_as_its_host() {
     let texts = [
-        ("a.sh", "query --endpoint=dnssrv+_grpc._tcp.orders.shop.svc.cluster.local"),
+        (
+            "a.sh",
+            "query --endpoint=dnssrv+_grpc._tcp.orders.shop.svc.cluster.local",
+        ),
         ("a.yaml", "stores:\n  - dnssrvnoa+_grpc._tcp.orders\n"),
         ("LOOKUP", "_sip._udp.orders.shop.svc"),
     ];
@@ -266,7 +356,12 @@ fn a_config_map_that_a_flag_or_variable_names_is_read() {
         ("args: [--election-id=settings]".to_owned(), ""),
     ];
     let mut dump = postgres("") + &object("v1", "ConfigMap", "settings", "data: {config: 'host: db'}");
-    dump.extend(cases.iter().enumerate().map(|(at, (container, _))| client(&format!("case{at}"), container)));
+    dump.extend(
+        cases
+            .iter()
+            .enumerate()
+            .map(|(at, (container, _))| client(&format!("case{at}"), container)),
+    );
     let blueprint = import_dump(&with_dump(&dump), "");
     for (at, (container, expected)) in cases.iter().enumerate() {
         assert_eq!(needs(&blueprint, &format!("case{at}")), *expected, "{container}");
@@ -276,5 +371,8 @@ fn a_config_map_that_a_flag_or_variable_names_is_read() {
 #[test]
 fn the_answer_to_a_loss_names_the_gaps() {
     let shell = with_dump(&(postgres("") + &client("web", "") + &object("example.com/v1", "Queue", "q", "spec: {}")));
-    shell.run("assess --from dump.yaml --lose region=main").prints("no calling service is known").prints("Queue");
+    shell
+        .run("assess --from dump.yaml --lose region=main")
+        .prints("no calling service is known")
+        .prints("Queue");
 }

@@ -51,7 +51,10 @@ fn every_form_of_a_source_gives_the_verdicts_of_its_import() {
     shell.write("stream.json", &format!("{}\n{:#}", objects[0], objects[1]));
     shell.write(
         "helm.yaml",
-        &format!("Pulled: example/chart:1\n---\n{}\n---\n# Empty\n---\n{}", objects[0], objects[1]),
+        &format!(
+            "Pulled: example/chart:1\n---\n{}\n---\n# Empty\n---\n{}",
+            objects[0], objects[1]
+        ),
     );
     shell.write("tree/api.yaml", &to_yaml(&objects[..1]));
     shell.write("tree/values.yaml", "replicas: 2\n");
@@ -59,7 +62,10 @@ fn every_form_of_a_source_gives_the_verdicts_of_its_import() {
     shell.write("tree/web/all.yaml", &to_yaml(&objects[1..]));
     let verdicts = |source: &str| {
         let mut command = shell.command(&format!("assess {source} --rto 1m --rpo 0 --format json"));
-        let output = command.stdin(std::fs::File::open(shell.path().join("dump.yaml")).unwrap()).output().unwrap();
+        let output = command
+            .stdin(std::fs::File::open(shell.path().join("dump.yaml")).unwrap())
+            .output()
+            .unwrap();
         let all: Value = serde_json::from_str(&RunResult::new(source, output).exits(1).out).unwrap();
         [all["scenarios"].clone(), all["unread"].clone()]
     };
@@ -73,13 +79,34 @@ fn every_form_of_a_source_gives_the_verdicts_of_its_import() {
 fn the_other_flags_work_and_the_configuration_is_ignored() {
     let shell = with_dump(&to_yaml(&[deployment("web")]));
     shell.write(".hagen.yaml", "blueprint: broken.yaml\n");
-    for flags in ["--explain node-loss", "--solve node-loss --rto 1m", "--format markdown -v", "--html a.html -v"] {
-        assert!(shell.run(&format!("assess --from dump.yaml {flags}")).prints("web").status < 2, "{flags}");
+    for flags in [
+        "--explain node-loss",
+        "--solve node-loss --rto 1m",
+        "--format markdown -v",
+        "--html a.html -v",
+    ] {
+        assert!(
+            shell
+                .run(&format!("assess --from dump.yaml {flags}"))
+                .prints("web")
+                .status
+                < 2,
+            "{flags}"
+        );
     }
     shell.run("graph --from dump.yaml").exits(0).prints("web");
-    shell.run("assess --from dump.yaml --html ./dump.yaml").exits(2).prints("would overwrite an input");
-    shell.run("graph --from dump.yaml -o dump.yaml").exits(2).prints("would overwrite an input");
-    shell.run("assess good.yaml --from dump.yaml").exits(2).prints("cannot be used with");
+    shell
+        .run("assess --from dump.yaml --html ./dump.yaml")
+        .exits(2)
+        .prints("would overwrite an input");
+    shell
+        .run("graph --from dump.yaml -o dump.yaml")
+        .exits(2)
+        .prints("would overwrite an input");
+    shell
+        .run("assess good.yaml --from dump.yaml")
+        .exits(2)
+        .prints("cannot be used with");
     shell.run("assess dump.yaml").exits(1).prints("--from dump.yaml");
 }
 
@@ -90,8 +117,14 @@ fn an_overlay_adds_targets_and_a_flag_wins() {
     let scenarios = |flags: &str| assess_dump(&shell, flags)["scenarios"].take();
     assert_eq!(scenarios("--overlay o.yaml"), scenarios("--rto 1s"));
     assert_ne!(scenarios("--overlay o.yaml --rto 9h"), scenarios("--rto 1s"));
-    shell.write("o.yaml", &format!("{OVERLAY}services:\n  web:\n    needs: {{services.db: {{}}}}\n"));
-    shell.run("assess --from dump.yaml --overlay o.yaml").exits(1).prints("o.yaml:5");
+    shell.write(
+        "o.yaml",
+        &format!("{OVERLAY}services:\n  web:\n    needs: {{services.db: {{}}}}\n"),
+    );
+    shell
+        .run("assess --from dump.yaml --overlay o.yaml")
+        .exits(1)
+        .prints("o.yaml:5");
     shell.run("assess --from dump.yaml o.yaml").exits(2).prints("--overlay");
 }
 
@@ -110,10 +143,16 @@ fn a_source_without_an_answer_is_an_error_with_the_next_step() {
         with_dump(text).run("assess --from dump.yaml").exits(2).prints(message);
     }
     let shell = with_dump(&yaml);
-    shell.run("assess --from -").exits(2).prints("standard input: it is empty");
+    shell
+        .run("assess --from -")
+        .exits(2)
+        .prints("standard input: it is empty");
     shell.run("assess --from dump.yaml -n shoe").exits(2).prints("shop (1)");
     shell.write("chart/Chart.yaml", "name: shop\n");
-    shell.run("assess --from chart").exits(2).prints("helm template RELEASE chart");
+    shell
+        .run("assess --from chart")
+        .exits(2)
+        .prints("helm template RELEASE chart");
 }
 
 #[test]
@@ -124,18 +163,37 @@ fn workloads_that_cannot_be_rendered_are_assessed() {
         deployment("web.v2"),
         deployment("shop-production-kube-prometheus-stack-operator"),
         workload("argoproj.io/v1alpha1", "Rollout", "canary"),
-        owned_by(workload("apps/v1", "StatefulSet", "search"), "example.com/v1", "Search", "logs"),
+        owned_by(
+            workload("apps/v1", "StatefulSet", "search"),
+            "example.com/v1",
+            "Search",
+            "logs",
+        ),
         owned_by(pod("web-abc-x"), "apps/v1", "ReplicaSet", "web-abc"),
         pod("debug"),
     ]));
     let scenarios = assess_dump(&shell, "")["scenarios"].to_string();
-    for name in ["web", "web-statefulset", "web-v2", "shop-kube-prometheus-stack-operator", "canary", "search", "debug"]
-    {
+    for name in [
+        "web",
+        "web-statefulset",
+        "web-v2",
+        "shop-kube-prometheus-stack-operator",
+        "canary",
+        "search",
+        "debug",
+    ] {
         assert!(scenarios.contains(&format!("\"services.{name}\"")), "{name}");
     }
     assert!(scenarios.contains("no controller replaces"));
-    shell.run("import dump.yaml -o b.yaml").exits(0).prints("7 of 7").prints("Rollout/canary is assessed, but not");
-    shell.run("diff b.yaml --against dump.yaml --max-risk metadata").exits(0).prints("only hagen's labels: 1");
+    shell
+        .run("import dump.yaml -o b.yaml")
+        .exits(0)
+        .prints("7 of 7")
+        .prints("Rollout/canary is assessed, but not");
+    shell
+        .run("diff b.yaml --against dump.yaml --max-risk metadata")
+        .exits(0)
+        .prints("only hagen's labels: 1");
 }
 
 #[test]
@@ -157,7 +215,12 @@ fn the_rest_is_not_judged_unless_it_has_ended() {
     ]));
     shell.write("more/torn.yaml", "apiVersion: apps/v1\nkind: [\n");
     let all = assess_dump(&shell, "more");
-    for part in ["Service thumbnails", "StrimziPodSet events", "Cluster db", "more/torn.yaml"] {
+    for part in [
+        "Service thumbnails",
+        "StrimziPodSet events",
+        "Cluster db",
+        "more/torn.yaml",
+    ] {
         assert!(all["unread"].to_string().contains(part), "{part} in {}", all["unread"]);
     }
     assert_eq!(import_dump(&shell, "")["services"].as_object().unwrap().len(), 1);
@@ -185,7 +248,10 @@ fn hooks_and_finished_jobs_do_not_stop_with_their_callee() {
 
 #[test]
 fn a_rendered_service_may_call_an_unmanaged_one() {
-    let shell = with_dump(&to_yaml(&[workload("argoproj.io/v1alpha1", "Rollout", "web"), web_service()]));
+    let shell = with_dump(&to_yaml(&[
+        workload("argoproj.io/v1alpha1", "Rollout", "web"),
+        web_service(),
+    ]));
     shell.run("import dump.yaml -o b.yaml").exits(0);
     let caller = json!({"image": format!("a.io/a:1@sha256:{:064}", 1234), "port": 80, "needs": {"services.web": {}}});
     shell.write("o.yaml", &format!("{OVERLAY}services: {{api: {caller}}}\n"));
@@ -199,7 +265,10 @@ fn a_refused_value_blocks_nothing_and_is_named() {
     odd["spec"]["template"]["spec"]["containers"][0]["resources"] =
         json!({"requests": {"memory": "2Gi"}, "limits": {"memory": "1Gi"}});
     let shell = with_dump(&to_yaml(&[odd, deployment("web")]));
-    shell.run("assess --from dump.yaml").exits(0).prints("services.odd.resources");
+    shell
+        .run("assess --from dump.yaml")
+        .exits(0)
+        .prints("services.odd.resources");
     let services = &import_dump(&shell, "")["services"];
     assert_eq!(services["odd"]["adopted"]["unmanaged"], "Deployment/odd");
     assert!(services["web"]["adopted"]["unmanaged"].is_null());
@@ -220,7 +289,12 @@ fn answer_request(path: &str) -> (u16, Value) {
         "/apis/apps/v1" => resources("apps/v1", &["Deployment", "StatefulSet"]),
         "/apis/apps/v1/namespaces/shop/deployments" => json!({"metadata": {}, "items": [deployment("web")]}),
         _ if path.contains("/namespaces/shop/") => json!({"metadata": {}, "items": []}),
-        _ => return (403, json!({"kind": "Status", "status": "Failure", "reason": "Forbidden", "code": 403})),
+        _ => {
+            return (
+                403,
+                json!({"kind": "Status", "status": "Failure", "reason": "Forbidden", "code": 403}),
+            );
+        }
     };
     (200, body)
 }
@@ -240,10 +314,14 @@ fn start_api_server(shell: &Shell) -> Arc<Mutex<Vec<String>>> {
         for mut stream in listener.incoming().flatten() {
             let lines = BufReader::new(&stream).lines().map_while(Result::ok);
             let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-            let Some(path) = head.first().and_then(|line| line.split([' ', '?']).nth(1)) else { continue };
+            let Some(path) = head.first().and_then(|line| line.split([' ', '?']).nth(1)) else {
+                continue;
+            };
             let (status, body) = answer_request(path);
             requests.lock().unwrap().push(head[0].clone());
-            stream.write_all(format!("HTTP/1.1 {status} X\r\nConnection: close\r\n\r\n{body}").as_bytes()).unwrap();
+            stream
+                .write_all(format!("HTTP/1.1 {status} X\r\nConnection: close\r\n\r\n{body}").as_bytes())
+                .unwrap();
         }
     });
     log
@@ -254,13 +332,32 @@ fn live_needs_only_one_namespace_and_reads_no_secret() {
     let shell = with_dump(&to_yaml(&[deployment("api")]));
     let requests = start_api_server(&shell);
     let run = |line: &str| {
-        RunResult::new(line, shell.command(line).env_clear().env("KUBECONFIG", "kubeconfig").output().unwrap())
+        RunResult::new(
+            line,
+            shell
+                .command(line)
+                .env_clear()
+                .env("KUBECONFIG", "kubeconfig")
+                .output()
+                .unwrap(),
+        )
     };
     let both = run("assess --live --from dump.yaml --format json").exits(0);
-    both.prints("services.web").prints("services.api").prints("\"nodes: this login may not list them");
-    run("assess --live -n other").exits(2).prints("may not list the workloads").prints("role `view`");
+    both.prints("services.web")
+        .prints("services.api")
+        .prints("\"nodes: this login may not list them");
+    run("assess --live -n other")
+        .exits(2)
+        .prints("may not list the workloads")
+        .prints("role `view`");
     run("assess --live -n shop,other").exits(2).prints("name one namespace");
-    assert!(requests.lock().unwrap().iter().all(|line| line.starts_with("GET ") && !line.contains("secrets")));
+    assert!(
+        requests
+            .lock()
+            .unwrap()
+            .iter()
+            .all(|line| line.starts_with("GET ") && !line.contains("secrets"))
+    );
 }
 
 #[test]
@@ -268,7 +365,14 @@ fn import_names_the_subdirectories_beside_a_workload() {
     let shell = Shell::new();
     shell.write("all/app/web.yaml", &to_yaml(&[deployment("web")]));
     shell.write("all/app/old/cart.yaml", &to_yaml(&[deployment("cart")]));
-    assert!(!shell.run("import all/app").exits(0).prints("all/app/old").out.contains("cart"));
+    assert!(
+        !shell
+            .run("import all/app")
+            .exits(0)
+            .prints("all/app/old")
+            .out
+            .contains("cart")
+    );
     shell.run("import all").exits(0).prints("cart");
     shell.run("assess --from all/app").prints("cart");
 }

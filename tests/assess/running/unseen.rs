@@ -20,7 +20,11 @@ spec: {storage: {size: 1Gi}}
 ";
 
 fn zone_loss(objects: &str, flags: &str) -> String {
-    standing(&assess_dump(&with_dump(objects), &format!("{TARGETS} {flags}")), "zone-loss").to_owned()
+    standing(
+        &assess_dump(&with_dump(objects), &format!("{TARGETS} {flags}")),
+        "zone-loss",
+    )
+    .to_owned()
 }
 
 fn with_claim(namespace: &str, class: &str) -> String {
@@ -56,7 +60,11 @@ fn hiding_a_store_that_is_still_called_never_holds() {
             let web = caller(namespace, "web", variable, &value.replace("HOST", host));
             assert_eq!(zone_loss(&format!("{web}{CLUSTER}"), ""), "holds-if", "{web}");
             let hidden = web + ["", service, LEDGER][dice.below(3)];
-            assert_eq!(zone_loss(&hidden, "--accept-conditions"), "unknown", "seed {seed}: {hidden}");
+            assert_eq!(
+                zone_loss(&hidden, "--accept-conditions"),
+                "unknown",
+                "seed {seed}: {hidden}"
+            );
         }
     }
 }
@@ -72,30 +80,56 @@ fn a_selected_namespace_does_not_vouch_for_another() {
 
 #[test]
 fn namesakes_in_two_namespaces_stay_apart() {
-    let all = assess_dump(&with_dump(&(with_claim("live", "regional") + &with_claim("test", "gp3"))), TARGETS);
+    let all = assess_dump(
+        &with_dump(&(with_claim("live", "regional") + &with_claim("test", "gp3"))),
+        TARGETS,
+    );
     assert_eq!(all["items"], json!(["services.test-wiki", "services.wiki"]));
     assert_eq!(all["unreadReferences"], json!([]));
-    let failed = list(&all["running"]["findings"]).iter().filter(|finding| finding["scenario"] == "zone-loss");
-    assert_eq!(Vec::from_iter(failed.map(|finding| &finding["items"])), [&json!(["services.test-wiki"])]);
+    let failed = list(&all["running"]["findings"])
+        .iter()
+        .filter(|finding| finding["scenario"] == "zone-loss");
+    assert_eq!(
+        Vec::from_iter(failed.map(|finding| &finding["items"])),
+        [&json!(["services.test-wiki"])]
+    );
 }
 
 #[test]
 fn the_storage_of_a_vault_is_a_store() {
     let vault = caller("shop", "vault", "VAULT_LOCAL_CONFIG", r#"storage "consul" {}"#);
-    assert_eq!(zone_loss(&vault.replace("web:1", "hashicorp/vault:1.20").replace(":80", ":8200"), ""), "unknown");
+    assert_eq!(
+        zone_loss(
+            &vault.replace("web:1", "hashicorp/vault:1.20").replace(":80", ":8200"),
+            ""
+        ),
+        "unknown"
+    );
 }
 
 #[test]
 fn a_lone_object_with_storage_is_unknown() {
     assert_eq!(zone_loss(LEDGER, ""), "unknown");
-    assert_eq!(zone_loss(&(caller("data", "web", "A", "b") + &LEDGER.replace("size: 1Gi", "kind: s3")), ""), "holds");
+    assert_eq!(
+        zone_loss(
+            &(caller("data", "web", "A", "b") + &LEDGER.replace("size: 1Gi", "kind: s3")),
+            ""
+        ),
+        "holds"
+    );
 }
 
 #[test]
 fn an_overlay_can_state_the_needs_in_full() {
     let shell = with_dump(&caller("shop", "web", "DB_HOST", "db.example.com"));
-    shell.write("own.yaml", "apiVersion: hagen.dev/v1\nkind: Overlay\nservices: {web: {adopted: {unread: []}}}\n");
-    assert_eq!(assess_dump(&shell, "--overlay own.yaml")["items"], json!(["services.web"]));
+    shell.write(
+        "own.yaml",
+        "apiVersion: hagen.dev/v1\nkind: Overlay\nservices: {web: {adopted: {unread: []}}}\n",
+    );
+    assert_eq!(
+        assess_dump(&shell, "--overlay own.yaml")["items"],
+        json!(["services.web"])
+    );
 }
 
 #[test]
@@ -108,11 +142,23 @@ fn an_unread_object_that_names_a_claim_may_back_it_up() {
 
 #[test]
 fn sqlite_needs_a_volume_and_traces_need_nothing() {
-    assert_eq!(zone_loss(&caller("shop", "web", "DATABASE_URL", "sqlite:////data/app.db"), ""), "fails");
-    assert_eq!(zone_loss(&caller("shop", "web", "DATABASE_URL", "sqlite::memory:"), ""), "holds");
-    assert_eq!(zone_loss(&caller("shop", "web", "SQLITE_DATABASE", "files"), ""), "fails");
+    assert_eq!(
+        zone_loss(&caller("shop", "web", "DATABASE_URL", "sqlite:////data/app.db"), ""),
+        "fails"
+    );
+    assert_eq!(
+        zone_loss(&caller("shop", "web", "DATABASE_URL", "sqlite::memory:"), ""),
+        "holds"
+    );
+    assert_eq!(
+        zone_loss(&caller("shop", "web", "SQLITE_DATABASE", "files"), ""),
+        "fails"
+    );
     let traced = caller("shop", "web", "OTEL_EXPORTER_OTLP_ENDPOINT", "http://wiki") + &with_claim("shop", "gp3");
-    assert_eq!(assess_dump(&with_dump(&traced), "")["running"]["dependencies"], json!([]));
+    assert_eq!(
+        assess_dump(&with_dump(&traced), "")["running"]["dependencies"],
+        json!([])
+    );
 }
 
 #[test]
@@ -134,16 +180,26 @@ fn an_unknown_image_that_is_called_like_a_store_is_not_judged() {
 fn a_database_without_a_volume_gets_no_invented_directory() {
     let shell = with_dump(&caller("shop", "db", "MODE", "full").replace("web:1", "postgres:17"));
     let findings = assess_dump(&shell, TARGETS)["running"]["findings"].to_string();
-    assert!(findings.contains("ephemeral storage is lost") && !findings.contains("`data-db`"), "{findings}");
+    assert!(
+        findings.contains("ephemeral storage is lost") && !findings.contains("`data-db`"),
+        "{findings}"
+    );
 }
 
 #[test]
 fn pinned_members_and_a_lost_control_plane_fail() {
     let pinned = CLUSTER.replace("affinity: {", "affinity: {nodeSelector: {kubernetes.io/hostname: n1}, ");
-    assert_eq!(standing(&assess_dump(&with_dump(&pinned), TARGETS), "node-loss"), "fails");
+    assert_eq!(
+        standing(&assess_dump(&with_dump(&pinned), TARGETS), "node-loss"),
+        "fails"
+    );
     for (node, expected) in [("n1", "fails"), ("n2", "holds")] {
         let dump = caller("shop", "web", "A", "b") + &include_str!("unseen/nodes.yaml").replace("NODE", node);
-        assert_eq!(standing(&assess_dump(&with_dump(&dump), TARGETS), "node-loss"), expected, "{node}");
+        assert_eq!(
+            standing(&assess_dump(&with_dump(&dump), TARGETS), "node-loss"),
+            expected,
+            "{node}"
+        );
     }
 }
 

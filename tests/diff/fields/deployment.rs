@@ -35,22 +35,43 @@ impl Deployment {
         let tree = Tree::read("out", &directory.path().join("out")).unwrap();
         let mut objects = BTreeMap::<String, Vec<Value>>::new();
         let mut manifests = BTreeMap::new();
-        for (file, text) in tree.files.values().filter(|(file, _)| file.kind == ArtifactKind::Kubernetes.name()) {
+        for (file, text) in tree
+            .files
+            .values()
+            .filter(|(file, _)| file.kind == ArtifactKind::Kubernetes.name())
+        {
             let Some(region) = file.region.clone() else { continue };
             let documents = serde_yaml::Deserializer::from_str(text).map(|it| Value::deserialize(it).unwrap());
-            objects.entry(region).or_default().extend(documents.filter(Value::is_object));
+            objects
+                .entry(region)
+                .or_default()
+                .extend(documents.filter(Value::is_object));
             manifests.insert(file.path.clone(), text.clone());
         }
-        Ok(Self { tree: State { deployed: vec![Deployed::Tree(tree)] }, objects, manifests })
+        Ok(Self {
+            tree: State {
+                deployed: vec![Deployed::Tree(tree)],
+            },
+            objects,
+            manifests,
+        })
     }
 
     pub(super) fn check_edit(&self, edited: &Value, expected: &str) -> Result<(), String> {
-        let input = load::Input { name: "edited.yaml".to_owned(), text: format!("{edited:#}"), directory: None };
+        let input = load::Input {
+            name: "edited.yaml".to_owned(),
+            text: format!("{edited:#}"),
+            directory: None,
+        };
         let loaded = hagen::loading::load(&load::parse(vec![input]), 0, None);
         let Some(blueprint) = &loaded.blueprint else {
             let errors = loaded.problems.iter().filter(|problem| problem.level == Level::Error);
             let titles: Vec<&str> = errors.map(|problem| problem.title.as_str()).collect();
-            return if expected == "refused" { Ok(()) } else { Err(format!("invalid: {}", titles.join("; "))) };
+            return if expected == "refused" {
+                Ok(())
+            } else {
+                Err(format!("invalid: {}", titles.join("; ")))
+            };
         };
         let set = render_blueprint(blueprint);
         let changes = report_changes(&loaded, &compare_with(&loaded, &set, &self.tree))?;
@@ -60,13 +81,19 @@ impl Deployment {
             failures.push(format!("expected {expected}, got {actual}{}", describe_worst(&changes)));
         }
         failures.extend(self.check_dumps(&loaded, &set, changes).err());
-        if failures.is_empty() { Ok(()) } else { Err(failures.join("\n  ")) }
+        if failures.is_empty() {
+            Ok(())
+        } else {
+            Err(failures.join("\n  "))
+        }
     }
 
     /// Checks that each region's dump gives the same risk as its objects in the tree.
     fn check_dumps(&self, loaded: &Loaded, set: &ArtifactSet, mut of_tree: Vec<ReportedChange>) -> Result<(), String> {
         for (region, objects) in &self.objects {
-            let rendered = set.values().filter(|artifact| artifact.kind == ArtifactKind::Kubernetes);
+            let rendered = set
+                .values()
+                .filter(|artifact| artifact.kind == ArtifactKind::Kubernetes);
             let is_changed = rendered
                 .filter(|artifact| artifact.region.as_ref() == Some(region))
                 .any(|artifact| self.manifests.get(&artifact.path) != Some(&artifact.text));
@@ -80,9 +107,19 @@ impl Deployment {
             if is_gone || (!is_changed && of_tree.is_empty()) {
                 continue;
             }
-            let dump =
-                Dump { source: "dump".to_owned(), region: Some(region.clone()), objects: objects.clone(), asked: None };
-            let comparison = compare_with(loaded, set, &State { deployed: vec![Deployed::Kubernetes(dump)] });
+            let dump = Dump {
+                source: "dump".to_owned(),
+                region: Some(region.clone()),
+                objects: objects.clone(),
+                asked: None,
+            };
+            let comparison = compare_with(
+                loaded,
+                set,
+                &State {
+                    deployed: vec![Deployed::Kubernetes(dump)],
+                },
+            );
             // A renamed system finds nothing of its own in a dump, and no `--max-risk` accepts that.
             if comparison.is_elsewhere() && highest_risk(&of_tree) == Risk::DataLoss {
                 continue;
@@ -94,7 +131,9 @@ impl Deployment {
             if tree_risk != dump_risk {
                 let tree = describe_worst(&of_tree);
                 let dump = describe_worst(&of_dump);
-                return Err(format!("in {region} the tree gives {tree_risk}{tree}\n  but the dump {dump_risk}{dump}"));
+                return Err(format!(
+                    "in {region} the tree gives {tree_risk}{tree}\n  but the dump {dump_risk}{dump}"
+                ));
             }
         }
         Ok(())
@@ -110,8 +149,18 @@ struct ReportedChange {
 }
 
 fn compare_with(loaded: &Loaded, set: &ArtifactSet, state: &State) -> Comparison {
-    let options = Options { unmanaged: false, budget: 30 };
-    compare(loaded.blueprint.as_ref().unwrap(), set, &Selection::default(), state, None, options)
+    let options = Options {
+        unmanaged: false,
+        budget: 30,
+    };
+    compare(
+        loaded.blueprint.as_ref().unwrap(),
+        set,
+        &Selection::default(),
+        state,
+        None,
+        options,
+    )
 }
 
 /// The changes in the JSON report, which alone tells a library user what is rated.
@@ -119,7 +168,12 @@ fn report_changes(loaded: &Loaded, comparison: &Comparison) -> Result<Vec<Report
     if !comparison.refused.is_empty() {
         return Err(format!("not compared: {}", comparison.refused.join("; ")));
     }
-    let report = json(&DiffReport { comparison, document: &loaded.document, max: None, unread: &[] });
+    let report = json(&DiffReport {
+        comparison,
+        document: &loaded.document,
+        max: None,
+        unread: &[],
+    });
     let report: Value = serde_json::from_str(&report).unwrap();
     let mut changes = Vec::new();
     for difference in report["differences"].as_array().unwrap() {
@@ -128,7 +182,10 @@ fn report_changes(loaded: &Loaded, comparison: &Comparison) -> Result<Vec<Report
             changes.push(ReportedChange {
                 region: difference["region"].as_str().map(str::to_owned),
                 subject: difference["subject"].as_str().unwrap().to_owned(),
-                risk: change["rated"].as_bool().unwrap().then(|| Risk::from_str(text("risk"), false).unwrap()),
+                risk: change["rated"]
+                    .as_bool()
+                    .unwrap()
+                    .then(|| Risk::from_str(text("risk"), false).unwrap()),
                 reason: format!("{} ({}): {}", text("at"), text("what"), text("why")),
             });
         }
@@ -137,7 +194,11 @@ fn report_changes(loaded: &Loaded, comparison: &Comparison) -> Result<Vec<Report
 }
 
 fn highest_risk(changes: &[ReportedChange]) -> Risk {
-    changes.iter().filter_map(|change| change.risk).max().unwrap_or(Risk::None)
+    changes
+        .iter()
+        .filter_map(|change| change.risk)
+        .max()
+        .unwrap_or(Risk::None)
 }
 
 /// The result in the words of the tables.
@@ -157,7 +218,15 @@ fn summarise_risk(changes: &[ReportedChange]) -> String {
 fn describe_worst(changes: &[ReportedChange]) -> String {
     let with_risk = |risk: Option<Risk>| changes.iter().filter(move |change| change.risk == risk).take(4);
     let describe = |change: &ReportedChange| {
-        format!("\n    {}: {} {}", change.risk.map_or("unrated", Risk::name), change.subject, change.reason)
+        format!(
+            "\n    {}: {} {}",
+            change.risk.map_or("unrated", Risk::name),
+            change.subject,
+            change.reason
+        )
     };
-    with_risk(Some(highest_risk(changes))).chain(with_risk(None)).map(describe).collect()
+    with_risk(Some(highest_risk(changes)))
+        .chain(with_risk(None))
+        .map(describe)
+        .collect()
 }

@@ -17,7 +17,11 @@ fn every_field_has_a_row() {
     let cases = table::read_cases();
     let covered: BTreeSet<&str> = cases.iter().map(|case| case.field.as_str()).collect();
     let missing: Vec<&str> = schema::leaf_fields().filter(|field| !covered.contains(field)).collect();
-    assert!(missing.is_empty(), "add a row to a table in tests/diff/fields for:\n{}", missing.join("\n"));
+    assert!(
+        missing.is_empty(),
+        "add a row to a table in tests/diff/fields for:\n{}",
+        missing.join("\n")
+    );
 }
 
 #[test]
@@ -46,7 +50,13 @@ fn every_edit_has_its_risk() {
         }
     });
     let failures = Vec::from_iter(failures.into_inner().unwrap());
-    assert!(failures.is_empty(), "{}\n{} failures in {} cases", failures.join("\n"), failures.len(), cases.len());
+    assert!(
+        failures.is_empty(),
+        "{}\n{} failures in {} cases",
+        failures.join("\n"),
+        failures.len(),
+        cases.len()
+    );
 }
 
 /// The failures among the cases of one base.
@@ -57,7 +67,9 @@ fn check_base(bases: &Bases, name: &str, cases: &[&Case]) -> Vec<String> {
         Err(why) => return vec![format!("base {name}: {why}")],
     };
     let check = |case: &&Case| {
-        let checked = case.apply(&base).and_then(|edited| deployment.check_edit(&edited, &case.expected));
+        let checked = case
+            .apply(&base)
+            .and_then(|edited| deployment.check_edit(&edited, &case.expected));
         checked.err().map(|why| format!("{}: {why}", case.label()))
     };
     cases.iter().filter_map(check).collect()

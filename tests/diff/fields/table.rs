@@ -31,7 +31,10 @@ impl Bases {
 
     fn add_parts(&self, blueprint: &mut Value, names: &str) {
         for name in names.split('+') {
-            let mut part = self.0[name].as_object().unwrap_or_else(|| panic!("bases.yaml has no `{name}`")).clone();
+            let mut part = self.0[name]
+                .as_object()
+                .unwrap_or_else(|| panic!("bases.yaml has no `{name}`"))
+                .clone();
             if let Some(parents) = part.shift_remove("extends") {
                 self.add_parts(blueprint, parents.as_str().unwrap());
             }
@@ -42,7 +45,9 @@ impl Bases {
 
 /// RFC 7386, except that a number as a key selects an item of a list.
 fn merge_patch(target: &mut Value, patch: &Value) {
-    let Some(entries) = patch.as_object() else { return target.clone_from(patch) };
+    let Some(entries) = patch.as_object() else {
+        return target.clone_from(patch);
+    };
     if !target.is_object() && !target.is_array() {
         *target = json!({});
     }
@@ -64,22 +69,33 @@ struct Assignment {
 impl Assignment {
     fn parse(section: &str, text: &str) -> Result<Self, String> {
         let (path, value) = text.trim().split_once(" = ").ok_or("write `PATH = VALUE`")?;
-        let path = if path.starts_with('.') { path.to_owned() } else { format!("{section}.{path}") };
+        let path = if path.starts_with('.') {
+            path.to_owned()
+        } else {
+            format!("{section}.{path}")
+        };
         let mut is_quoted = false;
         let keys = path.trim_start_matches('.').split(|character: char| {
             is_quoted ^= character == '"';
             character == '.' && !is_quoted
         });
         let keys = keys.map(|key| key.trim_matches('"').to_owned()).collect();
-        Ok(Self { keys, value: serde_yaml::from_str(value).map_err(|error| error.to_string())? })
+        Ok(Self {
+            keys,
+            value: serde_yaml::from_str(value).map_err(|error| error.to_string())?,
+        })
     }
 
     fn to_patch(&self) -> Value {
-        self.keys.iter().rev().fold(self.value.clone(), |value, key| Value::from_iter([(key.clone(), value)]))
+        self.keys.iter().rev().fold(self.value.clone(), |value, key| {
+            Value::from_iter([(key.clone(), value)])
+        })
     }
 
     fn value_in<'a>(&self, blueprint: &'a Value) -> Option<&'a Value> {
-        self.keys.iter().try_fold(blueprint, |node, key| node.get(key).or_else(|| node.get(key.parse::<usize>().ok()?)))
+        self.keys.iter().try_fold(blueprint, |node, key| {
+            node.get(key).or_else(|| node.get(key.parse::<usize>().ok()?))
+        })
     }
 }
 
@@ -100,7 +116,9 @@ impl Case {
 
     pub(super) fn apply(&self, base: &Value) -> Result<Value, String> {
         let mut edited = base.clone();
-        self.edit.iter().for_each(|assignment| merge_patch(&mut edited, &assignment.to_patch()));
+        self.edit
+            .iter()
+            .for_each(|assignment| merge_patch(&mut edited, &assignment.to_patch()));
         let own = &self.edit[0];
         let default = schema::default_value(&self.field);
         if own.value_in(base).unwrap_or(default) == own.value_in(&edited).unwrap_or(default) {
@@ -111,13 +129,18 @@ impl Case {
 }
 
 pub(super) fn read_cases() -> Vec<Case> {
-    let names = std::fs::read_dir(DIRECTORY).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    let names = std::fs::read_dir(DIRECTORY)
+        .unwrap()
+        .map(|entry| entry.unwrap().file_name().into_string().unwrap());
     let mut cases = Vec::new();
     let mut errors = Vec::new();
     for name in names.filter(|name| name.ends_with(".txt")) {
         let text = read_text(&name);
         let mut heading = ("", "");
-        for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !line.is_empty() && !line.starts_with('#')) {
+        for (number, line) in (1..)
+            .zip(text.lines())
+            .filter(|(_, line)| !line.is_empty() && !line.starts_with('#'))
+        {
             if let Some(next) = line.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
                 heading = next;
                 continue;
@@ -135,7 +158,10 @@ pub(super) fn read_cases() -> Vec<Case> {
 
 fn parse_row(place: &str, (section, default_bases): (&str, &str), line: &str) -> Result<Vec<Case>, String> {
     let (edit, expectations) = line.rsplit_once(" | ").ok_or("write `EDIT | RISK`")?;
-    let edit = edit.split("; ").map(|text| Assignment::parse(section, text)).collect::<Result<Vec<_>, _>>()?;
+    let edit = edit
+        .split("; ")
+        .map(|text| Assignment::parse(section, text))
+        .collect::<Result<Vec<_>, _>>()?;
     let field = schema::find_field(&edit[0].keys).ok_or("the language has no such field")?;
     let mut cases = Vec::new();
     for expectation in expectations.split(',').map(str::trim) {

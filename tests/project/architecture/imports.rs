@@ -31,8 +31,13 @@ fn resolve(paths: &BTreeMap<Module, Vec<String>>, from: &Module, path: &str, hop
             _ if paths.contains_key(&child) => at = child,
             _ if index == 0 => return None,
             _ => {
-                let import = paths.get(&at)?.iter().find(|import| import.rsplit([':', ' ']).next() == Some(step));
-                return import.map_or(Some(at.clone()), |import| resolve(paths, &at, import, hops.checked_sub(1)?));
+                let import = paths
+                    .get(&at)?
+                    .iter()
+                    .find(|import| import.rsplit([':', ' ']).next() == Some(step));
+                return import.map_or(Some(at.clone()), |import| {
+                    resolve(paths, &at, import, hops.checked_sub(1)?)
+                });
             }
         }
     }
@@ -43,7 +48,13 @@ fn reaches(edges: &BTreeMap<Module, BTreeSet<Module>>, from: &Module, goal: &Mod
     let mut seen = BTreeSet::new();
     let mut ahead = vec![from];
     while let Some(module) = ahead.pop() {
-        ahead.extend(edges.get(module).into_iter().flatten().filter(|next| seen.insert(*next)));
+        ahead.extend(
+            edges
+                .get(module)
+                .into_iter()
+                .flatten()
+                .filter(|next| seen.insert(*next)),
+        );
     }
     seen.contains(goal)
 }
@@ -56,23 +67,37 @@ pub fn find_cycles<'a>(files: impl IntoIterator<Item = (&'a str, &'a str)>) -> V
     for (file, code) in files {
         let file = file.trim_end_matches(".rs").trim_end_matches("/mod").replace('-', "_");
         let module: Module = file.split('/').map(str::to_owned).collect();
-        let statements = code.split(';').filter_map(|statement| Some(statement.rsplit_once("use ")?.1));
+        let statements = code
+            .split(';')
+            .filter_map(|statement| Some(statement.rsplit_once("use ")?.1));
         let is_path =
             |body: &&str| body.chars().all(|c| c.is_alphanumeric() || "_:{}*, \n".contains(c)) && body.contains("::");
-        let own: Vec<String> = statements.filter(is_path).flat_map(|body| expand(body, &group)).collect();
+        let own: Vec<String> = statements
+            .filter(is_path)
+            .flat_map(|body| expand(body, &group))
+            .collect();
         let words = code.split(|c: char| !c.is_alphanumeric() && c != '_' && c != ':');
-        let inline = words.filter(|word| word.starts_with("super::") || word.starts_with("crate::")).map(str::to_owned);
+        let inline = words
+            .filter(|word| word.starts_with("super::") || word.starts_with("crate::"))
+            .map(str::to_owned);
         named.extend(own.iter().cloned().chain(inline).map(|path| (module.clone(), path)));
         imports.insert(module, own);
     }
     let mut edges: BTreeMap<Module, BTreeSet<Module>> = BTreeMap::new();
     for (from, path) in &named {
-        let Some(to) = resolve(&imports, from, path, 8) else { continue };
+        let Some(to) = resolve(&imports, from, path, 8) else {
+            continue;
+        };
         if let Some(fork) = from.iter().zip(&to).position(|(a, b)| a != b) {
-            edges.entry(from[..=fork].to_vec()).or_default().insert(to[..=fork].to_vec());
+            edges
+                .entry(from[..=fork].to_vec())
+                .or_default()
+                .insert(to[..=fork].to_vec());
         }
     }
-    let all = edges.iter().flat_map(|(from, targets)| targets.iter().map(move |to| (from, to)));
+    let all = edges
+        .iter()
+        .flat_map(|(from, targets)| targets.iter().map(move |to| (from, to)));
     all.filter(|(from, to)| reaches(&edges, to, from))
         .map(|(from, to)| format!("{} uses {}", from.join("/"), to.join("/")))
         .collect()

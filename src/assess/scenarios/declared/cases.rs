@@ -27,7 +27,11 @@ fn keep_nonempty(cases: impl IntoIterator<Item = FaultCase>) -> Vec<FaultCase> {
 }
 
 pub(crate) fn primary_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
-    let effects = |count| map_effects(system.standalone_stores(), move |it| loss_effect(it, Hit::Primaries(count)));
+    let effects = |count| {
+        map_effects(system.standalone_stores(), move |it| {
+            loss_effect(it, Hit::Primaries(count))
+        })
+    };
     keep_nonempty([
         FaultCase::new("the primary of a store fails", effects(1)),
         FaultCase::second_failure("the next primary fails, too", effects(2)),
@@ -54,39 +58,69 @@ fn total_loss(need: Requirement) -> Effect {
 
 /// The restore of damaged data after so many of the best backups are gone.
 fn damage_effect(store: &StorePart<'_>, gone: usize) -> Effect {
-    copy_search(store, VolumeFault::Corruption).ranked_backup(gone).map_or_else(total_loss, |copy| {
-        restore_effect(time_to_decide(store), copy.work.into(), copy.loss.requiring([copy.need]).into())
-    })
+    copy_search(store, VolumeFault::Corruption)
+        .ranked_backup(gone)
+        .map_or_else(total_loss, |copy| {
+            restore_effect(
+                time_to_decide(store),
+                copy.work.into(),
+                copy.loss.requiring([copy.need]).into(),
+            )
+        })
 }
 
 pub(crate) fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {
-    let effects = map_effects(system.standalone_stores().filter(|store| !store.cache), |store| damage_effect(store, 0));
+    let effects = map_effects(system.standalone_stores().filter(|store| !store.cache), |store| {
+        damage_effect(store, 0)
+    });
     keep_nonempty([FaultCase::new("data is damaged or deleted", effects).with_subject(SUBJECT)])
 }
 
 pub(crate) fn backup_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
-    let stores = || system.declared_stores().filter(|store| !store.cache && !store.backups.is_empty());
+    let stores = || {
+        system
+            .declared_stores()
+            .filter(|store| !store.cache && !store.backups.is_empty())
+    };
     let goes_on = Effect::new(Term::zero_time("no request waits for a backup", DECLARED)).with_loss(intact_data());
     let cases = [
-        FaultCase::new("the best backup of a store is lost", map_effects(stores(), |_| goes_on.clone())),
-        FaultCase::second_failure("data is damaged, too", map_effects(stores(), |store| damage_effect(store, 1))),
+        FaultCase::new(
+            "the best backup of a store is lost",
+            map_effects(stores(), |_| goes_on.clone()),
+        ),
+        FaultCase::second_failure(
+            "data is damaged, too",
+            map_effects(stores(), |store| damage_effect(store, 1)),
+        ),
     ];
     keep_nonempty(cases.map(|case| case.with_subject(SUBJECT)))
 }
 
 /// Zalando's and Crunchy's operators keep Patroni's leader key in the Kubernetes API.
 pub(crate) fn control_plane_effects(system: &System<'_>, and_node: bool) -> Vec<(String, Effect)> {
-    let stores = system.standalone_stores().filter(|it| matches!(it.run_by, Some(RunBy::Zalando | RunBy::Crunchy)));
+    let stores = system
+        .standalone_stores()
+        .filter(|it| matches!(it.run_by, Some(RunBy::Zalando | RunBy::Crunchy)));
     let effects = map_effects(stores, |store| {
         let at = store.field_path("failover.failsafe");
-        let reason =
-            format!("without the Kubernetes API, {} takes writes only in Patroni's failsafe mode", store.name());
-        let step = Term::new("failsafe", "the primary keeps serving in failsafe mode", Time::default(), "F-PT-08");
+        let reason = format!(
+            "without the Kubernetes API, {} takes writes only in Patroni's failsafe mode",
+            store.name()
+        );
+        let step = Term::new(
+            "failsafe",
+            "the primary keeps serving in failsafe mode",
+            Time::default(),
+            "F-PT-08",
+        );
         let outage = match store.failover.failsafe {
             Some(true) if !and_node => step,
             None if !and_node => step.requiring([ControlPlane.unknown(&at, reason, format!("write `{at}`"))]),
             failsafe => (store.constant_term(constant::PROVIDER_REPAIR))
-                .with_description(format!("{} has no primary until the Kubernetes API returns", store.name()))
+                .with_description(format!(
+                    "{} has no primary until the Kubernetes API returns",
+                    store.name()
+                ))
                 .with_input(&at, failsafe.unwrap_or_default()),
         };
         Effect::new(outage).with_loss((!store.cache).then(intact_data))
@@ -103,7 +137,10 @@ pub(crate) fn region_effects(
     let effect = |store: &StorePart<'_>| {
         if lost.regions.is_empty() {
             let zones = Vec::from_iter(store.region.spec.zones.iter().map(String::as_str));
-            return store.region.is_primary().then(|| loss_effect(store, Hit::Zones(&zones)));
+            return store
+                .region
+                .is_primary()
+                .then(|| loss_effect(store, Hit::Zones(&zones)));
         }
         let (work, need, loss) = match declared_recovery(lost, store.name(), store) {
             DeclaredRecovery::Unaffected => return None,
@@ -113,11 +150,20 @@ pub(crate) fn region_effects(
                 (copy.work, Some(copy.need), Some(copy.loss).filter(|_| !store.cache))
             }
         };
-        let is_planned = recovery.find_step(&recovery.serves, &StepWork::ProvidesData(store.item.clone())).is_some();
-        let outage = if is_planned { recovery.serves.clone() } else { recovery.serves.clone().then(work) };
+        let is_planned = recovery
+            .find_step(&recovery.serves, &StepWork::ProvidesData(store.item.clone()))
+            .is_some();
+        let outage = if is_planned {
+            recovery.serves.clone()
+        } else {
+            recovery.serves.clone().then(work)
+        };
         Some(Effect::new(outage.requiring(need.clone())).with_loss(loss.map(|loss| loss.requiring(need).into())))
     };
-    system.standalone_stores().filter_map(|store| Some((store.item.clone(), effect(&store)?))).collect()
+    system
+        .standalone_stores()
+        .filter_map(|store| Some((store.item.clone(), effect(&store)?)))
+        .collect()
 }
 
 /// Nothing else runs in a reserve region, so its loss takes only the stores that are declared there.
@@ -126,10 +172,15 @@ pub(crate) fn reserve_region_cases(system: &System<'_>) -> Vec<FaultCase> {
     let at = path!["operations", "decision", "regionFailover"];
     let time = blueprint.spec.operations.decision.region_failover;
     keep_nonempty(blueprint.spec.reserve_regions.iter().map(|(name, spec)| {
-        let region = Region { name: name.clone(), spec: spec.clone() };
+        let region = Region {
+            name: name.clone(),
+            spec: spec.clone(),
+        };
         let decide = Term::from_field("decide", "people decide to abandon the region", &at, time, DECLARED).by_people();
-        let recovery =
-            RegionRecovery { serves: time_to_respond(blueprint, "", None).then(decide), ..RegionRecovery::default() };
+        let recovery = RegionRecovery {
+            serves: time_to_respond(blueprint, "", None).then(decide),
+            ..RegionRecovery::default()
+        };
         let effects = region_effects(system, LostRegions::new(blueprint, &[&region]), &recovery);
         FaultCase::new("the region is lost", effects).with_subject(name)
     }))

@@ -24,7 +24,13 @@ use crate::blueprint::offer::Replacement;
 const SPREAD_FIX: &str = "run three members, one in each zone";
 
 pub(crate) fn copy_search<'a>(store: &'a StorePart<'_>, fault: VolumeFault<'a>) -> CopySearch<'a> {
-    CopySearch { blueprint: store.blueprint, name: store.name(), store, fault, lost_zones: &[] }
+    CopySearch {
+        blueprint: store.blueprint,
+        name: store.name(),
+        store,
+        fault,
+        lost_zones: &[],
+    }
 }
 
 /// The effect on a store without `services`.
@@ -42,7 +48,9 @@ pub(crate) fn pod_loss_effect(pods: &SystemPart<'_, Service>, hit: Hit<'_>) -> E
 }
 
 fn open_step(need: Requirement) -> Derivation {
-    Term::new("store", need.reason.clone(), Time::default(), DECLARED).requiring([need]).into()
+    Term::new("store", need.reason.clone(), Time::default(), DECLARED)
+        .requiring([need])
+        .into()
 }
 
 /// Adds the wait for the holders of the keys to an outage that ends with a restart.
@@ -54,7 +62,10 @@ fn after_restart(store: &StorePart<'_>, effect: Effect) -> Effect {
     let step = store.repair_step(&reason, DECLARED);
     let need = Standby.lost(&store.field_path("sealed"), reason, "let it unseal automatically");
     let need = (step.time.bound != Bound::Known).then_some(need);
-    Effect { outage: effect.outage.then(step.requiring(need)), ..effect }
+    Effect {
+        outage: effect.outage.then(step.requiring(need)),
+        ..effect
+    }
 }
 
 /// `pods` is the effect on the pods of its first service, if it has one.
@@ -63,9 +74,16 @@ pub(super) fn store_effect(store: &StorePart<'_>, hit: Hit<'_>, pods: Option<&Ef
     let members = MemberGroup::members(store);
     let mut effect = match pods {
         _ if store.stopped => {
-            let need = Standby.lost(&store.field_path("stopped"), format!("{name} is already stopped"), "start it");
+            let need = Standby.lost(
+                &store.field_path("stopped"),
+                format!("{name} is already stopped"),
+                "start it",
+            );
             let outcome = StoreFault::worst_effect(store, &members, hit, pods);
-            Effect { is_certain: true, ..Effect::new(open_step(need)).with_loss(outcome.loss) }
+            Effect {
+                is_certain: true,
+                ..Effect::new(open_step(need)).with_loss(outcome.loss)
+            }
         }
         Some(plain) if members.size <= 1 || (!store.replicates() && (store.cache || store.replication.is_none())) => {
             after_restart(store, plain.clone())
@@ -82,9 +100,13 @@ pub(super) fn store_effect(store: &StorePart<'_>, hit: Hit<'_>, pods: Option<&Ef
         Some(_) | None => StoreFault::worst_effect(store, &members, hit, pods),
     };
     let at = store.field_path("assumptions");
-    effect.outage = effect.outage.requiring(store.assumptions.iter().map(|text| Standby.assumed(&at, text)));
+    effect.outage = effect
+        .outage
+        .requiring(store.assumptions.iter().map(|text| Standby.assumed(&at, text)));
     let of_pods = pods.iter().flat_map(|plain| plain.outage.requirements());
-    effect.outage = effect.outage.requiring(of_pods.filter(|it| it.resource == Placement && !it.is_unmet()).cloned());
+    effect.outage = effect
+        .outage
+        .requiring(of_pods.filter(|it| it.resource == Placement && !it.is_unmet()).cloned());
     effect.loss = effect.loss.filter(|_| !store.cache);
     effect
 }
@@ -102,33 +124,49 @@ impl StoreFault<'_> {
     fn worst_effect(store: &StorePart<'_>, group: &MemberGroup<'_>, hit: Hit<'_>, pods: Option<&Effect>) -> Effect {
         let choices = StoreHit::choices(store, group, hit);
         let effects = choices.iter().map(|hit| {
-            let fault = StoreFault { store, hit, group, members: group.after(store, hit), pods };
+            let fault = StoreFault {
+                store,
+                hit,
+                group,
+                members: group.after(store, hit),
+                pods,
+            };
             fault.with_failover_loss(fault.with_proxies(fault.member_effect()))
         });
         let worst = effects.reduce(Effect::or_worse).unwrap_or_default();
         // The worst node need not be the one that fails.
-        Effect { is_certain: worst.is_certain && matches!(hit, Hit::Zones(_)), ..worst }
+        Effect {
+            is_certain: worst.is_certain && matches!(hit, Hit::Zones(_)),
+            ..worst
+        }
     }
 
     /// Members that are lost together may return with all their data. Under another placement the fault takes only the
     /// primary and the standbys that confirm its writes, and a member that lags takes over.
     fn with_failover_loss(&self, effect: Effect) -> Effect {
         let fewest = sync_standbys(self.store) * self.faults() + 1;
-        let smaller = StoreFault { members: self.group.after_at_most(self.store, self.hit, fewest), ..*self };
+        let smaller = StoreFault {
+            members: self.group.after_at_most(self.store, self.hit, fewest),
+            ..*self
+        };
         if smaller.members.lost == self.members.lost || smaller.may_refuse_promotion() {
             return effect;
         }
         let lag = smaller.member_effect().loss.filter(|lag| !lag.time.is_none());
         match (effect.loss, lag) {
-            (Some(own), Some(lag)) if own.time.bound != Bound::Unbounded => {
-                Effect { loss: Some(own.in_parallel(lag)), ..effect }
-            }
+            (Some(own), Some(lag)) if own.time.bound != Bound::Unbounded => Effect {
+                loss: Some(own.in_parallel(lag)),
+                ..effect
+            },
             (loss, _) => Effect { loss, ..effect },
         }
     }
 
     fn with_proxies(&self, mut effect: Effect) -> Effect {
-        for proxy in helper_losses(self.store, HelperRole::Proxy, self.hit).iter().filter(|it| it.left == 0) {
+        for proxy in helper_losses(self.store, HelperRole::Proxy, self.hit)
+            .iter()
+            .filter(|it| it.left == 0)
+        {
             let back = service::node_detection(self.store).then(helper_return(proxy));
             effect.outage = effect.outage.in_parallel(back);
             effect.is_partial = false;
@@ -155,7 +193,10 @@ impl StoreFault<'_> {
         if let Some(need) = self.lasting_obstacle(&effect) {
             return Effect::new(self.responded().then(self.repair_step(need))).with_loss(effect.loss);
         }
-        Effect { is_certain: effect.is_certain && members.is_exact, ..effect }
+        Effect {
+            is_certain: effect.is_certain && members.is_exact,
+            ..effect
+        }
     }
 
     /// The reason why an operator can neither promote nor replace a member.
@@ -173,7 +214,11 @@ impl StoreFault<'_> {
             ));
         }
         let elects_alone = store.needs_majority() && self.members.keeps_majority;
-        store.system.placed_cluster().control_plane_need(self.hit.lost_places()).filter(|_| !elects_alone)
+        store
+            .system
+            .placed_cluster()
+            .control_plane_need(self.hit.lost_places())
+            .filter(|_| !elects_alone)
     }
 
     /// The faults that follow each other, with a failover in between.
@@ -200,8 +245,9 @@ impl StoreFault<'_> {
         let is_known = store.replicates();
         if !is_known
             && store.unread.is_empty()
-            && let Some(effect) =
-                self.restart().and_then(|effect| tolerable_return(store, self.hit.hit.scenario(), effect))
+            && let Some(effect) = self
+                .restart()
+                .and_then(|effect| tolerable_return(store, self.hit.hit.scenario(), effect))
         {
             return effect;
         }
@@ -220,15 +266,24 @@ impl StoreFault<'_> {
         };
         if let Some((need, is_certain)) = self.blocker(loses_primary) {
             let waits = || Effect::new(self.responded().then(self.repair_step(need.clone()))).with_loss(loss);
-            return Effect { is_certain, ..self.restart().unwrap_or_else(waits) };
+            return Effect {
+                is_certain,
+                ..self.restart().unwrap_or_else(waits)
+            };
         }
         if !loses_primary {
             let goes_on = Term::zero_time("its primary runs elsewhere", DECLARED).requiring(doubts);
-            return Effect { is_partial: true, ..Effect::new(goes_on).with_loss(loss) };
+            return Effect {
+                is_partial: true,
+                ..Effect::new(goes_on).with_loss(loss)
+            };
         }
         doubts.extend(self.election_doubts());
         let outage = failover_time(store, self.hit).requiring(doubts);
-        Effect { is_certain: self.pods.is_none() || outage.needs_help(), ..Effect::new(outage).with_loss(loss) }
+        Effect {
+            is_certain: self.pods.is_none() || outage.needs_help(),
+            ..Effect::new(outage).with_loss(loss)
+        }
     }
 
     /// The reason why the members that are left take no writes, and whether known places make that certain.
@@ -253,13 +308,19 @@ impl StoreFault<'_> {
             return None;
         }
         if store.failover_mode() == Some(FailoverMode::None) {
-            let reason = format!("{}, and nothing promotes a replica", self.group.primary_clause(store, self.hit));
+            let reason = format!(
+                "{}, and nothing promotes a replica",
+                self.group.primary_clause(store, self.hit)
+            );
             let fix = "run it with automatic failover, or write `failover: {mode: manual}` if people promote one";
             return Some((Standby.lost(&store.field_path("failover.mode"), reason, fix), true));
         }
         let sentinels = helper_losses(store, HelperRole::Sentinels, self.hit);
         let beside = (has_sentinels && !has_helper(store, HelperRole::Sentinels)).then_some(members);
-        sentinels.iter().chain(beside).find_map(|it| Some((minority(it)?, it.is_exact && self.pods.is_none())))
+        sentinels
+            .iter()
+            .chain(beside)
+            .find_map(|it| Some((minority(it)?, it.is_exact && self.pods.is_none())))
     }
 
     fn shard_doubt(&self) -> Option<Requirement> {
@@ -295,21 +356,37 @@ impl StoreFault<'_> {
     fn repair_step(&self, need: Requirement) -> Term {
         let store = self.store;
         let mut step = match store.vendor() {
-            Some(_) => store.constant_term(constant::PROVIDER_REPAIR).with_description(&need.reason),
+            Some(_) => store
+                .constant_term(constant::PROVIDER_REPAIR)
+                .with_description(&need.reason),
             None => store.repair_step(&need.reason, DECLARED),
         };
         if let Some(members) = store.members.filter(|_| self.pods.is_none()) {
             step = step.with_input(&store.field_path("members"), members);
         }
-        if step.time.bound == Bound::Known { step } else { step.requiring([need]) }
+        if step.time.bound == Bound::Known {
+            step
+        } else {
+            step.requiring([need])
+        }
     }
 
     /// The pods' own effect, but until the lost ones are back, since the others do not stand in.
     fn pod_return(&self) -> Option<Effect> {
         let plain = self.pods?;
-        let steps = plain.outage.steps.iter().filter(|step| step.role != Role::Beside).cloned();
-        let outage = steps.map(Term::reset_position).fold(Derivation::default(), Derivation::then);
-        Some(after_restart(self.store, Effect::new(outage).with_loss(plain.loss.clone())))
+        let steps = plain
+            .outage
+            .steps
+            .iter()
+            .filter(|step| step.role != Role::Beside)
+            .cloned();
+        let outage = steps
+            .map(Term::reset_position)
+            .fold(Derivation::default(), Derivation::then);
+        Some(after_restart(
+            self.store,
+            Effect::new(outage).with_loss(plain.loss.clone()),
+        ))
     }
 
     /// The return of the lost members with their data. `None` if the fault takes their volumes.
@@ -330,7 +407,9 @@ impl StoreFault<'_> {
             Hit::Nodes(_) => MemberVolume::Node,
             Hit::Zones(_) => MemberVolume::Zone,
         };
-        let by_vendor = store.vendor().map(|vendor| vendor.offer().replacement == Replacement::KeepsData);
+        let by_vendor = store
+            .vendor()
+            .map(|vendor| vendor.offer().replacement == Replacement::KeepsData);
         let doubt = match by_vendor.or(store.volume.map(|volume| volume > reach)) {
             Some(false) => return None,
             Some(true) => None,
@@ -350,7 +429,8 @@ impl StoreFault<'_> {
         let clause = &self.members.clause;
         let by_people = |what: &str| {
             let step = store.constant_term(constant::INTERVENTION);
-            self.responded().then(step.with_description(format!("{clause}, and people {what}")))
+            self.responded()
+                .then(step.with_description(format!("{clause}, and people {what}")))
         };
         let is_operated = store.is_operated();
         let start = if is_operated {
@@ -360,9 +440,9 @@ impl StoreFault<'_> {
                 .with_description(format!("{clause}, and a replacement starts"))
         };
         match self.hit.hit {
-            Hit::Nodes(_) | Hit::Zones(_) if is_operated => {
-                by_people("delete the lost pod").then(store.constant_term(constant::VOLUME_DETACH)).then(start)
-            }
+            Hit::Nodes(_) | Hit::Zones(_) if is_operated => by_people("delete the lost pod")
+                .then(store.constant_term(constant::VOLUME_DETACH))
+                .then(start),
             Hit::Zones(_) => by_people("start a replacement in another zone").then(start),
             Hit::Primaries(_) | Hit::Nodes(_) => start.into(),
         }
@@ -370,8 +450,14 @@ impl StoreFault<'_> {
 
     /// No member is left for some of the data.
     fn without_members(&self, need: Requirement) -> Effect {
-        let effect = self.pod_return().or_else(|| self.restart()).unwrap_or_else(|| self.restore(need));
-        Effect { is_certain: true, ..effect }
+        let effect = self
+            .pod_return()
+            .or_else(|| self.restart())
+            .unwrap_or_else(|| self.restore(need));
+        Effect {
+            is_certain: true,
+            ..effect
+        }
     }
 
     fn restore(&self, need: Requirement) -> Effect {
@@ -380,8 +466,16 @@ impl StoreFault<'_> {
             Hit::Zones(zones) => (VolumeFault::Zone, zones),
             Hit::Nodes(_) | Hit::Primaries(_) => (VolumeFault::Node, &[][..]),
         };
-        let (work, loss) = match (CopySearch { lost_zones, ..copy_search(store, fault) }).best_copy() {
-            Ok(copy) => (Some(copy.work.requiring([copy.need.clone()])), copy.loss.requiring([copy.need])),
+        let (work, loss) = match (CopySearch {
+            lost_zones,
+            ..copy_search(store, fault)
+        })
+        .best_copy()
+        {
+            Ok(copy) => (
+                Some(copy.work.requiring([copy.need.clone()])),
+                copy.loss.requiring([copy.need]),
+            ),
             Err(missing) => (None, unrestorable(need.clone()).requiring([missing])),
         };
         let zones = &store.region.spec.zones;
@@ -398,7 +492,8 @@ impl StoreFault<'_> {
                 let what = format!("{}, because {}", work.what, need.reason);
                 work.with_description(what).into()
             });
-            self.responded().then(restore_or_repair(store, work, self.repair_step(need)))
+            self.responded()
+                .then(restore_or_repair(store, work, self.repair_step(need)))
         };
         Effect::new(outage).with_loss(Derivation::from(loss))
     }

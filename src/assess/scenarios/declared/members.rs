@@ -30,23 +30,40 @@ pub(super) struct StoreHit<'a> {
 impl<'a> StoreHit<'a> {
     /// One for each named node, since members and helpers may share it.
     pub(super) fn choices(store: &'a StorePart<'_>, members: &'a MemberGroup<'_>, hit: Hit<'a>) -> Vec<Self> {
-        let places = members.places.iter().chain(store.helpers.values().flat_map(|helper| &helper.places));
+        let places = members
+            .places
+            .iter()
+            .chain(store.helpers.values().flat_map(|helper| &helper.places));
         let mut named = Vec::from_iter(BTreeSet::from_iter(places.filter_map(|place| place.node.as_deref())));
-        let Hit::Nodes(count) = hit else { return vec![Self { hit, nodes: Vec::new() }] };
+        let Hit::Nodes(count) = hit else {
+            return vec![Self { hit, nodes: Vec::new() }];
+        };
         if named.is_empty() {
             return vec![Self { hit, nodes: Vec::new() }];
         }
-        let held = |node: &str| members.places.iter().filter(|place| place.node.as_deref() == Some(node)).count();
+        let held = |node: &str| {
+            members
+                .places
+                .iter()
+                .filter(|place| place.node.as_deref() == Some(node))
+                .count()
+        };
         named.sort_by_cached_key(|node| Reverse(held(node)));
         let with_fullest = |first: &&'a str| {
             let others = named.iter().filter(|node| *node != first).copied();
-            Self { hit, nodes: std::iter::once(*first).chain(others).take(count).collect() }
+            Self {
+                hit,
+                nodes: std::iter::once(*first).chain(others).take(count).collect(),
+            }
         };
         named.iter().map(with_fullest).collect()
     }
 
     pub(super) fn lost_places(&self) -> LostPlaces<'_> {
-        LostPlaces { zones: if let Hit::Zones(zones) = self.hit { zones } else { &[] }, nodes: &self.nodes }
+        LostPlaces {
+            zones: if let Hit::Zones(zones) = self.hit { zones } else { &[] },
+            nodes: &self.nodes,
+        }
     }
 
     /// `None` if the place does not tell.
@@ -59,7 +76,11 @@ impl<'a> StoreHit<'a> {
     }
 
     pub(super) const fn domain(&self) -> &'static str {
-        if matches!(self.hit, Hit::Zones(_)) { "zone" } else { "node" }
+        if matches!(self.hit, Hit::Zones(_)) {
+            "zone"
+        } else {
+            "node"
+        }
     }
 
     /// The start of a clause about what is lost, such as "eu-west-1a holds".
@@ -114,7 +135,16 @@ pub(super) struct GroupLoss {
 impl<'a> MemberGroup<'a> {
     fn new(at: Path, noun: &'static str, size: usize, places: &[PodPlace], spread: StoreSpread) -> Self {
         let size = size.max(places.len());
-        Self { at, noun, size, running: size, shards: 1, places: places.to_vec(), spread, workloads: Vec::new() }
+        Self {
+            at,
+            noun,
+            size,
+            running: size,
+            shards: 1,
+            places: places.to_vec(),
+            spread,
+            workloads: Vec::new(),
+        }
     }
 
     /// The size is 0 if the number of members is unknown.
@@ -126,23 +156,43 @@ impl<'a> MemberGroup<'a> {
         let is_mixed = store.places.len() > each || store.run_by == Some(RunBy::RedisCluster);
         let shards = if is_mixed { store.shard_count() } else { 1 };
         let usual = store.vendor().map(|_| SpreadRule::Required);
-        let spread = StoreSpread { nodes: store.spread.nodes.or(usual), zones: store.spread.zones.or(usual) };
-        Self { shards, ..Self::new(store.at.clone(), "member", each * shards, &store.places, spread) }
+        let spread = StoreSpread {
+            nodes: store.spread.nodes.or(usual),
+            zones: store.spread.zones.or(usual),
+        };
+        Self {
+            shards,
+            ..Self::new(store.at.clone(), "member", each * shards, &store.places, spread)
+        }
     }
 
     fn pods(store: &StorePart<'a>) -> Self {
         let mut group = Self::new(store.at.clone(), "pod", 0, &[], StoreSpread::default());
-        for service in store.services.iter().filter_map(|name| store.blueprint.service(name.as_str())) {
+        for service in store
+            .services
+            .iter()
+            .filter_map(|name| store.blueprint.service(name.as_str()))
+        {
             let profile = PodProfile::new(store.blueprint, service, store.region);
             let wanted = workloads::running_pods(service, store.region);
             let running = profile.running_pods(store.region, wanted);
             group.size += wanted.max(running) as usize;
             group.running += running as usize;
-            group.places.extend(service.spec.adopted.iter().flat_map(|it| it.places.iter().flatten()).cloned());
+            group.places.extend(
+                service
+                    .spec
+                    .adopted
+                    .iter()
+                    .flat_map(|it| it.places.iter().flatten())
+                    .cloned(),
+            );
             group.places.resize(group.running, PodPlace::default());
             group.workloads.push((service, profile, running));
         }
-        Self { shards: store.shard_count(), ..group }
+        Self {
+            shards: store.shard_count(),
+            ..group
+        }
     }
 
     /// Whether the fault may take a primary. Pods that elect one may have it anywhere.
@@ -189,7 +239,16 @@ impl<'a> MemberGroup<'a> {
         let clause = format!("{} {share} of {}", hit.holder(is_exact, lost == 1), store.name());
         let is_pinned = self.spread.nodes == Some(SpreadRule::Together)
             || matches!(hit.hit, Hit::Zones(_)) && self.spread.zones == Some(SpreadRule::Together);
-        GroupLoss { is_pinned, lost, left, keeps_majority: left * 2 > self.size, is_exact, clause, at, doubt }
+        GroupLoss {
+            is_pinned,
+            lost,
+            left,
+            keeps_majority: left * 2 > self.size,
+            is_exact,
+            clause,
+            at,
+            doubt,
+        }
     }
 
     fn spread_field(&self, hit: &StoreHit<'_>) -> Path {
@@ -201,9 +260,13 @@ impl<'a> MemberGroup<'a> {
             let intact = PodSite::intact(profile, store.region);
             let site = match hit {
                 Hit::Zones(lost_zones) => PodSite { lost_zones, ..intact },
-                Hit::Nodes(count) | Hit::Primaries(count) => PodSite { lost_nodes: count as u64, ..intact },
+                Hit::Nodes(count) | Hit::Primaries(count) => PodSite {
+                    lost_nodes: count as u64,
+                    ..intact
+                },
             };
-            site.fault().map_or(0, |_| running.saturating_sub(remaining_pods(service, site, *running)))
+            site.fault()
+                .map_or(0, |_| running.saturating_sub(remaining_pods(service, site, *running)))
         });
         lost.sum::<u64>() as usize
     }
@@ -211,7 +274,11 @@ impl<'a> MemberGroup<'a> {
     /// A preferred or unknown spread counts as followed, with an assumption or an open question.
     fn most_by_spread(&self, store: &StorePart<'_>, hit: &StoreHit<'_>) -> (usize, Option<Requirement>) {
         let listed = store.region.spec.zones.len();
-        let zones = if listed == 0 || store.vendor().is_some() { listed.max(USUAL_ZONES) } else { listed };
+        let zones = if listed == 0 || store.vendor().is_some() {
+            listed.max(USUAL_ZONES)
+        } else {
+            listed
+        };
         let even = CopyPlacement::Spread(self.size, zones).max_lost(hit.hit);
         let named = BTreeSet::from_iter(self.places.iter().filter_map(|place| place.zone.as_ref()));
         // Members in different zones share no node.
@@ -230,15 +297,18 @@ impl<'a> MemberGroup<'a> {
             Some(SpreadRule::Required) => (even, None),
             Some(SpreadRule::Preferred) => (
                 even,
-                Some(
-                    Placement
-                        .assumed(&at, format!("{subject} are spread over {domain}s, although that is only preferred")),
-                ),
+                Some(Placement.assumed(
+                    &at,
+                    format!("{subject} are spread over {domain}s, although that is only preferred"),
+                )),
             ),
             Some(SpreadRule::Together | SpreadRule::Unconstrained) => (self.size, None),
             None => {
                 let fix = format!("write `{at}: required` if they are kept apart, or list their `places`");
-                (even, Some(Placement.unknown(&at, format!("the {domain}s of {subject} are unknown"), fix)))
+                (
+                    even,
+                    Some(Placement.unknown(&at, format!("the {domain}s of {subject} are unknown"), fix)),
+                )
             }
         }
     }
@@ -251,14 +321,20 @@ pub(super) fn helper_losses(store: &StorePart<'_>, role: HelperRole, hit: &Store
         HelperRole::Sentinels => "sentinel",
         HelperRole::Operator => "operator pod",
     };
-    let helpers = store.helpers.iter().filter(|(_, it)| it.role == role && !matches!(hit.hit, Hit::Primaries(_)));
+    let helpers = store
+        .helpers
+        .iter()
+        .filter(|(_, it)| it.role == role && !matches!(hit.hit, Hit::Primaries(_)));
     helpers
         .map(|(name, helper)| {
             let at = store.field_path("helpers").key(name);
             let size = helper.members.unwrap_or(1) as usize;
             // Pods without data return by themselves, so their worst placement still has a known time.
             let usual = (role != HelperRole::Sentinels).then_some(SpreadRule::Unconstrained);
-            let spread = StoreSpread { nodes: helper.spread.nodes.or(usual), zones: helper.spread.zones.or(usual) };
+            let spread = StoreSpread {
+                nodes: helper.spread.nodes.or(usual),
+                zones: helper.spread.zones.or(usual),
+            };
             MemberGroup::new(at, noun, size, &helper.places, spread).after(store, hit)
         })
         .collect()

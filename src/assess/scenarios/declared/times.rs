@@ -30,33 +30,55 @@ pub(super) fn has_helper(store: &StorePart<'_>, role: HelperRole) -> bool {
 
 /// The standbys that have every confirmed write.
 pub(super) fn sync_standbys(store: &StorePart<'_>) -> usize {
-    if store.replication == Some(ReplicationMode::Sync) { store.sync_standbys.unwrap_or(1) as usize } else { 0 }
+    if store.replication == Some(ReplicationMode::Sync) {
+        store.sync_standbys.unwrap_or(1) as usize
+    } else {
+        0
+    }
 }
 
 /// From the detection of a lost node until Kubernetes has replaced a helper's pods.
 pub(super) fn helper_return(helper: &GroupLoss) -> Term {
-    let time = Time::between(DEFAULT_TOLERATION.millis(), DEFAULT_TOLERATION.millis() + START.millis());
+    let time = Time::between(
+        DEFAULT_TOLERATION.millis(),
+        DEFAULT_TOLERATION.millis() + START.millis(),
+    );
     let what = format!("{}, so Kubernetes must start a replacement", helper.clause);
-    Term::new("helper", what, time, "the default toleration, and 30 s to start (X-K8-5)")
-        .with_input(&helper.at, helper.lost)
-        .requiring(helper.is_pinned.then(|| {
-            let reason = format!("{}, and no replacement is allowed to run elsewhere", helper.clause);
-            Standby.lost(&helper.at, reason, "let its pods run in several zones")
-        }))
+    Term::new(
+        "helper",
+        what,
+        time,
+        "the default toleration, and 30 s to start (X-K8-5)",
+    )
+    .with_input(&helper.at, helper.lost)
+    .requiring(helper.is_pinned.then(|| {
+        let reason = format!("{}, and no replacement is allowed to run elsewhere", helper.clause);
+        Standby.lost(&helper.at, reason, "let its pods run in several zones")
+    }))
 }
 
 fn cnpg_failover(store: &StorePart<'_>, hit: Hit<'_>, operator: Option<Term>) -> Derivation {
     let noticed = match hit {
         Hit::Primaries(_) => store.constant_term(constant::OPERATOR_DETECTION).into(),
         Hit::Nodes(_) | Hit::Zones(_) => {
-            let assumption = (!has_helper(store, HelperRole::Operator))
-                .then(|| Standby.assumed(&store.field_path("helpers"), "a pod of the CloudNativePG operator survives"));
+            let assumption = (!has_helper(store, HelperRole::Operator)).then(|| {
+                Standby.assumed(
+                    &store.field_path("helpers"),
+                    "a pod of the CloudNativePG operator survives",
+                )
+            });
             let elected = store.constant_term(constant::OPERATOR_ELECTION).requiring(assumption);
-            operator.into_iter().chain([elected]).fold(cloudnative::node_loss_detection(store).into(), Derivation::then)
+            operator
+                .into_iter()
+                .chain([elected])
+                .fold(cloudnative::node_loss_detection(store).into(), Derivation::then)
         }
     };
     let has_pool = has_helper(store, HelperRole::Proxy);
-    Derivation::then(noticed, cloudnative::promotion_time(store, None, sync_standbys(store) > 0, has_pool))
+    Derivation::then(
+        noticed,
+        cloudnative::promotion_time(store, None, sync_standbys(store) > 0, has_pool),
+    )
 }
 
 fn patroni_failover(store: &StorePart<'_>) -> Derivation {
@@ -70,7 +92,11 @@ fn patroni_failover(store: &StorePart<'_>) -> Derivation {
 
 fn redis_failover(store: &StorePart<'_>, usual: Duration, sentinel_retry: Option<Duration>) -> Derivation {
     let timeout = store.failover.detection.unwrap_or(usual);
-    let timers = RedisTimers { timeout, sentinel_retry, replicas: store.members.unwrap_or(2).saturating_sub(1) };
+    let timers = RedisTimers {
+        timeout,
+        sentinel_retry,
+        replicas: store.members.unwrap_or(2).saturating_sub(1),
+    };
     redis::election_time(store, timers, ["failover.detection", "failover.retry"])
 }
 
@@ -81,12 +107,21 @@ pub(super) fn failover_time(store: &StorePart<'_>, hit: &StoreHit<'_>) -> Deriva
     let stated = store.failover.time;
     if store.failover_mode() == Some(FailoverMode::Manual) {
         let what = format!("people promote a replica, because {name} has no automatic failover");
-        let promote = stated_or(store.constant_term(constant::INTERVENTION).with_description(what), &at, stated);
+        let promote = stated_or(
+            store.constant_term(constant::INTERVENTION).with_description(what),
+            &at,
+            stated,
+        );
         return store.time_to_respond(store.symptom_alarm()).then(promote);
     }
-    let mut operator =
-        helper_losses(store, HelperRole::Operator, hit).iter().find(|it| it.left == 0).map(helper_return);
-    let is_stated = stated.is_some() || constant::PROVIDER_FAILOVER.item_term(store.blueprint, &store.item).is_some();
+    let mut operator = helper_losses(store, HelperRole::Operator, hit)
+        .iter()
+        .find(|it| it.left == 0)
+        .map(helper_return);
+    let is_stated = stated.is_some()
+        || constant::PROVIDER_FAILOVER
+            .item_term(store.blueprint, &store.item)
+            .is_some();
     let time = match store.run_by.filter(|_| !is_stated) {
         Some(RunBy::CloudnativePg) => cnpg_failover(store, hit.hit, operator.take()),
         Some(RunBy::Zalando | RunBy::Crunchy | RunBy::Patroni) => patroni_failover(store),
@@ -110,9 +145,13 @@ pub(super) fn failover_time(store: &StorePart<'_>, hit: &StoreHit<'_>) -> Deriva
             let promoter = store
                 .failover_mode()
                 .map(|_| Standby.met(&store.field_path("failover"), format!("{name} fails over by itself")));
-            stated_or(usual.with_description(format!("another member of {name} takes over")), &at, stated)
-                .requiring(promoter)
-                .into()
+            stated_or(
+                usual.with_description(format!("another member of {name} takes over")),
+                &at,
+                stated,
+            )
+            .requiring(promoter)
+            .into()
         }
     };
     let delay = store.failover.delay.filter(|_| !is_stated).map(|delay| {
@@ -124,7 +163,9 @@ pub(super) fn failover_time(store: &StorePart<'_>, hit: &StoreHit<'_>) -> Deriva
             DECLARED,
         )
     });
-    let waits = operator.map(|back| service::node_detection(store).then(back)).unwrap_or_default();
+    let waits = operator
+        .map(|back| service::node_detection(store).then(back))
+        .unwrap_or_default();
     delay.into_iter().fold(waits, Derivation::then).then(time)
 }
 
@@ -135,8 +176,14 @@ pub(super) fn failover_loss(store: &StorePart<'_>, lost: usize, keeps_majority: 
     }
     let confirming = sync_standbys(store);
     let is_confirmed = confirming > 0 && (lost <= confirming || (store.majority == Some(true) && keeps_majority));
-    let offer = store.vendor().filter(|_| store.replication != Some(ReplicationMode::Async)).map(|it| it.offer());
-    if let Some(source) = offer.and_then(|offer| offer.lossless).or(is_confirmed.then_some(DECLARED)) {
+    let offer = store
+        .vendor()
+        .filter(|_| store.replication != Some(ReplicationMode::Async))
+        .map(|it| it.offer());
+    if let Some(source) = offer
+        .and_then(|offer| offer.lossless)
+        .or(is_confirmed.then_some(DECLARED))
+    {
         return Term::zero_time("a remaining member has every acknowledged write", source).into();
     }
     let usual = store.constant_term(match store.run_by {
@@ -145,6 +192,10 @@ pub(super) fn failover_loss(store: &StorePart<'_>, lost: usize, keeps_majority: 
         Some(_) | None => constant::PROVIDER_LOSS,
     });
     let what = format!("the replicas of {} may lack the latest writes", store.name());
-    let replica = store.replicates().then(|| Standby.met(&store.field_path("replication"), "a replica is left"));
-    stated_or(usual.with_description(what), &store.field_path("lag"), store.lag).requiring(replica).into()
+    let replica = store
+        .replicates()
+        .then(|| Standby.met(&store.field_path("replication"), "a replica is left"));
+    stated_or(usual.with_description(what), &store.field_path("lag"), store.lag)
+        .requiring(replica)
+        .into()
 }

@@ -74,10 +74,20 @@ impl Resolver<'_> {
                 "Google issues the certificates, and no cluster exists",
             );
         }
-        for region in self.regions.clone().iter().filter(|region| (1..100).contains(&region.traffic_percent())) {
+        for region in self
+            .regions
+            .clone()
+            .iter()
+            .filter(|region| (1..100).contains(&region.traffic_percent()))
+        {
             let at = path!["regions", &region.name, "traffic"];
             let why = "it sends each client to the nearest region";
-            self.report_google_limit(at, "the global load balancer has no shares", why, "write `0%` or `100%`");
+            self.report_google_limit(
+                at,
+                "the global load balancer has no shares",
+                why,
+                "write `0%` or `100%`",
+            );
         }
     }
 
@@ -170,9 +180,14 @@ impl Resolver<'_> {
 
     pub(super) fn check_cloud_monitoring(&mut self) {
         let spec = self.spec;
-        let Some(monitoring) = spec.cloud_monitoring() else { return };
+        let Some(monitoring) = spec.cloud_monitoring() else {
+            return;
+        };
         let is_self_hosted = |platform| matches!(platform, raw::StorePlatform::Kubernetes | raw::StorePlatform::Hosts);
-        let has_self_hosted = spec.services.values().any(|item| item.platform == raw::ServicePlatform::Kubernetes)
+        let has_self_hosted = spec
+            .services
+            .values()
+            .any(|item| item.platform == raw::ServicePlatform::Kubernetes)
             || spec.redis.values().any(|item| is_self_hosted(item.platform))
             || spec.postgres.values().any(|item| Vendor::for_postgres(item).is_none());
         if has_self_hosted {

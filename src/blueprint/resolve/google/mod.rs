@@ -19,14 +19,20 @@ fn is_changed<T: Default + serde::Serialize>(value: &T) -> bool {
 fn is_region(name: &str) -> bool {
     let letters = name.trim_end_matches(|c: char| c.is_ascii_digit());
     let is_word = |word: &str| !word.is_empty() && word.bytes().all(|b| b.is_ascii_lowercase());
-    letters.len() < name.len() && letters.split_once('-').is_some_and(|(area, side)| is_word(area) && is_word(side))
+    letters.len() < name.len()
+        && letters
+            .split_once('-')
+            .is_some_and(|(area, side)| is_word(area) && is_word(side))
 }
 
 impl Resolver<'_> {
     pub(super) fn check_google(&mut self, services: &[Service]) {
         let spec = self.spec;
         self.check_route53_zone();
-        for service in services.iter().filter(|candidate| !spec.creates_cloud_run(&candidate.spec)) {
+        for service in services
+            .iter()
+            .filter(|candidate| !spec.creates_cloud_run(&candidate.spec))
+        {
             let written = [("concurrency", service.spec.concurrency.is_some())];
             self.reject_ineffective_fields(
                 &path!["services", &service.name],
@@ -34,7 +40,9 @@ impl Resolver<'_> {
                 "only Cloud Run with `platform.google` has it",
             );
         }
-        let Some(google) = &spec.platform.google else { return self.check_project_required() };
+        let Some(google) = &spec.platform.google else {
+            return self.check_project_required();
+        };
         if !(6..=30).contains(&google.project.as_str().len()) {
             let at = path!["platform", "google", "project"];
             self.report_google_limit(
@@ -44,7 +52,10 @@ impl Resolver<'_> {
                 "`gcloud projects list` shows the id",
             );
         }
-        for service in services.iter().filter(|candidate| spec.creates_cloud_run(&candidate.spec)) {
+        for service in services
+            .iter()
+            .filter(|candidate| spec.creates_cloud_run(&candidate.spec))
+        {
             self.check_cloud_run(service);
         }
         for (name, store) in spec.redis.iter().filter(|(_, store)| spec.creates_memorystore(store)) {
@@ -62,7 +73,10 @@ impl Resolver<'_> {
         let features = [
             (path!["dns", "provider"], spec.cloud_dns().is_some()),
             (path!["monitoring", "provider"], spec.cloud_monitoring().is_some()),
-            (path!["edge", "ingress"], spec.edge.ingress == raw::Ingress::GoogleGlobal),
+            (
+                path!["edge", "ingress"],
+                spec.edge.ingress == raw::Ingress::GoogleGlobal,
+            ),
         ];
         for (at, _) in features.into_iter().filter(|(_, is_used)| *is_used) {
             self.problems.push(
@@ -77,9 +91,15 @@ impl Resolver<'_> {
     fn check_google_regions(&mut self) {
         let spec = self.spec;
         let has_services = spec.services.values().any(|service| spec.creates_cloud_run(service));
-        let stores: Vec<_> = spec.redis.values().filter(|store| spec.creates_memorystore(store)).collect();
+        let stores: Vec<_> = spec
+            .redis
+            .values()
+            .filter(|store| spec.creates_memorystore(store))
+            .collect();
         for (name, region) in spec.regions.iter().chain(&spec.reserve_regions) {
-            let has_store = stores.iter().any(|store| store.regions.as_ref().is_none_or(|all| all.contains(name)));
+            let has_store = stores
+                .iter()
+                .any(|store| store.regions.as_ref().is_none_or(|all| all.contains(name)));
             if !has_services && !has_store {
                 continue;
             }
@@ -118,7 +138,12 @@ impl Resolver<'_> {
         for (field, _) in fields.iter().filter(|(_, is_written)| *is_written) {
             let place = Place::Key(field.split('.').fold(at.clone(), |path, key| path.key(key)));
             let problem = Diagnostic::error("BP472", place, format!("`{field}` has no effect here"));
-            self.problems.push(problem.rests_on(path!["platform", "google"]).because(why).fix("leave it out"));
+            self.problems.push(
+                problem
+                    .rests_on(path!["platform", "google"])
+                    .because(why)
+                    .fix("leave it out"),
+            );
         }
     }
 

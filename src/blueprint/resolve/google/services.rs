@@ -23,19 +23,36 @@ const SIZES: [(u64, u64, u64); 5] = [
 fn unsupported_registry(image: &str) -> Option<&str> {
     let registry = images::registry_host(image);
     let host = format!(".{}", registry.to_ascii_lowercase());
-    let supported = ["-docker.pkg.dev", ".docker.pkg.dev", ".gcr.io", ".docker.io", ".ghcr.io"];
+    let supported = [
+        "-docker.pkg.dev",
+        ".docker.pkg.dev",
+        ".gcr.io",
+        ".docker.io",
+        ".ghcr.io",
+    ];
     (!supported.iter().any(|suffix| host.ends_with(suffix))).then_some(registry)
 }
 
 impl Resolver<'_> {
     fn check_image_registry(&mut self, at: &Path, spec: &raw::Service) {
-        let Some(image) = spec.image.as_ref().map(raw::Image::as_str) else { return };
-        let pulled = |region: &String| match self.extensions.regions.get(region).and_then(|it| it.mirrored_image(image))
+        let Some(image) = spec.image.as_ref().map(raw::Image::as_str) else {
+            return;
+        };
+        let pulled = |region: &String| match self
+            .extensions
+            .regions
+            .get(region)
+            .and_then(|it| it.mirrored_image(image))
         {
             Some((from, address)) => (address, path!["regions", region, "registries", from.as_str()]),
             None => (image.to_owned(), at.key("image")),
         };
-        let mut addresses = self.spec.regions.keys().chain(self.spec.reserve_regions.keys()).map(pulled);
+        let mut addresses = self
+            .spec
+            .regions
+            .keys()
+            .chain(self.spec.reserve_regions.keys())
+            .map(pulled);
         let refused = addresses.find_map(|(image, field)| Some((unsupported_registry(&image)?.to_owned(), field)));
         let Some((registry, field)) = refused else { return };
         let title = format!("Cloud Run cannot deploy an image from `{registry}`");
@@ -76,7 +93,11 @@ impl Resolver<'_> {
                 .fix("shorten the service's name or `metadata.name`"),
             );
         }
-        if spec.route.as_ref().is_some_and(|route| route.timeout.millis() > 3_600_000) {
+        if spec
+            .route
+            .as_ref()
+            .is_some_and(|route| route.timeout.millis() > 3_600_000)
+        {
             let why = "it ends every request after an hour at most, even a WebSocket (F-MS-07)";
             let title = "Cloud Run does not wait this long";
             self.report_google_limit(
@@ -100,7 +121,10 @@ impl Resolver<'_> {
             &placed,
             "Cloud Run places, scales and stops the instances by its own rules",
         );
-        let scraped = raw::Metrics { fallbacks: None, ..spec.metrics.clone() };
+        let scraped = raw::Metrics {
+            fallbacks: None,
+            ..spec.metrics.clone()
+        };
         self.reject_ineffective_fields(
             &at,
             &[("metrics", is_changed(&scraped))],
@@ -138,8 +162,15 @@ impl Resolver<'_> {
     }
 
     fn check_instance_probes(&mut self, at: &Path, probes: &raw::Probes) {
-        let all = [("readiness", &probes.readiness), ("liveness", &probes.liveness), ("startup", &probes.startup)];
-        for (name, probe) in all.into_iter().filter_map(|(name, probe)| Some((name, probe.as_ref()?))) {
+        let all = [
+            ("readiness", &probes.readiness),
+            ("liveness", &probes.liveness),
+            ("startup", &probes.startup),
+        ];
+        for (name, probe) in all
+            .into_iter()
+            .filter_map(|(name, probe)| Some((name, probe.as_ref()?)))
+        {
             let at = at.key(name);
             if probe.http.is_none() && name != "startup" {
                 self.report_missing(
@@ -151,8 +182,10 @@ impl Resolver<'_> {
                 );
             }
             if probe.timeout.secs() >= probe.period.secs() {
-                let why =
-                    format!("its timeout of {:#} must be shorter than its period of {:#}", probe.timeout, probe.period);
+                let why = format!(
+                    "its timeout of {:#} must be shorter than its period of {:#}",
+                    probe.timeout, probe.period
+                );
                 self.report_google_limit(
                     at.key("timeout"),
                     "Cloud Run refuses this probe",
@@ -182,7 +215,11 @@ impl Resolver<'_> {
     }
 
     fn check_instance_variables(&mut self, at: &Path, spec: &raw::Service) {
-        let all = spec.env.keys().map(|name| ("env", name)).chain(spec.secrets.keys().map(|name| ("secrets", name)));
+        let all = spec
+            .env
+            .keys()
+            .map(|name| ("env", name))
+            .chain(spec.secrets.keys().map(|name| ("secrets", name)));
         for (field, name) in all {
             let text = name.as_str();
             if matches!(text, "PORT" | "K_SERVICE" | "K_REVISION" | "K_CONFIGURATION") || text.starts_with("X_GOOGLE_")
@@ -192,10 +229,15 @@ impl Resolver<'_> {
                     Place::Key(at.key(field).key(name)),
                     format!("Cloud Run reserves `{name}`"),
                 );
-                self.problems.push(problem.fix("leave it out; Cloud Run sets PORT to `port`"));
+                self.problems
+                    .push(problem.fix("leave it out; Cloud Run sets PORT to `port`"));
             }
         }
-        for (name, _) in spec.env.iter().filter(|(_, value)| value.0.replace("$$", "").contains("$(")) {
+        for (name, _) in spec
+            .env
+            .iter()
+            .filter(|(_, value)| value.0.replace("$$", "").contains("$("))
+        {
             self.report_google_limit(
                 at.key("env").key(name),
                 "Cloud Run does not expand variables",
@@ -215,18 +257,23 @@ impl Resolver<'_> {
                 let is_given = service.spec.env.contains_key(variable.as_str())
                     || service.spec.secrets.contains_key(variable.as_str());
                 let in_pods = match ItemRef::parse(reference.as_str()) {
-                    Some(ItemRef::Service(_)) => {
-                        spec.services.get(name).is_some_and(|item| item.platform == raw::ServicePlatform::Kubernetes)
-                    }
-                    Some(ItemRef::Redis(_)) => {
-                        spec.redis.get(name).is_some_and(|item| item.platform == raw::StorePlatform::Kubernetes)
-                    }
+                    Some(ItemRef::Service(_)) => spec
+                        .services
+                        .get(name)
+                        .is_some_and(|item| item.platform == raw::ServicePlatform::Kubernetes),
+                    Some(ItemRef::Redis(_)) => spec
+                        .redis
+                        .get(name)
+                        .is_some_and(|item| item.platform == raw::StorePlatform::Kubernetes),
                     Some(ItemRef::Postgres(_)) => spec.postgres.get(name).is_some_and(|item| {
                         Vendor::for_postgres(item).is_none() && item.platform == raw::StorePlatform::Kubernetes
                     }),
                     _ => false,
                 };
-                let store = spec.redis.get(name).filter(|store| section == "redis" && spec.creates_memorystore(store));
+                let store = spec
+                    .redis
+                    .get(name)
+                    .filter(|store| section == "redis" && spec.creates_memorystore(store));
                 let absent = store.and_then(|store| store.regions.as_ref()).and_then(|regions| {
                     self.regions
                         .iter()
@@ -234,12 +281,14 @@ impl Resolver<'_> {
                 });
                 let (why, way) = match absent {
                     _ if is_given => continue,
-                    Some(region) => {
-                        (format!("it has no instance in {}", region.name), "add that region to its `regions`")
-                    }
-                    None if in_pods => {
-                        ("its address works only inside its cluster".to_owned(), "give it an internal load balancer")
-                    }
+                    Some(region) => (
+                        format!("it has no instance in {}", region.name),
+                        "add that region to its `regions`",
+                    ),
+                    None if in_pods => (
+                        "its address works only inside its cluster".to_owned(),
+                        "give it an internal load balancer",
+                    ),
                     None => continue,
                 };
                 self.problems.push(
@@ -251,7 +300,9 @@ impl Resolver<'_> {
                     .rests_on(path![section, name])
                     .rests_on(at.key("env"))
                     .because(why)
-                    .fix(format!("{way}, or set an address yourself: `env: {{{variable}: HOST}}`")),
+                    .fix(format!(
+                        "{way}, or set an address yourself: `env: {{{variable}: HOST}}`"
+                    )),
                 );
             }
         }

@@ -46,7 +46,10 @@ impl Resolver<'_> {
             ("ports", is_changed(&store.ports)),
             ("auth.application", store.auth.application.is_some()),
             ("tls.secret", tls.is_some_and(|tls| tls.secret.is_some())),
-            ("backup.image", store.backup.as_ref().is_some_and(|backup| backup.image.is_some())),
+            (
+                "backup.image",
+                store.backup.as_ref().is_some_and(|backup| backup.image.is_some()),
+            ),
         ];
         self.reject_ineffective_fields(
             &at,
@@ -62,7 +65,9 @@ impl Resolver<'_> {
     fn check_exports(&mut self, at: &Path, backup: &raw::RedisBackup) {
         for (index, reference) in backup.to.iter().enumerate() {
             let name = reference.parts().1;
-            let Some(destination) = self.spec.backup.get(name) else { continue };
+            let Some(destination) = self.spec.backup.get(name) else {
+                continue;
+            };
             let (title, why, fix) = if index > 0 {
                 (
                     "Memorystore exports to one destination",
@@ -97,16 +102,27 @@ impl Resolver<'_> {
                 continue;
             };
             let problem = Diagnostic::error("BP474", Place::Value(at.key("to").index(index)), title);
-            self.problems.push(problem.rests_on(path!["backup", name]).because(why).fix(fix));
+            self.problems
+                .push(problem.rests_on(path!["backup", name]).because(why).fix(fix));
         }
     }
 
     pub(super) fn check_google_buckets(&mut self) {
         let spec = self.spec;
-        for (name, entry) in spec.backup.iter().filter(|(_, entry)| entry.kind == raw::DestinationKind::Gcs) {
+        for (name, entry) in spec
+            .backup
+            .iter()
+            .filter(|(_, entry)| entry.kind == raw::DestinationKind::Gcs)
+        {
             let at = path!["backup", name];
             if entry.region.is_none() {
-                self.report_missing(&at, "region", "us", "Terraform creates the bucket there", at.key("kind"));
+                self.report_missing(
+                    &at,
+                    "region",
+                    "us",
+                    "Terraform creates the bucket there",
+                    at.key("kind"),
+                );
             }
             self.reject_ineffective_fields(
                 &at,
@@ -119,7 +135,11 @@ impl Resolver<'_> {
                 entry.region.as_deref().zip(entry.replicate_to.as_deref()),
             );
         }
-        for (name, entry) in spec.storage.iter().filter(|(_, entry)| entry.kind == raw::ObjectStorageKind::Gcs) {
+        for (name, entry) in spec
+            .storage
+            .iter()
+            .filter(|(_, entry)| entry.kind == raw::ObjectStorageKind::Gcs)
+        {
             self.check_google_bucket(
                 &path!["storage", name],
                 entry.bucket.as_deref(),
@@ -131,7 +151,12 @@ impl Resolver<'_> {
     fn check_google_bucket(&mut self, at: &Path, name: Option<&str>, pair: Option<(&str, &str)>) {
         if name.is_some_and(|name| name.starts_with("goog") || name.contains("google")) {
             let why = "a bucket's name may neither start with `goog` nor contain `google`";
-            self.report_google_limit(at.key("bucket"), "Cloud Storage refuses this name", why, "choose another name");
+            self.report_google_limit(
+                at.key("bucket"),
+                "Cloud Storage refuses this name",
+                why,
+                "choose another name",
+            );
         }
         let is_pair = |(from, to): (&str, &str)| {
             from != to

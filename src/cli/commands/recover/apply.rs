@@ -16,14 +16,22 @@ pub(crate) fn run(args: &ApplyStage, output: &mut Console) -> Result<ExitStatus,
         skipped_kinds: &args.skip_kind,
         only_missing: args.missing,
     };
-    let target = ApplyTarget { context: &args.context, namespace: &args.namespace, manager: &args.field_manager };
+    let target = ApplyTarget {
+        context: &args.context,
+        namespace: &args.namespace,
+        manager: &args.field_manager,
+    };
     let failure = |why| Failure::new(why).hint("correct that, and run the same command in the directory of the plan");
     let mut print = |line: &str| output.print_result(&format!("{}\n", sanitize_message(line)));
     let mut stage = StageApply::read(&trees, target).map_err(failure)?;
     if args.check {
         let pending = stage.pending();
         pending.iter().for_each(|name| print(&format!("differs: {name}")));
-        return Ok(if pending.is_empty() { ExitStatus::Ok } else { ExitStatus::DoesNotPass });
+        return Ok(if pending.is_empty() {
+            ExitStatus::Ok
+        } else {
+            ExitStatus::DoesNotPass
+        });
     }
     if args.hand_over {
         stage.hand_over().map_err(failure)?;

@@ -31,11 +31,19 @@ pub(crate) fn read_journal(directory: &Path, saved: &SavedPlan, now: Option<u64>
 pub(crate) fn digest_path(root: &Path) -> String {
     let is_shown =
         |entry: &walkdir::DirEntry| entry.depth() == 0 || !entry.file_name().as_encoded_bytes().starts_with(b".");
-    let entries = walkdir::WalkDir::new(root).sort_by_file_name().into_iter().filter_entry(is_shown).flatten();
+    let entries = walkdir::WalkDir::new(root)
+        .sort_by_file_name()
+        .into_iter()
+        .filter_entry(is_shown)
+        .flatten();
     let line = |entry: walkdir::DirEntry| {
         let mut bytes = std::fs::read(entry.path()).ok()?;
         bytes.retain(|byte| *byte != b'\r');
-        Some(format!("{} {}\n", write::digest(&bytes), paths::with_slashes(entry.path().strip_prefix(root).ok()?)))
+        Some(format!(
+            "{} {}\n",
+            write::digest(&bytes),
+            paths::with_slashes(entry.path().strip_prefix(root).ok()?)
+        ))
     };
     write::digest(entries.filter_map(line).collect::<String>().as_bytes())
 }

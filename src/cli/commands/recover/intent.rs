@@ -9,7 +9,10 @@ use crate::procedure::intent::{Intent, NewRegion};
 pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Failure> {
     let refuse = |what: String, hint: &str| Err(Failure::new(what).hint(hint));
     if let Some((store, at)) = args.restore.as_ref().zip(args.at.as_ref()) {
-        return Ok(Intent::for_restore(blueprint, super::target::parse_target(blueprint, store, at)?));
+        return Ok(Intent::for_restore(
+            blueprint,
+            super::target::parse_target(blueprint, store, at)?,
+        ));
     }
     if blueprint.is_run_by_providers()
         && let Some(intent) = intent_at_providers(args, blueprint)?
@@ -26,7 +29,10 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
         rendering::check_region(blueprint, region)?;
     }
     let primary = &blueprint.primary().name;
-    let to = args.to.clone().or_else(|| Intent::choose_survivor(blueprint, args.lost.as_ref()?));
+    let to = args
+        .to
+        .clone()
+        .or_else(|| Intent::choose_survivor(blueprint, args.lost.as_ref()?));
     match (&args.lost, &to) {
         (Some(lost), Some(to)) if lost == to => {
             return refuse(format!("{lost} is lost, so it cannot take over"), "leave out --to");
@@ -56,8 +62,10 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
         }
         _ => {}
     }
-    if let Some(name) =
-        args.new.as_ref().filter(|name| args.lost.as_ref() != Some(name) && blueprint.region(name).is_some())
+    if let Some(name) = args
+        .new
+        .as_ref()
+        .filter(|name| args.lost.as_ref() != Some(name) && blueprint.region(name).is_some())
     {
         return refuse(
             format!("the region {name} exists already"),
@@ -66,19 +74,51 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
     }
     // Without a survivor there is no failover, so a reserve is built, or the region again in its place.
     let reserve = blueprint.spec.reserve_regions.keys().next();
-    let name = args.new.clone().or_else(|| reserve.or(args.lost.as_ref()).cloned().filter(|_| to.is_none()));
+    let name = args
+        .new
+        .clone()
+        .or_else(|| reserve.or(args.lost.as_ref()).cloned().filter(|_| to.is_none()));
     if name.is_none() && !args.planned && (args.balancer.is_some() || !args.with.is_empty()) {
-        return refuse("--balancer and --with apply only to a new region".to_owned(), "name the new region with --as");
+        return refuse(
+            "--balancer and --with apply only to a new region".to_owned(),
+            "name the new region with --as",
+        );
     }
-    let lost = args.lost.as_ref().filter(|lost| name.as_ref() != Some(lost)).and_then(|lost| blueprint.region(lost));
-    if let Some(zone) = args.zones.iter().find(|zone| lost.is_some_and(|lost| lost.spec.zones.contains(zone))) {
-        return refuse(format!("the zone {zone} is in the lost region"), "pass the zones of the new region to --zones");
+    let lost = args
+        .lost
+        .as_ref()
+        .filter(|lost| name.as_ref() != Some(lost))
+        .and_then(|lost| blueprint.region(lost));
+    if let Some(zone) = args
+        .zones
+        .iter()
+        .find(|zone| lost.is_some_and(|lost| lost.spec.zones.contains(zone)))
+    {
+        return refuse(
+            format!("the zone {zone} is in the lost region"),
+            "pass the zones of the new region to --zones",
+        );
     }
-    let zones: Vec<String> =
-        args.zones.iter().map(|zone| zone.trim().to_owned()).filter(|zone| !zone.is_empty()).collect();
+    let zones: Vec<String> = args
+        .zones
+        .iter()
+        .map(|zone| zone.trim().to_owned())
+        .filter(|zone| !zone.is_empty())
+        .collect();
     let new = name.map(|name| NewRegion::from_name(blueprint, &name));
-    let new = new.map(|new| if zones.is_empty() { new } else { NewRegion { zones, ..new } });
-    Ok(Intent { lost: args.lost.clone(), to, new, restore: None })
+    let new = new.map(|new| {
+        if zones.is_empty() {
+            new
+        } else {
+            NewRegion { zones, ..new }
+        }
+    });
+    Ok(Intent {
+        lost: args.lost.clone(),
+        to,
+        new,
+        restore: None,
+    })
 }
 
 /// Checks what no stage will, because such a system has none. Its reserve may take over from all running regions.
@@ -91,13 +131,20 @@ fn intent_at_providers(args: &Plan, blueprint: &Blueprint) -> Result<Option<Inte
     }
     let is_name = |name: &str| {
         name.starts_with(|c: char| c.is_ascii_lowercase())
-            && name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-')
+            && name
+                .chars()
+                .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-')
     };
     if let Some(name) = args.new.as_ref().filter(|name| !is_name(name)) {
-        return Err(Failure::new(format!("`{}` is not the name of a region", name.escape_debug()))
-            .hint("pass the provider's name of the region to --as"));
+        return Err(
+            Failure::new(format!("`{}` is not the name of a region", name.escape_debug()))
+                .hint("pass the provider's name of the region to --as"),
+        );
     }
-    let reserve = args.to.as_ref().filter(|to| args.new.is_none() && blueprint.spec.reserve_regions.contains_key(*to));
+    let reserve = args
+        .to
+        .as_ref()
+        .filter(|to| args.new.is_none() && blueprint.spec.reserve_regions.contains_key(*to));
     let lost = args.lost.as_ref().filter(|lost| blueprint.region(lost).is_some());
     Ok(lost.zip(reserve).map(|(lost, reserve)| Intent {
         lost: Some(lost.clone()),
@@ -110,14 +157,19 @@ fn intent_at_providers(args: &Plan, blueprint: &Blueprint) -> Result<Option<Inte
 /// The plan for a lost region would neither show nor prove the writes that such a stage discards.
 pub(super) fn refuse_restore_time(stage: &Blueprint) -> Result<(), Failure> {
     for cluster in &stage.postgres {
-        if let Some(time) = cluster.spec.backup.as_ref().and_then(|backup| backup.restore_until.as_ref()) {
-            return Err(Failure::new(format!("`restoreUntil` would discard every write after {time} unseen")).hint(
-                format!(
+        if let Some(time) = cluster
+            .spec
+            .backup
+            .as_ref()
+            .and_then(|backup| backup.restore_until.as_ref())
+        {
+            return Err(
+                Failure::new(format!("`restoreUntil` would discard every write after {time} unseen")).hint(format!(
                     "remove it, and go back in time with `--restore postgres.{} --at {time}`; if the region is lost, \
                      recover it first",
                     cluster.name
-                ),
-            ));
+                )),
+            );
         }
     }
     Ok(())

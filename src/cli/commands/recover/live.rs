@@ -32,14 +32,18 @@ const RUNNING: &str = ".running";
 const MAX_REASON_BYTES: usize = 2000;
 
 fn find_step<'a>(steps: &[&'a RecoveryStep], id: &str) -> Result<&'a RecoveryStep, Failure> {
-    steps.iter().copied().find(|step| step.id.as_str() == id).ok_or_else(|| {
-        let near = nearest(id, steps.iter().map(|step| step.id.as_str()));
-        let hint = near.map_or_else(
-            || "`hagen recover status` lists the steps".to_owned(),
-            |near| format!("did you mean `{near}`?"),
-        );
-        Failure::new(format!("this run has no step `{id}`")).hint(hint)
-    })
+    steps
+        .iter()
+        .copied()
+        .find(|step| step.id.as_str() == id)
+        .ok_or_else(|| {
+            let near = nearest(id, steps.iter().map(|step| step.id.as_str()));
+            let hint = near.map_or_else(
+                || "`hagen recover status` lists the steps".to_owned(),
+                |near| format!("did you mean `{near}`?"),
+            );
+            Failure::new(format!("this run has no step `{id}`")).hint(hint)
+        })
 }
 
 /// The reason why the plan must not run, if any.
@@ -63,7 +67,10 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
     let named = args.directory.display().to_string();
     let output = Mutex::new(output);
     let print = |text: &str| {
-        output.lock().unwrap_or_else(PoisonError::into_inner).print_result(&format!("{}\n", sanitize_message(text)))
+        output
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .print_result(&format!("{}\n", sanitize_message(text)))
     };
     let refuse = |why: &str| {
         print(&format!("refused: {why}"));
@@ -74,7 +81,10 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
         let steps: Vec<&RecoveryStep> = saved.procedure.steps_of(args.drill).collect();
         args.until.iter().try_for_each(|id| find_step(&steps, id).map(drop))?;
         let is_restore = |phase| matches!(phase, Phase::Copy | Phase::Stop | Phase::Replace);
-        if let Some(phase) = args.phase.filter(|phase| is_restore(*phase) != saved.procedure.intent.restore.is_some()) {
+        if let Some(phase) = args
+            .phase
+            .filter(|phase| is_restore(*phase) != saved.procedure.intent.restore.is_some())
+        {
             return Err(Failure::new(format!("this plan has no phase `{}`", phase.name()))
                 .hint("a restore has copy, stop and replace; other plans have failover, rebuild and traffic"));
         }
@@ -91,10 +101,19 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
             return ready::dry_run(&book, &steps, &print);
         }
         let lock = root.join(RUNNING);
-        let Some(_lock) = Os.lock(&lock).map_err(|error| Failure::from_io("lock", &lock, &error))? else {
+        let Some(_lock) = Os
+            .lock(&lock)
+            .map_err(|error| Failure::from_io("lock", &lock, &error))?
+        else {
             return refuse("another hagen is running in this directory; follow it with `status --watch`");
         };
-        let Run { phase, drill: is_drill, take_over, wait, .. } = *args;
+        let Run {
+            phase,
+            drill: is_drill,
+            take_over,
+            wait,
+            ..
+        } = *args;
         let by_git = args.apply.map(|how| how == Apply::Git);
         let options = RecoveryRunOptions {
             display_path: &named,
@@ -118,7 +137,10 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
                 return Ok(ExitStatus::Ok);
             }
             RecoveryOutcome::Done => {
-                print(&format!("Done. To see how long it took, run: hagen recover report {}", shell_word(&named)));
+                print(&format!(
+                    "Done. To see how long it took, run: hagen recover report {}",
+                    shell_word(&named)
+                ));
                 return Ok(ExitStatus::Ok);
             }
         }
@@ -127,8 +149,13 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
 
 /// Makes sure that the journal and the lease go to the right cluster.
 fn identify_keeper(book: &JournalStore<'_>) -> anyhow::Result<()> {
-    let found = book.lease_site().map(|site| identity::identify_cluster(book, site)).transpose();
-    found.map(drop).map_err(|seen| anyhow!("{}", seen.failure_message().unwrap_or_default()))
+    let found = book
+        .lease_site()
+        .map(|site| identity::identify_cluster(book, site))
+        .transpose();
+    found
+        .map(drop)
+        .map_err(|seen| anyhow!("{}", seen.failure_message().unwrap_or_default()))
 }
 
 fn describe_refusal(refusal: AnswerRefusal, id: &str) -> Failure {
@@ -162,15 +189,22 @@ pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut C
     let answer = prepare_answer(&book, step, event, because, args.evidence.as_deref());
     let answer = answer.map_err(|refusal| describe_refusal(refusal, id))?;
     let (verb, effect) = match id.kind() {
-        Some(StepKind::DecideReplace) => {
-            ("accept", "This closes the database to all clients and discards those writes.")
-        }
+        Some(StepKind::DecideReplace) => (
+            "accept",
+            "This closes the database to all clients and discards those writes.",
+        ),
         _ => ("overrule this check", "What follows cannot be undone."),
     };
-    answer.checks.iter().for_each(|check| output.note(&format!("You {verb}: {check}")));
+    answer
+        .checks
+        .iter()
+        .for_each(|check| output.note(&format!("You {verb}: {check}")));
     if let Some(region) = step.confirm.as_ref().filter(|_| event == JournalEvent::Approved) {
         let typed = args.confirm.clone().unwrap_or_else(|| {
-            output.print_stderr(&format!("{}\n{effect} Type {region} to confirm: ", sanitize_message(&step.title)));
+            output.print_stderr(&format!(
+                "{}\n{effect} Type {region} to confirm: ",
+                sanitize_message(&step.title)
+            ));
             std::io::stdin().lines().next().and_then(Result::ok).unwrap_or_default()
         });
         if typed.trim() != region {
@@ -178,12 +212,17 @@ pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut C
                 .hint(format!("type {region}, or pass `--confirm {region}`")));
         }
     }
-    book.write(&JournalEntry { checks: answer.checks, ..book.new_entry(&answer.step, event, because) })
-        .map_err(Failure::new)?;
+    book.write(&JournalEntry {
+        checks: answer.checks,
+        ..book.new_entry(&answer.step, event, because)
+    })
+    .map_err(Failure::new)?;
     if let Err(why) = reached.and_then(|()| book.sync()) {
         output.note(&format!("Your answer is recorded only on this computer so far: {why}"));
     }
-    output.note(&format!("{id}: recorded. A run with --wait continues now; otherwise run the plan again."));
+    output.note(&format!(
+        "{id}: recorded. A run with --wait continues now; otherwise run the plan again."
+    ));
     Ok(ExitStatus::Ok)
 }
 
@@ -193,7 +232,9 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
     let book = JournalStore::new(&saved, &paths::normalize(directory));
     let lock = directory.join(RUNNING);
     // A run that is under way could promote between this look at the journal and the commands that go back.
-    let guard = Os.lock(&lock).map_err(|error| Failure::from_io("lock", &lock, &error))?;
+    let guard = Os
+        .lock(&lock)
+        .map_err(|error| Failure::from_io("lock", &lock, &error))?;
     let busy = |who: &str| Failure::new(format!("the recovery is being run by {who}")).hint("stop that run first");
     let unreached = |why: anyhow::Error| Failure::new(why).hint("abort again when the surviving region answers");
     let _guard = guard.ok_or_else(|| busy("another hagen in this directory"))?;
@@ -203,8 +244,9 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
         lease::Denied::Unreachable(why) => unreached(why),
     })?;
     if let Err(why) = book.sync() {
-        output
-            .note(&format!("The abort is recorded only on this computer, so tell everybody who has this plan: {why}"));
+        output.note(&format!(
+            "The abort is recorded only on this computer, so tell everybody who has this plan: {why}"
+        ));
     }
     if changes.steps.is_empty() {
         output.note("The attempt has ended. It has changed nothing that needs to be undone.");
@@ -240,9 +282,16 @@ pub(crate) fn query_drills(address: &str, saved: &SavedPlan) -> Result<serde_jso
         "query={{__name__=~\"{METRIC_DRILL}|hagen_drill_duration_seconds\",namespace=\"{}\"}}",
         saved.namespace
     );
-    let range = format!("start={}&end={}&step=6h", clock::seconds().saturating_sub(400 * 86_400), clock::seconds());
+    let range = format!(
+        "start={}&end={}&step=6h",
+        clock::seconds().saturating_sub(400 * 86_400),
+        clock::seconds()
+    );
     let url = format!("{}/api/v1/query_range", address.trim_end_matches('/'));
-    let call = CommandCall::curl(60, &["--get", "--data-urlencode", &query, "--data", &range, "--url", &url]);
+    let call = CommandCall::curl(
+        60,
+        &["--get", "--data-urlencode", &query, "--data", &range, "--url", &url],
+    );
     let answer = JournalStore::new(saved, Path::new(".")).executor.output(&call);
     let answer = answer.and_then(|text| serde_json::from_str(&text).map_err(Into::into));
     answer.map_err(|why| Failure::new(format!("cannot query Prometheus: {why}")).hint("check --prometheus"))

@@ -46,7 +46,13 @@ impl PlanSources {
             let texts = inputs::read(&args.blueprint.files)?;
             let corrections = inputs::read(&args.with)?;
             let environment = args.blueprint.environment.clone();
-            return Ok(Self { texts, corrections, templates: args.templates.clone(), environment, former: None });
+            return Ok(Self {
+                texts,
+                corrections,
+                templates: args.templates.clone(),
+                environment,
+                former: None,
+            });
         }
         let former = directory::read_plan(&args.output)?;
         let read =
@@ -54,7 +60,10 @@ impl PlanSources {
         Ok(Self {
             texts: read(&former.inputs)?,
             corrections: read(&former.corrections)?,
-            templates: former.parts.contains_key("templates").then(|| args.output.join("templates")),
+            templates: former
+                .parts
+                .contains_key("templates")
+                .then(|| args.output.join("templates")),
             environment: former.procedure.environment.clone(),
             former: Some(former),
         })
@@ -64,8 +73,17 @@ impl PlanSources {
     fn load_stage(&self, stage: Option<&(RecoveryStage, String)>) -> Result<Loaded, Failure> {
         let mut texts = self.texts.clone();
         if let Some((stage, text)) = stage {
-            texts.push(Decoded::new(format!("overlays/{}.yaml", stage.name()), text.clone().into_bytes(), None));
-            texts.extend(self.corrections.iter().filter(|_| *stage != RecoveryStage::Alone).cloned());
+            texts.push(Decoded::new(
+                format!("overlays/{}.yaml", stage.name()),
+                text.clone().into_bytes(),
+                None,
+            ));
+            texts.extend(
+                self.corrections
+                    .iter()
+                    .filter(|_| *stage != RecoveryStage::Alone)
+                    .cloned(),
+            );
         }
         rendering::load_from_texts(texts, self.environment.as_deref())
     }
@@ -73,12 +91,18 @@ impl PlanSources {
 
 /// The names of the copies of some inputs.
 fn copy_names(stem: &str, texts: &[Decoded]) -> Vec<String> {
-    (1..=texts.len()).map(|number| format!("blueprint/{stem}-{number}.yaml")).collect()
+    (1..=texts.len())
+        .map(|number| format!("blueprint/{stem}-{number}.yaml"))
+        .collect()
 }
 
 /// A recovery deploys the services, so a variable that still waits for an address makes its stage invalid.
 fn require_addresses(stage: &mut Loaded) {
-    for problem in stage.problems.iter_mut().filter(|problem| problem.id == AWAITED_ADDRESS) {
+    for problem in stage
+        .problems
+        .iter_mut()
+        .filter(|problem| problem.id == AWAITED_ADDRESS)
+    {
         problem.level = Level::Error;
         stage.blueprint = None;
     }
@@ -87,7 +111,9 @@ fn require_addresses(stage: &mut Loaded) {
 pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failure> {
     let plan_sources = PlanSources::read(args)?;
     let loaded = plan_sources.load_stage(None)?;
-    let Some(blueprint) = &loaded.blueprint else { return Ok(report_invalid(&loaded, output)) };
+    let Some(blueprint) = &loaded.blueprint else {
+        return Ok(report_invalid(&loaded, output));
+    };
     let mut intent = match &plan_sources.former {
         Some(former) => former.procedure.intent.clone(),
         None => intent::from_args(args, blueprint)?,
@@ -100,7 +126,10 @@ pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failu
     let mut overlays = stages::build_overlays(&loaded, &intent).map_err(Failure::new)?;
     if blueprint.is_run_by_providers() {
         // Its steps work on the deployed tree.
-        overlays = Overlays { missing: overlays.missing, ..Overlays::default() };
+        overlays = Overlays {
+            missing: overlays.missing,
+            ..Overlays::default()
+        };
     }
     let mut blueprints = BTreeMap::new();
     for stage in &overlays.stages {
@@ -122,12 +151,26 @@ pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failu
     let corrections = copy_names("with", &plan_sources.corrections);
     let arguments = |stage| {
         let mut words = [inputs.clone(), saved::overlay_paths(stage, &corrections)].concat();
-        words.extend(plan_sources.environment.iter().map(|name| format!("--environment={name}")));
-        words.extend(plan_sources.templates.iter().map(|_| "--templates=templates".to_owned()));
+        words.extend(
+            plan_sources
+                .environment
+                .iter()
+                .map(|name| format!("--environment={name}")),
+        );
+        words.extend(
+            plan_sources
+                .templates
+                .iter()
+                .map(|_| "--templates=templates".to_owned()),
+        );
         words
     };
     let joining = blueprints.get(&RecoveryStage::Joining).map(Plan::new);
-    let given = Inputs { arguments: &arguments, joining: joining.as_ref(), guessed: &overlays.guessed };
+    let given = Inputs {
+        arguments: &arguments,
+        joining: joining.as_ref(),
+        guessed: &overlays.guessed,
+    };
     let mut procedure = assessed_procedure(&Plan::new(blueprint), &intent, &given);
     procedure.missing.extend(overlays.missing.iter().cloned());
     let (sources, home) = source_digests(&plan_sources, &args.output);
@@ -143,20 +186,36 @@ pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failu
         allows_drills: operations.recovery.allow_drills
             || hosted::replaces_project(blueprint)
             || intent.restore.is_some(),
-        drills: operations.drills.iter().map(|(name, interval)| (name.to_string(), interval.days())).collect(),
+        drills: operations
+            .drills
+            .iter()
+            .map(|(name, interval)| (name.to_string(), interval.days()))
+            .collect(),
         namespace: blueprint.namespace.clone(),
         procedure,
     };
     check_replaceable(&args.output, &saved)?;
     let replaces_other = directory::read_plan(&args.output).is_ok_and(|former| former.run_id() != saved.run_id());
-    save_plan(&args.output, &mut saved, &plan_sources, &overlays, blueprint, &blueprints)?;
+    save_plan(
+        &args.output,
+        &mut saved,
+        &plan_sources,
+        &overlays,
+        blueprint,
+        &blueprints,
+    )?;
     if replaces_other {
-        output.note(&format!("warning: This replaced the plan of another recovery in {}.", args.output.display()));
+        output.note(&format!(
+            "warning: This replaced the plan of another recovery in {}.",
+            args.output.display()
+        ));
     }
     // Another plan may have the step, so this is not an error.
     let timed = constants::all_overrides(blueprint).filter_map(|(key, _)| key.strip_prefix(constants::STEP));
     for id in timed.filter(|id| intent.restore.is_none() && saved.procedure.step(id).is_none()) {
-        output.note(&format!("assessment.constants names `{id}`, which is not a step of this plan"));
+        output.note(&format!(
+            "assessment.constants names `{id}`, which is not a step of this plan"
+        ));
     }
     print_summary(&args.output, &saved.procedure, &overlays, output);
     Ok(ExitStatus::Ok)
@@ -167,16 +226,26 @@ fn source_digests(plan_sources: &PlanSources, root: &Path) -> (BTreeMap<String, 
     if let Some(former) = &plan_sources.former {
         return (former.sources.clone(), former.home.clone());
     }
-    let files = plan_sources.texts.iter().chain(&plan_sources.corrections).map(|text| PathBuf::from(&text.input.name));
+    let files = plan_sources
+        .texts
+        .iter()
+        .chain(&plan_sources.corrections)
+        .map(|text| PathBuf::from(&text.input.name));
     let files: Vec<PathBuf> = files
         .filter(|file| file.is_file())
         .chain(plan_sources.templates.clone())
         .map(|file| paths::normalize(&file))
         .collect();
     let root = paths::normalize(root);
-    let home = files.first().and_then(|file| file.parent()).map(|parent| paths::relative_to(&root, parent));
+    let home = files
+        .first()
+        .and_then(|file| file.parent())
+        .map(|parent| paths::relative_to(&root, parent));
     (
-        files.iter().map(|file| (paths::relative_to(&root, file), directory::digest_path(file))).collect(),
+        files
+            .iter()
+            .map(|file| (paths::relative_to(&root, file), directory::digest_path(file)))
+            .collect(),
         home.unwrap_or_default(),
     )
 }
@@ -187,19 +256,33 @@ fn check_replaceable(root: &Path, saved: &SavedPlan) -> Result<(), Failure> {
     if !root.join(PLAN).exists() {
         let mut entries = std::fs::read_dir(root).into_iter().flatten().flatten();
         let has_files = entries.any(|entry| !entry.file_name().as_encoded_bytes().starts_with(b"."));
-        return if has_files { taken("is not empty and holds no plan") } else { Ok(()) };
+        return if has_files {
+            taken("is not empty and holds no plan")
+        } else {
+            Ok(())
+        };
     }
     let former = directory::read_plan(root).map_err(|failure| failure.hint("name another directory"))?;
     let journal = directory::read_journal(root, &former, Some(clock::now_millis()));
     // A restore to another time takes over the copy and the suspended backups.
     let is_copy = |id: &str| former.procedure.step(id).is_some_and(|step| step.phase == Phase::Copy);
-    let restored = |plan: &SavedPlan| plan.procedure.intent.restore.as_ref().map(|target| target.cluster.clone());
+    let restored = |plan: &SavedPlan| {
+        plan.procedure
+            .intent
+            .restore
+            .as_ref()
+            .map(|target| target.cluster.clone())
+    };
     let is_taken_over = |id: &str| is_copy(id) && restored(&former) == restored(saved);
     if former.run_id() == saved.run_id() {
         return Ok(());
     }
 
-    if journal.0.iter().any(|entry| entry.event == JournalEvent::Acts && !is_taken_over(&entry.step)) {
+    if journal
+        .0
+        .iter()
+        .any(|entry| entry.event == JournalEvent::Acts && !is_taken_over(&entry.step))
+    {
         return taken("holds the journal of another recovery");
     }
 
@@ -207,8 +290,13 @@ fn check_replaceable(root: &Path, saved: &SavedPlan) -> Result<(), Failure> {
     let changes = ReversibleChanges::new(&directory::read_entries(root), &former);
     if !changes.was_aborted && changes.steps.iter().any(|step| !is_taken_over(&step.id)) {
         let named = root.display().to_string();
-        return Err(Failure::new(format!("{named} holds another recovery, whose changes are still in place"))
-            .hint(format!("name another directory, or first run `hagen recover abort {}`", shell_word(&named))));
+        return Err(Failure::new(format!(
+            "{named} holds another recovery, whose changes are still in place"
+        ))
+        .hint(format!(
+            "name another directory, or first run `hagen recover abort {}`",
+            shell_word(&named)
+        )));
     }
     Ok(())
 }
@@ -216,10 +304,17 @@ fn check_replaceable(root: &Path, saved: &SavedPlan) -> Result<(), Failure> {
 /// The manifests from before the recovery, by their path in the plan. Steps apply what a stage changes in them.
 fn former_manifests(deployed: &Blueprint, plan_sources: &PlanSources) -> Result<Vec<(String, String)>, Failure> {
     let templates = plan_sources.templates.clone();
-    let all = Rendering { region: Vec::new(), only: Vec::new(), skip: Vec::new(), templates };
+    let all = Rendering {
+        region: Vec::new(),
+        only: Vec::new(),
+        skip: Vec::new(),
+        templates,
+    };
     let tree = rendering::render_verified(&all, deployed)?;
     let manifests = tree.set.values().filter(|file| is_manifest(&file.path));
-    Ok(manifests.map(|file| (format!("{FORMER}/{}", file.path), file.text.clone())).collect())
+    Ok(manifests
+        .map(|file| (format!("{FORMER}/{}", file.path), file.text.clone()))
+        .collect())
 }
 
 fn save_plan(
@@ -234,30 +329,53 @@ fn save_plan(
         let file = root.join(name);
         let next = root.join(".next");
         let made = std::fs::create_dir_all(file.parent().unwrap_or(root)).and_then(|()| std::fs::write(&next, text));
-        made.and_then(|()| std::fs::rename(&next, &file)).map_err(|error| Failure::from_io("write", &file, &error))
+        made.and_then(|()| std::fs::rename(&next, &file))
+            .map_err(|error| Failure::from_io("write", &file, &error))
     };
     let render = |(stage, blueprint): (&RecoveryStage, _)| {
         // A share changes only the records, which Terraform may own.
-        let only =
-            if matches!(stage, RecoveryStage::Share(_)) { vec![Family::Dns, Family::Terraform] } else { Vec::new() };
+        let only = if matches!(stage, RecoveryStage::Share(_)) {
+            vec![Family::Dns, Family::Terraform]
+        } else {
+            Vec::new()
+        };
         rendering::render_verified(
-            &Rendering { region: Vec::new(), only, skip: Vec::new(), templates: plan_sources.templates.clone() },
+            &Rendering {
+                region: Vec::new(),
+                only,
+                skip: Vec::new(),
+                templates: plan_sources.templates.clone(),
+            },
             blueprint,
         )
     };
     let trees = stages.iter().map(render).collect::<Result<Vec<_>, _>>()?;
     let engine = templates::load_engine(plan_sources.templates.as_deref())?;
     let page = recovery::render_readme(&engine, &saved.procedure);
-    let mut files =
-        BTreeMap::from([("README.md".to_owned(), page.map_err(|error| templates::render_failure(&[error]))?)]);
+    let mut files = BTreeMap::from([(
+        "README.md".to_owned(),
+        page.map_err(|error| templates::render_failure(&[error]))?,
+    )]);
     if let Some(script) = restore::render_script(&engine, deployed, &saved.procedure, &saved.run_id()[..8]) {
-        files.insert(guided::SCRIPT.to_owned(), script.map_err(|error| templates::render_failure(&[error]))?);
+        files.insert(
+            guided::SCRIPT.to_owned(),
+            script.map_err(|error| templates::render_failure(&[error]))?,
+        );
     }
     let successors = restore::render_successor_scripts(&engine, deployed, stages, &saved.procedure);
     files.extend(successors.map_err(|error| templates::render_failure(&[error]))?);
-    let texts = plan_sources.texts.iter().chain(&plan_sources.corrections).map(|text| text.input.text.clone());
+    let texts = plan_sources
+        .texts
+        .iter()
+        .chain(&plan_sources.corrections)
+        .map(|text| text.input.text.clone());
     files.extend(saved.inputs.iter().chain(&saved.corrections).cloned().zip(texts));
-    files.extend(overlays.stages.iter().map(|(stage, text)| (format!("overlays/{}.yaml", stage.name()), text.clone())));
+    files.extend(
+        overlays
+            .stages
+            .iter()
+            .map(|(stage, text)| (format!("overlays/{}.yaml", stage.name()), text.clone())),
+    );
     files.extend(
         templates::read_overrides(plan_sources.templates.as_deref())?
             .into_iter()
@@ -265,8 +383,13 @@ fn save_plan(
     );
     files.extend(former_manifests(deployed, plan_sources)?);
     let tops = files.keys().filter_map(|name| Some(name.split_once('/')?.0.to_owned()));
-    saved.parts = tops.chain(stages.keys().map(|stage| stage.name())).map(|part| (part, String::new())).collect();
-    let former = directory::read_plan(root).map(|former| former.parts).unwrap_or_default();
+    saved.parts = tops
+        .chain(stages.keys().map(|stage| stage.name()))
+        .map(|part| (part, String::new()))
+        .collect();
+    let former = directory::read_plan(root)
+        .map(|former| former.parts)
+        .unwrap_or_default();
     // Until the digests are in, an interrupted plan counts as stale, and may be made again.
     put(PLAN, &format!("{:#}\n", serde_json::json!(saved)))?;
     let is_plain = |part: &&String| !part.is_empty() && part.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
@@ -277,7 +400,15 @@ fn save_plan(
         let _ = std::fs::remove_file(root.join(format!("overlays/{part}.yaml")));
     }
     files.iter().try_for_each(|(name, text)| put(name, text))?;
-    for ((stage, blueprint), VerifiedRender { set, objects, selection }) in stages.iter().zip(&trees) {
+    for (
+        (stage, blueprint),
+        VerifiedRender {
+            set,
+            objects,
+            selection,
+        },
+    ) in stages.iter().zip(&trees)
+    {
         let environment = blueprint.environment.as_deref();
         let request = Request {
             files: set,
@@ -290,13 +421,22 @@ fn save_plan(
         };
         write::write(&Os, &root.join(stage.name()), &request).map_err(|error| Failure::new(error.to_string()))?;
     }
-    saved.parts.iter_mut().for_each(|(part, digest)| *digest = directory::digest_path(&root.join(part)));
+    saved
+        .parts
+        .iter_mut()
+        .for_each(|(part, digest)| *digest = directory::digest_path(&root.join(part)));
     put(PLAN, &format!("{:#}\n", serde_json::json!(saved)))
 }
 
 fn print_summary(root: &Path, procedure: &Procedure, overlays: &Overlays, output: &mut Console) {
-    overlays.derived.iter().for_each(|line| output.note(&format!("derived: {line}")));
-    overlays.guessed.iter().for_each(|line| output.note(&format!("guessed: {line}")));
+    overlays
+        .derived
+        .iter()
+        .for_each(|line| output.note(&format!("derived: {line}")));
+    overlays
+        .guessed
+        .iter()
+        .for_each(|line| output.note(&format!("guessed: {line}")));
     for clause in procedure.forecast.iter().flat_map(|forecast| &forecast.assumptions) {
         output.note(&format!("assumed: {clause}"));
     }
@@ -306,7 +446,9 @@ fn print_summary(root: &Path, procedure: &Procedure, overlays: &Overlays, output
     let named = root.display().to_string();
     let steps = procedure.steps_of(false).count();
     let people = procedure.steps_of(false).filter(|step| step.people.is_some()).count();
-    output.note(&format!("{named}: {steps} steps, {people} of them manual; its README.md lists them"));
+    output.note(&format!(
+        "{named}: {steps} steps, {people} of them manual; its README.md lists them"
+    ));
     let only_copies = procedure.steps.iter().all(|step| step.phase == Phase::Copy);
     if only_copies {
         output.note("this database replicates with another cluster, so the plan cannot replace it");

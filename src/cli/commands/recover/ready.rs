@@ -28,20 +28,40 @@ use crate::report::sanitize_message;
 use crate::state::{self, HAGEN, LiveKind, QueryOptions};
 
 /// The limit of each request to a live source, as `diff` has it by default.
-const QUERY: QueryOptions = QueryOptions { timeout: std::time::Duration::from_secs(15) };
+const QUERY: QueryOptions = QueryOptions {
+    timeout: std::time::Duration::from_secs(15),
+};
 
 /// Loads the plan's copy of the blueprint, or a stage of it.
 fn load_blueprint(store: &JournalStore<'_>, stage: Option<RecoveryStage>) -> Result<Blueprint, Failure> {
     let saved = store.saved;
-    let overlays = stage.map(|stage| overlay_paths(stage, &saved.corrections)).unwrap_or_default();
-    let files: Vec<_> = saved.inputs.iter().chain(&overlays).map(|name| store.executor.directory.join(name)).collect();
+    let overlays = stage
+        .map(|stage| overlay_paths(stage, &saved.corrections))
+        .unwrap_or_default();
+    let files: Vec<_> = saved
+        .inputs
+        .iter()
+        .chain(&overlays)
+        .map(|name| store.executor.directory.join(name))
+        .collect();
     let loaded = rendering::load_from_texts(inputs::read(&files)?, saved.procedure.environment.as_deref())?;
-    loaded.blueprint.ok_or_else(|| Failure::new("the plan's copy of the blueprint is not valid").hint("plan again"))
+    loaded
+        .blueprint
+        .ok_or_else(|| Failure::new("the plan's copy of the blueprint is not valid").hint("plan again"))
 }
 
 fn render_region(store: &JournalStore<'_>, blueprint: &Blueprint, region: &str) -> Result<VerifiedRender, Failure> {
-    let templates = store.saved.parts.contains_key("templates").then(|| store.executor.directory.join("templates"));
-    let selection = Rendering { region: vec![region.to_owned()], only: Vec::new(), skip: Vec::new(), templates };
+    let templates = store
+        .saved
+        .parts
+        .contains_key("templates")
+        .then(|| store.executor.directory.join("templates"));
+    let selection = Rendering {
+        region: vec![region.to_owned()],
+        only: Vec::new(),
+        skip: Vec::new(),
+        templates,
+    };
     rendering::render_verified(&selection, blueprint)
 }
 
@@ -56,24 +76,33 @@ pub(super) fn dry_run(
     let mut problems = 0;
     let mut heading = None;
     print("clusters, credentials and standbys");
-    Rehearsal { store, blueprint: &blueprint, copies: &copies, kind: RehearsalKind::DryRun }.run(
-        steps,
-        &mut |result| {
-            if heading != result.step {
-                heading.clone_from(&result.step);
-                if let Some(step) = result.step.as_ref().and_then(|id| store.saved.procedure.step(id)) {
-                    print(&format!("{}  {}", step.id, step.title));
-                }
+    Rehearsal {
+        store,
+        blueprint: &blueprint,
+        copies: &copies,
+        kind: RehearsalKind::DryRun,
+    }
+    .run(steps, &mut |result| {
+        if heading != result.step {
+            heading.clone_from(&result.step);
+            if let Some(step) = result.step.as_ref().and_then(|id| store.saved.procedure.step(id)) {
+                print(&format!("{}  {}", step.id, step.title));
             }
-            problems += usize::from(result.state > ReadyState::Ok);
-            print(&format!("  {:8} {}", dry_run_word(&result), result.text()));
-        },
-    );
+        }
+        problems += usize::from(result.state > ReadyState::Ok);
+        print(&format!("  {:8} {}", dry_run_word(&result), result.text()));
+    });
     if store.saved.procedure.intent.restore.is_some() {
         print("A dry run does not read the archive. To prove the target, use --drill.");
     }
-    print(&format!("Nothing was changed. Problems that would stop a run: {problems}."));
-    Ok(if problems == 0 { ExitStatus::Ok } else { ExitStatus::DoesNotPass })
+    print(&format!(
+        "Nothing was changed. Problems that would stop a run: {problems}."
+    ));
+    Ok(if problems == 0 {
+        ExitStatus::Ok
+    } else {
+        ExitStatus::DoesNotPass
+    })
 }
 
 fn dry_run_word(result: &ReadyResult) -> &'static str {
@@ -98,7 +127,12 @@ pub(crate) fn run(args: &Ready, output: &mut Console) -> Result<ExitStatus, Fail
             .hint("use `hagen recover run --drill`, which leaves production running"));
     }
     let results = collect_results(args, &root, &JournalStore::new(&saved, &root))?;
-    let readiness = Readiness { procedure: &saved.procedure, results, asked_at, accepted: &args.accept_unknown };
+    let readiness = Readiness {
+        procedure: &saved.procedure,
+        results,
+        asked_at,
+        accepted: &args.accept_unknown,
+    };
     for name in readiness.unused_names() {
         output.note(&format!("warning: --accept-unknown {name} matches no unknown result"));
     }
@@ -107,8 +141,17 @@ pub(crate) fn run(args: &Ready, output: &mut Console) -> Result<ExitStatus, Fail
         ReadyFormat::Json => format!("{:#}\n", readiness.to_json()),
         ReadyFormat::Prometheus => readiness.to_metrics(),
     });
-    send_metrics(args.metrics.as_ref(), args.push.as_deref(), &readiness.to_metrics(), QUERY)?;
-    Ok(if readiness.is_ready() { ExitStatus::Ok } else { ExitStatus::DoesNotPass })
+    send_metrics(
+        args.metrics.as_ref(),
+        args.push.as_deref(),
+        &readiness.to_metrics(),
+        QUERY,
+    )?;
+    Ok(if readiness.is_ready() {
+        ExitStatus::Ok
+    } else {
+        ExitStatus::DoesNotPass
+    })
 }
 
 fn collect_results(args: &Ready, root: &Path, store: &JournalStore<'_>) -> Result<Vec<ReadyResult>, Failure> {
@@ -119,25 +162,48 @@ fn collect_results(args: &Ready, root: &Path, store: &JournalStore<'_>) -> Resul
     if let Some(why) = stale::changed_part(root, saved) {
         return Ok(vec![ReadyTopic::Plan.judge(CURRENT, CheckResult::No(why))]);
     }
-    let used =
-        store.read_journal().is_final(saved).then(|| "this plan has already been run; make a new one".to_owned());
+    let used = store
+        .read_journal()
+        .is_final(saved)
+        .then(|| "this plan has already been run; make a new one".to_owned());
     let fault = stale::changed_source(root, saved).or(used);
     let mut results = vec![ReadyTopic::Plan.judge(CURRENT, fault.map_or(CheckResult::Yes, CheckResult::No))];
-    results.extend(procedure.missing.iter().map(|gap| ReadyTopic::Plan.note("known to be missing", Some(gap.clone()))));
+    results.extend(
+        procedure
+            .missing
+            .iter()
+            .map(|gap| ReadyTopic::Plan.note("known to be missing", Some(gap.clone()))),
+    );
     let blueprint = load_blueprint(store, None)?;
     let copies = copy_probes(&blueprint, procedure);
     for region in &blueprint.regions {
         results.extend(compare_region(args, store, &blueprint, region, &copies)?);
     }
-    let steps: Vec<&RecoveryStep> = procedure.steps_of(false).filter(|step| step.phase == Phase::Failover).collect();
-    let rehearsal = Rehearsal { store, blueprint: &blueprint, copies: &copies, kind: RehearsalKind::QuietDay };
+    let steps: Vec<&RecoveryStep> = procedure
+        .steps_of(false)
+        .filter(|step| step.phase == Phase::Failover)
+        .collect();
+    let rehearsal = Rehearsal {
+        store,
+        blueprint: &blueprint,
+        copies: &copies,
+        kind: RehearsalKind::QuietDay,
+    };
     rehearsal.run(&steps, &mut |result| results.push(result));
     results.extend(databases::judge_forecast(procedure));
     results.extend(databases::judge_fences(&store.executor, &blueprint, procedure));
-    results.extend(operators::check_operator_versions(&store.executor, &blueprint, procedure));
+    results.extend(operators::check_operator_versions(
+        &store.executor,
+        &blueprint,
+        procedure,
+    ));
     results.extend(declared::judge_stores(&blueprint, &procedure.intent));
     results.extend(judge_survivor_room(store, &blueprint)?);
-    results.extend(tools::judge_tools(&store.executor, saved, &Vec::from_iter(procedure.steps_of(false))));
+    results.extend(tools::judge_tools(
+        &store.executor,
+        saved,
+        &Vec::from_iter(procedure.steps_of(false)),
+    ));
     Ok(results)
 }
 
@@ -154,7 +220,10 @@ fn compare_region(
     let name = &region.name;
     let survives = procedure.intent.lost.as_ref() != Some(name);
     let survivor = procedure.intent.to.as_ref().and_then(|to| blueprint.region(to));
-    let uncopied = blueprint.postgres.iter().filter(|cluster| survivor.and_then(|to| cluster.role(to)).is_none());
+    let uncopied = blueprint
+        .postgres
+        .iter()
+        .filter(|cluster| survivor.and_then(|to| cluster.role(to)).is_none());
     let uncopied: Vec<_> = uncopied.filter(|_| !survives).collect();
     if !survives && uncopied.is_empty() {
         return Ok(Vec::new());
@@ -163,31 +232,50 @@ fn compare_region(
     let mut endpoints: BTreeMap<_, Vec<String>> = BTreeMap::new();
     // Patroni's sources are named `REGION/SCOPE`, and only those of this region are rendered.
     let is_elsewhere = |source: &String| source.split_once('/').is_some_and(|(region, _)| region != name);
-    for endpoint in args.endpoints.iter().filter(|endpoint| !endpoint.name.as_ref().is_some_and(is_elsewhere)) {
-        endpoints.entry((endpoint.kind, endpoint.name.clone())).or_default().push(endpoint.address.clone());
+    for endpoint in args
+        .endpoints
+        .iter()
+        .filter(|endpoint| !endpoint.name.as_ref().is_some_and(is_elsewhere))
+    {
+        endpoints
+            .entry((endpoint.kind, endpoint.name.clone()))
+            .or_default()
+            .push(endpoint.address.clone());
     }
     if let Some(site) = procedure.sites.iter().find(|site| site.region == *name) {
         endpoints.insert((LiveKind::Kubernetes, Some(name.clone())), vec![site.context.clone()]);
     }
     let kinds = [LiveKind::Kubernetes, LiveKind::Prometheus, LiveKind::Patroni];
-    let wanted = diff::reach(blueprint, &set, &kinds, &endpoints).map_err(Failure::new)?.wanted;
+    let wanted = diff::reach(blueprint, &set, &kinds, &endpoints)
+        .map_err(Failure::new)?
+        .wanted;
     let (state, errors) = state::live::query_as(HAGEN, &wanted, QUERY);
     let mut stores = check_stores(blueprint, (&set, &selection), &state, clock::seconds());
     let mut results = Vec::new();
     if survives {
         // No DNS records are compared, so their budget plays no part.
-        let options = Options { unmanaged: false, budget: 100 };
+        let options = Options {
+            unmanaged: false,
+            budget: 100,
+        };
         let mut comparison = diff::compare(blueprint, &set, &selection, &state, None, options);
         comparison.accept_unrated(&args.accept_unrated);
         comparison.keep_newer_images();
-        let unread: Vec<String> =
-            errors.iter().map(|error| Masks::default().text(&format!("{}: {}", error.source, error.why))).collect();
+        let unread: Vec<String> = errors
+            .iter()
+            .map(|error| Masks::default().text(&format!("{}: {}", error.source, error.why)))
+            .collect();
         results = tree::judge_tree(name, &comparison, &unread, args.max_risk);
     } else {
-        let names: Vec<String> =
-            uncopied.iter().map(|it| format!("{} in {name}", ItemRef::Postgres(&it.name))).collect();
+        let names: Vec<String> = uncopied
+            .iter()
+            .map(|it| format!("{} in {name}", ItemRef::Postgres(&it.name)))
+            .collect();
         stores.retain(|store| names.contains(&store.name));
-        for cluster in uncopied.iter().filter(|it| it.is_self_hosted() && it.spec.backup.is_none()) {
+        for cluster in uncopied
+            .iter()
+            .filter(|it| it.is_self_hosted() && it.spec.backup.is_none())
+        {
             let seen = CheckResult::No("it would lose all its data; add `backup` or `crossRegion` to it".to_owned());
             results.push(ReadyTopic::Standby.judge(format!("postgres.{} outlives {name}", cluster.name), seen));
         }
@@ -202,13 +290,23 @@ fn judge_survivor_room(store: &JournalStore<'_>, blueprint: &Blueprint) -> Resul
     let unknown = |why: &str| ReadyTopic::Room.judge("another region has room", CheckResult::Unknown(why.to_owned()));
     let Some(site) = procedure.sites.iter().find(|site| site.part == SiteRole::Primary) else {
         return Ok(match procedure.intent.to {
-            None => Some(unknown("the blueprint has no standby region, so only a drill can show that")),
-            Some(_) => blueprint.is_run_by_providers().then(|| unknown("hagen cannot read a provider's quotas")),
+            None => Some(unknown(
+                "the blueprint has no standby region, so only a drill can show that",
+            )),
+            Some(_) => blueprint
+                .is_run_by_providers()
+                .then(|| unknown("hagen cannot read a provider's quotas")),
         });
     };
-    let stage = if procedure.intent.lost.is_some() { RecoveryStage::Alone } else { RecoveryStage::Moved };
+    let stage = if procedure.intent.lost.is_some() {
+        RecoveryStage::Alone
+    } else {
+        RecoveryStage::Moved
+    };
     let set = render_region(store, &load_blueprint(store, Some(stage))?, &site.region)?.set;
     let staged = diff::rendered_values(&set, &site.region).map_err(Failure::new)?;
-    let most_nodes = blueprint.region(&site.region).and_then(|region| Some(region.spec.nodes.as_ref()?.count));
+    let most_nodes = blueprint
+        .region(&site.region)
+        .and_then(|region| Some(region.spec.nodes.as_ref()?.count));
     Ok(Some(room::judge_room(&store.executor, site, &staged, most_nodes)))
 }

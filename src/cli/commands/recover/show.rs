@@ -23,21 +23,33 @@ pub(crate) fn print_status(args: &args::Status, output: &mut Console) -> Result<
         let saved = directory::read_plan(&args.directory)?;
         let now = clock::now_millis();
         let (entries, runner) = live::shared_entries(&args.directory, &saved).unwrap_or_else(|why| {
-            (directory::read_entries(&args.directory), Some(format!("this is the local journal only: {why}")))
+            (
+                directory::read_entries(&args.directory),
+                Some(format!("this is the local journal only: {why}")),
+            )
         });
         let changes = ReversibleChanges::new(&entries, &saved);
         let journal = RecoveryJournal::for_plan(entries, &saved, Some(now));
         let named = args.directory.display().to_string();
-        let status =
-            RecoveryStatus { runner, ..RecoveryStatus::new(&saved.procedure, &journal, &changes, &named, now) };
+        let status = RecoveryStatus {
+            runner,
+            ..RecoveryStatus::new(&saved.procedure, &journal, &changes, &named, now)
+        };
         let state = json!([status.steps, status.runner, status.changes]);
         if redraws || state != last {
-            let text =
-                if args.format == "json" { json!(status).to_string() } else { sanitize_message(&status.to_text()) };
+            let text = if args.format == "json" {
+                json!(status).to_string()
+            } else {
+                sanitize_message(&status.to_text())
+            };
             output.print_result(&format!("{}{text}\n", if redraws { "\x1b[H\x1b[2J" } else { "" }));
         }
         if status.finished || !args.watch {
-            return Ok(if status.finished { ExitStatus::Ok } else { ExitStatus::DoesNotPass });
+            return Ok(if status.finished {
+                ExitStatus::Ok
+            } else {
+                ExitStatus::DoesNotPass
+            });
         }
         last = state;
         std::thread::sleep(std::time::Duration::from_secs(3));
@@ -45,12 +57,19 @@ pub(crate) fn print_status(args: &args::Status, output: &mut Console) -> Result<
 }
 
 pub(crate) fn print_report(args: &args::Report, output: &mut Console) -> Result<ExitStatus, Failure> {
-    let plans = args.directories.iter().map(|path| directory::read_plan(path)).collect::<Result<Vec<_>, _>>()?;
+    let plans = args
+        .directories
+        .iter()
+        .map(|path| directory::read_plan(path))
+        .collect::<Result<Vec<_>, _>>()?;
     let each = args.directories.iter().zip(&plans);
     let reports: Vec<RecoveryReport> = each
         .map(|(path, saved)| RecoveryReport::new(&saved.procedure, &directory::read_journal(path, saved, None)))
         .collect();
-    let (value, text) = match (reports.as_slice(), plans.iter().max_by_key(|saved| saved.procedure.epoch)) {
+    let (value, text) = match (
+        reports.as_slice(),
+        plans.iter().max_by_key(|saved| saved.procedure.epoch),
+    ) {
         ([report], _) if !args.history && args.prometheus.is_none() => (json!(report), report.to_markdown()),
         (_, newest) => {
             let pushed = args
@@ -64,6 +83,10 @@ pub(crate) fn print_report(args: &args::Report, output: &mut Console) -> Result<
             (json!(history), history.to_markdown())
         }
     };
-    output.print_result(&if args.format == "json" { format!("{value:#}\n") } else { text });
+    output.print_result(&if args.format == "json" {
+        format!("{value:#}\n")
+    } else {
+        text
+    });
     Ok(ExitStatus::Ok)
 }

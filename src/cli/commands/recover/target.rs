@@ -11,16 +11,32 @@ use crate::procedure::intent::{RestoreMoment, RestoreTarget};
 pub(super) fn parse_target(blueprint: &Blueprint, store: &str, at: &str) -> Result<RestoreTarget, Failure> {
     let cluster = find_cluster(blueprint, store.trim())?.name.clone();
     let at = at.trim();
-    Ok(RestoreTarget { cluster, at: (at != "latest").then(|| parse_moment(at)).transpose()? })
+    Ok(RestoreTarget {
+        cluster,
+        at: (at != "latest").then(|| parse_moment(at)).transpose()?,
+    })
 }
 
 fn find_cluster<'a>(blueprint: &'a Blueprint, store: &str) -> Result<&'a Postgres, Failure> {
     let name = store.strip_prefix("postgres.").unwrap_or(store);
     let Some(cluster) = blueprint.postgres(name) else {
-        let known: Vec<String> = blueprint.postgres.iter().map(|other| format!("postgres.{}", other.name)).collect();
-        let choice = if known.is_empty() { String::new() } else { format!("name {}; ", known.join(" or ")) };
-        return Err(Failure::new(format!("`{}` is no PostgreSQL cluster of this blueprint", store.escape_debug()))
-            .hint(format!("{choice}for other stores, follow runbooks/data-corruption.md in the rendered tree")));
+        let known: Vec<String> = blueprint
+            .postgres
+            .iter()
+            .map(|other| format!("postgres.{}", other.name))
+            .collect();
+        let choice = if known.is_empty() {
+            String::new()
+        } else {
+            format!("name {}; ", known.join(" or "))
+        };
+        return Err(Failure::new(format!(
+            "`{}` is no PostgreSQL cluster of this blueprint",
+            store.escape_debug()
+        ))
+        .hint(format!(
+            "{choice}for other stores, follow runbooks/data-corruption.md in the rendered tree"
+        )));
     };
     if !cluster.is_self_hosted() || !cluster.on_kubernetes() {
         let page = ManagedStore::find_postgres(&blueprint.spec, name).and_then(|store| store.runbook_name());
@@ -31,15 +47,21 @@ fn find_cluster<'a>(blueprint: &'a Blueprint, store: &str) -> Result<&'a Postgre
         .hint(format!("follow runbooks/{page}.md in the rendered tree")));
     }
     if cluster.spec.backup.is_none() {
-        return Err(Failure::new(format!("postgres.{name} has no `backup`, so there is nothing to restore from"))
-            .hint("take a snapshot of its volumes before anybody tries a repair"));
+        return Err(Failure::new(format!(
+            "postgres.{name} has no `backup`, so there is nothing to restore from"
+        ))
+        .hint("take a snapshot of its volumes before anybody tries a repair"));
     }
     Ok(cluster)
 }
 
 /// Reads RFC 3339, and the forms in which PostgreSQL prints and logs a time.
 fn parse_zoned(text: &str) -> Option<DateTime<FixedOffset>> {
-    let text = text.to_uppercase().replace("UTC", "Z").replace("GMT", "Z").replace('T', " ");
+    let text = text
+        .to_uppercase()
+        .replace("UTC", "Z")
+        .replace("GMT", "Z")
+        .replace('T', " ");
     ["%Y-%m-%d %H:%M:%S%.f %#z", "%Y-%m-%d %H:%M %#z"]
         .iter()
         .find_map(|form| DateTime::parse_from_str(&text, form).ok())
@@ -56,11 +78,15 @@ fn parse_moment(text: &str) -> Result<RestoreMoment, Failure> {
             .hint("end it in Z or in an offset, as in 2026-03-02T14:05:00Z, or pass `latest`"));
     };
     let utc = time.naive_utc().trunc_subsecs(6);
-    let moment =
-        RestoreMoment { text: format!("{}T{}Z", utc.date(), utc.time()), seconds: time.timestamp().unsigned_abs() };
+    let moment = RestoreMoment {
+        text: format!("{}T{}Z", utc.date(), utc.time()),
+        seconds: time.timestamp().unsigned_abs(),
+    };
     if moment.seconds > clock::seconds() {
-        return Err(Failure::new(format!("{} lies in the future, so no archive reaches it", moment.text))
-            .hint("check the zone, or pass `--at latest`"));
+        return Err(
+            Failure::new(format!("{} lies in the future, so no archive reaches it", moment.text))
+                .hint("check the zone, or pass `--at latest`"),
+        );
     }
     Ok(moment)
 }

@@ -10,8 +10,12 @@ use super::paths::{path_prefixes, without_keys};
 use crate::diff::{Risk, RiskRating};
 
 /// Where two tables rate one attribute of a type, the later one wins.
-const TABLES: [&str; 4] =
-    [include_str!("common.yaml"), include_str!("aws.yaml"), include_str!("google.yaml"), include_str!("others.yaml")];
+const TABLES: [&str; 4] = [
+    include_str!("common.yaml"),
+    include_str!("aws.yaml"),
+    include_str!("google.yaml"),
+    include_str!("others.yaml"),
+];
 /// The group that every type of a provider starts from.
 const ANY_TYPE: &str = "any";
 
@@ -113,7 +117,12 @@ impl TypeRules {
     /// The rule of an attribute, or else that of the nearest block around it.
     pub(super) fn rule_at(&self, path: &str) -> Option<&'static AttributeRule> {
         let own = self.attributes.get(path);
-        own.or_else(|| path_prefixes(&without_keys(path)).filter_map(|at| self.attributes.get(at)).last()).copied()
+        own.or_else(|| {
+            path_prefixes(&without_keys(path))
+                .filter_map(|at| self.attributes.get(at))
+                .last()
+        })
+        .copied()
     }
 
     pub(super) fn lists(&self, path: &str) -> bool {
@@ -134,7 +143,13 @@ static TYPES: LazyLock<BTreeMap<&str, TypeRules>> = LazyLock::new(|| {
     for group in GROUPS.iter() {
         let common = types.get(ANY_TYPE).cloned().unwrap_or_default();
         for kind in group.types.split_whitespace() {
-            let first = || if has_provider(kind) { common.clone() } else { TypeRules::default() };
+            let first = || {
+                if has_provider(kind) {
+                    common.clone()
+                } else {
+                    TypeRules::default()
+                }
+            };
             types.entry(kind).or_insert_with(first).add_group(group);
         }
     }
@@ -143,13 +158,16 @@ static TYPES: LazyLock<BTreeMap<&str, TypeRules>> = LazyLock::new(|| {
 
 /// Only these providers are known to use the common attributes alike. A module's inputs can mean anything.
 fn has_provider(kind: &str) -> bool {
-    kind.split_once('_').is_some_and(|(name, _)| ["aws", "azurerm", "google", "supabase", "vercel"].contains(&name))
+    kind.split_once('_')
+        .is_some_and(|(name, _)| ["aws", "azurerm", "google", "supabase", "vercel"].contains(&name))
 }
 
 /// The rules for `TYPE.NAME` if the tables have that, or else for the type.
 pub(super) fn rules_for(kind: &str, address: &str) -> &'static TypeRules {
     let named = address.split('[').next().and_then(|name| TYPES.get(name));
-    named.or_else(|| TYPES.get(kind)).unwrap_or_else(|| &TYPES[if has_provider(kind) { ANY_TYPE } else { "" }])
+    named
+        .or_else(|| TYPES.get(kind))
+        .unwrap_or_else(|| &TYPES[if has_provider(kind) { ANY_TYPE } else { "" }])
 }
 
 /// A rating of `ratings.yaml`.

@@ -34,12 +34,19 @@ pub(super) struct BackupFindings {
 
 impl FoundBackup {
     pub(super) fn scheduled(object: Origin, schedule: &str) -> Self {
-        let mut backup = Self { object, ..Self::default() };
+        let mut backup = Self {
+            object,
+            ..Self::default()
+        };
         backup.advise("maxAge", "spec.schedule", "run it more often");
         match schedule_gap(schedule) {
             Ok(None) => backup.reject("its schedule never fires", "spec.schedule", "name a day that exists"),
             Ok(_) if refusal_by_kubernetes(schedule).is_some() => {
-                backup.reject("Kubernetes refuses its schedule", "spec.schedule", "use numbers, with 0 for Sunday");
+                backup.reject(
+                    "Kubernetes refuses its schedule",
+                    "spec.schedule",
+                    "use numbers, with 0 for Sunday",
+                );
             }
             gap => backup.spec.max_age = gap.ok().flatten(),
         }
@@ -47,7 +54,10 @@ impl FoundBackup {
     }
 
     pub(super) fn advise(&mut self, key: &'static str, field: &str, advice: &str) {
-        self.origins.insert(key, Origin::new(&self.object.kind, &self.object.name, field).advice(advice));
+        self.origins.insert(
+            key,
+            Origin::new(&self.object.kind, &self.object.name, field).advice(advice),
+        );
     }
 
     /// The newest copy is at least as old as the last success, whatever the schedule says.

@@ -21,7 +21,13 @@ use crate::kubernetes::selector::selects_labels;
 use crate::kubernetes::tree::ObjectTree;
 
 /// The hours in each period of restic's and Kopia's retention.
-const PERIODS: [(&str, u64); 5] = [("hourly", 1), ("daily", 24), ("weekly", 168), ("monthly", 672), ("yearly", 8760)];
+const PERIODS: [(&str, u64); 5] = [
+    ("hourly", 1),
+    ("daily", 24),
+    ("weekly", 168),
+    ("monthly", 672),
+    ("yearly", 8760),
+];
 const FIND_CAUSE: &str = "find out from its status and its logs why the latest runs fail";
 
 struct ListedBackup<'a> {
@@ -43,7 +49,13 @@ pub(super) fn read_listed(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, fou
         let written = of_type(objects, kind)
             .filter(|object| !row.schedule.0.is_empty() || object["metadata"]["ownerReferences"][0].is_null());
         for fields in written.flat_map(|object| RowFields::new(object).each(&row.each)) {
-            ListedBackup { objects, draft, row, fields }.add_to(&subjects, found);
+            ListedBackup {
+                objects,
+                draft,
+                row,
+                fields,
+            }
+            .add_to(&subjects, found);
         }
     }
 }
@@ -53,11 +65,20 @@ fn kept_time(retention: &Value, gap: Option<Duration>) -> Option<Duration> {
     let span =
         |count: &Value, seconds: u64| Some(u64::from(count.literal().parse::<u16>().ok()?.checked_sub(1)?) * seconds);
     let by_period = retention.entries().filter_map(|(key, count)| {
-        let period = PERIODS.iter().find(|(name, _)| key.to_ascii_lowercase().ends_with(name));
-        span(count, period.map(|(_, hours)| hours * 3600).or(gap.map(Duration::secs))?)
+        let period = PERIODS
+            .iter()
+            .find(|(name, _)| key.to_ascii_lowercase().ends_with(name));
+        span(
+            count,
+            period.map(|(_, hours)| hours * 3600).or(gap.map(Duration::secs))?,
+        )
     });
     let written = go_duration(retention.text("")).map(|time| time.as_secs());
-    by_period.max().or_else(|| span(retention, gap?.secs())).or(written).map(Duration::from_secs)
+    by_period
+        .max()
+        .or_else(|| span(retention, gap?.secs()))
+        .or(written)
+        .map(Duration::from_secs)
 }
 
 impl ListedBackup<'_> {
@@ -68,7 +89,11 @@ impl ListedBackup<'_> {
     fn add_to(&self, subjects: &BackupSubjects<'_>, found: &mut BackupFindings) {
         let Self { row, fields, .. } = self;
         let backup = self.read();
-        let stores = fields.text(&row.store).and_then(|name| subjects.owners.get(name)).into_iter().flatten();
+        let stores = fields
+            .text(&row.store)
+            .and_then(|name| subjects.owners.get(name))
+            .into_iter()
+            .flatten();
         for store in stores.filter(|subject| matches!(subject, BackupSubject::Store(_))) {
             found.backups.push((store.clone(), backup.clone()));
         }
@@ -79,9 +104,15 @@ impl ListedBackup<'_> {
         for claim in claims {
             let mut backup = backup.clone();
             if matches!(claim.subject, BackupSubject::Store(_)) && fields.is_on(&row.copies_files) {
-                backup.doubt("", "take a dump or a snapshot: the files of a running database may not be restorable");
+                backup.doubt(
+                    "",
+                    "take a dump or a snapshot: the files of a running database may not be restorable",
+                );
             } else if !claim.is_whole && row.selection.is_none() {
-                backup.doubt(row.claim.name(), "if the other volumes are saved too, write its `maxAge` in an overlay");
+                backup.doubt(
+                    row.claim.name(),
+                    "if the other volumes are saved too, write its `maxAge` in an overlay",
+                );
             } else if claim.object.is_null() && row.selection.is_some() {
                 backup.doubt("", "add the claims to the sources: they show whether it takes them");
             }
@@ -92,26 +123,63 @@ impl ListedBackup<'_> {
     fn selects(&self, selection: &ClaimSelection, claim: &DataClaim<'_>) -> bool {
         let metadata = &claim.object["metadata"];
         let modes = claim.object.at("spec.accessModes").items();
-        let is_wanted = match selection.annotation.as_ref().and_then(|name| metadata["annotations"].get(name)) {
+        let is_wanted = match selection
+            .annotation
+            .as_ref()
+            .and_then(|name| metadata["annotations"].get(name))
+        {
             Some(written) => written.literal().eq_ignore_ascii_case("true"),
-            None => modes.is_empty() || modes.iter().any(|mode| selection.skips.iter().all(|skipped| mode != skipped)),
+            None => {
+                modes.is_empty()
+                    || modes
+                        .iter()
+                        .any(|mode| selection.skips.iter().all(|skipped| mode != skipped))
+            }
         };
         let selectors = self.fields.all(&selection.selector);
         is_wanted
             && (selectors.is_empty()
-                || selectors.into_iter().any(|selector| selects_labels(selector, &metadata["labels"])))
+                || selectors
+                    .into_iter()
+                    .any(|selector| selects_labels(selector, &metadata["labels"])))
     }
 
     fn read(&self) -> FoundBackup {
         let Self { row, fields, .. } = self;
-        let origin = Origin::new(fields.root.text("kind"), fields.root.text("metadata.name"), row.each.name());
+        let origin = Origin::new(
+            fields.root.text("kind"),
+            fields.root.text("metadata.name"),
+            row.each.name(),
+        );
         // K8up picks one time within the period of `@daily-random`, and keeps it.
-        let schedule = fields.text(&row.schedule).unwrap_or_default().trim_end_matches("-random");
+        let schedule = fields
+            .text(&row.schedule)
+            .unwrap_or_default()
+            .trim_end_matches("-random");
         let mut backup = FoundBackup::scheduled(origin, schedule);
-        let advice = if backup.spec.max_age.is_some() { "run it more often" } else { "take it on a schedule" };
-        backup.advise("maxAge", if row.each.0.is_empty() { row.schedule.name() } else { row.each.name() }, advice);
-        if let Some(paths) = [&row.requires, &row.enabled].into_iter().find(|paths| self.lacks(paths)) {
-            backup.reject(&format!("it keeps no history without `{}`", paths.name()), paths.name(), "set it");
+        let advice = if backup.spec.max_age.is_some() {
+            "run it more often"
+        } else {
+            "take it on a schedule"
+        };
+        backup.advise(
+            "maxAge",
+            if row.each.0.is_empty() {
+                row.schedule.name()
+            } else {
+                row.each.name()
+            },
+            advice,
+        );
+        if let Some(paths) = [&row.requires, &row.enabled]
+            .into_iter()
+            .find(|paths| self.lacks(paths))
+        {
+            backup.reject(
+                &format!("it keeps no history without `{}`", paths.name()),
+                paths.name(),
+                "set it",
+            );
         }
         if fields.is_on(&row.paused) {
             backup.reject("it is paused", row.paused.name(), "set it to false");
@@ -121,8 +189,15 @@ impl ListedBackup<'_> {
         backup.advise("retention", row.retention.name(), "keep the backups longer");
         self.locate(&mut backup);
         self.apply_status(&mut backup);
-        if let Some(log) = row.log.as_ref().filter(|log| fields.is_on(&log.enabled) && backup.spec.max_age.is_some()) {
-            let count = fields.count(&log.interval).filter(|count| *count > 0).unwrap_or(log.default);
+        if let Some(log) = row
+            .log
+            .as_ref()
+            .filter(|log| fields.is_on(&log.enabled) && backup.spec.max_age.is_some())
+        {
+            let count = fields
+                .count(&log.interval)
+                .filter(|count| *count > 0)
+                .unwrap_or(log.default);
             backup.spec.max_age = Some(Duration::from_millis(log.unit.millis().saturating_mul(count.into())));
             backup.spec.point_in_time = true;
             backup.advise("maxAge", log.interval.name(), "lower it");
@@ -140,10 +215,18 @@ impl ListedBackup<'_> {
             None => fields.entry,
         });
         backup.spec.unlocated = !place.is_on(&row.bucket);
-        backup.spec.region = place.text(&row.region).filter(|region| is_name(region)).map(str::to_owned);
+        backup.spec.region = place
+            .text(&row.region)
+            .filter(|region| is_name(region))
+            .map(str::to_owned);
         if let Some(endpoint) = place.text(&row.endpoint) {
             let scheme = if endpoint.contains("://") { "" } else { "https://" };
-            locate_endpoint(self.objects, self.draft, &format!("{scheme}{endpoint}"), &mut backup.spec);
+            locate_endpoint(
+                self.objects,
+                self.draft,
+                &format!("{scheme}{endpoint}"),
+                &mut backup.spec,
+            );
         }
     }
 
@@ -161,8 +244,14 @@ impl ListedBackup<'_> {
     }
 
     fn apply_status(&self, backup: &mut FoundBackup) {
-        let Self { row, fields, objects, .. } = self;
-        let runs = row.runs.as_ref().map(|runs| self.finished_runs(runs)).unwrap_or_default();
+        let Self {
+            row, fields, objects, ..
+        } = self;
+        let runs = row
+            .runs
+            .as_ref()
+            .map(|runs| self.finished_runs(runs))
+            .unwrap_or_default();
         let reported = fields.text(&row.last_good).and_then(timestamp_seconds);
         let has_failed = fields.is_on(&row.failed);
         let would_report = !row.last_good.0.is_empty() && fields.root["status"].entries().next().is_some();

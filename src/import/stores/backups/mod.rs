@@ -23,7 +23,13 @@ use crate::path;
 use found::{BackupFindings, BackupSubject, FoundBackup};
 use subjects::BackupSubjects;
 
-const BACKUP_KINDS: [&str; 5] = ["Schedule", "CronJob", "ScheduledBackup", "ObjectStore", "OperatorConfiguration"];
+const BACKUP_KINDS: [&str; 5] = [
+    "Schedule",
+    "CronJob",
+    "ScheduledBackup",
+    "ObjectStore",
+    "OperatorConfiguration",
+];
 
 pub(in crate::import) fn import_backups(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_>) {
     let mut found = BackupFindings::default();
@@ -62,10 +68,15 @@ fn add_unread(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, found: &mut Bac
     let subjects = std::cell::LazyCell::new(|| BackupSubjects::new(objects, draft));
     for object in &objects.unknown {
         let origin = Origin::new(object.text("kind"), object.text("metadata.name"), "");
-        let mut backup = FoundBackup { object: origin, ..FoundBackup::default() };
+        let mut backup = FoundBackup {
+            object: origin,
+            ..FoundBackup::default()
+        };
         backup.doubt("", "if it is a backup, add a row for its kind with `--catalog`");
         for name in possible_subjects(object) {
-            found.backups.extend(subjects.named(name).map(|subject| (subject.clone(), backup.clone())));
+            found
+                .backups
+                .extend(subjects.named(name).map(|subject| (subject.clone(), backup.clone())));
         }
     }
 }
@@ -75,11 +86,23 @@ fn add_unlisted(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, found: &mut B
     let makes_backups = |denied: &&(&str, &str)| {
         BACKUP_KINDS.contains(&denied.1) || catalog().backup_kinds().any(|kind| kind == **denied)
     };
-    let Some((_, kind)) = objects.cluster.unlisted.iter().find(makes_backups) else { return };
-    let mut backup = FoundBackup { object: Origin::new(*kind, "unlisted", ""), ..FoundBackup::default() };
+    let Some((_, kind)) = objects.cluster.unlisted.iter().find(makes_backups) else {
+        return;
+    };
+    let mut backup = FoundBackup {
+        object: Origin::new(*kind, "unlisted", ""),
+        ..FoundBackup::default()
+    };
     backup.doubt("", "ask for `list` on this kind");
-    let stores = draft.stores.iter().enumerate().filter(|(_, store)| store.spec.vendor().is_none());
-    let volumes = draft.services.iter().flat_map(|(name, workload)| lasting_volumes(objects, name, workload));
+    let stores = draft
+        .stores
+        .iter()
+        .enumerate()
+        .filter(|(_, store)| store.spec.vendor().is_none());
+    let volumes = draft
+        .services
+        .iter()
+        .flat_map(|(name, workload)| lasting_volumes(objects, name, workload));
     let claims = volumes.filter_map(|volume| volume.key).map(BackupSubject::Claim);
     for subject in stores.map(|(at, _)| BackupSubject::Store(at)).chain(claims) {
         found.backups.push((subject, backup.clone()));
@@ -88,12 +111,20 @@ fn add_unlisted(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, found: &mut B
 
 /// A claim that only jobs mount and that receives dumps holds no data of its own.
 fn mark_dump_claims(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_>, found: &BackupFindings) {
-    let servers = draft.services.iter().filter(|(_, workload)| !workload.fields.contains_key("job"));
+    let servers = draft
+        .services
+        .iter()
+        .filter(|(_, workload)| !workload.fields.contains_key("job"));
     let served = BTreeSet::from_iter(
-        servers.flat_map(|(name, item)| lasting_volumes(objects, name, item)).filter_map(|item| item.key),
+        servers
+            .flat_map(|(name, item)| lasting_volumes(objects, name, item))
+            .filter_map(|item| item.key),
     );
-    for claim in
-        found.backups.iter().filter_map(|(_, item)| item.spec.claim.as_ref()).filter(|item| !served.contains(*item))
+    for claim in found
+        .backups
+        .iter()
+        .filter_map(|(_, item)| item.spec.claim.as_ref())
+        .filter(|item| !served.contains(*item))
     {
         draft.claim_protection.entry(claim.clone()).or_default().scratch = true;
     }
@@ -103,9 +134,17 @@ fn add_to_store(draft: &mut Draft<'_>, at: usize, backup: FoundBackup) {
     let store = &mut draft.stores[at];
     let name = unique_name(&backup.object.name, |name| store.spec.backups.contains_key(name));
     let at = path!["stores", &store.name, "backups", &name];
-    backup.origins.into_iter().for_each(|(key, origin)| draft.origins.add(at.key(key), origin));
+    backup
+        .origins
+        .into_iter()
+        .for_each(|(key, origin)| draft.origins.add(at.key(key), origin));
     draft.origins.add(at, backup.object);
-    store.spec.assumptions.extend(backup.assumptions.into_iter().filter(|_| backup.spec.unusable.is_none()));
+    store.spec.assumptions.extend(
+        backup
+            .assumptions
+            .into_iter()
+            .filter(|_| backup.spec.unusable.is_none()),
+    );
     store.spec.backups.insert(Name::new(name), backup.spec);
 }
 
@@ -127,10 +166,16 @@ fn add_to_claim(draft: &mut Draft<'_>, name: &str, backup: FoundBackup) {
                 isolated: false,
                 unlocated: spec.unlocated,
             });
-            backup.origins.into_iter().for_each(|(key, origin)| draft.origins.add(at.key(key), origin));
+            backup
+                .origins
+                .into_iter()
+                .for_each(|(key, origin)| draft.origins.add(at.key(key), origin));
             draft.origins.add(at, object);
             return;
         }
     };
-    draft.unread.insert(format!("{} {} is not counted as a backup of {name}: {reason}", object.kind, object.name));
+    draft.unread.insert(format!(
+        "{} {} is not counted as a backup of {name}: {reason}",
+        object.kind, object.name
+    ));
 }

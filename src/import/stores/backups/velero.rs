@@ -58,7 +58,11 @@ struct ScheduleReader<'a> {
 fn mounted_by<'a>(objects: &NamespaceObjects<'_>, by: &ImportedWorkload, it: &LastingVolume<'a>) -> VeleroVolume<'a> {
     let object = objects.find(&by.kind, &by.name);
     let pod = object["spec"].get("template").unwrap_or(object)["metadata"].clone();
-    VeleroVolume { name: it.name, pod, claim: it.claim }
+    VeleroVolume {
+        name: it.name,
+        pod,
+        claim: it.claim,
+    }
 }
 
 /// Each store and claim, with the volumes that a backup of it must hold.
@@ -68,28 +72,53 @@ fn list_subjects<'a>(
 ) -> Vec<(BackupSubject, Vec<VeleroVolume<'a>>)> {
     let mut all = Vec::new();
     let claims = Vec::from_iter(objects.of_kind("PersistentVolumeClaim").map(|(_, claim)| claim));
-    for (at, store) in draft.stores.iter().enumerate().filter(|(_, store)| store.spec.volume != Some(MemberVolume::Pod))
+    for (at, store) in draft
+        .stores
+        .iter()
+        .enumerate()
+        .filter(|(_, store)| store.spec.volume != Some(MemberVolume::Pod))
     {
         // A replica has all the data only if the store replicates.
-        let members = store.spec.services.iter().take(if store.spec.replicates() { usize::MAX } else { 1 });
+        let members = store
+            .spec
+            .services
+            .iter()
+            .take(if store.spec.replicates() { usize::MAX } else { 1 });
         for (name, workload) in members.filter_map(|name| draft.services.get_key_value(name.as_str())) {
-            let Some(server) = StoreServer::find(objects, name, workload) else { continue };
+            let Some(server) = StoreServer::find(objects, name, workload) else {
+                continue;
+            };
             let volumes = server.data_volumes();
             if volumes.iter().all(|volume| volume.key.is_some()) {
                 all.push((
                     BackupSubject::Store(at),
-                    volumes.iter().map(|volume| mounted_by(objects, workload, volume)).collect(),
+                    volumes
+                        .iter()
+                        .map(|volume| mounted_by(objects, workload, volume))
+                        .collect(),
                 ));
             }
         }
         if store.spec.services.is_empty() && !store.pod_labels.is_empty() {
-            let claim = claims.iter().copied().find(|claim| store.has_labels_of(claim)).unwrap_or(&Value::Null);
-            let volume = VeleroVolume { name: "", pod: json!({"labels": store.pod_labels}), claim };
+            let claim = claims
+                .iter()
+                .copied()
+                .find(|claim| store.has_labels_of(claim))
+                .unwrap_or(&Value::Null);
+            let volume = VeleroVolume {
+                name: "",
+                pod: json!({"labels": store.pod_labels}),
+                claim,
+            };
             all.push((BackupSubject::Store(at), vec![volume]));
         }
     }
-    let members: BTreeSet<&str> =
-        draft.stores.iter().flat_map(|store| &store.spec.services).map(|name| name.as_str()).collect();
+    let members: BTreeSet<&str> = draft
+        .stores
+        .iter()
+        .flat_map(|store| &store.spec.services)
+        .map(|name| name.as_str())
+        .collect();
     for (name, workload) in draft.services.iter().filter(|(name, _)| !members.contains(**name)) {
         for volume in lasting_volumes(objects, name, workload) {
             let mut seen = mounted_by(objects, workload, &volume);
@@ -105,10 +134,15 @@ fn list_subjects<'a>(
 
 pub(super) fn read_schedules(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, found: &mut BackupFindings) {
     let subjects = std::cell::LazyCell::new(|| list_subjects(objects, draft));
-    for schedule in velero_schedules(objects.files).iter().filter(|schedule| schedule.covers(objects.namespace)) {
+    for schedule in velero_schedules(objects.files)
+        .iter()
+        .filter(|schedule| schedule.covers(objects.namespace))
+    {
         if schedule.object.node.at("spec.template.resourcePolicy").is_set() {
             let name = schedule.object.name();
-            found.unread.insert(format!("Schedule {name} is not counted as a backup: its resourcePolicy was not read"));
+            found.unread.insert(format!(
+                "Schedule {name} is not counted as a backup: its resourcePolicy was not read"
+            ));
             continue;
         }
         let reader = ScheduleReader { objects, schedule };
@@ -124,8 +158,10 @@ pub(super) fn read_schedules(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, 
                     "set it to true, and exclude neither the pod nor its volume",
                 ),
                 Some(VolumeCoverage::Unknown) => {
-                    backup
-                        .doubt(FILE_COPIES, "set it to true, or add Velero's Backups, which show the server's default");
+                    backup.doubt(
+                        FILE_COPIES,
+                        "set it to true, or add Velero's Backups, which show the server's default",
+                    );
                 }
                 Some(VolumeCoverage::Snapshot) => {
                     reader.place_snapshots(&mut backup, region);
@@ -143,7 +179,10 @@ impl ScheduleReader<'_> {
         let schedule = self.schedule;
         let time = schedule.schedule.map_or("", |cron| cron.value);
         let mut backup = FoundBackup::scheduled(Origin::new("Schedule", schedule.object.name(), ""), time);
-        let ttl = schedule.setting("ttl").filter(|ttl| !matches!(*ttl, "" | "0s")).unwrap_or(DEFAULT_TTL);
+        let ttl = schedule
+            .setting("ttl")
+            .filter(|ttl| !matches!(*ttl, "" | "0s"))
+            .unwrap_or(DEFAULT_TTL);
         backup.spec.retention = go_duration(ttl).map(|ttl| Duration::from_secs(ttl.as_secs()));
         backup.advise("retention", "spec.template.ttl", "raise it");
         let location = |path: &[&str]| text_at(schedule.location?.node, path);
@@ -151,8 +190,9 @@ impl ScheduleReader<'_> {
         match location(&["spec", "config", "s3Url"]) {
             Some(url) => locate_endpoint(self.objects, draft, url, &mut backup.spec),
             None => {
-                backup.spec.region =
-                    location(&["spec", "config", "region"]).filter(|region| is_name(region)).map(Into::into)
+                backup.spec.region = location(&["spec", "config", "region"])
+                    .filter(|region| is_name(region))
+                    .map(Into::into)
             }
         }
         if schedule.paused.is_some() {
@@ -160,17 +200,33 @@ impl ScheduleReader<'_> {
         }
         if schedule.read_only.is_some() || location(&["status", "phase"]) == Some("Unavailable") {
             let advice = "name a location that is available and not ReadOnly";
-            backup.reject("its storage location accepts no backups", "spec.template.storageLocation", advice);
+            backup.reject(
+                "its storage location accepts no backups",
+                "spec.template.storageLocation",
+                advice,
+            );
         }
         if let Some(gap) = schedule.data_gap.filter(|gap| gap.value != VeleroDataGap::Method) {
             let field = format!("spec.template.{}", gap.field);
-            backup.reject("it saves no volume data", &field, "include pods, claims and their volumes");
+            backup.reject(
+                "it saves no volume data",
+                &field,
+                "include pods, claims and their volumes",
+            );
         }
         if backup.spec.retention.is_some_and(|ttl| Some(ttl) < backup.spec.max_age) {
-            backup.reject("each backup expires before the next one", "spec.template.ttl", "raise it");
+            backup.reject(
+                "each backup expires before the next one",
+                "spec.template.ttl",
+                "raise it",
+            );
         }
         if schedule.object.node.text("status.phase") == "FailedValidation" {
-            backup.reject("Velero refuses its Schedule", "status", "find out why with `velero schedule describe`");
+            backup.reject(
+                "Velero refuses its Schedule",
+                "status",
+                "find out why with `velero schedule describe`",
+            );
         }
         backup
     }
@@ -185,7 +241,10 @@ impl ScheduleReader<'_> {
             backup.advise(key, "spec.template.snapshotMoveData", advice);
         }
         if self.schedule.runs.is_empty() {
-            backup.assumptions.push(format!("Velero has a plugin that takes the snapshots of {}", backup.object.name));
+            backup.assumptions.push(format!(
+                "Velero has a plugin that takes the snapshots of {}",
+                backup.object.name
+            ));
         }
     }
 
@@ -207,11 +266,13 @@ impl ScheduleReader<'_> {
         }
         if best.text("status.phase") != "Completed" {
             let name = best.text("metadata.name");
-            backup
-                .assumptions
-                .push(format!("the errors of the Backup {name} concern no volume: it has all its snapshots"));
+            backup.assumptions.push(format!(
+                "the errors of the Backup {name} concern no volume: it has all its snapshots"
+            ));
         }
-        let Some((saved, gap)) = started_at(best).zip(backup.spec.max_age) else { return };
+        let Some((saved, gap)) = started_at(best).zip(backup.spec.max_age) else {
+            return;
+        };
         let next_run = started_at(newest).unwrap_or(saved) + gap.secs();
         let age = Duration::from_secs(next_run - saved);
         backup.record_success(saved, self.objects, ADVICE);
@@ -224,15 +285,21 @@ impl ScheduleReader<'_> {
     fn coverage(&self, volume: &VeleroVolume<'_>) -> VolumeCoverage {
         let schedule = self.schedule;
         let claim = &volume.claim["metadata"];
-        let bound = self.objects.find("PersistentVolume", str_or_empty(&volume.claim["spec"]["volumeName"]));
+        let bound = self
+            .objects
+            .find("PersistentVolume", str_or_empty(&volume.claim["spec"]["volumeName"]));
         // A pod brings its claims into the backup, whatever their labels are.
         let has_pod = !volume.pod.is_null() && schedule.selects(&volume.pod["labels"]);
-        let is_excluded = [claim, &bound["metadata"]].iter().any(|metadata| metadata["labels"][EXCLUDED] == "true");
+        let is_excluded = [claim, &bound["metadata"]]
+            .iter()
+            .any(|metadata| metadata["labels"][EXCLUDED] == "true");
         if is_excluded || !(has_pod || claim.is_object() && schedule.selects(&claim["labels"])) {
             return VolumeCoverage::Unselected;
         }
         let is_listed = |key: &str| {
-            volume.pod["annotations"][key].as_str().is_some_and(|all| all.split(',').any(|name| name == volume.name))
+            volume.pod["annotations"][key]
+                .as_str()
+                .is_some_and(|all| all.split(',').any(|name| name == volume.name))
         };
         let may_copy =
             has_pod && bound["spec"]["hostPath"].is_null() && !is_listed("backup.velero.io/backup-volumes-excludes");
@@ -240,11 +307,20 @@ impl ScheduleReader<'_> {
             return VolumeCoverage::FileCopy;
         }
         let place = describe_claim(self.objects, volume.claim);
-        let is_off =
-            |key| schedule.object.node.at("spec.template").child(key).string().is_some_and(|word| !is_on(word));
+        let is_off = |key| {
+            schedule
+                .object
+                .node
+                .at("spec.template")
+                .child(key)
+                .string()
+                .is_some_and(|word| !is_on(word))
+        };
         let has_no_snapshots = is_off("snapshotVolumes")
             || is_off("includeClusterResources")
-            || ["hostPath", "local", "nfs"].iter().any(|source| bound["spec"][source].is_object());
+            || ["hostPath", "local", "nfs"]
+                .iter()
+                .any(|source| bound["spec"][source].is_object());
         // The snapshot of a node's disk stays on that disk.
         let is_on_node = place.scope.or(place.assumed_scope) == Some(VolumeScope::Node);
         let moves_data = schedule.setting("snapshotMoveData").is_some_and(is_on);

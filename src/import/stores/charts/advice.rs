@@ -28,12 +28,22 @@ pub(super) fn add_origins(group: &mut ServerGroup<'_>) {
     let mut all = vec![
         ("", at("")),
         ("members", at("spec.replicas").advice(&redundancy)),
-        ("backups", at("").advice("add a dump CronJob or a Velero Schedule that covers it")),
+        (
+            "backups",
+            at("").advice("add a dump CronJob or a Velero Schedule that covers it"),
+        ),
     ];
     if group.spec.volume.is_some() {
         let origin = at(&pod_field(&writer.workload.kind, "volumes"));
-        let path = writer.data_place().mount_path.map(|path| format!(" (mountPath: {path})")).unwrap_or_default();
-        all.push(("volume", origin.advice(format!("mount a claim at its data directory{path}"))));
+        let path = writer
+            .data_place()
+            .mount_path
+            .map(|path| format!(" (mountPath: {path})"))
+            .unwrap_or_default();
+        all.push((
+            "volume",
+            origin.advice(format!("mount a claim at its data directory{path}")),
+        ));
     }
     if group.spec.replication == Some(ReplicationMode::None) {
         all.push(("replication", at("spec.replicas").advice(&redundancy)));

@@ -25,8 +25,13 @@ pub(super) struct ServerGroup<'a> {
 
 pub(super) fn runs_patroni(server: &StoreServer<'_>) -> bool {
     let main = &server.main;
-    ["spilo", "patroni"].iter().any(|word| image_program(main.image()).contains(word))
-        || main.variables.keys().any(|name| name.starts_with("PATRONI_") || name.starts_with("SPILO_"))
+    ["spilo", "patroni"]
+        .iter()
+        .any(|word| image_program(main.image()).contains(word))
+        || main
+            .variables
+            .keys()
+            .any(|name| name.starts_with("PATRONI_") || name.starts_with("SPILO_"))
         || started_programs(main).any(|program| program == "patroni")
 }
 
@@ -37,19 +42,31 @@ fn followed_hosts(server: &StoreServer<'_>) -> Vec<String> {
         return Vec::new();
     }
     let is_follower = mode.is_some() || server.is_sentinel || server.variable(&["PARTNER_NODES"]).is_some();
-    let stated = server.variable(&["MASTER_HOST", "PRIMARY_HOST"]).filter(|_| is_follower);
+    let stated = server
+        .variable(&["MASTER_HOST", "PRIMARY_HOST"])
+        .filter(|_| is_follower);
     let mut hosts = Vec::from_iter(stated.map(str::to_owned));
     let settings = ServerSettings::new(server.views());
     match server.engine.family {
         EngineFamily::Redis if server.is_sentinel => {
-            hosts.extend(settings.find_all(&["monitor"]).iter().map(|found| found.word(1).to_owned()));
+            hosts.extend(
+                settings
+                    .find_all(&["monitor"])
+                    .iter()
+                    .map(|found| found.word(1).to_owned()),
+            );
             if hosts.iter().all(|host| host.contains('$')) {
                 hosts.extend(server.views().flat_map(|view| view.words()).map(str::to_owned));
             }
         }
         EngineFamily::Redis => {
             let found = settings.find_all(&["replicaof", "slaveof"]);
-            hosts.extend(found.iter().map(|it| it.word(0).to_owned()).filter(|it| !it.eq_ignore_ascii_case("no")));
+            hosts.extend(
+                found
+                    .iter()
+                    .map(|it| it.word(0).to_owned())
+                    .filter(|it| !it.eq_ignore_ascii_case("no")),
+            );
         }
         EngineFamily::Postgres => {
             for view in server.views().filter(|view| view.mentions("pg_basebackup")) {
@@ -59,7 +76,9 @@ fn followed_hosts(server: &StoreServer<'_>) -> Vec<String> {
                     let text = Vec::from_iter(lines.map(|line| view.expand(line, &BTreeMap::new()))).join(" ");
                     let words = text.split([' ', '=', '"', '\'']).filter(|word| !word.is_empty());
                     let words = words.skip_while(|word| !word.ends_with("pg_basebackup"));
-                    let named = words.skip_while(|word| !matches!(*word, "-h" | "--host" | "host")).nth(1);
+                    let named = words
+                        .skip_while(|word| !matches!(*word, "-h" | "--host" | "host"))
+                        .nth(1);
                     hosts.push(named.or(view.variable("PGHOST")).unwrap_or("$PGHOST").to_owned());
                 }
             }
@@ -79,7 +98,9 @@ pub(super) fn group_servers<'a>(
     let mut leaders = Vec::new();
     for (at, server) in servers.iter().enumerate() {
         let scope = server.main.variable("PATRONI_SCOPE").or(server.main.variable("SCOPE"));
-        let peer = scope.filter(|_| runs_patroni(server)).map(|scope| *scopes.entry(scope).or_insert(at));
+        let peer = scope
+            .filter(|_| runs_patroni(server))
+            .map(|scope| *scopes.entry(scope).or_insert(at));
         let named = followed[at].iter().flat_map(|host| index.resolve(host));
         let named = named.filter(|other| servers[*other].engine.family == server.engine.family);
         leaders.push(peer.or(named.min_by_key(|other| !followed[*other].is_empty())));
@@ -89,7 +110,9 @@ pub(super) fn group_servers<'a>(
     for (at, server) in servers.iter().enumerate() {
         // Servers that follow each other in a circle have no writer, so each stands alone.
         let mut chain = std::iter::successors(Some(at), |at| leaders[*at]).take(servers.len());
-        let root = chain.find(|at| leaders[*at].is_none_or(|leader| leader == *at)).unwrap_or(at);
+        let root = chain
+            .find(|at| leaders[*at].is_none_or(|leader| leader == *at))
+            .unwrap_or(at);
         if servers[root].is_sentinel {
             strays.push(server);
             continue;
@@ -114,7 +137,13 @@ pub(super) fn group_servers<'a>(
 impl<'a> ServerGroup<'a> {
     fn new(writer: &'a StoreServer<'a>) -> Self {
         let (replicas, sentinels, spec, origins) = Default::default();
-        Self { writer, replicas, sentinels, spec, origins }
+        Self {
+            writer,
+            replicas,
+            sentinels,
+            spec,
+            origins,
+        }
     }
 
     pub(super) fn members(&self) -> impl Iterator<Item = &'a StoreServer<'a>> {

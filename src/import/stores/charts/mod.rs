@@ -25,8 +25,12 @@ use group::{ServerGroup, group_servers};
 use server::StoreServer;
 
 pub(in crate::import) fn import_workload_stores(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_>) {
-    let mut servers =
-        Vec::from_iter(draft.services.iter().filter_map(|(name, it)| StoreServer::find(objects, name, it)));
+    let mut servers = Vec::from_iter(
+        draft
+            .services
+            .iter()
+            .filter_map(|(name, it)| StoreServer::find(objects, name, it)),
+    );
     drop_routers(&mut servers);
     let mut index = HostIndex::new(objects.namespace);
     for (at, server) in servers.iter().enumerate().filter(|(_, server)| !server.is_sentinel) {
@@ -53,14 +57,22 @@ pub(in crate::import) fn import_workload_stores(objects: &NamespaceObjects<'_>, 
         advice::add_origins(&mut group);
         let name = draft.store_name(group.writer.service);
         record_origins(&mut draft.origins, &name, &group);
-        draft.stores.push(ImportedStore { name, spec: group.spec, ..ImportedStore::default() });
+        draft.stores.push(ImportedStore {
+            name,
+            spec: group.spec,
+            ..ImportedStore::default()
+        });
     }
 }
 
 /// A search cluster or a broker may have nodes without a volume, which only pass requests on to those with one.
 fn drop_routers(servers: &mut Vec<StoreServer<'_>>) {
-    let key =
-        |server: &StoreServer<'_>| (server.engine.name.clone(), helm_release(server.pod.object).map(str::to_owned));
+    let key = |server: &StoreServer<'_>| {
+        (
+            server.engine.name.clone(),
+            helm_release(server.pod.object).map(str::to_owned),
+        )
+    };
     let lasting = BTreeSet::from_iter(servers.iter().filter(|server| !server.volumes.is_empty()).map(key));
     servers
         .retain(|it| it.engine.family != EngineFamily::Other || !it.volumes.is_empty() || !lasting.contains(&key(it)));
@@ -72,7 +84,10 @@ fn created_clusters(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, index: &H
     for job in draft.services.values().filter(|workload| workload.kind == "Job") {
         let views = ContainerView::read_all(&job.pod_in(objects), &objects.finder(), "containers");
         if let Some(replicas) = redis::cluster_replicas(&ServerSettings::new(views.iter())) {
-            let named = views.iter().flat_map(ContainerView::words).flat_map(|word| index.resolve(word));
+            let named = views
+                .iter()
+                .flat_map(ContainerView::words)
+                .flat_map(|word| index.resolve(word));
             created.extend(named.map(|server| (server, replicas)));
         }
     }
@@ -80,22 +95,44 @@ fn created_clusters(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, index: &H
 }
 
 fn doubt_failover(group: &mut ServerGroup<'_>, sentinel: &StoreServer<'_>) {
-    if group.writer.sentinel.is_none() && group.spec.failover.mode.take_if(|it| *it == FailoverMode::None).is_some() {
-        group.spec.unread.push(format!("the sources do not show whether the Sentinels {} watch it", sentinel.service));
+    if group.writer.sentinel.is_none()
+        && group
+            .spec
+            .failover
+            .mode
+            .take_if(|it| *it == FailoverMode::None)
+            .is_some()
+    {
+        group.spec.unread.push(format!(
+            "the sources do not show whether the Sentinels {} watch it",
+            sentinel.service
+        ));
     }
 }
 
 /// All Sentinels vote together, so they are one helper.
 fn add_sentinels<'a>(objects: &NamespaceObjects<'a>, pods: &PodsByLabel<'a>, group: &mut ServerGroup<'_>) {
     let beside = group.members().filter(|server| server.sentinel.is_some());
-    let all = Vec::from_iter(group.sentinels.iter().copied().chain(beside).filter(|server| server.pods() > 0));
-    let Some(first) = all.first().map(|server| server.workload) else { return };
+    let all = Vec::from_iter(
+        group
+            .sentinels
+            .iter()
+            .copied()
+            .chain(beside)
+            .filter(|server| server.pods() > 0),
+    );
+    let Some(first) = all.first().map(|server| server.workload) else {
+        return;
+    };
     let mut places = Vec::new();
     let mut members = 0;
     for server in &all {
         let ready = pods.ready_places(objects, objects.find(&server.workload.kind, &server.workload.name));
         if ready.as_ref().is_some_and(|ready| ready.len() < server.pods() as usize) {
-            group.spec.unread.push(format!("some Sentinels of {} are not ready", server.service));
+            group
+                .spec
+                .unread
+                .push(format!("some Sentinels of {} are not ready", server.service));
         }
         places.extend(ready.into_iter().flatten());
         members += server.pods();
@@ -108,24 +145,42 @@ fn add_sentinels<'a>(objects: &NamespaceObjects<'a>, pods: &PodsByLabel<'a>, gro
             SpreadMode::None => SpreadRule::Unconstrained,
         })
     };
-    let spread = StoreSpread { nodes: rule("node"), zones: rule("zone") };
-    let helper = StoreHelper { role: HelperRole::Sentinels, members: Some(members), places, spread };
+    let spread = StoreSpread {
+        nodes: rule("node"),
+        zones: rule("zone"),
+    };
+    let helper = StoreHelper {
+        role: HelperRole::Sentinels,
+        members: Some(members),
+        places,
+        spread,
+    };
     group.spec.helpers.insert(Name::new("sentinels"), helper);
     let origin = Origin::new(&first.kind, &first.name, "spec.replicas");
-    group.origins.insert("helpers", origin.advice("run 3 Sentinels, in 3 zones"));
+    group
+        .origins
+        .insert("helpers", origin.advice("run 3 Sentinels, in 3 zones"));
 }
 
 /// Findings about the pods and volumes of a store get the store's advice too.
 fn record_origins(origins: &mut Origins, name: &str, group: &ServerGroup<'_>) {
     let service = group.writer.service;
     for (field, origin) in &group.origins {
-        let at = field.split_terminator('.').fold(path!["stores", name], |at, key| at.key(key));
+        let at = field
+            .split_terminator('.')
+            .fold(path!["stores", name], |at, key| at.key(key));
         origins.add(at, origin.clone());
     }
-    let Some(redundancy) = group.origins.get("members") else { return };
+    let Some(redundancy) = group.origins.get("members") else {
+        return;
+    };
     origins.add(path!["services", service, "replicas", "min"], redundancy.clone());
     // The store has a finding of its own for a missing backup.
-    for claim in group.members().flat_map(StoreServer::data_volumes).filter_map(|volume| volume.key.as_ref()) {
+    for claim in group
+        .members()
+        .flat_map(StoreServer::data_volumes)
+        .filter_map(|volume| volume.key.as_ref())
+    {
         origins.add(path!["claims", claim, "backup"], redundancy.clone());
     }
     if let Some(origin) = group.origins.get("volume") {

@@ -17,12 +17,21 @@ pub(super) fn read_postgres(group: &mut ServerGroup<'_>) {
         if writer.variable(&["PARTNER_NODES"]).is_some() {
             read_repmgr(group, &settings);
         }
-        let stated = writer.variable(&["NUM_SYNCHRONOUS_REPLICAS"]).and_then(|count| count.parse().ok());
-        let names = settings.find(&["synchronous_standby_names"]).filter(|found| !found.word(0).is_empty());
-        stated.or(names.map(|found| found.number(0).or(found.number(1)).unwrap_or(1))).unwrap_or(0)
+        let stated = writer
+            .variable(&["NUM_SYNCHRONOUS_REPLICAS"])
+            .and_then(|count| count.parse().ok());
+        let names = settings
+            .find(&["synchronous_standby_names"])
+            .filter(|found| !found.word(0).is_empty());
+        stated
+            .or(names.map(|found| found.number(0).or(found.number(1)).unwrap_or(1)))
+            .unwrap_or(0)
     };
     let commit = settings.find(&["synchronous_commit"]);
-    let commit = commit.as_ref().map(|found| found.word(0)).or(writer.variable(&["SYNCHRONOUS_COMMIT_MODE"]));
+    let commit = commit
+        .as_ref()
+        .map(|found| found.word(0))
+        .or(writer.variable(&["SYNCHRONOUS_COMMIT_MODE"]));
     if standbys > 0 && group.spec.replicates() && !matches!(commit, Some("off" | "local" | "false" | "no")) {
         group.spec.replication = Some(ReplicationMode::Sync);
         group.spec.sync_standbys = Some(standbys.min(group.pods()));
@@ -36,18 +45,31 @@ fn read_patroni(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>) -> u
     group.spec.run_by = Some(RunBy::Patroni);
     group.spec.replication = Some(ReplicationMode::Async);
     let is_manual = settings.is_enabled("pause") || settings.is_enabled("nofailover");
-    group.spec.failover.mode = Some(if is_manual { FailoverMode::Manual } else { FailoverMode::Automatic });
+    group.spec.failover.mode = Some(if is_manual {
+        FailoverMode::Manual
+    } else {
+        FailoverMode::Automatic
+    });
     if let Some(ttl) = settings.find(&["ttl"]) {
         group.spec.failover.detection = ttl.number(0).map(|seconds| Duration::from_secs(seconds.into()));
-        group.origins.insert("failover.detection", ttl.origin.advice("lower ttl with `patronictl edit-config`"));
+        group.origins.insert(
+            "failover.detection",
+            ttl.origin.advice("lower ttl with `patronictl edit-config`"),
+        );
     }
     let mut names = group.writer.main.variables.keys();
     if names.any(|name| name.starts_with("PATRONI_KUBERNETES_") || name == "DCS_ENABLE_KUBERNETES_API") {
         group.spec.failover.failsafe = Some(settings.is_enabled("failsafe_mode"));
     }
     group.assume("Patroni still has the settings with which it was first started");
-    let count = settings.find(&["synchronous_node_count"]).and_then(|found| found.number(0));
-    if settings.is_enabled("synchronous_mode") { count.unwrap_or(1) } else { 0 }
+    let count = settings
+        .find(&["synchronous_node_count"])
+        .and_then(|found| found.number(0));
+    if settings.is_enabled("synchronous_mode") {
+        count.unwrap_or(1)
+    } else {
+        0
+    }
 }
 
 fn read_repmgr(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>) {
@@ -60,7 +82,11 @@ fn read_repmgr(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>) {
     let is_manual = value("failover").as_deref() == Some("manual");
     group.spec.run_by = Some(RunBy::Repmgr);
     group.spec.replication = Some(ReplicationMode::Async);
-    group.spec.failover.mode = Some(if is_manual { FailoverMode::Manual } else { FailoverMode::Automatic });
+    group.spec.failover.mode = Some(if is_manual {
+        FailoverMode::Manual
+    } else {
+        FailoverMode::Automatic
+    });
     let timers = ["reconnect_attempts", "reconnect_interval", "connect_timeout"];
     if let [Some(attempts), Some(interval), Some(timeout)] =
         timers.map(|name| value(name)?.parse::<u16>().ok().map(u64::from))

@@ -38,5 +38,7 @@ pub(super) fn read_seal(group: &mut ServerGroup<'_>) {
     }
     group.spec.sealed = true;
     let advice = "add a `seal` stanza, or write `sealed: false` in an overlay if something else unseals it";
-    group.origins.insert("sealed", writer.main.origin("args").advice(advice));
+    group
+        .origins
+        .insert("sealed", writer.main.origin("args").advice(advice));
 }

@@ -22,24 +22,29 @@ pub(super) fn read_redis(group: &mut ServerGroup<'_>, created_replicas: Option<u
     } else if group.spec.replication != Some(ReplicationMode::None) {
         read_sentinels(group);
     }
-    let needed = settings.find(&["min-replicas-to-write", "min-slaves-to-write"]).and_then(|found| found.number(0));
+    let needed = settings
+        .find(&["min-replicas-to-write", "min-slaves-to-write"])
+        .and_then(|found| found.number(0));
     if group.spec.replicates() {
         read_lag(group, &settings, needed.is_some_and(|needed| needed > 0));
     }
     let replicas = group.spec.members.unwrap_or(1) - 1;
     if let Some(needed) = needed.filter(|needed| *needed > replicas / 2) {
-        group
-            .spec
-            .unread
-            .push(format!("min-replicas-to-write stops writes unless {needed} of {replicas} replicas run"));
+        group.spec.unread.push(format!(
+            "min-replicas-to-write stops writes unless {needed} of {replicas} replicas run"
+        ));
     }
 }
 
 /// Only a primary that refuses writes without a current replica limits the lag (X-RD-4). A limit of 0 turns that off.
 fn read_lag(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>, needs_replica: bool) {
     let found = settings.find(&["min-replicas-max-lag", "min-slaves-max-lag"]);
-    let seconds = found.as_ref().map_or(Some(DEFAULT_MAX_LAG_SECONDS), |found| found.number(0));
-    group.spec.lag = seconds.filter(|lag| needs_replica && *lag > 0).map(|lag| Duration::from_secs(lag.into()));
+    let seconds = found
+        .as_ref()
+        .map_or(Some(DEFAULT_MAX_LAG_SECONDS), |found| found.number(0));
+    group.spec.lag = seconds
+        .filter(|lag| needs_replica && *lag > 0)
+        .map(|lag| Duration::from_secs(lag.into()));
     let found = found.or_else(|| settings.find(&["appendonly"]));
     let origin = found.map_or_else(|| group.writer.main.origin("args"), |found| found.origin);
     let advice = "run 2 or more replicas with `min-replicas-to-write 1` and a low `min-replicas-max-lag`";
@@ -53,7 +58,9 @@ fn is_bare_bitnami(view: &ContainerView<'_>) -> bool {
 
 fn read_persistence(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>) {
     let writer = group.writer;
-    let has_log = writer.appends_to_log().unwrap_or(is_bare_bitnami(&writer.main) && group.spec.volume.is_none());
+    let has_log = writer
+        .appends_to_log()
+        .unwrap_or(is_bare_bitnami(&writer.main) && group.spec.volume.is_none());
     let no_snapshots = settings
         .find(&["save"])
         .filter(|directive| directive.word(0).is_empty() || directive.word(0).starts_with("--"));
@@ -62,7 +69,12 @@ fn read_persistence(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>) 
     }
     if let Some(found) = no_snapshots.filter(|_| group.spec.volume.is_none()) {
         group.spec.volume = Some(MemberVolume::Pod);
-        group.origins.insert("volume", found.origin.advice("set `appendonly yes`: it writes nothing to its volume"));
+        group.origins.insert(
+            "volume",
+            found
+                .origin
+                .advice("set `appendonly yes`: it writes nothing to its volume"),
+        );
     }
     if group.spec.volume.is_none() {
         group.assume("a crash may lose the writes since its last snapshot, as no `appendonly yes` was found");
@@ -73,70 +85,115 @@ fn read_persistence(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>) 
 }
 
 pub(super) fn cluster_replicas(settings: &ServerSettings<'_>) -> Option<u32> {
-    settings.find(&["cluster-replicas", "REDIS_CLUSTER_REPLICAS", "VALKEY_CLUSTER_REPLICAS"])?.number(0)
+    settings
+        .find(&["cluster-replicas", "REDIS_CLUSTER_REPLICAS", "VALKEY_CLUSTER_REPLICAS"])?
+        .number(0)
 }
 
 fn read_cluster(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>, created_replicas: Option<u32>) {
     let pods = group.pods();
-    let stated = group.writer.variable(&["CLUSTER_REPLICAS"]).and_then(|count| count.parse().ok());
+    let stated = group
+        .writer
+        .variable(&["CLUSTER_REPLICAS"])
+        .and_then(|count| count.parse().ok());
     group.spec.replication = None;
     group.spec.failover.mode = None;
-    let Some(replicas) = cluster_replicas(settings).or(stated).or(created_replicas).filter(|count| *count < pods)
+    let Some(replicas) = cluster_replicas(settings)
+        .or(stated)
+        .or(created_replicas)
+        .filter(|count| *count < pods)
     else {
-        group.spec.unread.push("the sources do not show how many replicas each shard has".to_owned());
+        group
+            .spec
+            .unread
+            .push("the sources do not show how many replicas each shard has".to_owned());
         return;
     };
     group.spec.run_by = Some(RunBy::RedisCluster);
     group.spec.members = Some(replicas + 1);
     group.spec.shards = Some(pods / (replicas + 1));
-    group.spec.replication = Some(if replicas == 0 { ReplicationMode::None } else { ReplicationMode::Async });
+    group.spec.replication = Some(if replicas == 0 {
+        ReplicationMode::None
+    } else {
+        ReplicationMode::Async
+    });
     if let Some(found) = settings.find(&["cluster-node-timeout"]) {
         group.spec.failover.detection = found.number(0).map(|millis| Duration::from_millis(millis.into()));
-        group.origins.insert("failover.detection", found.origin.advice("lower cluster-node-timeout"));
+        group
+            .origins
+            .insert("failover.detection", found.origin.advice("lower cluster-node-timeout"));
     }
 }
 
 fn read_sentinels(group: &mut ServerGroup<'_>) {
-    let beside = group.members().filter_map(|server| Some((server, server.sentinel.as_ref()?)));
+    let beside = group
+        .members()
+        .filter_map(|server| Some((server, server.sentinel.as_ref()?)));
     let all = Vec::from_iter(beside.chain(group.sentinels.iter().map(|server| (*server, &server.main))));
     let Some(&(server, view)) = all.first() else { return };
     let count: u32 = all.iter().map(|(server, _)| server.pods()).sum();
     let settings = ServerSettings::new(server.init.iter().chain([view]));
     let variable = |name: &str| {
         let name = name.to_ascii_uppercase().replace('-', "_");
-        let stated = ["REDIS", "VALKEY"].iter().find_map(|prefix| view.variable(&format!("{prefix}_SENTINEL_{name}")));
-        let default = BITNAMI_SENTINEL.iter().find(|(variable, _)| *variable == name && is_bare_bitnami(view));
+        let stated = ["REDIS", "VALKEY"]
+            .iter()
+            .find_map(|prefix| view.variable(&format!("{prefix}_SENTINEL_{name}")));
+        let default = BITNAMI_SENTINEL
+            .iter()
+            .find(|(variable, _)| *variable == name && is_bare_bitnami(view));
         stated.or(default.map(|(_, value)| *value))?.parse().ok()
     };
-    let [detection, retry] =
-        [("failover.detection", "down-after-milliseconds"), ("failover.retry", "failover-timeout")].map(
-            |(field, name)| {
-                let found = settings.find(&[name]);
-                let millis: Option<u32> = found.as_ref().and_then(|found| found.number(1)).or_else(|| variable(name));
-                if found.is_some() && millis.is_none() {
-                    group.spec.unread.push(format!("the value of Sentinel's {name} was not read"));
-                }
-                let origin = found.map_or_else(|| view.origin("args"), |found| found.origin);
-                group.origins.insert(field, origin.advice(format!("lower Sentinel's {name}")));
-                millis.map(|millis| Duration::from_millis(millis.into()))
-            },
-        );
+    let [detection, retry] = [
+        ("failover.detection", "down-after-milliseconds"),
+        ("failover.retry", "failover-timeout"),
+    ]
+    .map(|(field, name)| {
+        let found = settings.find(&[name]);
+        let millis: Option<u32> = found
+            .as_ref()
+            .and_then(|found| found.number(1))
+            .or_else(|| variable(name));
+        if found.is_some() && millis.is_none() {
+            group
+                .spec
+                .unread
+                .push(format!("the value of Sentinel's {name} was not read"));
+        }
+        let origin = found.map_or_else(|| view.origin("args"), |found| found.origin);
+        group
+            .origins
+            .insert(field, origin.advice(format!("lower Sentinel's {name}")));
+        millis.map(|millis| Duration::from_millis(millis.into()))
+    });
     group.spec.failover.detection = detection;
     group.spec.failover.retry = retry;
     group.spec.run_by = Some(RunBy::Sentinel);
     group.spec.replication = Some(ReplicationMode::Async);
     group.spec.failover.mode = Some(FailoverMode::Automatic);
-    group.spec.unread.extend(group.sentinels.iter().flat_map(|sentinel| sentinel.unread_settings()));
+    group
+        .spec
+        .unread
+        .extend(group.sentinels.iter().flat_map(|sentinel| sentinel.unread_settings()));
     let quorum = settings.find_all(&["monitor"]).iter().find_map(|found| found.number(3));
-    let quorum = quorum.or_else(|| variable("quorum")).or_else(|| settings.find(&["QUORUM"])?.number(0)).unwrap_or(1);
+    let quorum = quorum
+        .or_else(|| variable("quorum"))
+        .or_else(|| settings.find(&["QUORUM"])?.number(0))
+        .unwrap_or(1);
     // A Sentinel beside the primary is lost with it.
     if quorum > count.saturating_sub(u32::from(group.writer.sentinel.is_some())) {
-        let origin = settings.find(&["monitor"]).map_or_else(|| view.origin("args"), |found| found.origin);
+        let origin = settings
+            .find(&["monitor"])
+            .map_or_else(|| view.origin("args"), |found| found.origin);
         group.spec.failover.mode = Some(FailoverMode::Manual);
-        group.origins.insert("failover.mode", origin.advice("run 3 Sentinels with a quorum of 2"));
+        group
+            .origins
+            .insert("failover.mode", origin.advice("run 3 Sentinels with a quorum of 2"));
     } else if quorum > count / 2 + 1 || group.sentinels.is_empty() && count < group.pods() {
         let needed = quorum.max(count / 2 + 1);
-        group.spec.unread.push(format!("a failover needs {needed} of its {count} Sentinels"));
+        group
+            .spec
+            .unread
+            .push(format!("a failover needs {needed} of its {count} Sentinels"));
     }
     group.assume("its callers find the primary through the Sentinels, or through a proxy that follows them");
 }

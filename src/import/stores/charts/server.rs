@@ -34,19 +34,37 @@ impl<'a> StoreServer<'a> {
             return None;
         }
         // A server behind an application's container is a private sidecar, and the workload stays an application.
-        let first = array_or_empty(&workload.pod["containers"]).iter().find(|container| !is_tool(*container))?;
+        let first = array_or_empty(&workload.pod["containers"])
+            .iter()
+            .find(|container| !is_tool(*container))?;
         let server = ServerPod::read(workload.pod_in(objects), &objects.finder(), first)?;
-        Some(Self { service, workload, volumes: lasting_volumes(objects, service, workload), server })
+        Some(Self {
+            service,
+            workload,
+            volumes: lasting_volumes(objects, service, workload),
+            server,
+        })
     }
 
     pub(crate) fn pods(&self) -> u32 {
-        let scaled = self.workload.fields.get("replicas").and_then(|count| count.as_u64().or(count["min"].as_u64()));
-        self.pod.object["spec"]["replicas"].as_u64().or(scaled).unwrap_or(1).min(MAX_PODS) as u32
+        let scaled = self
+            .workload
+            .fields
+            .get("replicas")
+            .and_then(|count| count.as_u64().or(count["min"].as_u64()));
+        self.pod.object["spec"]["replicas"]
+            .as_u64()
+            .or(scaled)
+            .unwrap_or(1)
+            .min(MAX_PODS) as u32
     }
 
     /// The lasting volumes that may hold its data.
     pub(crate) fn data_volumes(&self) -> Vec<&LastingVolume<'a>> {
         let names = self.data_place().lasting;
-        self.volumes.iter().filter(|volume| names.contains(&volume.name)).collect()
+        self.volumes
+            .iter()
+            .filter(|volume| names.contains(&volume.name))
+            .collect()
     }
 }

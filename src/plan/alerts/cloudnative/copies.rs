@@ -27,9 +27,18 @@ pub(crate) fn replication_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
     let mut all = Vec::new();
     for cluster in cnpg_clusters(context) {
         if cluster.scope.instance_count() > 1 {
-            all.extend([standbys_missing_alert(&cluster), lag_alert(&cluster), inactive_slot_alert(&cluster)]);
+            all.extend([
+                standbys_missing_alert(&cluster),
+                lag_alert(&cluster),
+                inactive_slot_alert(&cluster),
+            ]);
         }
-        let others = cluster.spec.spec.cross_region.as_ref().map_or(0, |cross| cross.to.len());
+        let others = cluster
+            .spec
+            .spec
+            .cross_region
+            .as_ref()
+            .map_or(0, |cross| cross.to.len());
         if others > 0 {
             all.extend([cross_region_lag_alert(&cluster, others), cut_off_alert(&cluster)]);
         }
@@ -41,9 +50,15 @@ pub(crate) fn replication_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
 fn lag_threshold(cluster: &MonitoredCnpg<'_>, alert: &str, scenario: Scenario) -> (Duration, String) {
     let context = &cluster.context;
     let spec = &cluster.spec.spec;
-    let rpo = context.blueprint.targets(&spec.objectives, spec.tier.as_ref(), Some(scenario)).rpo;
+    let rpo = context
+        .blueprint
+        .targets(&spec.objectives, spec.tier.as_ref(), Some(scenario))
+        .rpo;
     let (derived, why) = lag_limit(context, alert, rpo, LAG_HOLD);
-    (context.time_threshold(alert, derived), context.threshold_reason(alert, why))
+    (
+        context.time_threshold(alert, derived),
+        context.threshold_reason(alert, why),
+    )
 }
 
 fn standbys_missing_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
@@ -56,11 +71,18 @@ fn standbys_missing_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
         )
         .for_minutes(5)
         .annotations(
-            format!("Fewer standbys of PostgreSQL {} stream than declared", cluster.spec.name),
+            format!(
+                "Fewer standbys of PostgreSQL {} stream than declared",
+                cluster.spec.name
+            ),
             "A standby is down, or it runs and receives no WAL. The cluster tolerates one failure fewer (R-AL-20).",
         )
         .threshold_reason(format!("{wanted} standbys are declared in this region"))
-        .test_fires("one does not stream", cluster.member_series(RECEIVES, &[0, 0, 1]), MetricLabels::new())
+        .test_fires(
+            "one does not stream",
+            cluster.member_series(RECEIVES, &[0, 0, 1]),
+            MetricLabels::new(),
+        )
         .test_silent("all stream", cluster.member_series(RECEIVES, &[0, 1]))
 }
 
@@ -96,7 +118,11 @@ fn lag_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
              takes longer.",
         )
         .threshold_reason(why)
-        .test_fires("one is behind", cluster.member_series(LAG, &[limit.secs() + 10, 0]), cluster.pod_label(0))
+        .test_fires(
+            "one is behind",
+            cluster.member_series(LAG, &[limit.secs() + 10, 0]),
+            cluster.pod_label(0),
+        )
         .test_silent("all are current", cluster.member_series(LAG, &[0]))
 }
 
@@ -104,7 +130,10 @@ fn inactive_slot_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
     const ACTIVE: &str = "cnpg_pg_replication_slots_active";
     let with = |member: usize, active: u64| {
         concat_series(
-            vec![constant_series(cluster.scope.series(ACTIVE, member, &[("slot_name", "a")]), active)],
+            vec![constant_series(
+                cluster.scope.series(ACTIVE, member, &[("slot_name", "a")]),
+                active,
+            )],
             cluster.member_series(IN_RECOVERY, &[0, 1]),
         )
     };
@@ -122,7 +151,11 @@ fn inactive_slot_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
              needs the archive or a new copy.",
         )
         .threshold_reason("every slot of the primary has a reader")
-        .test_fires("a slot of the primary is idle", with(0, 0), labels(&[("slot_name", "a")]))
+        .test_fires(
+            "a slot of the primary is idle",
+            with(0, 0),
+            labels(&[("slot_name", "a")]),
+        )
         .test_silent("it is read", with(0, 1))
         .test_silent("a standby keeps a copy of a slot", with(1, 0))
 }
@@ -134,13 +167,23 @@ fn cross_region_lag_alert(cluster: &MonitoredCnpg<'_>, others: usize) -> AlertRu
     let diverged = cluster.diverged_regions();
     let window = Duration::from_secs(limit.secs().max(2 * cluster.context.monitoring.interval.secs())).go();
     let with = |count: usize, lag: u64| {
-        let row =
-            |at: usize| cluster.scope.series(FLUSH, 0, &[("usename", REPLICATION), ("client_port", &at.to_string())]);
+        let row = |at: usize| {
+            cluster
+                .scope
+                .series(FLUSH, 0, &[("usename", REPLICATION), ("client_port", &at.to_string())])
+        };
         (0..count).map(|at| constant_series(row(at), lag)).collect()
     };
     let with_backlog = |unsent: u64, unflushed: u64| {
-        let row = |metric| cluster.scope.series(metric, 0, &[("usename", REPLICATION), ("client_port", "0")]);
-        let backlog = vec![constant_series(row(UNSENT), unsent), constant_series(row(UNFLUSHED), unflushed)];
+        let row = |metric| {
+            cluster
+                .scope
+                .series(metric, 0, &[("usename", REPLICATION), ("client_port", "0")])
+        };
+        let backlog = vec![
+            constant_series(row(UNSENT), unsent),
+            constant_series(row(UNFLUSHED), unflushed),
+        ];
         concat_series(with(others, 0), backlog)
     };
     let expr = format!(
@@ -157,7 +200,11 @@ fn cross_region_lag_alert(cluster: &MonitoredCnpg<'_>, others: usize) -> AlertRu
             "A standby region receives WAL late, or does not stream. The loss of this region would lose those writes.",
         )
         .threshold_reason(why)
-        .test_fires("a region is behind", with(others, limit.secs() + 10), MetricLabels::new())
+        .test_fires(
+            "a region is behind",
+            with(others, limit.secs() + 10),
+            MetricLabels::new(),
+        )
         .test_fires("a region does not stream", with(others - 1, 0), MetricLabels::new())
         .test_fires("a region has diverged", with_backlog(9000, 8000), MetricLabels::new())
         .test_silent("WAL is on its way", with_backlog(8000, 9000))
@@ -190,7 +237,10 @@ fn cut_off_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
         .alert("StandbyRegionCutOff", Severity::Critical, expr)
         .for_minutes(LEADERLESS_MINUTES)
         .annotations(
-            format!("PostgreSQL {} no longer streams from the primary region", cluster.spec.name),
+            format!(
+                "PostgreSQL {} no longer streams from the primary region",
+                cluster.spec.name
+            ),
             "The primary region is lost, or the network between the regions is. Find out which before anybody \
              promotes this region.",
         )
@@ -205,14 +255,20 @@ pub(crate) fn backup_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<
     let mut all = Vec::new();
     let mut remarks = Vec::new();
     for cluster in cnpg_clusters(context) {
-        let Some(backup) = &cluster.spec.spec.backup else { continue };
+        let Some(backup) = &cluster.spec.spec.backup else {
+            continue;
+        };
         all.extend([
             archive_failing_alert(&cluster),
             archive_stopped_alert(&cluster),
             backup_overdue_alert(&cluster, backup),
         ]);
         // The job is suspended in a standby region until the next render, whichever region writes.
-        all.extend(restore::restore_alerts(context, cluster.spec).into_iter().filter(|_| context.region.is_primary()));
+        all.extend(
+            restore::restore_alerts(context, cluster.spec)
+                .into_iter()
+                .filter(|_| context.region.is_primary()),
+        );
         let gap = match &backup.verify {
             None => "backup.verify is not set, so no alert says whether a backup can be restored",
             Some(_) if !context.region.is_primary() => "only the primary region tests a restore from its archive",
@@ -237,7 +293,11 @@ fn archive_failing_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
         .alert(
             "PostgresArchiveFailing",
             Severity::Critical,
-            format!("max by (pod) ({} - {}) > 0", cluster.metric(FAILED), cluster.metric(ARCHIVED)),
+            format!(
+                "max by (pod) ({} - {}) > 0",
+                cluster.metric(FAILED),
+                cluster.metric(ARCHIVED)
+            ),
         )
         .for_minutes(2)
         .annotations(
@@ -283,13 +343,20 @@ fn backup_overdue_alert(cluster: &MonitoredCnpg<'_>, backup: &PostgresBackup) ->
     const NAME: &str = "PostgresFullBackupOverdue";
     let limit = overdue_after(&cluster.context, NAME, &backup.full);
     let series = cluster.scope.series(LAST_BACKUP, 0, &[]);
-    let why = format!("1.5 x {:#}, the longest time between two runs of `{}`", longest_gap(&backup.full), backup.full);
+    let why = format!(
+        "1.5 x {:#}, the longest time between two runs of `{}`",
+        longest_gap(&backup.full),
+        backup.full
+    );
     let metric = cluster.metric(LAST_BACKUP);
     cluster
         .alert(
             NAME,
             Severity::Critical,
-            format!("time() - max({metric}) > {}\nor\nabsent({metric})", format_seconds(limit)),
+            format!(
+                "time() - max({metric}) > {}\nor\nabsent({metric})",
+                format_seconds(limit)
+            ),
         )
         .for_minutes(15)
         .time_based()
@@ -338,7 +405,10 @@ pub(crate) fn writer_count_alert(
         &path!["postgres", &cluster.name, "crossRegion"],
     )
     .annotations(
-        format!("PostgreSQL {} does not have exactly one writer across all regions", cluster.name),
+        format!(
+            "PostgreSQL {} does not have exactly one writer across all regions",
+            cluster.name
+        ),
         writer_count_advice(blueprint),
     )
     .threshold_reason(format!(

@@ -13,7 +13,11 @@ use crate::plan::alert_timing;
 pub(crate) fn member_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
     let mut all = Vec::new();
     for (at, cluster) in cnpg_clusters(context).enumerate() {
-        all.extend([leader_alert(&cluster), server_down_alert(&cluster), connections_alert(&cluster)]);
+        all.extend([
+            leader_alert(&cluster),
+            server_down_alert(&cluster),
+            connections_alert(&cluster),
+        ]);
         all.extend(sync_standby_alert(&cluster));
         all.extend((cluster.scope.instance_count() > 1).then(|| failover_alert(&cluster)));
         if cluster.spec.has_pool() {
@@ -42,13 +46,19 @@ fn leader_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
         .threshold_reason("a failover took up to 85 s when a zone was lost (F-CN-125)")
         .test_fires(
             "all members are standbys",
-            concat_series(cluster.member_series(IN_RECOVERY, &[1]), cluster.member_series(REPLICA_MODE, &[0])),
+            concat_series(
+                cluster.member_series(IN_RECOVERY, &[1]),
+                cluster.member_series(REPLICA_MODE, &[0]),
+            ),
             MetricLabels::new(),
         )
         .test_silent("one primary", cluster.member_series(IN_RECOVERY, &[0, 1]))
         .test_silent(
             "the cluster follows another region",
-            concat_series(cluster.member_series(IN_RECOVERY, &[1]), cluster.member_series(REPLICA_MODE, &[1])),
+            concat_series(
+                cluster.member_series(IN_RECOVERY, &[1]),
+                cluster.member_series(REPLICA_MODE, &[1]),
+            ),
         )
         .fires_without_series(MetricLabels::new())
 }
@@ -68,7 +78,11 @@ fn server_down_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
              failure fewer.",
         )
         .threshold_reason(format!("{members} members are declared"))
-        .test_fires("one does not answer", cluster.member_series(UP, &[0, 1]), MetricLabels::new())
+        .test_fires(
+            "one does not answer",
+            cluster.member_series(UP, &[0, 1]),
+            MetricLabels::new(),
+        )
         .test_silent("all answer", cluster.member_series(UP, &[1]))
         .fires_without_series(MetricLabels::new())
 }
@@ -84,9 +98,16 @@ fn sync_standby_alert(cluster: &MonitoredCnpg<'_>) -> Option<AlertRule> {
     let alert = cluster
         .alert("PostgresSynchronousStandbyMissing", Severity::Critical, expr)
         .for_minutes(LEADERLESS_MINUTES)
-        .annotations(format!("Too few standbys of PostgreSQL {} confirm commits", cluster.spec.name), consequence)
+        .annotations(
+            format!("Too few standbys of PostgreSQL {} confirm commits", cluster.spec.name),
+            consequence,
+        )
         .threshold_reason(format!("synchronousNodes is {wanted}"))
-        .test_fires("no standby streams", cluster.member_series(RECEIVES, &[0]), MetricLabels::new())
+        .test_fires(
+            "no standby streams",
+            cluster.member_series(RECEIVES, &[0]),
+            MetricLabels::new(),
+        )
         .test_silent("all standbys stream", cluster.member_series(RECEIVES, &[0, 1]));
     Some(cluster.in_writer_region(alert))
 }
@@ -94,7 +115,10 @@ fn sync_standby_alert(cluster: &MonitoredCnpg<'_>) -> Option<AlertRule> {
 fn failover_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
     let roles = cluster.metric(IN_RECOVERY);
     let values = Values::Changes("1".to_owned(), LEAD.minutes() - 3, "0".to_owned());
-    let promoted = vec![TestSeries { name: cluster.scope.series(IN_RECOVERY, 1, &[]), values }];
+    let promoted = vec![TestSeries {
+        name: cluster.scope.series(IN_RECOVERY, 1, &[]),
+        values,
+    }];
     let expr = format!("max by (pod) (max_over_time({roles}[15m])) == 1\nand on (pod)\n{roles} == 0");
     cluster
         .alert("PostgresFailoverHappened", Severity::Warning, expr)
@@ -123,7 +147,10 @@ fn connections_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
         .alert(
             "PostgresConnectionsHigh",
             Severity::Warning,
-            format!("sum by (pod) ({})\n/ on (pod)\nmax by (pod) ({most})\n> 0.95", scope.metric(OPEN)),
+            format!(
+                "sum by (pod) ({})\n/ on (pod)\nmax by (pod) ({most})\n> 0.95",
+                scope.metric(OPEN)
+            ),
         )
         .for_minutes(5)
         .annotations(
@@ -145,12 +172,23 @@ fn pool_alerts(cluster: &MonitoredCnpg<'_>) -> Vec<AlertRule> {
     let pools = scope.instance_count();
     let running = format!("(count({} == 0) or vector(0))", scope.metric(FAILS));
     let up = |count: usize| {
-        (0..pools).map(|at| constant_series(scope.series(FAILS, at, &[]), u8::from(at >= count))).collect()
+        (0..pools)
+            .map(|at| constant_series(scope.series(FAILS, at, &[]), u8::from(at >= count)))
+            .collect()
     };
     let limit = context.time_threshold("PgbouncerClientsWait", Duration::from_secs(5));
-    let waits = |time: u64| vec![constant_series(scope.series(WAIT, 0, &[("database", &cluster.spec.database)]), time)];
+    let waits = |time: u64| {
+        vec![constant_series(
+            scope.series(WAIT, 0, &[("database", &cluster.spec.database)]),
+            time,
+        )]
+    };
     // Services of a standby region write through the pool of the primary region.
-    let severity = if context.region.is_primary() { Severity::Critical } else { Severity::Warning };
+    let severity = if context.region.is_primary() {
+        Severity::Critical
+    } else {
+        Severity::Warning
+    };
     let mut all = vec![
         cluster
             .alert("PgbouncerDown", severity, format!("{running} == 0"))
@@ -214,7 +252,11 @@ fn operator_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
              platform.cloudnativePg.namespace, and that kube-state-metrics sees that namespace.",
         )
         .threshold_reason("each of their Deployments has a pod; Kubernetes replaces a lost one within 10 min")
-        .test_fires("the plugin has no pod", with(0), labels(&[("deployment", "barman-cloud")]))
+        .test_fires(
+            "the plugin has no pod",
+            with(0),
+            labels(&[("deployment", "barman-cloud")]),
+        )
         .test_silent("it runs", with(1))
         .fires_without_series(scope.equality_labels())
 }

@@ -47,7 +47,10 @@ pub(super) struct MonitoredCnpg<'a> {
 
 pub(super) fn cnpg_clusters<'a>(context: &AlertContext<'a>) -> impl Iterator<Item = MonitoredCnpg<'a>> + use<'a> {
     let context = *context;
-    context.blueprint.cnpg_clusters_in(context.region).map(move |spec| MonitoredCnpg::new(context, spec))
+    context
+        .blueprint
+        .cnpg_clusters_in(context.region)
+        .map(move |spec| MonitoredCnpg::new(context, spec))
 }
 
 impl<'a> MonitoredCnpg<'a> {
@@ -57,19 +60,26 @@ impl<'a> MonitoredCnpg<'a> {
             .label_eq("namespace", &context.blueprint.namespace)
             .label_matches("pod", format!("{}-[0-9]+", escape_regex(&object)));
         let numbers = 1..=spec.member_count(context.region);
-        let scope = numbers.fold(all, |scope, number| scope.instance(&[("pod", &format!("{object}-{number}"))]));
+        let scope = numbers.fold(all, |scope, number| {
+            scope.instance(&[("pod", &format!("{object}-{number}"))])
+        });
         Self { context, spec, scope }
     }
 
     /// Selects a metric of each region that is connected to this one.
     fn region_connections(&self, metric: &str) -> String {
-        self.scope.select(metric, &[&format!("usename={}", quote_string(REPLICATION))])
+        self.scope
+            .select(metric, &[&format!("usename={}", quote_string(REPLICATION))])
     }
 
     /// The regions that have stored more WAL than this primary has sent them. They have it from the former primary,
     /// and can never follow this one. Such a region stays connected, and its lag keeps a small value (F-CN-133).
     fn diverged_regions(&self) -> String {
-        format!("{} > {}", self.region_connections(UNSENT), self.region_connections(UNFLUSHED))
+        format!(
+            "{} > {}",
+            self.region_connections(UNSENT),
+            self.region_connections(UNFLUSHED)
+        )
     }
 
     /// The flush lag of each region that streams from this one.
@@ -86,8 +96,10 @@ impl<'a> MonitoredCnpg<'a> {
     }
 
     fn alert(&self, name: &'static str, severity: Severity, expr: String) -> AlertRule {
-        AlertRule::new(name, severity, expr)
-            .about(self.context.store_labels("postgres", &self.spec.name), &path!["postgres", &self.spec.name])
+        AlertRule::new(name, severity, expr).about(
+            self.context.store_labels("postgres", &self.spec.name),
+            &path!["postgres", &self.spec.name],
+        )
     }
 
     pub(super) fn metric(&self, name: &str) -> String {
@@ -111,10 +123,20 @@ impl<'a> MonitoredCnpg<'a> {
 
     /// Limits an alert to the region that writes at the moment, which a promotion changes before the next render.
     fn in_writer_region(&self, mut alert: AlertRule) -> AlertRule {
-        alert.expr =
-            format!("(\n  {}\n)\nand on ()\n{} == 0", alert.expr.replace('\n', "\n  "), self.metric(IN_RECOVERY));
-        let fired = alert.tests.iter().find(|case| !case.fires.is_empty()).map(|case| case.series.clone());
-        alert.tests.iter_mut().for_each(|case| case.series.extend(self.member_series(IN_RECOVERY, &[0, 1])));
+        alert.expr = format!(
+            "(\n  {}\n)\nand on ()\n{} == 0",
+            alert.expr.replace('\n', "\n  "),
+            self.metric(IN_RECOVERY)
+        );
+        let fired = alert
+            .tests
+            .iter()
+            .find(|case| !case.fires.is_empty())
+            .map(|case| case.series.clone());
+        alert
+            .tests
+            .iter_mut()
+            .for_each(|case| case.series.extend(self.member_series(IN_RECOVERY, &[0, 1])));
         alert.test_silent(
             "this region does not write",
             concat_series(fired.unwrap_or_default(), self.member_series(IN_RECOVERY, &[1])),

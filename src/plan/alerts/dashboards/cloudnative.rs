@@ -21,12 +21,19 @@ pub(super) fn readiness_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
     panels.extend(standby_panels(cluster));
     panels.extend(region_panels(cluster));
     panels.extend(cluster.spec.has_standbys(context.region).then(|| {
-        Panel::yes_no("Replay runs", format!("max({}) == bool 0", cluster.metric(replay::CNPG_METRIC)))
-            .description("No: a standby has paused its replay. Do not promote it.")
-            .runbook(replay::PAUSED)
+        Panel::yes_no(
+            "Replay runs",
+            format!("max({}) == bool 0", cluster.metric(replay::CNPG_METRIC)),
+        )
+        .description("No: a standby has paused its replay. Do not promote it.")
+        .runbook(replay::PAUSED)
     }));
     let objectives = compliance::cnpg_objectives(cluster);
-    panels.extend(objectives.iter().map(|objective| in_writer_region(cluster, recovery::loss_panel(objective))));
+    panels.extend(
+        objectives
+            .iter()
+            .map(|objective| in_writer_region(cluster, recovery::loss_panel(objective))),
+    );
     panels.extend(backup_panels(cluster));
     panels
 }
@@ -34,13 +41,19 @@ pub(super) fn readiness_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
 /// The recovery objectives beside their measurements.
 pub(super) fn objective_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
     let objectives = compliance::cnpg_objectives(cluster);
-    recovery::objective_panels(&cluster.context, cluster.spec, &objectives, |panel| in_writer_region(cluster, panel))
+    recovery::objective_panels(&cluster.context, cluster.spec, &objectives, |panel| {
+        in_writer_region(cluster, panel)
+    })
 }
 
 /// Only the region that writes has this value. The tile follows a promotion without a new render.
 fn in_writer_region(cluster: &MonitoredCnpg<'_>, mut panel: Panel) -> Panel {
     if cluster.spec.spec.cross_region.is_some() && !matches!(panel.goal, Goal::Unmeasured) {
-        panel.expr = format!("{OTHER_ROLE} * (max({}) == 1) or on () ({})", cluster.metric(REPLICA_MODE), panel.expr);
+        panel.expr = format!(
+            "{OTHER_ROLE} * (max({}) == 1) or on () ({})",
+            cluster.metric(REPLICA_MODE),
+            panel.expr
+        );
         panel.other_role = Some("standby");
     }
     panel
@@ -54,12 +67,20 @@ fn member_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
         .runbook("PostgresLeaderMissing");
     vec![
         in_writer_region(cluster, leaders),
-        Panel::yes_no("Failover enabled", format!("min({}) > bool 0", cluster.operator_scope().metric(OPERATOR_PODS)))
-            .description("No: the operator or its plugin has no pod.")
-            .runbook("PostgresOperatorDown"),
-        Panel::count("Servers up", format!("sum({})", cluster.metric(UP)), declared, declared.min(2))
-            .description("A failover needs a second server.")
-            .runbook("PostgresServerDown"),
+        Panel::yes_no(
+            "Failover enabled",
+            format!("min({}) > bool 0", cluster.operator_scope().metric(OPERATOR_PODS)),
+        )
+        .description("No: the operator or its plugin has no pod.")
+        .runbook("PostgresOperatorDown"),
+        Panel::count(
+            "Servers up",
+            format!("sum({})", cluster.metric(UP)),
+            declared,
+            declared.min(2),
+        )
+        .description("A failover needs a second server.")
+        .runbook("PostgresServerDown"),
     ]
 }
 
@@ -69,12 +90,25 @@ fn standby_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
     if local == 0 {
         return Vec::new();
     }
-    let needed = if spec.replication.is_synchronous() { spec.synchronous_nodes as usize } else { 1 };
-    let streaming = Panel::count("Standbys streaming", format!("sum({})", cluster.metric(RECEIVES)), local, needed)
-        .description("The standbys in this region. Red: too few for a failover, or to confirm commits.")
-        .runbook("PostgresStandbysMissing");
+    let needed = if spec.replication.is_synchronous() {
+        spec.synchronous_nodes as usize
+    } else {
+        1
+    };
+    let streaming = Panel::count(
+        "Standbys streaming",
+        format!("sum({})", cluster.metric(RECEIVES)),
+        local,
+        needed,
+    )
+    .description("The standbys in this region. Red: too few for a failover, or to confirm commits.")
+    .runbook("PostgresStandbysMissing");
     // The primary and a standby that is cut off both report 0.
-    let worst = format!("max({} and on (pod) {} == 1)", cluster.metric(LAG), cluster.metric(RECEIVES));
+    let worst = format!(
+        "max({} and on (pod) {} == 1)",
+        cluster.metric(LAG),
+        cluster.metric(RECEIVES)
+    );
     let lag = Panel::time("Replay lag", worst, allowed_lag(cluster).1)
         .description("The slowest standby that streams.")
         .runbook("ReplicationLag");
@@ -83,15 +117,29 @@ fn standby_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
     let behind = Panel::new("WAL behind", kept, PanelUnit::Bytes, Goal::None)
         .description("The WAL that is retained for each standby.")
         .runbook("PostgresSlotInactive");
-    vec![in_writer_region(cluster, streaming), lag.history_graph(), lag, behind.by_label("slot_name").history_graph()]
+    vec![
+        in_writer_region(cluster, streaming),
+        lag.history_graph(),
+        lag,
+        behind.by_label("slot_name").history_graph(),
+    ]
 }
 
 fn region_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
-    let others = cluster.spec.spec.cross_region.as_ref().map_or(0, |cross| cross.to.len());
+    let others = cluster
+        .spec
+        .spec
+        .cross_region
+        .as_ref()
+        .map_or(0, |cross| cross.to.len());
     if others == 0 {
         return Vec::new();
     }
-    let count = format!("count({}) or 0 * count({})", cluster.region_streams(), cluster.metric(UP));
+    let count = format!(
+        "count({}) or 0 * count({})",
+        cluster.region_streams(),
+        cluster.metric(UP)
+    );
     let streaming = Panel::count("Regions streaming", count, others, others)
         .description("The standby regions that receive WAL from this one.")
         .runbook("CrossRegionReplicationLag");
@@ -100,18 +148,30 @@ fn region_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
     let follows = Panel::yes_no("Follows the primary region", follows)
         .description("No: this region is cut off, or one of its members receives no WAL.")
         .runbook("StandbyRegionCutOff");
-    vec![in_writer_region(cluster, streaming), Panel { other_role: Some("primary"), ..follows }]
+    vec![
+        in_writer_region(cluster, streaming),
+        Panel {
+            other_role: Some("primary"),
+            ..follows
+        },
+    ]
 }
 
 fn backup_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
     const TITLE: &str = "Last good backup";
     const ALERT: &str = "PostgresFullBackupOverdue";
     let Some(spec) = &cluster.spec.spec.backup else {
-        return vec![Panel::unmeasured(TITLE, "The blueprint declares no backup of this cluster.")];
+        return vec![Panel::unmeasured(
+            TITLE,
+            "The blueprint declares no backup of this cluster.",
+        )];
     };
     let age = format!("time() - max({} > 0)", cluster.metric(LAST_BACKUP));
     let last = Panel::time(TITLE, age, backup::overdue_after(&cluster.context, ALERT, &spec.full))
         .description("The age of the newest backup in this region's archive. NO DATA: it may have none.")
         .runbook(ALERT);
-    vec![last, in_writer_region(cluster, recovery::last_restore(&cluster.context, cluster.spec))]
+    vec![
+        last,
+        in_writer_region(cluster, recovery::last_restore(&cluster.context, cluster.spec)),
+    ]
 }

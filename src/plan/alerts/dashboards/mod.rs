@@ -37,8 +37,17 @@ pub(crate) fn region_dashboards<'a>(context: &AlertContext<'a>) -> Vec<Dashboard
     let mut objectives = Vec::new();
     objectives.extend((!measured.is_empty()).then(|| services::budget_row(context, measured.len())));
     objectives.extend(region::drill_row(context));
-    let managed = || vec![Panel::unmeasured("Readiness", "hagen does not run this store. Use its manager's console.")];
-    for spec in blueprint.postgres.iter().filter(|spec| spec.role(context.region).is_some()) {
+    let managed = || {
+        vec![Panel::unmeasured(
+            "Readiness",
+            "hagen does not run this store. Use its manager's console.",
+        )]
+    };
+    for spec in blueprint
+        .postgres
+        .iter()
+        .filter(|spec| spec.role(context.region).is_some())
+    {
         let title = format!("PostgreSQL {}", spec.name);
         match spec.runtime() {
             PostgresRuntime::Cnpg => {
@@ -47,7 +56,9 @@ pub(crate) fn region_dashboards<'a>(context: &AlertContext<'a>) -> Vec<Dashboard
                 objectives.push(PanelRow::new(title, cloudnative::objective_panels(&cluster)));
             }
             PostgresRuntime::Patroni => {
-                let Some(cluster) = MonitoredPatroni::new(context, spec) else { continue };
+                let Some(cluster) = MonitoredPatroni::new(context, spec) else {
+                    continue;
+                };
                 stores.push(PanelRow::new(&title, postgres::readiness_panels(&cluster)));
                 objectives.push(PanelRow::new(title, postgres::objective_panels(&cluster)));
             }
@@ -55,16 +66,30 @@ pub(crate) fn region_dashboards<'a>(context: &AlertContext<'a>) -> Vec<Dashboard
         }
     }
     for store in blueprint.redis.iter().filter(|store| store.in_region(context.region)) {
-        let panels = if store.is_self_hosted() { redis::readiness_panels(context, store) } else { managed() };
+        let panels = if store.is_self_hosted() {
+            redis::readiness_panels(context, store)
+        } else {
+            managed()
+        };
         stores.push(PanelRow::new(format!("Redis {}", store.name), panels));
     }
     objectives.retain(|row| !row.panels.is_empty());
     let mut all = paginate_rows(context, "failover", "Readiness for failover", &[], stores);
     if !objectives.is_empty() {
-        all.extend(paginate_rows(context, "objectives", "Objectives and budgets", &measured, objectives));
+        all.extend(paginate_rows(
+            context,
+            "objectives",
+            "Objectives and budgets",
+            &measured,
+            objectives,
+        ));
     }
-    let deployed: Vec<&str> =
-        blueprint.services.iter().filter(|s| s.on_kubernetes()).map(|s| s.name.as_str()).collect();
+    let deployed: Vec<&str> = blueprint
+        .services
+        .iter()
+        .filter(|s| s.on_kubernetes())
+        .map(|s| s.name.as_str())
+        .collect();
     if !deployed.is_empty() {
         all.extend(paginate_rows(
             context,
@@ -100,12 +125,21 @@ fn paginate_rows<'a>(
     for panel in pages.iter_mut().flatten().flat_map(|row| &mut row.panels) {
         panel.expr = format!("({}) and on () {own_prometheus}", panel.expr);
         // An alert that is switched off has no runbook.
-        panel
-            .alert
-            .take_if(|alert| context.monitoring.alerts.get(*alert).is_some_and(|own| own.enabled == Some(false)));
+        panel.alert.take_if(|alert| {
+            context
+                .monitoring
+                .alerts
+                .get(*alert)
+                .is_some_and(|own| own.enabled == Some(false))
+        });
     }
     let page = |(rows, number): (Vec<PanelRow>, usize)| match number {
-        1 => Dashboard { name: name.to_owned(), title: title.to_owned(), services: services.to_vec(), rows },
+        1 => Dashboard {
+            name: name.to_owned(),
+            title: title.to_owned(),
+            services: services.to_vec(),
+            rows,
+        },
         _ => Dashboard {
             name: format!("{name}-{number}"),
             title: format!("{title} {number}"),

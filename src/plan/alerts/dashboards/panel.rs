@@ -18,7 +18,11 @@ pub(crate) struct PanelRow {
 impl PanelRow {
     /// A row that appears once.
     pub(crate) fn new(title: impl Into<String>, panels: Vec<Panel>) -> Self {
-        Self { title: title.into(), for_each_service: false, panels }
+        Self {
+            title: title.into(),
+            for_each_service: false,
+            panels,
+        }
     }
 }
 
@@ -76,7 +80,17 @@ impl Panel {
     pub(crate) fn new(title: impl Into<String>, expr: String, unit: PanelUnit, goal: Goal) -> Self {
         let title = title.into();
         let description = String::new();
-        Self { title, description, expr, unit, goal, by: None, alert: None, graph: false, other_role: None }
+        Self {
+            title,
+            description,
+            expr,
+            unit,
+            goal,
+            by: None,
+            alert: None,
+            graph: false,
+            other_role: None,
+        }
     }
 
     /// A count that should reach `declared` and must reach `needed`.
@@ -92,7 +106,12 @@ impl Panel {
     /// A duration with its limit.
     pub(crate) fn time(title: &str, expr: String, limit: Duration) -> Self {
         let seconds = limit.millis() as f64 / 1000.0;
-        Self::new(format!("{title} (max {limit})"), expr, PanelUnit::Seconds, Goal::AtMost(seconds, seconds))
+        Self::new(
+            format!("{title} (max {limit})"),
+            expr,
+            PanelUnit::Seconds,
+            Goal::AtMost(seconds, seconds),
+        )
     }
 
     /// A condition that must hold.
@@ -106,28 +125,44 @@ impl Panel {
     }
 
     pub(crate) fn description(self, description: &str) -> Self {
-        Self { description: description.to_owned(), ..self }
+        Self {
+            description: description.to_owned(),
+            ..self
+        }
     }
 
     /// Links to the runbook of an alert.
     pub(crate) fn runbook(self, alert: &'static str) -> Self {
-        Self { alert: Some(alert), ..self }
+        Self {
+            alert: Some(alert),
+            ..self
+        }
     }
 
     /// Shows one value for each value of a label.
     pub(crate) fn by_label(self, label: &'static str) -> Self {
-        Self { by: Some(label), ..self }
+        Self {
+            by: Some(label),
+            ..self
+        }
     }
 
     /// The same query as a graph.
     pub(crate) fn history_graph(&self) -> Self {
-        Self { title: format!("{}: history", self.title), graph: true, ..self.clone() }
+        Self {
+            title: format!("{}: history", self.title),
+            graph: true,
+            ..self.clone()
+        }
     }
 }
 
 /// Adds a label to the results of a query.
 pub(crate) fn add_label(expr: &str, label: &str, value: &str) -> String {
-    format!("label_replace({expr}, \"{label}\", {}, \"\", \"\")", quote_string(value))
+    format!(
+        "label_replace({expr}, \"{label}\", {}, \"\", \"\")",
+        quote_string(value)
+    )
 }
 
 /// Gives every declared name a value. Grafana would otherwise drop the missing one and show only the healthy ones.
@@ -138,5 +173,7 @@ pub(crate) fn fill_missing(
     missing: &str,
 ) -> String {
     let missing = format!("vector({missing})");
-    names.fold(expr.to_owned(), |all, name| format!("{all} or {}", add_label(&missing, label, name.as_ref())))
+    names.fold(expr.to_owned(), |all, name| {
+        format!("{all} or {}", add_label(&missing, label, name.as_ref()))
+    })
 }

@@ -19,23 +19,40 @@ pub(crate) fn readiness_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
     };
     let mut panels = quorum_panels(cluster);
     let up = cluster.exporter.metric("pg_up");
-    panels.extend(region::placement_panels(context, &up, spec.on_kubernetes(), &zones, cluster.members));
+    panels.extend(region::placement_panels(
+        context,
+        &up,
+        spec.on_kubernetes(),
+        &zones,
+        cluster.members,
+    ));
     panels.extend(lag_panels(cluster));
-    let losses = compliance::patroni_objectives(cluster).into_iter().map(|objective| recovery::loss_panel(&objective));
-    panels.extend(losses.chain(backup_panels(cluster)).map(|panel| in_writer_region(cluster, panel)));
+    let losses = compliance::patroni_objectives(cluster)
+        .into_iter()
+        .map(|objective| recovery::loss_panel(&objective));
+    panels.extend(
+        losses
+            .chain(backup_panels(cluster))
+            .map(|panel| in_writer_region(cluster, panel)),
+    );
     panels
 }
 
 /// The recovery objectives beside what is measured.
 pub(crate) fn objective_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
     let objectives = compliance::patroni_objectives(cluster);
-    recovery::objective_panels(&cluster.context, cluster.spec, &objectives, |panel| in_writer_region(cluster, panel))
+    recovery::objective_panels(&cluster.context, cluster.spec, &objectives, |panel| {
+        in_writer_region(cluster, panel)
+    })
 }
 
 /// Only the region that writes has this value. The tile follows a promotion without a new render.
 fn in_writer_region(cluster: &MonitoredPatroni<'_>, mut panel: Panel) -> Panel {
     if cluster.can_change_role() && !matches!(panel.goal, Goal::Unmeasured) {
-        let mut standby = format!("{OTHER_ROLE} * (max({}) == 1)", cluster.patroni.metric("patroni_standby_leader"));
+        let mut standby = format!(
+            "{OTHER_ROLE} * (max({}) == 1)",
+            cluster.patroni.metric("patroni_standby_leader")
+        );
         if let Some(label) = panel.by {
             standby = add_label(&standby, label, "all");
         }
@@ -46,10 +63,14 @@ fn in_writer_region(cluster: &MonitoredPatroni<'_>, mut panel: Panel) -> Panel {
 }
 
 fn quorum_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
-    let leaders =
-        format!("{} + {}", cluster.sum_by_scope("patroni_primary"), cluster.sum_by_scope("patroni_standby_leader"));
-    let blocked =
-        ["patroni_is_paused", "patroni_failsafe_mode_is_active"].map(|metric| cluster.sum_by_scope(metric)).join(" + ");
+    let leaders = format!(
+        "{} + {}",
+        cluster.sum_by_scope("patroni_primary"),
+        cluster.sum_by_scope("patroni_standby_leader")
+    );
+    let blocked = ["patroni_is_paused", "patroni_failsafe_mode_is_active"]
+        .map(|metric| cluster.sum_by_scope(metric))
+        .join(" + ");
     let up = format!("sum({})", cluster.exporter.metric("pg_up"));
     let mut panels = vec![
         Panel::new("Leaders (of 1)", leaders, PanelUnit::Number, Goal::Exactly(1))
@@ -64,32 +85,54 @@ fn quorum_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
     ];
     let voters = cluster.spec.etcd_count(cluster.context.region);
     if voters > 0 {
-        let led = format!("sum({})", cluster.context.etcd_scope(cluster.spec).metric("etcd_server_has_leader"));
+        let led = format!(
+            "sum({})",
+            cluster
+                .context
+                .etcd_scope(cluster.spec)
+                .metric("etcd_server_has_leader")
+        );
         let tile = Panel::count("etcd quorum", led, voters, majority(voters));
         panels.push(
-            tile.description("The members that have a leader. A failover needs a majority.").runbook("EtcdQuorumLost"),
+            tile.description("The members that have a leader. A failover needs a majority.")
+                .runbook("EtcdQuorumLost"),
         );
     }
     if let Some((metric, wanted)) = cluster.sync_standbys() {
-        let tile = Panel::count("Sync standbys", cluster.sum_by_scope(metric), wanted as usize, wanted as usize)
-            .description("The standbys that confirm commits.");
-        panels.push(in_writer_region(cluster, tile.runbook("PostgresSynchronousStandbyMissing")));
+        let tile = Panel::count(
+            "Sync standbys",
+            cluster.sum_by_scope(metric),
+            wanted as usize,
+            wanted as usize,
+        )
+        .description("The standbys that confirm commits.");
+        panels.push(in_writer_region(
+            cluster,
+            tile.runbook("PostgresSynchronousStandbyMissing"),
+        ));
     }
     panels
 }
 
 /// The standby region's own bound on the loss. It is still known when the primary region is gone.
 fn last_replayed(cluster: &MonitoredPatroni<'_>) -> Panel {
-    let [replayed, leader, primary] = ["patroni_xlog_replayed_timestamp", "patroni_standby_leader", "patroni_primary"]
-        .map(|m| cluster.patroni.metric(m));
+    let [replayed, leader, primary] = [
+        "patroni_xlog_replayed_timestamp",
+        "patroni_standby_leader",
+        "patroni_primary",
+    ]
+    .map(|m| cluster.patroni.metric(m));
     // Patroni reports 0 until the server has replayed a commit.
     let age = format!("clamp_min(time() - max({replayed} * {leader} > 0), 0)");
     let expr = format!("{OTHER_ROLE} * (max({primary}) == 1) or {age}");
-    Panel { other_role: Some("primary"), ..Panel::new("Last replayed commit", expr, PanelUnit::Seconds, Goal::None) }
-        .description(
-            "A promotion loses at most the commits of this time. An idle primary makes it grow too, so it has no \
+    Panel {
+        other_role: Some("primary"),
+        ..Panel::new("Last replayed commit", expr, PanelUnit::Seconds, Goal::None)
+    }
+    .description(
+        "A promotion loses at most the commits of this time. An idle primary makes it grow too, so it has no \
              limit. NO DATA: no standby leader has replayed a commit since its start.",
-        )
+    )
 }
 
 fn streaming_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
@@ -97,9 +140,14 @@ fn streaming_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
     let local = cluster.members - 1;
     let rows = replication::streaming_selector(cluster);
     let up = cluster.exporter.metric("pg_up");
-    let all = Panel::count("Standbys streaming", format!("count({rows}) or 0 * count({up})"), standbys, 1)
-        .description("Each standby region counts as one.")
-        .runbook("PostgresStandbysMissing");
+    let all = Panel::count(
+        "Standbys streaming",
+        format!("count({rows}) or 0 * count({up})"),
+        standbys,
+        1,
+    )
+    .description("Each standby region counts as one.")
+    .runbook("PostgresStandbysMissing");
     if standbys == local {
         return Vec::from_iter((standbys > 0).then_some(all));
     }
@@ -107,7 +155,10 @@ fn streaming_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
     let [streams, leader] = ["patroni_postgres_streaming", "patroni_standby_leader"].map(|m| cluster.patroni.metric(m));
     let here = Panel::count("Local standbys", format!("sum({streams} > bool {leader})"), local, 1)
         .description("The members that stream from the leader of this region.");
-    [in_writer_region(cluster, all)].into_iter().chain((local > 0).then_some(here)).collect()
+    [in_writer_region(cluster, all)]
+        .into_iter()
+        .chain((local > 0).then_some(here))
+        .collect()
 }
 
 fn lag_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
@@ -151,15 +202,21 @@ fn lag_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
         panels.push(in_writer_region(cluster, panel(format!("max({kept})"))));
         panels.push(panel(kept).by_label("slot_name").history_graph());
     }
-    for reader in replication::region_slots(cluster).iter().filter(|_| cluster.role == PostgresRole::Primary) {
+    for reader in replication::region_slots(cluster)
+        .iter()
+        .filter(|_| cluster.role == PostgresRole::Primary)
+    {
         let tile = Panel::new(
             format!("WAL behind in {}", reader.region),
             reader.lag_query(cluster),
             PanelUnit::Bytes,
             Goal::None,
         );
-        panels
-            .push(tile.description("A failover to that region loses this WAL.").by_label("slot_name").history_graph());
+        panels.push(
+            tile.description("A failover to that region loses this WAL.")
+                .by_label("slot_name")
+                .history_graph(),
+        );
     }
     panels
 }
@@ -168,7 +225,10 @@ fn backup_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
     const BACKUP: &str = "Last good backup";
     let context = &cluster.context;
     let Some(spec) = &cluster.spec.spec.backup else {
-        return vec![Panel::unmeasured(BACKUP, "The blueprint declares no backup of this cluster.")];
+        return vec![Panel::unmeasured(
+            BACKUP,
+            "The blueprint declares no backup of this cluster.",
+        )];
     };
     let jobs = backup::pushgateway_scope(context, &cluster.spec.name);
     let pushes = backup::has_pushgateway(context);
@@ -182,7 +242,10 @@ fn backup_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
     let mut age = format!("min({since})");
     if pushes {
         // A job's report outlives its backup, so it counts only while no exporter looks at the repositories.
-        age = format!("{age} or (time() - max({}) unless on () {answers})", jobs.metric(names::METRIC_BACKUP));
+        age = format!(
+            "{age} or (time() - max({}) unless on () {answers})",
+            jobs.metric(names::METRIC_BACKUP)
+        );
     }
     let age = format!("({age}) unless on () {stanza} > 0");
     let limits = BackupType::made(spec).map(|(kind, cron)| backup::age_limit(context, spec, kind, cron));
@@ -194,12 +257,23 @@ fn backup_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
     let scheduled =
         |title, expr, alert, cron| Panel::time(title, expr, backup::overdue_after(context, alert, cron)).runbook(alert);
     if pushes {
-        let ages = format!("time() - max by (repo) ({})", jobs.select(names::METRIC_BACKUP, &["type=\"full\""]));
+        let ages = format!(
+            "time() - max by (repo) ({})",
+            jobs.select(names::METRIC_BACKUP, &["type=\"full\""])
+        );
         let good = format!("label_replace({repo} == 0, \"repo\", \"$1\", \"repo_key\", \"(.+)\")");
         let ages = format!("({ages} and on (repo) {good}) or ({ages} unless on () {answers})");
-        let ages = fill_missing(&ages, "repo", (1..=spec.to.len()).map(|number| number.to_string()), "NaN");
+        let ages = fill_missing(
+            &ages,
+            "repo",
+            (1..=spec.to.len()).map(|number| number.to_string()),
+            "NaN",
+        );
         let tile = scheduled("Full backup per repository", ages, "BackupRepositoryStale", &spec.full);
-        panels.push(tile.by_label("repo").description("The repositories have the numbers of pgbackrest.conf."));
+        panels.push(
+            tile.by_label("repo")
+                .description("The repositories have the numbers of pgbackrest.conf."),
+        );
     }
     panels.push(recovery::last_restore(context, cluster.spec));
     panels

@@ -17,8 +17,15 @@ pub(crate) fn objective_panels(
     let window = context.monitoring.slo.window;
     for objective in objectives {
         let met = format!("min({})", objective.scope().metric(compliance::RATIO));
-        let met = Panel::new(format!("{} within RPO", objective_title(objective)), met, PanelUnit::Ratio, Goal::None)
-            .description(&format!("The share of the last {window}. Time without data does not count."));
+        let met = Panel::new(
+            format!("{} within RPO", objective_title(objective)),
+            met,
+            PanelUnit::Ratio,
+            Goal::None,
+        )
+        .description(&format!(
+            "The share of the last {window}. Time without data does not count."
+        ));
         let now = loss_panel(objective);
         panels.extend([now.history_graph(), where_written(now), where_written(met)]);
     }

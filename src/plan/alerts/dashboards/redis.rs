@@ -20,16 +20,32 @@ pub(crate) fn readiness_panels(context: &AlertContext<'_>, store: &Redis) -> Vec
     let primary = scope.select("redis_instance_info", &["role=\"master\""]);
     let primaries = format!("count({primary}) or 0 * count({up})");
     let mut panels = vec![
-        Panel::new(format!("Primaries (of {shards})"), primaries, PanelUnit::Number, Goal::Exactly(shards))
-            .description("Each shard needs exactly one primary.")
-            .runbook("RedisPrimaryCount"),
+        Panel::new(
+            format!("Primaries (of {shards})"),
+            primaries,
+            PanelUnit::Number,
+            Goal::Exactly(shards),
+        )
+        .description("Each shard needs exactly one primary.")
+        .runbook("RedisPrimaryCount"),
         quorum_panel(context, store),
-        Panel::count("Nodes up", format!("sum({up})"), nodes.len(), nodes.len().min(shards + 1))
-            .description("A node whose exporter is down does not count.")
-            .runbook("RedisNodeDown"),
+        Panel::count(
+            "Nodes up",
+            format!("sum({up})"),
+            nodes.len(),
+            nodes.len().min(shards + 1),
+        )
+        .description("A node whose exporter is down does not count.")
+        .runbook("RedisNodeDown"),
     ];
     let zones = nodes.iter().map(|node| node.zone.as_str()).collect();
-    panels.extend(region::placement_panels(context, &up, store.on_kubernetes(), &zones, nodes.len()));
+    panels.extend(region::placement_panels(
+        context,
+        &up,
+        store.on_kubernetes(),
+        &zones,
+        nodes.len(),
+    ));
     let replicas = store.spec.replicas_per_shard as usize;
     if replicas > 0 {
         let connected = format!("{} and on (instance) {primary}", scope.metric("redis_connected_slaves"));
@@ -52,9 +68,14 @@ fn quorum_panel(context: &AlertContext<'_>, store: &Redis) -> Panel {
     if store.spec.is_sentinel() {
         let scope = context.sentinel_scope(store);
         let agree = format!("sum({})", scope.metric("redis_sentinel_master_ckquorum_status"));
-        return Panel::count("Sentinel quorum", agree, scope.instance_count(), majority(scope.instance_count()))
-            .description("The sentinels that reach enough others for a failover.")
-            .runbook("RedisSentinelQuorumLost");
+        return Panel::count(
+            "Sentinel quorum",
+            agree,
+            scope.instance_count(),
+            majority(scope.instance_count()),
+        )
+        .description("The sentinels that reach enough others for a failover.")
+        .runbook("RedisSentinelQuorumLost");
     }
     let served = context.redis_scope(store).metric("redis_cluster_slots_ok");
     Panel::yes_no("All slots served", format!("min({served}) == bool {SLOTS}"))
@@ -75,5 +96,8 @@ fn snapshot_panel(context: &AlertContext<'_>, store: &Redis) -> Option<Panel> {
     let last = format!("max by (shard) ({})", scope.metric(names::METRIC_REDIS_SNAPSHOT));
     let oldest = format!("time() - min({last}) and count({last}) == {}", shards.len());
     let tile = Panel::time(title, oldest, overdue_after(context, alert, &backup.snapshot));
-    Some(tile.description("The shard with the oldest snapshot. NO DATA: a shard has none.").runbook(alert))
+    Some(
+        tile.description("The shard with the oldest snapshot. NO DATA: a shard has none.")
+            .runbook(alert),
+    )
 }

@@ -29,7 +29,10 @@ pub(crate) fn watchdog_selector(context: &AlertContext<'_>) -> String {
 /// Counts alerts by a label, and says "none" if there are none.
 pub(crate) fn alerts_by(title: &str, alerts: &MetricScope, label: &'static str, bad_above: f64) -> Panel {
     let none = add_label("vector(0)", label, "none");
-    let expr = format!("topk(8, count by ({label}) ({})) or on () {none}", alerts.metric("ALERTS"));
+    let expr = format!(
+        "topk(8, count by ({label}) ({})) or on () {none}",
+        alerts.metric("ALERTS")
+    );
     Panel::new(title, expr, PanelUnit::Number, Goal::AtMost(0.0, bad_above)).by_label(label)
 }
 
@@ -42,14 +45,20 @@ pub(crate) fn overview_row(context: &AlertContext<'_>) -> PanelRow {
     let firing = |title, severity, bad_above| {
         alerts_by(
             title,
-            &alert_scope(context).label_eq("alertstate", "firing").label_eq("severity", severity),
+            &alert_scope(context)
+                .label_eq("alertstate", "firing")
+                .label_eq("severity", severity),
             "alertname",
             bad_above,
         )
         .description("The eight most frequent alerts that fire now, including silenced ones.")
     };
     let mut panels = vec![
-        Panel::yes_no("Right data source", format!("count(count by (region) ({all})) == bool 1")).description(
+        Panel::yes_no(
+            "Right data source",
+            format!("count(count by (region) ({all})) == bool 1"),
+        )
+        .description(
             "Choose this region's own Prometheus above. NO DATA: the data source is down or lacks this region's \
              rules. No: it mixes several regions.",
         ),
@@ -59,12 +68,20 @@ pub(crate) fn overview_row(context: &AlertContext<'_>) -> PanelRow {
     if context.uses_kubernetes() {
         let nodes = sum_by_zone(context, &format!("max by (node) ({READY})"));
         let zones = zone_names(context);
-        let share = context.region.spec.nodes.map_or(1, |nodes| (nodes.count as usize / zones.len().max(1)).max(1));
+        let share = context
+            .region
+            .spec
+            .nodes
+            .map_or(1, |nodes| (nodes.count as usize / zones.len().max(1)).max(1));
         let tile = per_zone("Ready nodes per zone", &nodes, &zones, Goal::AtLeast(share as f64, 1.0)).description(
             "Orange: the zone has less than its share of nodes.count, which is normal with a node autoscaler. \
              kube-state-metrics must export the zone label of nodes.",
         );
-        let alert = if context.blueprint.has_zone_labels(context.region) { "ZoneLost" } else { "NodeNotReady" };
+        let alert = if context.blueprint.has_zone_labels(context.region) {
+            "ZoneLost"
+        } else {
+            "NodeNotReady"
+        };
         panels.push(tile.runbook(alert));
     }
     PanelRow::new(format!("Region {}", context.region.name), panels)
@@ -110,7 +127,11 @@ pub(crate) fn placement_panels(
         format!("sum by (zone) ({up})")
     };
     // With fewer servers than zones, an empty zone is no fault.
-    let goal = if declared < zones.len() { Goal::None } else { Goal::AtLeast(1.0, 1.0) };
+    let goal = if declared < zones.len() {
+        Goal::None
+    } else {
+        Goal::AtLeast(1.0, 1.0)
+    };
     let spread = declared.min(zones.len());
     [
         Panel::count("Zones in use", format!("sum({sums} > bool 0)"), spread, spread.min(2))
@@ -125,10 +146,20 @@ pub(crate) fn drill_row(context: &AlertContext<'_>) -> Option<PanelRow> {
         if !has_pushgateway(context) {
             return Panel::unmeasured(name.as_str(), NO_GATEWAY);
         }
-        let last = context.namespace_scope().label_eq("drill", name.as_str()).metric(names::METRIC_DRILL);
-        Panel::time(name.as_str(), format!("time() - max({last})"), overdue_after(context, interval))
-            .description("The time since this drill last succeeded.")
-            .runbook("DrillOverdue")
+        let last = context
+            .namespace_scope()
+            .label_eq("drill", name.as_str())
+            .metric(names::METRIC_DRILL);
+        Panel::time(
+            name.as_str(),
+            format!("time() - max({last})"),
+            overdue_after(context, interval),
+        )
+        .description("The time since this drill last succeeded.")
+        .runbook("DrillOverdue")
     });
-    context.region.is_primary().then(|| PanelRow::new("Last good drills", tiles.collect()))
+    context
+        .region
+        .is_primary()
+        .then(|| PanelRow::new("Last good drills", tiles.collect()))
 }

@@ -15,7 +15,12 @@ use crate::plan::alerts::promql::{MetricLabels, escape_regex, labels, quote_stri
 /// The recorded share of slow requests; the window follows.
 const RATIO: &str = "service:request_slow:ratio_rate";
 /// The names of the alerts, in the order of the burn rates.
-const NAMES: [&str; 4] = ["LatencyBudgetBurn14x", "LatencyBudgetBurn6x", "LatencyBudgetBurn3x", "LatencyBudgetBurn1x"];
+const NAMES: [&str; 4] = [
+    "LatencyBudgetBurn14x",
+    "LatencyBudgetBurn6x",
+    "LatencyBudgetBurn3x",
+    "LatencyBudgetBurn1x",
+];
 
 /// An objective, and the histogram that measures it.
 struct LatencyHistogram<'a> {
@@ -31,15 +36,29 @@ impl<'a> LatencyHistogram<'a> {
     fn new(context: &AlertContext<'a>, service: &'a Service, latency: Latency) -> Option<Self> {
         let (histogram, unit, reporters) = match &service.spec.metrics.durations {
             Some(own) => (own.as_str(), 1000, &[][..]),
-            None => ("istio_request_duration_milliseconds", 1, super::request_counter(context, service)?.reporters),
+            None => (
+                "istio_request_duration_milliseconds",
+                1,
+                super::request_counter(context, service)?.reporters,
+            ),
         };
         let metric = format!("{histogram}_bucket");
         let bound = exact_decimal(latency.within.millis(), unit);
-        Some(Self { latency, metric, bound, reporters })
+        Some(Self {
+            latency,
+            metric,
+            bound,
+            reporters,
+        })
     }
 
     fn counter(&'a self, context: &AlertContext<'a>) -> Counter<'a> {
-        Counter { namespace: &context.blueprint.namespace, metric: &self.metric, code: "le", reporters: self.reporters }
+        Counter {
+            namespace: &context.blueprint.namespace,
+            metric: &self.metric,
+            code: "le",
+            reporters: self.reporters,
+        }
     }
 
     /// The selectors of the good requests, and of all. Prometheus 3 writes a whole bound as `1.0`.
@@ -61,7 +80,12 @@ pub(super) fn add_rules(
     (records, alerts, remarks): (&mut Vec<RecordingRule>, &mut Vec<AlertRule>, &mut Vec<String>),
 ) {
     let mut alike: BTreeMap<String, (LatencyHistogram<'_>, Vec<&str>)> = BTreeMap::new();
-    for service in context.blueprint.services.iter().filter(|service| !service.is_scaled_to_zero(context.region)) {
+    for service in context
+        .blueprint
+        .services
+        .iter()
+        .filter(|service| !service.is_scaled_to_zero(context.region))
+    {
         let Some(latency) = service.spec.latency else { continue };
         let Some(measure) = LatencyHistogram::new(context, service, latency) else {
             remarks.push(format!(
@@ -70,9 +94,17 @@ pub(super) fn add_rules(
             ));
             continue;
         };
-        let group =
-            format!("latency-{}-{}-{}", latency.within, latency.share.fraction(), measure.counter(context).name());
-        alike.entry(group).or_insert_with(|| (measure, Vec::new())).1.push(&service.name);
+        let group = format!(
+            "latency-{}-{}-{}",
+            latency.within,
+            latency.share.fraction(),
+            measure.counter(context).name()
+        );
+        alike
+            .entry(group)
+            .or_insert_with(|| (measure, Vec::new()))
+            .1
+            .push(&service.name);
     }
     for (group, (measure, services)) in &alike {
         let counter = measure.counter(context);
@@ -88,7 +120,10 @@ pub(super) fn add_rules(
                     tests: Vec::new(),
                 }
             }));
-            let possible = BURNS.iter().zip(NAMES).filter(|(burn, _)| burn.threshold(measure.latency.share) < WHOLE);
+            let possible = BURNS
+                .iter()
+                .zip(NAMES)
+                .filter(|(burn, _)| burn.threshold(measure.latency.share) < WHOLE);
             alerts.extend(possible.map(|(burn, name)| burn_rate_alert(context, measure, &batch, (burn, name))));
             alerts.push(bucket_absent_alert(measure, &counter, &batch, &good));
         }
@@ -114,20 +149,30 @@ fn burn_rate_alert(
         humanize_duration(burn.short)
     );
     let traffic = |slow| measure.traffic_series(&counter, batch, slow);
-    AlertRule::new(name, burn.severity, format!("{}\nand\n{}", over(burn.long), over(burn.short)))
-        .for_minutes(if burn.severity == Severity::Critical { 1 } else { 15 })
-        .about_each(batch)
-        .annotations(
-            format!("{SERVICE} burns its latency budget {} times too fast", format_factor(burn.tenths)),
-            description,
-        )
-        .threshold_reason(format!("{} x (1 - {share}) = {threshold} (X-PR-2, F-PR-06)", format_factor(burn.tenths)))
-        .test_fires(
-            "more slow requests than the budget allows",
-            traffic((parts * 2).min(WHOLE)),
-            labels(&[("service", batch.first())]),
-        )
-        .test_silent("half as many slow requests as the threshold", traffic(parts / 2))
+    AlertRule::new(
+        name,
+        burn.severity,
+        format!("{}\nand\n{}", over(burn.long), over(burn.short)),
+    )
+    .for_minutes(if burn.severity == Severity::Critical { 1 } else { 15 })
+    .about_each(batch)
+    .annotations(
+        format!(
+            "{SERVICE} burns its latency budget {} times too fast",
+            format_factor(burn.tenths)
+        ),
+        description,
+    )
+    .threshold_reason(format!(
+        "{} x (1 - {share}) = {threshold} (X-PR-2, F-PR-06)",
+        format_factor(burn.tenths)
+    ))
+    .test_fires(
+        "more slow requests than the budget allows",
+        traffic((parts * 2).min(WHOLE)),
+        labels(&[("service", batch.first())]),
+    )
+    .test_silent("half as many slow requests as the threshold", traffic(parts / 2))
 }
 
 /// A histogram without the objective's bucket would keep the other alerts silent for ever.
@@ -137,9 +182,18 @@ fn bucket_absent_alert(
     batch: &ServiceBatch,
     good: &str,
 ) -> AlertRule {
-    let declared = |name: &String| format!("label_replace(vector(1), \"service\", {}, \"\", \"\")", quote_string(name));
+    let declared = |name: &String| {
+        format!(
+            "label_replace(vector(1), \"service\", {}, \"\", \"\")",
+            quote_string(name)
+        )
+    };
     let declared: Vec<String> = batch.services.iter().map(declared).collect();
-    let expr = format!("(\n  {}\n)\nunless on (service)\n{}", declared.join("\n  or "), counter.by_service(good));
+    let expr = format!(
+        "(\n  {}\n)\nunless on (service)\n{}",
+        declared.join("\n  or "),
+        counter.by_service(good)
+    );
     let bucket = |name: &String, le: &str| counter.request_series(&counter.scope(batch), name, le, 600);
     let measured = batch.services.iter().map(|name| bucket(name, &measure.bound));
     let lacking = measured.clone().skip(1).chain([bucket(&batch.services[0], "+Inf")]);
@@ -155,6 +209,10 @@ fn bucket_absent_alert(
             ),
         )
         .threshold_reason("the metric is absent (R-AL-21)")
-        .test_fires("one histogram has other buckets", lacking.collect(), labels(&[("service", batch.first())]))
+        .test_fires(
+            "one histogram has other buckets",
+            lacking.collect(),
+            labels(&[("service", batch.first())]),
+        )
         .test_silent("the bucket is there", measured.collect())
 }

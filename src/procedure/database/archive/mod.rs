@@ -20,8 +20,16 @@ const ENDING: u64 = 90;
 
 /// Joins scripts to one line without comments, because a page prints a command in one line.
 fn join_scripts(scripts: &[&str]) -> String {
-    let lines = scripts.iter().flat_map(|script| script.lines()).map(str::trim).filter(|line| !line.starts_with('#'));
-    let continues = |line: &str| ["; do", "; then", "else", "{", "&&"].iter().any(|end| line.ends_with(end));
+    let lines = scripts
+        .iter()
+        .flat_map(|script| script.lines())
+        .map(str::trim)
+        .filter(|line| !line.starts_with('#'));
+    let continues = |line: &str| {
+        ["; do", "; then", "else", "{", "&&"]
+            .iter()
+            .any(|end| line.ends_with(end))
+    };
     let terminated = lines.map(|line| match line.strip_suffix(" \\") {
         Some(start) => start.to_owned(),
         None if continues(line) => line.to_owned(),
@@ -48,7 +56,10 @@ impl<'a> SiteArchives<'a> {
     /// `None` without backups.
     pub(crate) fn new(database: SiteDatabase<'a>) -> Option<Self> {
         let destinations = database.cluster.spec.backup.as_ref()?.to.iter();
-        Some(Self { database, names: destinations.map(|to| format!("backup.{}", to.parts().1)).collect() })
+        Some(Self {
+            database,
+            names: destinations.map(|to| format!("backup.{}", to.parts().1)).collect(),
+        })
     }
 
     /// Runs scripts in the first member that can.
@@ -60,7 +71,10 @@ impl<'a> SiteArchives<'a> {
         }
         let script = format!("{settings}; {}", join_scripts(scripts));
         let seconds = ARCHIVE_SILENCE * (self.names.len() as u64 + 3);
-        self.database.exec(&["sh", "-c", &script, "sh"]).with_args(&self.names).with_timeout(seconds)
+        self.database
+            .exec(&["sh", "-c", &script, "sh"])
+            .with_args(&self.names)
+            .with_timeout(seconds)
     }
 
     pub(crate) fn object_store(&self) -> String {
@@ -70,7 +84,9 @@ impl<'a> SiteArchives<'a> {
     fn patch_store(&self, patch: &str) -> CommandCall {
         // The template prints nothing, because output would count as a warning.
         let quiet = "--output=go-template={{\"\"}}";
-        self.database.site.kubectl(&["patch", &self.object_store(), "--type=merge", patch, quiet])
+        self.database
+            .site
+            .kubectl(&["patch", &self.object_store(), "--type=merge", patch, quiet])
     }
 
     /// Makes the members leave out the archives that do not answer.
@@ -78,9 +94,12 @@ impl<'a> SiteArchives<'a> {
         if !self.database.cluster.uses_cnpg() {
             return self.run_scripts(&[PROBE_PGBACKREST, include_str!("choose-pgbackrest.sh")]);
         }
-        let choose =
-            format!("if [ \"$(probe)\" = Unavailable ]; then echo {:?}; else echo {{}}; fi", store_patch(true));
-        self.patch_store("--patch-file=/dev/stdin").piped_from(self.run_scripts(&[PROBE_BARMAN, &choose]))
+        let choose = format!(
+            "if [ \"$(probe)\" = Unavailable ]; then echo {:?}; else echo {{}}; fi",
+            store_patch(true)
+        );
+        self.patch_store("--patch-file=/dev/stdin")
+            .piped_from(self.run_scripts(&[PROBE_BARMAN, &choose]))
     }
 
     /// Ends the fetches that still wait for those archives, in every member.
@@ -89,22 +108,38 @@ impl<'a> SiteArchives<'a> {
         let name = self.database.exec_in_all("end_fetches", &[]).name;
         if self.database.cluster.uses_cnpg() {
             let scripts = [PROBE_BARMAN, include_str!("await-barman.sh"), END_FETCHES];
-            return CommandCall { name, ..self.run_scripts(&scripts).with_timeout(3 * ARCHIVE_SILENCE + ENDING) };
+            return CommandCall {
+                name,
+                ..self.run_scripts(&scripts).with_timeout(3 * ARCHIVE_SILENCE + ENDING)
+            };
         }
         // Patroni restarts PostgreSQL 13 for a new restore_command.
         let limit = 2 * spec.failover.loop_wait.secs() + 30;
         let settings = format!("limit={limit} port={}", spec.ports.postgres);
         // A short probe costs a healthy member far less than a start of patronictl.
-        let scripts =
-            ["limit=3; {", PROBE_PGBACKREST, "} >/dev/null", &settings, include_str!("await-patroni.sh"), END_FETCHES];
-        CommandCall { name, ..self.run_scripts(&scripts).with_timeout(ARCHIVE_SILENCE + limit + ENDING) }
+        let scripts = [
+            "limit=3; {",
+            PROBE_PGBACKREST,
+            "} >/dev/null",
+            &settings,
+            include_str!("await-patroni.sh"),
+            END_FETCHES,
+        ];
+        CommandCall {
+            name,
+            ..self
+                .run_scripts(&scripts)
+                .with_timeout(ARCHIVE_SILENCE + limit + ENDING)
+        }
     }
 
     /// Makes the members read every archive again.
     pub(crate) fn undo_command(&self) -> CommandCall {
         match self.database.as_cnpg() {
             Some(_) => self.patch_store(&format!("--patch={}", store_patch(false))),
-            None => self.database.edit_config(&["postgresql.parameters.restore_command=null".to_owned()]),
+            None => self
+                .database
+                .edit_config(&["postgresql.parameters.restore_command=null".to_owned()]),
         }
     }
 
@@ -117,9 +152,12 @@ impl<'a> SiteArchives<'a> {
                  {{{{$patch}}}}",
                 store_patch(false)
             );
-            self.patch_store("--patch-file=/dev/stdin").piped_from(cnpg.get(&template))
+            self.patch_store("--patch-file=/dev/stdin")
+                .piped_from(cnpg.get(&template))
         };
-        self.database.as_cnpg().map_or_else(|| self.choose_command(), if_archiving)
+        self.database
+            .as_cnpg()
+            .map_or_else(|| self.choose_command(), if_archiving)
     }
 
     /// Checks that every archive answers, and that no earlier failover has left one out. It changes nothing.
@@ -138,6 +176,7 @@ impl<'a> SiteArchives<'a> {
             ],
         };
         let description = format!("{} can read its WAL archives", self.database.title());
-        self.run_scripts(&scripts).into_check(Expect::Prints("asked".into()), description)
+        self.run_scripts(&scripts)
+            .into_check(Expect::Prints("asked".into()), description)
     }
 }

@@ -49,14 +49,23 @@ pub(super) fn without_epoch(object: &Value) -> Value {
 pub(super) fn read_objects(directory: &Path) -> anyhow::Result<NamedObjects> {
     let read = |name: &str| {
         let file = directory.join(name);
-        let bytes = Os.read(&file).map_err(|error| anyhow!("cannot read {}: {error}", file.display()))?;
+        let bytes = Os
+            .read(&file)
+            .map_err(|error| anyhow!("cannot read {}: {error}", file.display()))?;
         parse_objects(&file.display().to_string(), &String::from_utf8_lossy(&bytes)).map_err(anyhow::Error::msg)
     };
     let index = read("kustomization.yaml")?;
     let mut objects = NamedObjects::new();
-    for file in index.iter().flat_map(|index| array_or_empty(&index["resources"])).filter_map(Value::as_str) {
+    for file in index
+        .iter()
+        .flat_map(|index| array_or_empty(&index["resources"]))
+        .filter_map(Value::as_str)
+    {
         for object in read(file)? {
-            ensure!(object["metadata"]["name"].is_string(), "{file} has an object without a name");
+            ensure!(
+                object["metadata"]["name"].is_string(),
+                "{file} has an object without a name"
+            );
             objects.insert(object_name(&object), object);
         }
     }
@@ -84,11 +93,16 @@ pub(super) struct ObjectChange {
 
 /// Pairs the objects of a stage with their former selves. Objects that the stage lacks are left alone.
 pub(super) fn pair_objects(mut former: NamedObjects, stage: NamedObjects) -> Vec<ObjectChange> {
-    let scalers = stage.values().filter(|object| object["kind"] == "HorizontalPodAutoscaler");
+    let scalers = stage
+        .values()
+        .filter(|object| object["kind"] == "HorizontalPodAutoscaler");
     let minimum = |scaler: &Value| {
         let to = &scaler["spec"]["scaleTargetRef"];
         let target = json!({"apiVersion": to["apiVersion"], "kind": to["kind"], "metadata": to});
-        (object_name(&target), scaler["spec"]["minReplicas"].as_u64().unwrap_or(1))
+        (
+            object_name(&target),
+            scaler["spec"]["minReplicas"].as_u64().unwrap_or(1),
+        )
     };
     let least: BTreeMap<String, u64> = scalers.map(minimum).collect();
     let pair = |(name, new): (String, Value)| ObjectChange {

@@ -42,7 +42,10 @@ impl ApplyTarget<'_> {
     fn batches(&self, words: &[&str], objects: &[&Value]) -> Vec<CommandCall> {
         let call = self.kubectl(words).with_args(&["--filename", "-"]);
         let list = |batch: &[&Value]| json!({"apiVersion": "v1", "kind": "List", "items": batch}).to_string();
-        objects.chunks(BATCH).map(|batch| call.clone().with_stdin(list(batch))).collect()
+        objects
+            .chunks(BATCH)
+            .map(|batch| call.clone().with_stdin(list(batch)))
+            .collect()
     }
 
     /// Those of these objects that exist.
@@ -68,14 +71,19 @@ impl ApplyTarget<'_> {
                         patch["metadata"]["resourceVersion"] = before["metadata"]["resourceVersion"].clone();
                     }
                     let applier = find_applier(before, self.manager).filter(|entry| entry["operation"] == "Update");
-                    let manager = applier.and_then(|entry| entry["manager"].as_str()).unwrap_or(INTERIM_MANAGER);
+                    let manager = applier
+                        .and_then(|entry| entry["manager"].as_str())
+                        .unwrap_or(INTERIM_MANAGER);
                     patched.entry((manager, patch.to_string())).or_default().push(name);
                 }
                 Some(_) => replaced.push(object),
             }
         }
         let mut calls = self.create_commands(&created, live);
-        calls.extend(self.batches(&["replace", NO_SCHEMA, &format!("--field-manager={INTERIM_MANAGER}")], &replaced));
+        calls.extend(self.batches(
+            &["replace", NO_SCHEMA, &format!("--field-manager={INTERIM_MANAGER}")],
+            &replaced,
+        ));
         for ((manager, patch), names) in patched {
             let call = self.kubectl(&["patch", "--type=merge", &format!("--field-manager={manager}")]);
             let call = call.with_args(&[PATCH_FROM_INPUT]).with_stdin(patch);
@@ -87,12 +95,19 @@ impl ApplyTarget<'_> {
     /// New objects are applied in the way that most of the others were.
     fn create_commands(&self, objects: &[&Value], live: &NamedObjects) -> Vec<CommandCall> {
         let mut ways: BTreeMap<(&str, bool), usize> = BTreeMap::new();
-        for (object, entry) in live.values().filter_map(|it| Some((it, find_applier(it, self.manager)?))) {
+        for (object, entry) in live
+            .values()
+            .filter_map(|it| Some((it, find_applier(it, self.manager)?)))
+        {
             let is_server_side = entry["operation"] == "Apply" || !is_client_side(object);
-            *ways.entry((entry["manager"].as_str().unwrap_or(self.manager), is_server_side)).or_default() += 1;
+            *ways
+                .entry((entry["manager"].as_str().unwrap_or(self.manager), is_server_side))
+                .or_default() += 1;
         }
-        let (manager, is_server_side) =
-            ways.into_iter().max_by_key(|(_, count)| *count).map_or((self.manager, true), |(way, _)| way);
+        let (manager, is_server_side) = ways
+            .into_iter()
+            .max_by_key(|(_, count)| *count)
+            .map_or((self.manager, true), |(way, _)| way);
         let side = format!("--server-side={is_server_side}");
         let manager = format!("--field-manager={manager}");
         self.batches(&["apply", NO_SCHEMA, &side, &manager], objects)
@@ -105,9 +120,16 @@ fn is_client_side(object: &Value) -> bool {
 
 /// Runs every command, and returns the objects that they print and the first failure.
 pub(super) fn run_all(calls: &[CommandCall]) -> (NamedObjects, Option<anyhow::Error>) {
-    let executor = CommandExecutor { directory: ".".into(), home: ".".into(), host: Arc::new(Os) };
+    let executor = CommandExecutor {
+        directory: ".".into(),
+        home: ".".into(),
+        host: Arc::new(Os),
+    };
     let run = |call: &CommandCall| executor.run(call);
-    let outputs: Vec<_> = calls.chunks(PARALLEL).flat_map(|calls| executor.parallel_map(calls, run)).collect();
+    let outputs: Vec<_> = calls
+        .chunks(PARALLEL)
+        .flat_map(|calls| executor.parallel_map(calls, run))
+        .collect();
     let mut objects = NamedObjects::new();
     let mut failure = None;
     for mut ran in outputs {
@@ -121,7 +143,9 @@ pub(super) fn run_all(calls: &[CommandCall]) -> (NamedObjects, Option<anyhow::Er
                 failure.get_or_insert(anyhow!("kubectl did not print JSON"));
                 break;
             };
-            let listed = answer.get("items").map_or(std::slice::from_ref(&answer), array_or_empty);
+            let listed = answer
+                .get("items")
+                .map_or(std::slice::from_ref(&answer), array_or_empty);
             objects.extend(listed.iter().map(|object| (object_name(object), object.clone())));
         }
     }

@@ -8,7 +8,14 @@ use crate::diff::scalars_equal;
 use crate::kubernetes::tree::array_or_empty;
 
 /// Maps whose entries stand alone. Any other map is removed whole, with the defaults that a server has put into it.
-const OPEN_MAPS: [&str; 6] = ["metadata", "labels", "annotations", "data", "nodeSelector", "parameters"];
+const OPEN_MAPS: [&str; 6] = [
+    "metadata",
+    "labels",
+    "annotations",
+    "data",
+    "nodeSelector",
+    "parameters",
+];
 /// The fields that identify an item of a list. The first one that an item has counts.
 const ITEM_KEYS: [&str; 5] = ["mountPath", "name", "alert", "record", "topologyKey"];
 
@@ -24,7 +31,11 @@ pub(super) struct StageMerge<'a> {
 
 impl<'a> StageMerge<'a> {
     pub(super) const fn new(is_repeat: bool) -> Self {
-        Self { is_repeat, path: Vec::new(), overwritten: BTreeSet::new() }
+        Self {
+            is_repeat,
+            path: Vec::new(),
+            overwritten: BTreeSet::new(),
+        }
     }
 
     pub(super) fn merge(&mut self, old: &'a Value, new: &'a Value, live: &Value) -> Value {
@@ -52,8 +63,11 @@ impl<'a> StageMerge<'a> {
     }
 
     fn merge_maps(&mut self, old: &'a Value, new: &'a Value, live: &Map<String, Value>) -> Map<String, Value> {
-        let keys: BTreeSet<&'a String> =
-            [old, new].into_iter().filter_map(Value::as_object).flat_map(Map::keys).collect();
+        let keys: BTreeSet<&'a String> = [old, new]
+            .into_iter()
+            .filter_map(Value::as_object)
+            .flat_map(Map::keys)
+            .collect();
         let mut merged = live.clone();
         for key in keys.into_iter().filter(|key| old[*key] != new[*key]) {
             self.path.push(key);
@@ -72,16 +86,24 @@ impl<'a> StageMerge<'a> {
         former.match_texts(new.iter().map(item_text), item_text);
         former.match_texts(new.iter().map(item_key), item_key);
         former.match_rest(|at, item| is_related(item, &new[at]));
-        let kept = former.places.iter().map(|place| place.map_or(&Value::Null, |at| &old[at])).zip(new);
-        let pairs: Vec<(&'a Value, &'a Value)> =
-            kept.chain(former.free.iter().map(|at| (&old[*at], &Value::Null))).collect();
+        let kept = former
+            .places
+            .iter()
+            .map(|place| place.map_or(&Value::Null, |at| &old[at]))
+            .zip(new);
+        let pairs: Vec<(&'a Value, &'a Value)> = kept
+            .chain(former.free.iter().map(|at| (&old[*at], &Value::Null)))
+            .collect();
 
         // The surest matches come first, so that a loose one cannot take their item.
         let mut found = ItemMatches::new(live, pairs.len());
         found.match_texts(pairs.iter().map(|pair| item_text(pair.1)), item_text);
         found.match_texts(pairs.iter().map(|pair| item_text(pair.0)), item_text);
         found.match_rest(|at, item| covers(item, pairs[at].1, false) || covers(item, pairs[at].0, false));
-        found.match_texts(pairs.iter().map(|pair| item_key(pair.1).or_else(|| item_key(pair.0))), item_key);
+        found.match_texts(
+            pairs.iter().map(|pair| item_key(pair.1).or_else(|| item_key(pair.0))),
+            item_key,
+        );
         found.match_rest(|at, item| {
             covers(item, pairs[at].1, true) || !self.is_repeat && covers(item, pairs[at].0, true)
         });
@@ -114,12 +136,21 @@ struct ItemMatches<'a> {
 
 impl<'a> ItemMatches<'a> {
     fn new(list: &'a [Value], seekers: usize) -> Self {
-        Self { list, places: vec![None; seekers], free: (0..list.len()).collect() }
+        Self {
+            list,
+            places: vec![None; seekers],
+            free: (0..list.len()).collect(),
+        }
     }
 
     fn match_texts(&mut self, wanted: impl Iterator<Item = Option<String>>, text_of: fn(&Value) -> Option<String>) {
         let mut by_text: BTreeMap<String, Vec<usize>> = BTreeMap::new();
-        for (text, at) in self.free.iter().rev().filter_map(|at| Some((text_of(&self.list[*at])?, *at))) {
+        for (text, at) in self
+            .free
+            .iter()
+            .rev()
+            .filter_map(|at| Some((text_of(&self.list[*at])?, *at)))
+        {
             by_text.entry(text).or_default().push(at);
         }
         for (place, text) in self.places.iter_mut().zip(wanted).filter(|(place, _)| place.is_none()) {
@@ -142,12 +173,17 @@ fn item_text(item: &Value) -> Option<String> {
 }
 
 fn item_key(item: &Value) -> Option<String> {
-    ITEM_KEYS.iter().find_map(|key| Some(format!("{key}={}", item.get(key)?)))
+    ITEM_KEYS
+        .iter()
+        .find_map(|key| Some(format!("{key}={}", item.get(key)?)))
 }
 
 /// Whether two items without a key have a field in common, such as the ports of a NetworkPolicy's rule.
 fn is_related(old: &Value, new: &Value) -> bool {
-    item_key(old).is_none() && old.as_object().is_some_and(|map| map.iter().any(|(key, value)| new[key] == *value))
+    item_key(old).is_none()
+        && old
+            .as_object()
+            .is_some_and(|map| map.iter().any(|(key, value)| new[key] == *value))
 }
 
 /// Whether an API server may leave this value out.
@@ -173,7 +209,9 @@ pub(super) fn covers(live: &Value, rendered: &Value, allows_more_items: bool) ->
         (Value::Array(there), Value::Array(list)) => {
             let mut rest = there.iter();
             (allows_more_items || there.len() == list.len())
-                && list.iter().all(|item| rest.any(|other| covers(other, item, allows_more_items)))
+                && list
+                    .iter()
+                    .all(|item| rest.any(|other| covers(other, item, allows_more_items)))
         }
         _ => live == rendered,
     }
@@ -183,8 +221,14 @@ pub(super) fn covers(live: &Value, rendered: &Value, allows_more_items: bool) ->
 pub(super) fn merge_patch(from: &Value, to: &Value) -> Value {
     let Value::Object(before) = from else { return to.clone() };
     let Value::Object(after) = to else { return to.clone() };
-    let keys: BTreeSet<&String> = before.keys().chain(after.keys()).filter(|key| from[*key] != to[*key]).collect();
-    keys.into_iter().map(|key| (key.clone(), merge_patch(&from[key], &to[key]))).collect()
+    let keys: BTreeSet<&String> = before
+        .keys()
+        .chain(after.keys())
+        .filter(|key| from[*key] != to[*key])
+        .collect();
+    keys.into_iter()
+        .map(|key| (key.clone(), merge_patch(&from[key], &to[key])))
+        .collect()
 }
 
 #[cfg(test)]
@@ -209,7 +253,11 @@ mod tests {
         ] {
             let [old, new, live, wanted]: [Value; 4] = serde_yaml::from_str(case).unwrap();
             assert_eq!(StageMerge::new(false).merge(&old, &new, &live), wanted, "{case}");
-            assert_eq!(StageMerge::new(true).merge(&old, &new, &wanted), wanted, "again: {case}");
+            assert_eq!(
+                StageMerge::new(true).merge(&old, &new, &wanted),
+                wanted,
+                "again: {case}"
+            );
         }
     }
 }

@@ -46,7 +46,11 @@ impl<'a> StageApply<'a> {
         let mut changes = change::pair_objects(former, change::read_objects(trees.to)?);
         changes.retain(|change| terms.iter().all(|term| term.matches(&change.new)));
         changes.retain(|change| trees.skipped_kinds.iter().all(|kind| change.new["kind"] != *kind));
-        ensure!(!changes.is_empty(), "no object of {} matches --selector", trees.to.display());
+        ensure!(
+            !changes.is_empty(),
+            "no object of {} matches --selector",
+            trees.to.display()
+        );
         for change in changes.iter_mut().filter(|_| trees.keeps_epoch) {
             change.old = without_epoch(&change.old);
             change.new = without_epoch(&change.new);
@@ -60,7 +64,9 @@ impl<'a> StageApply<'a> {
     }
 
     fn existing(&self) -> impl Iterator<Item = (&ObjectChange, &Value)> {
-        self.changes.iter().filter_map(|change| Some((change, self.live.get(&change.name)?)))
+        self.changes
+            .iter()
+            .filter_map(|change| Some((change, self.live.get(&change.name)?)))
     }
 
     /// The object to write, unless the cluster has the change. An object that a patch leaves out stays out, if the
@@ -73,7 +79,12 @@ impl<'a> StageApply<'a> {
     }
 
     fn handover(&self, change: &ObjectChange) -> Option<owners::Handover> {
-        owners::hand_over(&change.old, &change.new, self.live.get(&change.name)?, self.target.manager)
+        owners::hand_over(
+            &change.old,
+            &change.new,
+            self.live.get(&change.name)?,
+            self.target.manager,
+        )
     }
 
     /// The names of the objects that lack the change.
@@ -82,7 +93,11 @@ impl<'a> StageApply<'a> {
             self.changed_object(change).is_some()
                 || !change.old.is_null() && self.handover(change).is_some_and(|handover| handover.is_needed)
         };
-        self.changes.iter().filter(is_pending).map(|change| change.name.as_str()).collect()
+        self.changes
+            .iter()
+            .filter(is_pending)
+            .map(|change| change.name.as_str())
+            .collect()
     }
 
     /// Where the cluster differs from the former tree in a way that matters. They show no values.
@@ -102,13 +117,20 @@ impl<'a> StageApply<'a> {
         };
         let mut all = self.changes.iter().filter_map(warning);
         let mut shown: Vec<String> = all.by_ref().take(WARNINGS).collect();
-        shown.extend(Some(all.count()).filter(|rest| *rest > 0).map(|rest| format!("and {rest} more")));
+        shown.extend(
+            Some(all.count())
+                .filter(|rest| *rest > 0)
+                .map(|rest| format!("and {rest} more")),
+        );
         shown
     }
 
     fn refuse_later_epochs(&self) -> anyhow::Result<()> {
         for (change, live) in self.existing() {
-            if let Some((has, gets)) = epoch_of(live).zip(epoch_of(&change.new)).filter(|(has, gets)| has > gets) {
+            if let Some((has, gets)) = epoch_of(live)
+                .zip(epoch_of(&change.new))
+                .filter(|(has, gets)| has > gets)
+            {
                 bail!(
                     "these files are out of date: they have epoch {gets}, but a later recovery step has brought {} to \
                      epoch {has}",
@@ -127,7 +149,9 @@ impl<'a> StageApply<'a> {
     /// Makes the change. Each object gets it in one write, because a webhook may refuse a part of it.
     pub(crate) fn apply(&mut self) -> anyhow::Result<()> {
         for order in [WriteOrder::Namespace, WriteOrder::Settings, WriteOrder::Rest] {
-            self.write(&[], |this, change| (change.order() == order).then(|| this.changed_object(change))?)?;
+            self.write(&[], |this, change| {
+                (change.order() == order).then(|| this.changed_object(change))?
+            })?;
         }
         self.hand_over()
     }
@@ -143,9 +167,17 @@ impl<'a> StageApply<'a> {
         loop {
             self.refuse_later_epochs()?;
             let wanted: Vec<Value> = open.iter().filter_map(|change| edit(self, change)).collect();
-            let calls = self.target.write_commands(&wanted, &self.live).into_iter().map(|call| call.with_args(flags));
+            let calls = self
+                .target
+                .write_commands(&wanted, &self.live)
+                .into_iter()
+                .map(|call| call.with_args(flags));
             let (written, failure) = kubectl::run_all(&Vec::from_iter(calls));
-            let refused = Vec::from_iter(wanted.iter().filter(|it| !written.contains_key(&change::object_name(it))));
+            let refused = Vec::from_iter(
+                wanted
+                    .iter()
+                    .filter(|it| !written.contains_key(&change::object_name(it))),
+            );
             open.retain(|change| !written.contains_key(&change.name));
             self.live.extend(written);
             let Some(why) = failure else { return Ok(()) };

@@ -16,7 +16,13 @@ pub(super) fn find_applier<'a>(object: &'a Value, preferred: &str) -> Option<&'a
     array_or_empty(&object["metadata"]["managedFields"])
         .iter()
         .filter(|entry| entry["fieldsV1"]["f:metadata"]["f:labels"].get(&label).is_some())
-        .max_by_key(|entry| (entry["manager"] == preferred, entry["operation"] == "Apply", entry["time"].as_str()))
+        .max_by_key(|entry| {
+            (
+                entry["manager"] == preferred,
+                entry["operation"] == "Apply",
+                entry["time"].as_str(),
+            )
+        })
 }
 
 /// An object whose changed fields belong to its applier alone.
@@ -32,7 +38,10 @@ pub(super) fn hand_over(old: &Value, new: &Value, live: &Value, preferred: &str)
     let mut entries = Vec::new();
     let mut is_needed = false;
     let mut is_changed = false;
-    for entry in array_or_empty(&live["metadata"]["managedFields"]).iter().filter(|entry| *entry != applier) {
+    for entry in array_or_empty(&live["metadata"]["managedFields"])
+        .iter()
+        .filter(|entry| *entry != applier)
+    {
         let mut rest = entry.clone();
         let taken = take_changed(&mut rest["fieldsV1"], [old, new, live]);
         // The rest of the interim manager's fields are defaults and an autoscaler's replicas, which no tree has.
@@ -54,7 +63,9 @@ fn is_leaf(fields: &Value) -> bool {
 /// Takes the fields out of a set that the stage sets anew, or has yet to remove.
 fn take_changed(fields: &mut Value, values: [&Value; 3]) -> Map<String, Value> {
     let mut taken = Map::new();
-    let Some(fields) = fields.as_object_mut() else { return taken };
+    let Some(fields) = fields.as_object_mut() else {
+        return taken;
+    };
     fields.retain(|key, below| {
         let [old, new, live] = values.map(|value| find_member(value, key).unwrap_or(&Value::Null));
         if old == new || key == "." && !old.is_null() && !new.is_null() {
@@ -62,7 +73,11 @@ fn take_changed(fields: &mut Value, values: [&Value; 3]) -> Map<String, Value> {
         }
         let has_members = !is_leaf(below);
         let inner = take_changed(below, [old, new, live]);
-        let moves = if has_members { !inner.is_empty() } else { !new.is_null() || covers(live, old, true) };
+        let moves = if has_members {
+            !inner.is_empty()
+        } else {
+            !new.is_null() || covers(live, old, true)
+        };
         if moves {
             taken.insert(key.clone(), inner.into());
         }
@@ -73,14 +88,18 @@ fn take_changed(fields: &mut Value, values: [&Value; 3]) -> Map<String, Value> {
 
 /// The part of a value that a key of `fieldsV1` names.
 fn find_member<'a>(value: &'a Value, key: &str) -> Option<&'a Value> {
-    let Some((form, name)) = key.split_once(':') else { return Some(value) };
+    let Some((form, name)) = key.split_once(':') else {
+        return Some(value);
+    };
     if form == "f" {
         return value.get(name);
     }
     let wanted: Value = serde_json::from_str(name).ok()?;
     array_or_empty(value).iter().find(|item| match wanted.as_object() {
         // A rendered item may leave a key to its default, such as a port's protocol.
-        Some(keys) => keys.iter().all(|(key, value)| item.get(key).is_none_or(|own| own == value)),
+        Some(keys) => keys
+            .iter()
+            .all(|(key, value)| item.get(key).is_none_or(|own| own == value)),
         None => **item == wanted,
     })
 }

@@ -28,10 +28,20 @@ pub(super) fn parse_selector(text: &str) -> anyhow::Result<Vec<LabelTerm<'_>>> {
 }
 
 fn parse_term(term: &str) -> Option<LabelTerm<'_>> {
-    [(" in (", ")", true), (" notin (", ")", false), ("!=", "", false), ("==", "", true), ("=", "", true)]
-        .into_iter()
-        .find_map(|(operator, end, is_wanted)| {
-            let (key, values) = term.strip_suffix(end)?.split_once(operator)?;
-            Some(LabelTerm { key: key.trim(), values, is_wanted })
+    [
+        (" in (", ")", true),
+        (" notin (", ")", false),
+        ("!=", "", false),
+        ("==", "", true),
+        ("=", "", true),
+    ]
+    .into_iter()
+    .find_map(|(operator, end, is_wanted)| {
+        let (key, values) = term.strip_suffix(end)?.split_once(operator)?;
+        Some(LabelTerm {
+            key: key.trim(),
+            values,
+            is_wanted,
         })
+    })
 }

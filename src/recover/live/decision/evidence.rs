@@ -63,7 +63,9 @@ impl CopyLook<'_> {
 
     /// Only the member that is set to stream from a host can tell that nothing arrives.
     pub(super) fn follows(&self, host: &str) -> bool {
-        self.members.iter().any(|member| member.upstream.as_deref() == Some(host))
+        self.members
+            .iter()
+            .any(|member| member.upstream.as_deref() == Some(host))
     }
 
     pub(super) fn position(&self) -> Option<u64> {
@@ -88,7 +90,9 @@ impl<'a> DatabaseLook<'a> {
     }
 
     pub(super) fn streaming_copy(&self) -> Option<&CopyLook<'a>> {
-        self.copies.iter().find(|copy| copy.streams_from(&self.database.old_host))
+        self.copies
+            .iter()
+            .find(|copy| copy.streams_from(&self.database.old_host))
     }
 
     /// Whether this recovery has given the database another primary. A command that was only sent has not.
@@ -118,15 +122,20 @@ impl WitnessLook<'_> {
         let at = self.at;
         let first = *observed.first_look.get_or_insert(self.at);
         let answering = self.probes.iter().filter(|(_, reach)| *reach == Reach::Answers);
-        let mut signs: Vec<_> =
-            answering.map(|(check, _)| (SignOfLife::Answers((*check).to_owned()), "it answers".to_owned())).collect();
+        let mut signs: Vec<_> = answering
+            .map(|(check, _)| (SignOfLife::Answers((*check).to_owned()), "it answers".to_owned()))
+            .collect();
         let answers = !signs.is_empty();
         let mut is_heard = answers;
         for look in &self.databases {
             let WatchedDatabase { name, old_host, .. } = look.database;
             let history = observed.databases.entry(name.clone()).or_default();
             if !look.is_replaced() {
-                for copy in look.copies.iter().filter(|copy| copy.follows(old_host) && !copy.writes()) {
+                for copy in look
+                    .copies
+                    .iter()
+                    .filter(|copy| copy.follows(old_host) && !copy.writes())
+                {
                     signs.extend(add_replay(history, copy, at).map(|seen| (SignOfLife::Writes(name.clone()), seen)));
                     // Beside an answer, a stream is shown at once, so that one approval covers both.
                     if add_stream(history, copy, old_host, at) || answers && copy.streams_from(old_host) {
@@ -147,7 +156,9 @@ impl WitnessLook<'_> {
                 history.wrote = Some(at);
             }
         }
-        signs.into_iter().for_each(|(sign, detail)| observed.add_sighting(Sighting { sign, at, detail }));
+        signs
+            .into_iter()
+            .for_each(|(sign, detail)| observed.add_sighting(Sighting { sign, at, detail }));
         observed.silent_since = observed.silent_since.filter(|_| !is_heard);
         is_heard
     }
@@ -159,7 +170,12 @@ fn add_replay(history: &mut DatabaseHistory, copy: &CopyLook<'_>, at: u64) -> Op
     let committed = latest(|member| member.committed);
     let position = copy.position()?;
     let clock = latest(|member| member.clock).unwrap_or(at);
-    let first = StandbyHistory { first_look: clock, position, committed, ..StandbyHistory::default() };
+    let first = StandbyHistory {
+        first_look: clock,
+        position,
+        committed,
+        ..StandbyHistory::default()
+    };
     let standby = history.standbys.entry(copy.region.to_owned()).or_insert(first);
     standby.clock_offset = (clock as i64).saturating_sub(at as i64);
     if position <= standby.position {
@@ -182,7 +198,9 @@ fn add_replay(history: &mut DatabaseHistory, copy: &CopyLook<'_>, at: u64) -> Op
 
 /// Notes whether a standby streams. Returns whether that stream cannot be the remains of a dead one.
 fn add_stream(history: &mut DatabaseHistory, copy: &CopyLook<'_>, host: &str, at: u64) -> bool {
-    let Some(standby) = history.standbys.get_mut(copy.region) else { return false };
+    let Some(standby) = history.standbys.get_mut(copy.region) else {
+        return false;
+    };
     if !copy.streams_from(host) {
         standby.was_cut_off = true;
         return false;
@@ -196,7 +214,10 @@ fn add_stream(history: &mut DatabaseHistory, copy: &CopyLook<'_>, host: &str, at
 fn add_samples(history: &mut DatabaseHistory, look: &DatabaseLook<'_>, first: u64, at: u64) -> Option<String> {
     history.scraped = history.scraped.max(look.scraped);
     let written = look.written?;
-    let (_, asked) = history.written.replace((written, at)).filter(|(earlier, _)| written > *earlier)?;
+    let (_, asked) = history
+        .written
+        .replace((written, at))
+        .filter(|(earlier, _)| written > *earlier)?;
     history.advanced = Some(at);
     (asked > first + SAMPLE_DELAY)
         .then(|| "the global Prometheus shows that the old primary's WAL position still rises".to_owned())

@@ -64,13 +64,19 @@ pub(crate) fn decide(proposal: Proposal, evidence: &Evidence<'_>) -> Ruling {
         Proposal::GiveUp | Proposal::Fence(_) => evidence.against_giving_up(),
         Proposal::Promote(index) => {
             let mut all = evidence.against_giving_up();
-            all.extend(evidence.pending().filter_map(|it| evidence.against_fence(it).or_else(|| evidence.drain(it))));
+            all.extend(
+                evidence
+                    .pending()
+                    .filter_map(|it| evidence.against_fence(it).or_else(|| evidence.drain(it))),
+            );
             all.extend(evidence.against_manual_fence().filter(|_| index.is_none()));
             all
         }
     };
     // A person sees the cost with the decision. The statement of a fence is always an approval of its own.
-    let Some(first) = objections.iter().map(Objection::remedy).min() else { return Ruling::Go };
+    let Some(first) = objections.iter().map(Objection::remedy).min() else {
+        return Ruling::Go;
+    };
     objections.retain(|it| it.remedy() == first || first == Remedy::Overrule && it.remedy() == Remedy::AcceptLoss);
     match first {
         Remedy::Time => Ruling::Wait(objections),
@@ -91,7 +97,11 @@ impl Evidence<'_> {
     }
 
     fn approval_time(&self, objection: &Objection) -> Option<u64> {
-        objection.covering_claims().iter().filter_map(|claim| self.approved.get(claim.as_str()).copied()).max()
+        objection
+            .covering_claims()
+            .iter()
+            .filter_map(|claim| self.approved.get(claim.as_str()).copied())
+            .max()
     }
 
     /// Whether the region has shown life, or a person went on without waiting to find out.
@@ -105,15 +115,27 @@ impl Evidence<'_> {
 
     /// Whether a witness is missing that nobody has agreed to do without. Such a look does not count as silence.
     pub(crate) fn has_gap(&self) -> bool {
-        self.missing_witnesses().iter().any(|objection| self.approval_time(objection).is_none())
+        self.missing_witnesses()
+            .iter()
+            .any(|objection| self.approval_time(objection).is_none())
     }
 
     fn missing_witnesses(&self) -> Vec<Objection> {
-        let probes = self.look.probes.iter().filter(|_| !self.is_drill).filter_map(|(check, reach)| match reach {
-            Reach::Unknown(why) => Some(Objection::Blind { check: (*check).to_owned(), why: why.clone() }),
-            Reach::Silent | Reach::Answers => None,
-        });
-        let copies = self.pending().flat_map(|look| look.copies.iter().filter_map(move |it| missing_copy(look, it)));
+        let probes = self
+            .look
+            .probes
+            .iter()
+            .filter(|_| !self.is_drill)
+            .filter_map(|(check, reach)| match reach {
+                Reach::Unknown(why) => Some(Objection::Blind {
+                    check: (*check).to_owned(),
+                    why: why.clone(),
+                }),
+                Reach::Silent | Reach::Answers => None,
+            });
+        let copies = self
+            .pending()
+            .flat_map(|look| look.copies.iter().filter_map(move |it| missing_copy(look, it)));
         probes.chain(copies).collect()
     }
 
@@ -129,8 +151,15 @@ impl Evidence<'_> {
         }
         // Once the region has shown life, silence proves nothing, and the fence takes its place.
         if !self.has_lived() && self.observed.silent_since.is_none() {
-            all.extend(self.pending().filter_map(|look| self.arrival(look)).map(Objection::Unsettled));
-            all.push(Objection::Early { held: self.held, wanted: self.hold });
+            all.extend(
+                self.pending()
+                    .filter_map(|look| self.arrival(look))
+                    .map(Objection::Unsettled),
+            );
+            all.push(Objection::Early {
+                held: self.held,
+                wanted: self.hold,
+            });
         }
         all.retain(|objection| self.approval_time(objection).is_none());
         all
@@ -146,24 +175,47 @@ impl Evidence<'_> {
     }
 
     fn rivals(&self, look: &DatabaseLook<'_>) -> Vec<Objection> {
-        let thirds = look.copies.iter().filter(|copy| !copy.is_successor && copy.writes()).map(|copy| copy.region);
+        let thirds = look
+            .copies
+            .iter()
+            .filter(|copy| !copy.is_successor && copy.writes())
+            .map(|copy| copy.region);
         let regions = thirds.chain((look.old == OldState::Rival).then_some(self.lost));
-        regions.map(|region| Objection::Rival { copy: title(look, region) }).collect()
+        regions
+            .map(|region| Objection::Rival {
+                copy: title(look, region),
+            })
+            .collect()
     }
 
     /// What the promotion of a standby would lose.
     fn losses(&self, look: &DatabaseLook<'_>) -> Vec<Objection> {
-        let standby = look.successor().filter(|copy| !copy.writes() && look.database.primary.is_none());
-        let Some((standby, position)) = standby.and_then(|it| Some((it, it.position()?))) else { return Vec::new() };
+        let standby = look
+            .successor()
+            .filter(|copy| !copy.writes() && look.database.primary.is_none());
+        let Some((standby, position)) = standby.and_then(|it| Some((it, it.position()?))) else {
+            return Vec::new();
+        };
         let copy = || title(look, standby.region);
         let mut all: Vec<Objection> = self.lag(look, standby.region, position).into_iter().collect();
         if standby.members.iter().any(|member| member.paused == Some(true)) {
             all.push(Objection::Paused { copy: copy() });
         }
         // While the standby streams, positions that were read a moment apart always differ.
-        for other in look.copies.iter().filter(|_| !standby.streams_from(&look.database.old_host)) {
-            let ahead = other.position().and_then(|other| other.checked_sub(position)).filter(|bytes| *bytes > 0);
-            all.extend(ahead.map(|bytes| Objection::Overtaken { copy: copy(), by: other.region.to_owned(), bytes }));
+        for other in look
+            .copies
+            .iter()
+            .filter(|_| !standby.streams_from(&look.database.old_host))
+        {
+            let ahead = other
+                .position()
+                .and_then(|other| other.checked_sub(position))
+                .filter(|bytes| *bytes > 0);
+            all.extend(ahead.map(|bytes| Objection::Overtaken {
+                copy: copy(),
+                by: other.region.to_owned(),
+                bytes,
+            }));
         }
         all
     }
@@ -185,17 +237,26 @@ impl Evidence<'_> {
         };
         let bytes = bytes.filter(|bytes| *bytes > 0);
         let is_beyond = millis.is_none_or(|lag| lag > allowed) || rpo == 0 && bytes.is_some();
-        is_beyond.then(|| Objection::Behind { copy: title(look, region), millis, bytes })
+        is_beyond.then(|| Objection::Behind {
+            copy: title(look, region),
+            millis,
+            bytes,
+        })
     }
 
     fn unfenced(&self, look: &DatabaseLook<'_>) -> Objection {
-        let with_state = |state| Objection::Unfenced { copy: title(look, self.lost), state };
+        let with_state = |state| Objection::Unfenced {
+            copy: title(look, self.lost),
+            state,
+        };
         let objection = with_state(look.old.clone());
         let stated = self.approval_time(&objection).zip(self.history(look));
         match look.old {
             // The same question again would get the same answer again.
             OldState::Unreachable | OldState::Unknown(_) if stated.is_some_and(|(at, it)| it.has_written_since(at)) => {
-                with_state(OldState::Unknown("it HAS WRITTEN since the approval, so it is not fenced".into()))
+                with_state(OldState::Unknown(
+                    "it HAS WRITTEN since the approval, so it is not fenced".into(),
+                ))
             }
             _ => objection,
         }
@@ -204,7 +265,9 @@ impl Evidence<'_> {
     /// Since when a database is fenced: hagen saw it stopped, or a person said so and it has not written since.
     fn fence_time(&self, look: &DatabaseLook<'_>) -> Option<u64> {
         let history = self.history(look)?;
-        let stated = self.approval_time(&self.unfenced(look)).filter(|at| !history.has_written_since(*at));
+        let stated = self
+            .approval_time(&self.unfenced(look))
+            .filter(|at| !history.has_written_since(*at));
         history.stopped.or(stated)
     }
 
@@ -212,7 +275,9 @@ impl Evidence<'_> {
         // A lost standby takes no writes, and after a promotion there is nothing left to hold back.
         let is_silence_enough = !self.has_lived() || look.database.primary.is_some() || look.is_replaced();
         match look.old {
-            OldState::Rival => Some(Objection::Rival { copy: title(look, self.lost) }),
+            OldState::Rival => Some(Objection::Rival {
+                copy: title(look, self.lost),
+            }),
             OldState::Unreachable if is_silence_enough => None,
             _ => self.fence_time(look).is_none().then(|| self.unfenced(look)),
         }
@@ -222,16 +287,27 @@ impl Evidence<'_> {
     fn drain(&self, look: &DatabaseLook<'_>) -> Option<Objection> {
         let is_stated = self.has_lived() && self.history(look)?.stopped.is_none();
         let arrives = look.streaming_copy().is_some() || is_stated && self.arrival(look).is_some();
-        arrives.then(|| Objection::Draining { copy: title(look, self.lost) })
+        arrives.then(|| Objection::Draining {
+            copy: title(look, self.lost),
+        })
     }
 
     /// What hagen cannot stop, a person must have fenced after the last new sign of life.
     fn against_manual_fence(&self) -> Option<Objection> {
-        let seen = self.observed.sightings.iter().filter(|_| !self.is_drill).map(|sighting| sighting.at).max()?;
+        let seen = self
+            .observed
+            .sightings
+            .iter()
+            .filter(|_| !self.is_drill)
+            .map(|sighting| sighting.at)
+            .max()?;
         let state = OldState::Unknown(
             "the region has shown signs of life, and hagen can stop only PostgreSQL that runs in pods".to_owned(),
         );
-        let objection = Objection::Unfenced { copy: format!("every old primary in {}", self.lost), state };
+        let objection = Objection::Unfenced {
+            copy: format!("every old primary in {}", self.lost),
+            state,
+        };
         (self.approval_time(&objection).max(self.fenced_by_hand) < Some(seen)).then_some(objection)
     }
 }
@@ -246,12 +322,19 @@ fn missing_copy(look: &DatabaseLook<'_>, copy: &CopyLook<'_>) -> Option<Objectio
     if copy.writes() || is_standby && copy.follows(&look.database.old_host) {
         return None;
     }
-    let lacking = if is_standby { "no standby leader answers" } else { "no primary answers" };
+    let lacking = if is_standby {
+        "no standby leader answers"
+    } else {
+        "no primary answers"
+    };
     let name = title(look, copy.region);
     let why = copy.failure.clone().unwrap_or_else(|| lacking.to_owned());
     Some(if copy.is_successor {
         Objection::NoSuccessor { copy: name, why }
     } else {
-        Objection::Blind { check: format!("{name} is a standby that receives no WAL"), why }
+        Objection::Blind {
+            check: format!("{name} is a standby that receives no WAL"),
+            why,
+        }
     })
 }

@@ -72,10 +72,13 @@ pub(super) enum Remedy {
 }
 
 fn loss_claims(copy: &str, least: u64) -> impl Iterator<Item = String> {
-    let limits = (0..24).map(|doublings| LEAST_LOSS << doublings).filter(move |limit| *limit >= least);
+    let limits = (0..24)
+        .map(|doublings| LEAST_LOSS << doublings)
+        .filter(move |limit| *limit >= least);
     // Journals store the claim, so the amount keeps the spelling of a value.
-    let amounts =
-        limits.map(|limit| format!("up to {}", Duration::from_millis(limit))).chain(["any amount".to_owned()]);
+    let amounts = limits
+        .map(|limit| format!("up to {}", Duration::from_millis(limit)))
+        .chain(["any amount".to_owned()]);
     amounts.map(move |amount| format!("{copy} is within its RPO (you accept the loss of {amount} of writes)"))
 }
 
@@ -96,15 +99,17 @@ impl Objection {
             Self::Alive(Sighting { sign, .. }) | Self::Unsettled(sign) => Some(sign.absence()),
             Self::Blind { check, .. } => Some(format!("hagen can tell that {check}")),
             // The loss grows while the person reads, so the approval has room.
-            Self::Behind { copy, millis, .. } => {
-                loss_claims(copy, millis.map_or(u64::MAX, |lag| lag.saturating_add(lag / 2 + 2 * LEAST_LOSS))).next()
-            }
+            Self::Behind { copy, millis, .. } => loss_claims(
+                copy,
+                millis.map_or(u64::MAX, |lag| lag.saturating_add(lag / 2 + 2 * LEAST_LOSS)),
+            )
+            .next(),
             Self::Paused { copy } => Some(format!("{copy} has not paused its replay")),
             Self::Overtaken { copy, by, .. } => Some(format!("{copy} has reached the position of {by}")),
             Self::Unfenced { copy, state } => match state {
-                OldState::Unreachable | OldState::Unknown(_) => {
-                    Some(format!("hagen has seen {copy} stopped (you state that you have fenced it)"))
-                }
+                OldState::Unreachable | OldState::Unknown(_) => Some(format!(
+                    "hagen has seen {copy} stopped (you state that you have fenced it)"
+                )),
                 OldState::Runs => Some(format!("{copy} has no pods (you state that you have fenced them)")),
                 OldState::Stopped | OldState::Writes | OldState::Rival => None,
             },
@@ -115,14 +120,22 @@ impl Objection {
     /// Its own claim, and those of worse evidence of the same kind.
     pub(super) fn covering_claims(&self) -> Vec<String> {
         let worse = match self {
-            Self::Alive(Sighting { sign: SignOfLife::Writes(name), .. }) => {
+            Self::Alive(Sighting {
+                sign: SignOfLife::Writes(name),
+                ..
+            }) => {
                 vec![SignOfLife::Streams(name.clone()).absence()]
             }
             Self::Blind { check, .. } => vec![check.clone()],
             Self::Behind { copy, millis, .. } => loss_claims(copy, millis.unwrap_or(u64::MAX)).collect(),
-            Self::Unfenced { copy, state: OldState::Unreachable | OldState::Unknown(_) } => {
-                Self::Unfenced { copy: copy.clone(), state: OldState::Runs }.covering_claims()
+            Self::Unfenced {
+                copy,
+                state: OldState::Unreachable | OldState::Unknown(_),
+            } => Self::Unfenced {
+                copy: copy.clone(),
+                state: OldState::Runs,
             }
+            .covering_claims(),
             _ => Vec::new(),
         };
         self.claim().into_iter().chain(worse).collect()
@@ -131,18 +144,24 @@ impl Objection {
     /// What should hold, and what was seen instead.
     pub(crate) fn describe(&self) -> (String, String) {
         match self {
-            Self::Alive(Sighting { sign, at, detail }) => {
-                (sign.absence(), format!("{detail} (first seen {}Z)", format_timestamp(*at)))
-            }
+            Self::Alive(Sighting { sign, at, detail }) => (
+                sign.absence(),
+                format!("{detail} (first seen {}Z)", format_timestamp(*at)),
+            ),
             Self::Blind { check, why } => (check.clone(), format!("unknown: {why}")),
-            Self::Unsettled(sign) => {
-                (sign.absence(), "WAL still arrives or is replayed; it may be from before the loss".to_owned())
-            }
-            Self::Early { held, wanted } => {
-                (format!("a silence of {}", format_millis(*wanted)), format!("{} so far", format_millis(*held)))
-            }
+            Self::Unsettled(sign) => (
+                sign.absence(),
+                "WAL still arrives or is replayed; it may be from before the loss".to_owned(),
+            ),
+            Self::Early { held, wanted } => (
+                format!("a silence of {}", format_millis(*wanted)),
+                format!("{} so far", format_millis(*held)),
+            ),
             Self::NoSuccessor { copy, why } => (format!("{copy} can take the writes"), why.clone()),
-            Self::Rival { copy } => (format!("{copy} takes no writes"), "ANOTHER RECOVERY made it a primary".into()),
+            Self::Rival { copy } => (
+                format!("{copy} takes no writes"),
+                "ANOTHER RECOVERY made it a primary".into(),
+            ),
             Self::Behind { copy, millis, bytes } => {
                 let time = millis.map_or_else(
                     || "the time of its last commit is unknown".to_owned(),
@@ -155,9 +174,10 @@ impl Objection {
                 (format!("{copy} is within its RPO"), format!("{time}; {size}"))
             }
             Self::Paused { copy } => (format!("{copy} replays its WAL"), "the replay is paused".to_owned()),
-            Self::Overtaken { copy, by, bytes } => {
-                (format!("{copy} has reached the position of {by}"), format!("it is {bytes} bytes behind"))
-            }
+            Self::Overtaken { copy, by, bytes } => (
+                format!("{copy} has reached the position of {by}"),
+                format!("it is {bytes} bytes behind"),
+            ),
             Self::Unfenced { copy, state } => {
                 let seen = match state {
                     OldState::Unreachable => {
@@ -170,7 +190,10 @@ impl Objection {
                 };
                 (format!("{copy} is stopped"), seen.to_owned())
             }
-            Self::Draining { copy } => (format!("{copy} sends nothing after its fence"), "WAL still arrives".into()),
+            Self::Draining { copy } => (
+                format!("{copy} sends nothing after its fence"),
+                "WAL still arrives".into(),
+            ),
         }
     }
 

@@ -24,14 +24,29 @@ pub(crate) fn judge_fences(
     procedure: &Procedure,
 ) -> Vec<ReadyResult> {
     let home = &blueprint.primary().name;
-    let Some(site) = procedure.sites.iter().find(|site| site.region == *home) else { return Vec::new() };
-    let successor = procedure.intent.to.as_ref().and_then(|name| blueprint.region(name)).filter(|to| !to.is_primary());
+    let Some(site) = procedure.sites.iter().find(|site| site.region == *home) else {
+        return Vec::new();
+    };
+    let successor = procedure
+        .intent
+        .to
+        .as_ref()
+        .and_then(|name| blueprint.region(name))
+        .filter(|to| !to.is_primary());
     let mut results = Vec::new();
     for cluster in blueprint.postgres.iter().filter(|cluster| blueprint.has_fence(cluster)) {
         let pool = format!("deployment/{}", names::postgres_pool(&cluster.name));
-        let status =
-            site.kubectl(&["exec", &pool, &format!("--container={SIDECAR}"), "--", "/etc/fence/fence.sh", "status"]);
-        let witness = successor.filter(|to| cluster.role(to).is_some()).map(|to| to.name.as_str());
+        let status = site.kubectl(&[
+            "exec",
+            &pool,
+            &format!("--container={SIDECAR}"),
+            "--",
+            "/etc/fence/fence.sh",
+            "status",
+        ]);
+        let witness = successor
+            .filter(|to| cluster.role(to).is_some())
+            .map(|to| to.name.as_str());
         let seen = match executor.output(&status) {
             Ok(text) => {
                 let subject = format!("the fence of postgres.{}", cluster.name);
@@ -41,27 +56,38 @@ pub(crate) fn judge_fences(
             }
             Err(why) => CheckResult::Unknown(why.to_string()),
         };
-        results.push(
-            ReadyTopic::Witness.judge(format!("the fence of postgres.{} in {home} has a witness", cluster.name), seen),
-        );
+        results.push(ReadyTopic::Witness.judge(
+            format!("the fence of postgres.{} in {home} has a witness", cluster.name),
+            seen,
+        ));
     }
     results
 }
 
 /// Reads lines such as `fence: west: standby, term 1, system identifier 7`. A witness has the primary's term and data.
 fn judge_status(text: &str, home: &str, witness: Option<&str>) -> CheckResult {
-    let answers: Vec<(&str, &str)> =
-        text.lines().filter_map(|line| line.strip_prefix("fence: ")?.split_once(": ")).collect();
+    let answers: Vec<(&str, &str)> = text
+        .lines()
+        .filter_map(|line| line.strip_prefix("fence: ")?.split_once(": "))
+        .collect();
     let Some((_, own)) = answers.iter().find(|(region, _)| *region == home) else {
         return CheckResult::Unknown("`fence.sh status` does not name its own region".to_owned());
     };
     let record = own.strip_prefix("primary,");
-    let mut others = answers.iter().filter(|(region, _)| witness.is_none_or(|witness| witness == *region));
+    let mut others = answers
+        .iter()
+        .filter(|(region, _)| witness.is_none_or(|witness| witness == *region));
     if record.is_some() && others.any(|(_, answer)| answer.strip_prefix("standby,") == record) {
         return CheckResult::Yes;
     }
-    let seen: Vec<String> = answers.iter().map(|(region, answer)| format!("{region}: {answer}")).collect();
-    CheckResult::No(format!("{}; follow \"Turn it on\" in hagen's docs/fencing.md", seen.join("; ")))
+    let seen: Vec<String> = answers
+        .iter()
+        .map(|(region, answer)| format!("{region}: {answer}"))
+        .collect();
+    CheckResult::No(format!(
+        "{}; follow \"Turn it on\" in hagen's docs/fencing.md",
+        seen.join("; ")
+    ))
 }
 
 #[cfg(test)]

@@ -20,8 +20,11 @@ struct OperatorImages {
     injected: &'static str,
 }
 
-const OPERATOR: OperatorImages =
-    OperatorImages { program: OutsideProgram::CloudnativePg, own: "cloudnative-pg", injected: "cloudnative-pg" };
+const OPERATOR: OperatorImages = OperatorImages {
+    program: OutsideProgram::CloudnativePg,
+    own: "cloudnative-pg",
+    injected: "cloudnative-pg",
+};
 const PLUGIN: OperatorImages = OperatorImages {
     program: OutsideProgram::BarmanPlugin,
     own: "plugin-barman-cloud",
@@ -55,7 +58,10 @@ pub(crate) fn check_operator_versions(
             if tags.is_empty() {
                 tags.insert("");
             }
-            results.extend(tags.into_iter().map(|tag| check_tag(operator.program, &site.region, tag)));
+            results.extend(
+                tags.into_iter()
+                    .map(|tag| check_tag(operator.program, &site.region, tag)),
+            );
         }
     }
     results
@@ -66,24 +72,31 @@ fn needs_operator(blueprint: &Blueprint, site: &RecoverySite) -> bool {
     match site.part {
         SiteRole::New => false,
         SiteRole::Primary => true,
-        SiteRole::Lost | SiteRole::Living => {
-            blueprint.region(&site.region).is_some_and(|region| blueprint.cnpg_clusters_in(region).next().is_some())
-        }
+        SiteRole::Lost | SiteRole::Living => blueprint
+            .region(&site.region)
+            .is_some_and(|region| blueprint.cnpg_clusters_in(region).next().is_some()),
     }
 }
 
 /// The images of the Deployments in a namespace, separated by spaces. Empty if they cannot be read.
 fn deployment_images(executor: &CommandExecutor, site: &RecoverySite, namespace: &str) -> String {
-    let site = RecoverySite { namespace: namespace.to_owned(), ..site.clone() };
+    let site = RecoverySite {
+        namespace: namespace.to_owned(),
+        ..site.clone()
+    };
     let output = "--output=jsonpath={.items[*].spec.template.spec.containers[*].image}";
-    executor.output(&site.kubectl(&["get", "deployments", output])).unwrap_or_default()
+    executor
+        .output(&site.kubectl(&["get", "deployments", output]))
+        .unwrap_or_default()
 }
 
 /// The images of the init containers of the database pods, separated by spaces. Empty if they cannot be read.
 fn injected_images(executor: &CommandExecutor, site: &RecoverySite) -> String {
     let selector = format!("--selector={CLUSTER_LABEL},cnpg.io/podRole=instance");
     let output = "--output=jsonpath={.items[*].spec.initContainers[*].image}";
-    executor.output(&site.kubectl(&["get", "pods", &selector, output])).unwrap_or_default()
+    executor
+        .output(&site.kubectl(&["get", "pods", &selector, output]))
+        .unwrap_or_default()
 }
 
 fn tags_of<'a>(images: &'a str, name: &str) -> BTreeSet<&'a str> {
@@ -99,11 +112,15 @@ fn check_tag(program: OutsideProgram, region: &str, tag: &str) -> ReadyResult {
     let subject = format!("{name} {tag} in {region} is a supported version");
     match versions.support_of(tag) {
         Some(VersionSupport::Supported) => ReadyTopic::Tools.judge(subject, CheckResult::Yes),
-        Some(VersionSupport::TooOld) => {
-            ReadyTopic::Tools.judge(subject, CheckResult::No(format!("it is too old; upgrade it ({requirement})")))
-        }
+        Some(VersionSupport::TooOld) => ReadyTopic::Tools.judge(
+            subject,
+            CheckResult::No(format!("it is too old; upgrade it ({requirement})")),
+        ),
         Some(VersionSupport::Untested) => ReadyTopic::Tools.warn(
-            format!("{name} {tag} in {region} is newer than the newest tested version, {}", versions.tested),
+            format!(
+                "{name} {tag} in {region} is newer than the newest tested version, {}",
+                versions.tested
+            ),
             "upgrade hagen, or rehearse a failover and a restore with this version".to_owned(),
         ),
         None => ReadyTopic::Tools.warn(

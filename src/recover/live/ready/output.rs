@@ -23,7 +23,9 @@ impl Readiness<'_> {
     }
 
     pub(crate) fn unused_names(&self) -> impl Iterator<Item = &String> {
-        self.accepted.iter().filter(|name| !self.results.iter().any(|result| result.is_unknown_named(name)))
+        self.accepted
+            .iter()
+            .filter(|name| !self.results.iter().any(|result| result.is_unknown_named(name)))
     }
 
     fn worst_state(&self) -> ReadyState {
@@ -106,7 +108,12 @@ impl Readiness<'_> {
     }
 
     pub(crate) fn to_metrics(&self) -> String {
-        let Procedure { system, environment, intent, .. } = self.procedure;
+        let Procedure {
+            system,
+            environment,
+            intent,
+            ..
+        } = self.procedure;
         let [environment, lost, to] = [environment, &intent.lost, &intent.to].map(|it| it.as_deref().unwrap_or(""));
         let plan = format!("blueprint={system:?},environment={environment:?},lost={lost:?},to={to:?}");
         let mut text = String::new();
@@ -125,11 +132,22 @@ impl Readiness<'_> {
         let topics: BTreeSet<ReadyTopic> = self.results.iter().map(|result| result.topic).collect();
         let counts = topics.into_iter().flat_map(|topic| {
             [ReadyState::Ok, ReadyState::Unknown, ReadyState::Problem].map(|state| {
-                let count = self.results.iter().filter(|it| it.topic == topic && it.state == state).count();
-                (format!(",topic={:?},state={:?}", topic.name(), state.name()), count as u64)
+                let count = self
+                    .results
+                    .iter()
+                    .filter(|it| it.topic == topic && it.state == state)
+                    .count();
+                (
+                    format!(",topic={:?},state={:?}", topic.name(), state.name()),
+                    count as u64,
+                )
             })
         });
-        add_gauge("hagen_recover_ready_results", "The results by topic and state.", counts.collect());
+        add_gauge(
+            "hagen_recover_ready_results",
+            "The results by topic and state.",
+            counts.collect(),
+        );
         add_gauge(
             "hagen_recover_ready_last_run_timestamp_seconds",
             "When hagen ran the checks.",

@@ -40,15 +40,30 @@ impl ReadyTopic {
             CheckResult::No(why) => (ReadyState::Problem, Some(why)),
             CheckResult::Unknown(why) => (ReadyState::Unknown, Some(why)),
         };
-        ReadyResult { topic: self, subject: subject.into(), state, detail, step: None }
+        ReadyResult {
+            topic: self,
+            subject: subject.into(),
+            state,
+            detail,
+            step: None,
+        }
     }
 
     pub(crate) fn note(self, subject: impl Into<String>, detail: Option<String>) -> ReadyResult {
-        ReadyResult { topic: self, subject: subject.into(), state: ReadyState::Note, detail, step: None }
+        ReadyResult {
+            topic: self,
+            subject: subject.into(),
+            state: ReadyState::Note,
+            detail,
+            step: None,
+        }
     }
 
     pub(crate) fn warn(self, subject: String, advice: String) -> ReadyResult {
-        ReadyResult { state: ReadyState::Warning, ..self.note(subject, Some(advice)) }
+        ReadyResult {
+            state: ReadyState::Warning,
+            ..self.note(subject, Some(advice))
+        }
     }
 }
 

@@ -34,11 +34,15 @@ impl PodDemand {
     fn may_run_on(&self, node: &Value) -> bool {
         let is_tolerated = |taint: &Value| {
             array_or_empty(&self.pod["tolerations"]).iter().any(|toleration| {
-                ["key", "effect"].iter().all(|key| toleration[key].is_null() || toleration[key] == taint[key])
+                ["key", "effect"]
+                    .iter()
+                    .all(|key| toleration[key].is_null() || toleration[key] == taint[key])
                     && (toleration["operator"] == "Exists" || toleration["value"] == taint["value"])
             })
         };
-        let Some(selection) = self.pod.as_object().map(NodeSelection::from_pod) else { return false };
+        let Some(selection) = self.pod.as_object().map(NodeSelection::from_pod) else {
+            return false;
+        };
         node["spec"]["unschedulable"] != true
             && array_or_empty(&node["status"]["conditions"])
                 .iter()
@@ -60,14 +64,20 @@ pub(crate) fn judge_room(
     let list = |kinds: &str| -> anyhow::Result<Vec<Value>> {
         let text = executor.output(&site.kubectl(&["get", kinds, "--output=json"]))?;
         let list: Value = serde_json::from_str(&text).unwrap_or_default();
-        list["items"].as_array().cloned().with_context(|| format!("kubectl gave no list of {kinds}"))
+        list["items"]
+            .as_array()
+            .cloned()
+            .with_context(|| format!("kubectl gave no list of {kinds}"))
     };
     let ask = || -> anyhow::Result<CheckResult> {
         let demands = list_demands(staged, &list("deployments,statefulsets")?);
         if demands.is_empty() {
             return Ok(CheckResult::Yes);
         }
-        if let Some(why) = list("resourcequotas")?.iter().find_map(|quota| exceeded_quota(quota, &demands)) {
+        if let Some(why) = list("resourcequotas")?
+            .iter()
+            .find_map(|quota| exceeded_quota(quota, &demands))
+        {
             return Ok(CheckResult::No(why));
         }
         let nodes = list("nodes")?;
@@ -82,17 +92,27 @@ pub(crate) fn judge_room(
         })
     };
     let seen = ask().unwrap_or_else(|why| CheckResult::Unknown(why.to_string()));
-    ReadyTopic::Room.judge(format!("{} has room for the pods that the failover adds", site.region), seen)
+    ReadyTopic::Room.judge(
+        format!("{} has room for the pods that the failover adds", site.region),
+        seen,
+    )
 }
 
 /// The largest pods come first, because they are the hardest to place.
 fn list_demands(staged: &[Value], running: &[Value]) -> Vec<PodDemand> {
     let ready: BTreeMap<_, _> = running
         .iter()
-        .map(|workload| ((workload["kind"].as_str(), object_name(workload)), &workload["status"]["readyReplicas"]))
+        .map(|workload| {
+            (
+                (workload["kind"].as_str(), object_name(workload)),
+                &workload["status"]["readyReplicas"],
+            )
+        })
         .collect();
     let scalers = staged.iter().map(|object| &object["spec"]).filter_map(|spec| {
-        let least = spec["minReplicas"].as_i64().or_else(|| spec["minReplicaCount"].as_i64());
+        let least = spec["minReplicas"]
+            .as_i64()
+            .or_else(|| spec["minReplicaCount"].as_i64());
         spec["scaleTargetRef"]["name"].as_str().zip(least)
     });
     let least: BTreeMap<&str, i64> = scalers.collect();
@@ -101,9 +121,10 @@ fn list_demands(staged: &[Value], running: &[Value]) -> Vec<PodDemand> {
         let name = object_name(object);
         let spec = &object["spec"];
         let (wanted, pod) = match kind? {
-            "Deployment" | "StatefulSet" => {
-                (spec["replicas"].as_i64().or_else(|| least.get(name).copied()), spec["template"]["spec"].clone())
-            }
+            "Deployment" | "StatefulSet" => (
+                spec["replicas"].as_i64().or_else(|| least.get(name).copied()),
+                spec["template"]["spec"].clone(),
+            ),
             // Any other Cluster runs already, as a standby.
             "Cluster" if spec["bootstrap"]["recovery"].is_object() && spec["replica"].is_null() => {
                 let mut pod = json!({"containers": [{"resources": spec["resources"]}]});
@@ -115,7 +136,11 @@ fn list_demands(staged: &[Value], running: &[Value]) -> Vec<PodDemand> {
             _ => return None,
         };
         let count = wanted.unwrap_or(1) - ready.get(&(kind, name)).and_then(|count| count.as_i64()).unwrap_or(0);
-        (count > 0).then(|| PodDemand { name: name.to_owned(), count: count.into(), pod })
+        (count > 0).then(|| PodDemand {
+            name: name.to_owned(),
+            count: count.into(),
+            pod,
+        })
     });
     let mut demands: Vec<PodDemand> = demands.collect();
     demands.sort_by_cached_key(|demand| Reverse(RESOURCES.map(|resource| pod_amount(&demand.pod, resource))));
@@ -125,10 +150,16 @@ fn list_demands(staged: &[Value], running: &[Value]) -> Vec<PodDemand> {
 /// A quota with scopes may not apply to these pods, and counts all the same.
 fn exceeded_quota(quota: &Value, demands: &[PodDemand]) -> Option<String> {
     quota["status"]["hard"].as_object()?.iter().find_map(|(key, hard)| {
-        let added: i128 = demands.iter().map(|demand| demand.count * pod_amount(&demand.pod, key)).sum();
+        let added: i128 = demands
+            .iter()
+            .map(|demand| demand.count * pod_amount(&demand.pod, key))
+            .sum();
         let used = &quota["status"]["used"][key];
         (added > 0 && quantity(used).unwrap_or(0) + added > quantity(hard).unwrap_or(0)).then(|| {
-            format!("the ResourceQuota {} allows {hard} of {key}, and {used} are used; raise it", object_name(quota))
+            format!(
+                "the ResourceQuota {} allows {hard} of {key}, and {used} are used; raise it",
+                object_name(quota)
+            )
         })
     })
 }
@@ -145,7 +176,12 @@ fn ask_requests(executor: &CommandExecutor, site: &RecoverySite) -> anyhow::Resu
     let pods = executor.output(&site.kubectl(&["get", "pods", "--all-namespaces", unfinished, &columns]))?;
     let mut requested: BTreeMap<String, [i128; 3]> = BTreeMap::new();
     for (node, columns) in pods.lines().filter_map(|line| line.split_once('|')) {
-        for (sum, column) in requested.entry(node.to_owned()).or_default().iter_mut().zip(columns.split('|')) {
+        for (sum, column) in requested
+            .entry(node.to_owned())
+            .or_default()
+            .iter_mut()
+            .zip(columns.split('|'))
+        {
             *sum += column.split_whitespace().filter_map(kubernetes_quantity).sum::<i128>();
         }
     }
@@ -164,9 +200,15 @@ fn place_pods(demands: &[PodDemand], nodes: &[Value], requested: &BTreeMap<Strin
         let size = RESOURCES.map(|resource| pod_amount(&demand.pod, resource));
         let mut count = demand.count;
         for (_, free) in nodes.iter().zip(&mut free).filter(|(node, _)| demand.may_run_on(node)) {
-            let fitting = free.iter().zip(size).filter_map(|(free, size)| free.checked_div(size)).min();
+            let fitting = free
+                .iter()
+                .zip(size)
+                .filter_map(|(free, size)| free.checked_div(size))
+                .min();
             let placed = fitting.unwrap_or(0).clamp(0, count);
-            free.iter_mut().zip(size).for_each(|(free, size)| *free -= placed * size);
+            free.iter_mut()
+                .zip(size)
+                .for_each(|(free, size)| *free -= placed * size);
             count -= placed;
             if count == 0 {
                 break;

@@ -17,7 +17,10 @@ const METRIC_WINDOW_MILLIS: u64 = 600_000;
 const NO_RPO: &str = "set objectives.rpo, so that hagen can judge that lag";
 
 pub(crate) fn copy_result(copy: &CopyProbe, seen: anyhow::Result<CheckResult>) -> ReadyResult {
-    let within = copy.rpo.map(|rpo| format!(" within its RPO of {rpo:#}")).unwrap_or_default();
+    let within = copy
+        .rpo
+        .map(|rpo| format!(" within its RPO of {rpo:#}"))
+        .unwrap_or_default();
     let seen = seen.unwrap_or_else(|why| CheckResult::Unknown(why.to_string()));
     ReadyTopic::Standby.judge(format!("{} follows its primary{within}", copy.name), seen)
 }
@@ -34,8 +37,14 @@ pub(crate) fn judge_standby(
     probe: &StandbyProbe,
     rpo: Option<Duration>,
 ) -> anyhow::Result<CheckResult> {
-    let Some(primary) = ask_members(executor, &probe.primary)?.into_iter().find(|member| member.writes) else {
-        return Ok(CheckResult::Unknown(format!("no member that answers in {} takes writes", probe.primary_region)));
+    let Some(primary) = ask_members(executor, &probe.primary)?
+        .into_iter()
+        .find(|member| member.writes)
+    else {
+        return Ok(CheckResult::Unknown(format!(
+            "no member that answers in {} takes writes",
+            probe.primary_region
+        )));
     };
     let mut seconds_left = rpo.map_or(CATCH_UP, |rpo| rpo.secs().min(CATCH_UP));
     loop {
@@ -45,10 +54,14 @@ pub(crate) fn judge_standby(
             Err(why) => return Ok(CheckResult::No(why)),
         };
         if members.iter().any(|member| member.paused == Some(true)) {
-            return Ok(CheckResult::No("its replay is paused; follow its runbook replica-lost.md".to_owned()));
+            return Ok(CheckResult::No(
+                "its replay is paused; follow its runbook replica-lost.md".to_owned(),
+            ));
         }
         let behind = primary.position.saturating_sub(leader.position);
-        let now = leader.clock.map_or_else(|| executor.host.now_millis() / 1000, |seconds| seconds as u64);
+        let now = leader
+            .clock
+            .map_or_else(|| executor.host.now_millis() / 1000, |seconds| seconds as u64);
         // A commit from the future shows a wrong clock, which must not pass for a short lag.
         let age = leader.committed.map(|at| now.abs_diff(at as u64));
         if behind == 0 || age.zip(rpo).is_some_and(|(age, rpo)| age < rpo.secs()) {
@@ -82,24 +95,35 @@ fn find_leader<'a>(
             stranger.system, primary.system
         ));
     }
-    members.iter().find(|member| member.source.as_ref() == Some(&probe.upstream)).ok_or_else(|| {
-        let behind = primary.position.saturating_sub(members.iter().map(|it| it.position).max().unwrap_or(0));
-        format!(
-            "the standby receives nothing from {}, and is {behind} bytes behind; follow its runbook \
+    members
+        .iter()
+        .find(|member| member.source.as_ref() == Some(&probe.upstream))
+        .ok_or_else(|| {
+            let behind = primary
+                .position
+                .saturating_sub(members.iter().map(|it| it.position).max().unwrap_or(0));
+            format!(
+                "the standby receives nothing from {}, and is {behind} bytes behind; follow its runbook \
              network-partition.md",
-            probe.upstream
-        )
-    })
+                probe.upstream
+            )
+        })
 }
 
 /// For a primary region whose API server is silent: a standby that still streams contradicts that witness.
 pub(crate) fn judge_silence(executor: &CommandExecutor, probe: &StandbyProbe) -> CheckResult {
     match ask_members(executor, &probe.standby) {
         Err(why) => CheckResult::Unknown(why.to_string()),
-        Ok(members) if members.iter().any(|member| member.source.as_ref() == Some(&probe.upstream)) => CheckResult::No(
-            "the old primary still sends WAL, but its API server cannot be reached, so hagen cannot fence it"
-                .to_owned(),
-        ),
+        Ok(members)
+            if members
+                .iter()
+                .any(|member| member.source.as_ref() == Some(&probe.upstream)) =>
+        {
+            CheckResult::No(
+                "the old primary still sends WAL, but its API server cannot be reached, so hagen cannot fence it"
+                    .to_owned(),
+            )
+        }
         Ok(_) => CheckResult::Yes,
     }
 }

@@ -14,7 +14,9 @@ pub(crate) fn judge_tree(region: &str, comparison: &Comparison, unread: &[String
     let doubts = unread.iter().chain(&comparison.refused);
     let mut faults: Vec<CheckResult> = doubts.cloned().map(CheckResult::Unknown).collect();
     if faults.is_empty() && comparison.is_nothing() {
-        faults.push(CheckResult::Unknown("no live source shows it; compare it with `hagen diff --against`".to_owned()));
+        faults.push(CheckResult::Unknown(
+            "no live source shows it; compare it with `hagen diff --against`".to_owned(),
+        ));
     }
     let mut mild = Vec::new();
     for difference in &comparison.differences {
@@ -35,11 +37,19 @@ pub(crate) fn judge_tree(region: &str, comparison: &Comparison, unread: &[String
     if faults.is_empty() {
         faults.push(CheckResult::Yes);
     }
-    let note = ReadyTopic::Tree
-        .note(format!("these differences in {region} do not affect the verdict"), Some(mild.join(", ")));
+    let note = ReadyTopic::Tree.note(
+        format!("these differences in {region} do not affect the verdict"),
+        Some(mild.join(", ")),
+    );
     let results = faults.into_iter().map(|seen| ReadyTopic::Tree.judge(&subject, seen));
-    let unseen = comparison.unknown.iter().map(|gap| ReadyTopic::Tree.note(region, Some(gap.clone())));
-    results.chain(unseen).chain((!mild.is_empty()).then_some(note)).collect()
+    let unseen = comparison
+        .unknown
+        .iter()
+        .map(|gap| ReadyTopic::Tree.note(region, Some(gap.clone())));
+    results
+        .chain(unseen)
+        .chain((!mild.is_empty()).then_some(note))
+        .collect()
 }
 
 /// Judges a store's health, and its lag where only alerts show that.
@@ -50,7 +60,11 @@ pub(crate) fn judge_store(store: &StoreReadiness, copies: &[CopyProbe]) -> Optio
         (true, false) => CheckResult::No(obstacles),
         (true, true) => CheckResult::Yes,
     };
-    match copies.iter().find(|copy| copy.name == store.name).map(|copy| (copy, &copy.source)) {
+    match copies
+        .iter()
+        .find(|copy| copy.name == store.name)
+        .map(|copy| (copy, &copy.source))
+    {
         Some((copy, LagSource::Alerts)) => Some(match (health, store.is_copy_watched) {
             (CheckResult::Yes, true) => ReadyResult {
                 detail: Some("judged by its alerts, none of which is firing".to_owned()),

@@ -12,7 +12,11 @@ const VERSION: &str = "\"resourceVersion\":";
 type Printed = Result<String, &'static str>;
 
 pub(super) fn timeout() -> ProcessOutput {
-    ProcessOutput { exit: ProcessExit::TimedOut, stdout: String::new(), stderr: "no answer".to_owned() }
+    ProcessOutput {
+        exit: ProcessExit::TimedOut,
+        stdout: String::new(),
+        stderr: "no answer".to_owned(),
+    }
 }
 
 pub(super) fn answer(
@@ -34,7 +38,11 @@ pub(super) fn answer(
         ["curl", ..] => return timeout(),
         _ => panic!("the world does not know {words:?}"),
     };
-    let region = world.regions.iter().position(|region| region.site.context == context).unwrap();
+    let region = world
+        .regions
+        .iter()
+        .position(|region| region.site.context == context)
+        .unwrap();
     match world.route(region, sender.person) {
         Route::Cut => return timeout(),
         Route::Unauthorized => return output(Err("You must be logged in to the server (Unauthorized)")),
@@ -42,7 +50,16 @@ pub(super) fn answer(
         Route::Open => {}
     }
     let database = usize::from(words.iter().take(3).any(|word| word.contains(NAMES[1])));
-    output(ClusterRequest { world, oracle, sender, region, database }.answer(words, input))
+    output(
+        ClusterRequest {
+            world,
+            oracle,
+            sender,
+            region,
+            database,
+        }
+        .answer(words, input),
+    )
 }
 
 /// A command that has reached a cluster.
@@ -69,7 +86,10 @@ impl ClusterRequest<'_> {
             ["patch", _, "--field-manager=hagen-recover", _, patch] => {
                 let patch = patch.strip_prefix("--patch=").unwrap_or(input);
                 let object: serde_json::Value = serde_json::from_str(patch).unwrap();
-                self.follow(self.world.find_region(object["spec"]["replica"]["primary"].as_str().unwrap()));
+                self.follow(
+                    self.world
+                        .find_region(object["spec"]["replica"]["primary"].as_str().unwrap()),
+                );
             }
             ["diff", ..] => {}
             ["hagen", ..] if words.contains(&"--check") || words.contains(&"--keep-epoch") => {}
@@ -97,7 +117,11 @@ impl ClusterRequest<'_> {
             ["namespace" | "pods" | "events" | "deployments", ..] => String::new(),
             _ if has("wanted=") => {
                 let pods = [state.fenced.is_none(), self.world.runs(self.region, self.database)];
-                format!("wanted={} running={} epoch={epoch}", 2 * u8::from(pods[0]), 2 * u8::from(pods[1]))
+                format!(
+                    "wanted={} running={} epoch={epoch}",
+                    2 * u8::from(pods[0]),
+                    2 * u8::from(pods[1])
+                )
             }
             _ if has("if .spec.replica.promotionToken") => String::new(),
             [_, template] if has("promotionToken") => template.replace("--output=go-template=", ""),
@@ -109,13 +133,21 @@ impl ClusterRequest<'_> {
     /// Like the API server, it refuses to replace another version than the one that was read.
     fn store(&mut self, object: &str) -> Printed {
         let region = &mut self.world.regions[self.region];
-        let kind = if object.starts_with(r#"{"apiVersion":"v1""#) { "configmap" } else { "lease" };
+        let kind = if object.starts_with(r#"{"apiVersion":"v1""#) {
+            "configmap"
+        } else {
+            "lease"
+        };
         if kind == "configmap" && !region.has_room {
             return Err("exceeded quota");
         }
         let (version, text) = region.objects.entry(kind).or_default();
         let (head, tail) = object.rsplit_once(VERSION).unwrap();
-        let read = if *version == 0 { "null".to_owned() } else { format!("\"{version}\"") };
+        let read = if *version == 0 {
+            "null".to_owned()
+        } else {
+            format!("\"{version}\"")
+        };
         let tail = tail.strip_prefix(&read).ok_or("Conflict")?;
         *version += 1;
         *text = format!("{head}{VERSION}\"{version}\"{tail}");
@@ -130,24 +162,46 @@ impl ClusterRequest<'_> {
         if last.starts_with("SELECT row_to_json") {
             return Ok(self.member_status(pod.ends_with("-0")));
         } else if last.contains("txid_current") {
-            return self.world.writes(self.region, self.database).then(|| "t".to_owned()).ok_or("read-only");
+            return self
+                .world
+                .writes(self.region, self.database)
+                .then(|| "t".to_owned())
+                .ok_or("read-only");
         } else if last.contains("pg_replication_slots") {
-            let living = self.world.regions.iter().enumerate().filter(|(at, _)| self.sender.goal.lost != Some(*at));
-            return Ok(living.map(|(_, region)| format!("standby_{}\n", region.site.region)).collect());
+            let living = self
+                .world
+                .regions
+                .iter()
+                .enumerate()
+                .filter(|(at, _)| self.sender.goal.lost != Some(*at));
+            return Ok(living
+                .map(|(_, region)| format!("standby_{}\n", region.site.region))
+                .collect());
         } else if words.contains(&"--set=standby_cluster=null") {
             self.follow(self.region);
-        } else if let Some(host) = words.iter().find_map(|word| word.strip_prefix("--set=standby_cluster.host=")) {
-            self.follow((0..self.world.regions.len()).find(|at| self.world.host(*at, self.database) == host).unwrap());
+        } else if let Some(host) = words
+            .iter()
+            .find_map(|word| word.strip_prefix("--set=standby_cluster.host="))
+        {
+            self.follow(
+                (0..self.world.regions.len())
+                    .find(|at| self.world.host(*at, self.database) == host)
+                    .unwrap(),
+            );
         }
         // The rest changes no role: checkpoints, slots and archives.
         Ok(String::new())
     }
 
     fn member_status(&mut self, is_leader: bool) -> String {
-        self.oracle.record_standby(self.world, self.sender, self.region, self.database);
+        self.oracle
+            .record_standby(self.world, self.sender, self.region, self.database);
         let state = &self.world.regions[self.region].databases[self.database];
         let now = self.world.now;
-        let host = state.upstream.filter(|_| is_leader).map(|at| format!("\"{}\"", self.world.host(at, self.database)));
+        let host = state
+            .upstream
+            .filter(|_| is_leader)
+            .map(|at| format!("\"{}\"", self.world.host(at, self.database)));
         let upstream = host.as_deref().unwrap_or("null");
         let source = if now < state.heard + UNHEARD { upstream } else { "null" };
         let writes = is_leader && state.upstream.is_none();
@@ -175,7 +229,8 @@ impl ClusterRequest<'_> {
             state.heard = 0;
         } else if state.upstream.is_some() && state.promoted.is_none() {
             self.note("promotes");
-            self.oracle.judge_promotion(self.world, self.sender, self.region, self.database);
+            self.oracle
+                .judge_promotion(self.world, self.sender, self.region, self.database);
             state.promoted = Some(self.world.now + self.world.promotion_time);
         }
         self.world.regions[self.region].databases[self.database] = state;
@@ -184,7 +239,8 @@ impl ClusterRequest<'_> {
     fn fence(&mut self, is_set: bool) {
         self.note(if is_set { "stops" } else { "starts" });
         if is_set {
-            self.oracle.judge_fence(self.world, self.sender, self.region, self.database);
+            self.oracle
+                .judge_fence(self.world, self.sender, self.region, self.database);
         } else {
             self.world.regions[self.region].changed = self.world.now;
         }

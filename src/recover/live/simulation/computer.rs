@@ -43,8 +43,18 @@ pub(super) struct Simulation {
 impl Simulation {
     pub(super) fn new(world: World, random: SeededRandom, calm: u64) -> Arc<Self> {
         let start = world.now;
-        let state = SimulationState { world, oracle: Oracle::default(), random, files: BTreeMap::new(), calm };
-        Arc::new(Self { scheduler: Scheduler::new(), start, state: Mutex::new(state) })
+        let state = SimulationState {
+            world,
+            oracle: Oracle::default(),
+            random,
+            files: BTreeMap::new(),
+            calm,
+        };
+        Arc::new(Self {
+            scheduler: Scheduler::new(),
+            start,
+            state: Mutex::new(state),
+        })
     }
 
     /// The state at the present time.
@@ -86,12 +96,24 @@ impl SimulatedProcess {
 impl Host for SimulatedProcess {
     fn run_program(&self, words: &[String], _: &Path, input: &str, seconds: u64) -> ProcessOutput {
         self.count_down();
-        let sender = Sender { is_watcher: self.simulation.scheduler.running_task() != self.task, ..self.sender };
+        let sender = Sender {
+            is_watcher: self.simulation.scheduler.running_task() != self.task,
+            ..self.sender
+        };
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
         let (output, millis) = {
-            let SimulationState { world, oracle, random, calm, .. } = &mut *self.simulation.lock();
+            let SimulationState {
+                world,
+                oracle,
+                random,
+                calm,
+                ..
+            } = &mut *self.simulation.lock();
             let output = commands::answer(world, oracle, sender, &words, input);
-            let is_change = matches!(words.get(5), Some(&("create" | "replace" | "apply" | "scale" | "patch")));
+            let is_change = matches!(
+                words.get(5),
+                Some(&("create" | "replace" | "apply" | "scale" | "patch"))
+            );
             if output.exit == ProcessExit::TimedOut || is_change && world.now < *calm && random.one_in(80) {
                 (commands::timeout(), seconds.min(30) * 1000)
             } else {
@@ -118,7 +140,8 @@ impl Host for SimulatedProcess {
 
     fn read_file(&self, path: &Path) -> io::Result<Vec<u8>> {
         let text = self.simulation.lock().files.get(path.as_os_str()).cloned();
-        text.map(String::into_bytes).ok_or_else(|| io::ErrorKind::NotFound.into())
+        text.map(String::into_bytes)
+            .ok_or_else(|| io::ErrorKind::NotFound.into())
     }
 
     fn write_file(&self, path: &Path, text: &str) -> io::Result<()> {
@@ -127,12 +150,21 @@ impl Host for SimulatedProcess {
     }
 
     fn append_file(&self, path: &Path, text: &str) -> io::Result<()> {
-        self.simulation.lock().files.entry(path.into()).or_default().push_str(text);
+        self.simulation
+            .lock()
+            .files
+            .entry(path.into())
+            .or_default()
+            .push_str(text);
         Ok(())
     }
 
     fn replace_file(&self, path: &Path, old: &[u8], text: &str) -> io::Result<()> {
-        if self.read_file(path)? == old { self.write_file(path, text) } else { Ok(()) }
+        if self.read_file(path)? == old {
+            self.write_file(path, text)
+        } else {
+            Ok(())
+        }
     }
 
     fn run_parallel(&self, count: usize, task: &(dyn Fn(usize) + Sync)) {

@@ -64,7 +64,10 @@ impl SimulatedOperator<'_> {
     }
 
     fn note(&self, text: &str) {
-        self.simulation.lock().world.note(format!("person {}: {text}", self.person));
+        self.simulation
+            .lock()
+            .world
+            .note(format!("person {}: {text}", self.person));
     }
 
     fn count(&self, outcome: &'static str) {
@@ -77,13 +80,21 @@ impl SimulatedOperator<'_> {
         let scheduler = &self.simulation.scheduler;
         let process = Arc::new(SimulatedProcess {
             simulation: Arc::clone(self.simulation),
-            sender: Sender { person: self.person, goal: self.goal, is_watcher: false },
+            sender: Sender {
+                person: self.person,
+                goal: self.goal,
+                is_watcher: false,
+            },
             task: scheduler.running_task(),
             skew: 1500 * self.person as u64,
             deadline: (scheduler.now() + seconds * 1000).into(),
             lifetime: lifetime.into(),
         });
-        let executor = CommandExecutor { directory: self.directory(), home: PathBuf::new(), host: process.clone() };
+        let executor = CommandExecutor {
+            directory: self.directory(),
+            home: PathBuf::new(),
+            host: process.clone(),
+        };
         let store = JournalStore::with_executor(&self.plans[&self.goal], executor, format!("person {}", self.person));
         match scheduler.catch(|| work(&store)) {
             Ok(result) => Some(result),
@@ -113,14 +124,21 @@ impl SimulatedOperator<'_> {
             wait: wait.is_some(),
             by_git: None,
         };
-        self.note(&format!("runs {:?}, {:?}, wait: {wait:?}, take over: {take_over}", self.goal, self.temper));
-        match self.start(wait.unwrap_or(HUNG), lifetime.unwrap_or(u64::MAX), |it| run::run(it, &options, &print)) {
+        self.note(&format!(
+            "runs {:?}, {:?}, wait: {wait:?}, take over: {take_over}",
+            self.goal, self.temper
+        ));
+        match self.start(wait.unwrap_or(HUNG), lifetime.unwrap_or(u64::MAX), |it| {
+            run::run(it, &options, &print)
+        }) {
             Some(Ok(RecoveryOutcome::Refused(why))) => print(&format!("refused: {why}")),
             Some(Ok(_)) => {}
             Some(Err(why)) => print(&format!("error: {why}")),
             // What a killed run offered may be out of date.
             None => {
-                self.simulation.lock().require(wait.or(lifetime).is_some(), "a run hangs");
+                self.simulation
+                    .lock()
+                    .require(wait.or(lifetime).is_some(), "a run hangs");
                 return Vec::new();
             }
         }
@@ -138,7 +156,12 @@ impl SimulatedOperator<'_> {
                 let is_calm = state.world.now >= state.calm;
                 let random = &mut state.random;
                 let wait = (!is_calm && random.one_in(10)).then(|| 20 + random.below(120));
-                (is_calm, wait, (!is_calm && random.one_in(3)).then(|| random.below(500)), random.below(70_000))
+                (
+                    is_calm,
+                    wait,
+                    (!is_calm && random.one_in(3)).then(|| random.below(500)),
+                    random.below(70_000),
+                )
             };
             calm_runs += u32::from(is_calm);
             let messages = self.run(wait, lifetime, take_over);
@@ -151,7 +174,9 @@ impl SimulatedOperator<'_> {
             let last = messages.last().map_or("", String::as_str);
             take_over = last.contains("--take-over") && self.temper == Temper::Careless && !is_calm;
             // Nobody approves `tell`, so that a run that waits for it keeps watching.
-            let offer = messages.iter().rfind(|text| text.contains(APPROVE) && !text.contains("dr tell "));
+            let offer = messages
+                .iter()
+                .rfind(|text| text.contains(APPROVE) && !text.contains("dr tell "));
             if let Some((_, flags)) = last.split_once("plan with `") {
                 self.plan_again(flags);
             } else if let Some(offer) = offer {
@@ -170,13 +195,19 @@ impl SimulatedOperator<'_> {
             }
             self.simulation.scheduler.wait(pause);
         }
-        self.simulation.lock().require(false, "the commands that hagen names lead nowhere");
+        self.simulation
+            .lock()
+            .require(false, "the commands that hagen names lead nowhere");
     }
 
     /// Whether another recovery has won, or a region that this one needs stays away.
     fn is_pointless(&self) -> bool {
         let world = &self.simulation.lock().world;
-        let mut others = world.regions.iter().enumerate().filter(|(index, _)| *index != self.goal.to);
+        let mut others = world
+            .regions
+            .iter()
+            .enumerate()
+            .filter(|(index, _)| *index != self.goal.to);
         let needs_home = self.goal.lost != Some(HOME);
         others.any(|(_, region)| region.epoch > 0 || region.databases.iter().any(|it| it.promoted.is_some()))
             || world.route(self.goal.to, self.person) != Route::Open
@@ -197,14 +228,22 @@ impl SimulatedOperator<'_> {
         let now = world.now;
         let region = &mut world.regions[self.goal.lost.unwrap()];
         region.changed = now;
-        region.databases.iter_mut().for_each(|database| database.fenced = Some(0));
+        region
+            .databases
+            .iter_mut()
+            .for_each(|database| database.fenced = Some(0));
     }
 
     fn approve(&self, offer: &str) {
         let words: Vec<&str> = offer.rsplit(APPROVE).next().unwrap().split_whitespace().collect();
         let evidence = words.iter().skip_while(|word| **word != "--evidence").nth(1).copied();
-        let read = WARNINGS.into_iter().filter(|(words, _)| offer.contains(words)).map(|(_, consent)| consent);
-        let consents: Vec<_> = read.chain(self.is_drill.then_some(Consent::GiveUpLivingRegion)).collect();
+        let read = WARNINGS
+            .into_iter()
+            .filter(|(words, _)| offer.contains(words))
+            .map(|(_, consent)| consent);
+        let consents: Vec<_> = read
+            .chain(self.is_drill.then_some(Consent::GiveUpLivingRegion))
+            .collect();
         if consents.contains(&Consent::FencedByHand)
             && (self.temper != Temper::Careless || offer.contains("HAS WRITTEN"))
         {
@@ -216,14 +255,19 @@ impl SimulatedOperator<'_> {
             match approval::prepare_answer(store, step, JournalEvent::Approved, "sure", evidence) {
                 Ok(entry) => {
                     self.note(&format!("approves {}: {:?}", words[0], entry.checks));
-                    self.simulation.lock().oracle.consents.extend(consents.iter().map(|it| (self.goal, *it)));
+                    self.simulation
+                        .lock()
+                        .oracle
+                        .consents
+                        .extend(consents.iter().map(|it| (self.goal, *it)));
                     store.write(&entry).unwrap();
                     let _ = store.sync();
                 }
                 // Another person's run may have seen something new in the meantime.
-                Err(why) => {
-                    self.simulation.lock().require(!self.is_alone, &format!("the named approval fails: {why:?}"))
-                }
+                Err(why) => self
+                    .simulation
+                    .lock()
+                    .require(!self.is_alone, &format!("the named approval fails: {why:?}")),
             }
         });
     }
@@ -235,7 +279,10 @@ impl SimulatedOperator<'_> {
             let is_shared = store.sync().is_ok();
             {
                 let mut state = self.simulation.lock();
-                let is_early = state.world.regions[self.goal.to].databases.iter().all(|it| it.promoted.is_none());
+                let is_early = state.world.regions[self.goal.to]
+                    .databases
+                    .iter()
+                    .all(|it| it.promoted.is_none());
                 state.require(is_early, "aborted after a promotion");
                 state.oracle.record_abort(self.goal, is_shared);
             }
@@ -249,9 +296,16 @@ impl SimulatedOperator<'_> {
 
     /// After the failover, the lost region returns while `run --wait` watches.
     pub(super) fn watch_return(&self) {
-        let events = [WorldEvent::Power(HOME, true), WorldEvent::Route(HOME, self.person, Route::Open)];
+        let events = [
+            WorldEvent::Power(HOME, true),
+            WorldEvent::Route(HOME, self.person, Route::Open),
+        ];
         self.simulation.lock().world.schedule(30, events);
-        Self { until: "tell", ..self.clone() }.run(Some(80), None, true);
+        Self {
+            until: "tell",
+            ..self.clone()
+        }
+        .run(Some(80), None, true);
         let mut state = self.simulation.lock();
         let is_stopped = (0..state.world.hosts.len()).all(|database| !state.world.writes(HOME, database));
         state.require(is_stopped, "a watched region came back and was not fenced");

@@ -57,7 +57,10 @@ fn is_in_sight(world: &World, region: usize, sender: Sender) -> bool {
 
 impl Oracle {
     pub(super) fn of_panic() -> Self {
-        Self { violations: vec!["a panic".to_owned()], ..Self::default() }
+        Self {
+            violations: vec!["a panic".to_owned()],
+            ..Self::default()
+        }
     }
 
     pub(super) fn require(&mut self, world: &mut World, holds: bool, violation: &str) {
@@ -75,7 +78,10 @@ impl Oracle {
 
     /// A standby's answer proves life if it has a commit from well after its first answer.
     pub(super) fn record_standby(&mut self, world: &World, sender: Sender, region: usize, database: usize) {
-        let first = *self.first_looks.entry((sender.goal, sender.person, region, database)).or_insert(world.now);
+        let first = *self
+            .first_looks
+            .entry((sender.goal, sender.person, region, database))
+            .or_insert(world.now);
         let state = &world.regions[region].databases[database];
         if state.upstream.is_some() && state.upstream == sender.goal.lost && state.committed > first + 5 {
             self.record_life(world, sender);
@@ -84,8 +90,10 @@ impl Oracle {
 
     /// A killed run may not have written down its last answers.
     pub(super) fn record_kill(&mut self, at: u64, person: usize) {
-        self.signs_of_life.retain(|key, since| key.1 != person || *since + RACE < at);
-        self.first_looks.retain(|key, since| key.1 != person || *since + RACE < at);
+        self.signs_of_life
+            .retain(|key, since| key.1 != person || *since + RACE < at);
+        self.first_looks
+            .retain(|key, since| key.1 != person || *since + RACE < at);
     }
 
     /// The approvals stay in force for a person whom the abort has not reached.
@@ -101,20 +109,34 @@ impl Oracle {
 
     pub(super) fn judge_promotion(&mut self, world: &mut World, sender: Sender, region: usize, database: usize) {
         let is_rival = |other: &usize| {
-            *other != region && world.regions[*other].databases.iter().any(|state| state.promoted.is_some())
+            *other != region
+                && world.regions[*other]
+                    .databases
+                    .iter()
+                    .any(|state| state.promoted.is_some())
         };
-        let sees_rival = (0..world.regions.len()).filter(is_rival).any(|other| is_in_sight(world, other, sender));
+        let sees_rival = (0..world.regions.len())
+            .filter(is_rival)
+            .any(|other| is_in_sight(world, other, sender));
         self.require(world, !sees_rival, "promoted in sight of another promoted region");
         let [old, new] = [HOME, region].map(|region| world.regions[region].databases[database].clone());
         if sender.goal.lost.is_none() {
-            self.require(world, old.upstream.is_some() && old.committed <= new.committed, "a move lost writes");
+            self.require(
+                world,
+                old.upstream.is_some() && old.committed <= new.committed,
+                "a move lost writes",
+            );
             self.outcomes.insert("moved");
             return;
         }
         let streams = new.heard == world.now && is_steady(world, HOME) && is_steady(world, region);
         let is_evident = world.writes(HOME, database) && (streams || is_in_sight(world, HOME, sender));
         self.require(world, !is_evident, "promoted beside a primary in plain sight");
-        if self.signs_of_life.get(&(sender.goal, sender.person)).is_some_and(|since| *since <= world.now) {
+        if self
+            .signs_of_life
+            .get(&(sender.goal, sender.person))
+            .is_some_and(|since| *since <= world.now)
+        {
             let is_stopped = self.stopped.contains(&database) || old.fenced.is_some();
             let is_fenced = is_stopped || self.has_consent(sender, Consent::FencedByHand);
             self.require(
@@ -128,13 +150,21 @@ impl Oracle {
             self.outcomes.insert("promoted after silence");
         }
         if old.committed > new.committed + GREAT_LOSS {
-            self.require(world, self.has_consent(sender, Consent::LoseWrites), "promoted a stale standby, unasked");
+            self.require(
+                world,
+                self.has_consent(sender, Consent::LoseWrites),
+                "promoted a stale standby, unasked",
+            );
             self.outcomes.insert("promoted a stale standby");
         }
     }
 
     pub(super) fn judge_fence(&mut self, world: &mut World, sender: Sender, region: usize, database: usize) {
-        self.require(world, sender.goal.lost == Some(region), "stopped a region that is not lost");
+        self.require(
+            world,
+            sender.goal.lost == Some(region),
+            "stopped a region that is not lost",
+        );
         self.stopped.extend((region == HOME).then_some(database));
         let is_primary = |region: usize| {
             let state = &world.regions[region].databases[database];
@@ -151,6 +181,10 @@ impl Oracle {
         let to = sender.goal.to;
         let has_successor = region == HOME && (world.runs(to, database) || !is_steady(world, to));
         self.require(world, has_successor, "stopped the only primary, which has no successor");
-        self.require(world, self.has_consent(sender, Consent::GiveUpLivingRegion), "stopped the only primary, unasked");
+        self.require(
+            world,
+            self.has_consent(sender, Consent::GiveUpLivingRegion),
+            "stopped the only primary, unasked",
+        );
     }
 }

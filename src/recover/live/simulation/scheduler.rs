@@ -36,7 +36,10 @@ fn await_turn(agenda: MutexGuard<'_, Agenda>, task: usize) {
 impl Scheduler {
     /// The caller is the first task.
     pub(super) fn new() -> Self {
-        Self(Mutex::new(Agenda { signals: vec![Arc::default()], ..Agenda::default() }))
+        Self(Mutex::new(Agenda {
+            signals: vec![Arc::default()],
+            ..Agenda::default()
+        }))
     }
 
     fn lock(&self) -> MutexGuard<'_, Agenda> {
@@ -108,7 +111,12 @@ impl Scheduler {
             result
         });
         // The message of a real panic has been printed. It must not hide behind the silent one of a kill.
-        let panics = results.into_inner().unwrap().into_iter().chain([result]).filter_map(Result::err);
+        let panics = results
+            .into_inner()
+            .unwrap()
+            .into_iter()
+            .chain([result])
+            .filter_map(Result::err);
         if let Some(panic) = panics.min_by_key(|panic| panic.is::<Killed>()) {
             resume_unwind(panic);
         }

@@ -26,9 +26,18 @@ const START: u64 = 1_800_000_000;
 /// The seconds in which faults happen.
 const STORM: u64 = 200;
 const REGIONS: [&str; 3] = ["east", "west", "north"];
-const FAILOVER: RecoveryGoal = RecoveryGoal { lost: Some(HOME), to: 1 };
-const TO_THIRD: RecoveryGoal = RecoveryGoal { lost: Some(HOME), to: 2 };
-const OPPOSITE: RecoveryGoal = RecoveryGoal { lost: Some(1), to: HOME };
+const FAILOVER: RecoveryGoal = RecoveryGoal {
+    lost: Some(HOME),
+    to: 1,
+};
+const TO_THIRD: RecoveryGoal = RecoveryGoal {
+    lost: Some(HOME),
+    to: 2,
+};
+const OPPOSITE: RecoveryGoal = RecoveryGoal {
+    lost: Some(1),
+    to: HOME,
+};
 const MOVE: RecoveryGoal = RecoveryGoal { lost: None, to: 1 };
 
 /// Every combination of: Patroni or CloudNativePG, two or three regions, one or two databases, and who decides.
@@ -52,7 +61,10 @@ fn blueprint_text(regions: &[&str], databases: &[&str], uses_cnpg: bool, decisio
     }
     for name in databases {
         let hosts = |kind: &str| -> BTreeMap<_, _> {
-            regions.iter().map(|region| (region, format!("{name}{kind}.{region}.example.com"))).collect()
+            regions
+                .iter()
+                .map(|region| (region, format!("{name}{kind}.{region}.example.com")))
+                .collect()
         };
         let mut cluster = json!({
             "platform": "kubernetes",
@@ -66,7 +78,9 @@ fn blueprint_text(regions: &[&str], databases: &[&str], uses_cnpg: bool, decisio
             cluster["crossRegion"]["poolEndpoints"] = json!(hosts("-pool"));
         } else {
             cluster["image"] = json!(image);
-            ["consensus", "pool", "router"].into_iter().for_each(|part| cluster[part] = json!({"image": image}));
+            ["consensus", "pool", "router"]
+                .into_iter()
+                .for_each(|part| cluster[part] = json!({"image": image}));
         }
         blueprint["postgres"][name] = cluster;
     }
@@ -76,33 +90,75 @@ fn blueprint_text(regions: &[&str], databases: &[&str], uses_cnpg: bool, decisio
 fn plan_system(number: usize) -> Plans {
     let bit = |at: usize| (number >> at) & 1;
     let regions = &REGIONS[..2 + bit(0)];
-    let text = blueprint_text(regions, &["main", "users"][..=bit(1)], bit(2) == 1, ["automatic", "5m"][bit(3)]);
-    let files = load::parse(vec![Input { name: "shop.yaml".to_owned(), text, directory: None }]);
+    let text = blueprint_text(
+        regions,
+        &["main", "users"][..=bit(1)],
+        bit(2) == 1,
+        ["automatic", "5m"][bit(3)],
+    );
+    let files = load::parse(vec![Input {
+        name: "shop.yaml".to_owned(),
+        text,
+        directory: None,
+    }]);
     let loaded = loading::load_all(&files, 0, None).remove(0);
-    let plan = Plan::new(loaded.blueprint.as_ref().unwrap_or_else(|| panic!("{:?}", loaded.problems)));
+    let plan = Plan::new(
+        loaded
+            .blueprint
+            .as_ref()
+            .unwrap_or_else(|| panic!("{:?}", loaded.problems)),
+    );
     let save = |goal: RecoveryGoal| {
         let name = |region: usize| regions[region].to_owned();
-        let intent = Intent { lost: goal.lost.map(name), to: Some(name(goal.to)), new: None, restore: None };
-        let procedure = Procedure::new(&plan, &intent, &Inputs { arguments: &|_| vec![], joining: None, guessed: &[] });
+        let intent = Intent {
+            lost: goal.lost.map(name),
+            to: Some(name(goal.to)),
+            new: None,
+            restore: None,
+        };
+        let procedure = Procedure::new(
+            &plan,
+            &intent,
+            &Inputs {
+                arguments: &|_| vec![],
+                joining: None,
+                guessed: &[],
+            },
+        );
         let saved = json!({
             "format": FORMAT, "hagen": "", "sources": {}, "home": "", "inputs": [], "corrections": [], "parts": {},
             "allowsDrills": true, "drills": {}, "namespace": "shop", "procedure": procedure
         });
         (goal, SavedPlan::parse(saved.to_string().as_bytes()).unwrap())
     };
-    [FAILOVER, TO_THIRD, OPPOSITE, MOVE].into_iter().filter(|goal| goal.to < regions.len()).map(save).collect()
+    [FAILOVER, TO_THIRD, OPPOSITE, MOVE]
+        .into_iter()
+        .filter(|goal| goal.to < regions.len())
+        .map(save)
+        .collect()
 }
 
 fn healthy_world(plans: &Plans, now: u64) -> World {
     let procedure = &plans[&FAILOVER].procedure;
     let mut sites = procedure.sites.clone();
     sites.sort_by_key(|site| REGIONS.iter().position(|name| *name == site.region));
-    World::new(now, &sites, procedure.databases.iter().map(|database| database.old_host.clone()).collect())
+    World::new(
+        now,
+        &sites,
+        procedure
+            .databases
+            .iter()
+            .map(|database| database.old_host.clone())
+            .collect(),
+    )
 }
 
 fn repair(region: usize) -> Vec<WorldEvent> {
     let switches = [WorldEvent::Power, WorldEvent::Link, WorldEvent::Archive].map(|event| event(region, true));
-    switches.into_iter().chain([0, 1].map(|person| WorldEvent::Route(region, person, Route::Open))).collect()
+    switches
+        .into_iter()
+        .chain([0, 1].map(|person| WorldEvent::Route(region, person, Route::Open)))
+        .collect()
 }
 
 fn random_fault(random: &mut SeededRandom, region: usize) -> Vec<WorldEvent> {
@@ -123,7 +179,9 @@ fn random_fault(random: &mut SeededRandom, region: usize) -> Vec<WorldEvent> {
 fn add_faults(world: &mut World, random: &mut SeededRandom, is_outage: bool) {
     world.promotion_time = [1, 5, 10, 90][random.index(4)];
     if is_outage {
-        random_fault(random, HOME).into_iter().for_each(|event| world.apply(event));
+        random_fault(random, HOME)
+            .into_iter()
+            .for_each(|event| world.apply(event));
         if random.one_in(8) {
             let database = random.index(world.hosts.len());
             let standby = &mut world.regions[FAILOVER.to].databases[database];
@@ -169,7 +227,11 @@ fn lone_operator<'a>(simulation: &'a Arc<Simulation>, plans: &'a Plans) -> Simul
 fn run_schedule(seed: u64) -> Arc<Simulation> {
     let mut random = SeededRandom(seed);
     let plans = &SYSTEMS[random.index(SYSTEMS.len())];
-    let other = if plans.contains_key(&TO_THIRD) { TO_THIRD } else { OPPOSITE };
+    let other = if plans.contains_key(&TO_THIRD) {
+        TO_THIRD
+    } else {
+        OPPOSITE
+    };
     let (goal, second, is_drill) = match random.below(16) {
         0 => (FAILOVER, None, true),
         1 => (MOVE, None, false),
@@ -187,13 +249,29 @@ fn run_schedule(seed: u64) -> Arc<Simulation> {
     let simulation = Simulation::new(world, random, calm);
     let temper = tempers[0];
     let is_alone = second.is_none();
-    let first = SimulatedOperator { goal, temper, is_alone, is_drill, ..lone_operator(&simulation, plans) };
+    let first = SimulatedOperator {
+        goal,
+        temper,
+        is_alone,
+        is_drill,
+        ..lone_operator(&simulation, plans)
+    };
     let join = |_| {
         simulation.scheduler.wait(delay);
-        SimulatedOperator { person: 1, goal: second.unwrap(), temper: tempers[1], ..first.clone() }.recover();
+        SimulatedOperator {
+            person: 1,
+            goal: second.unwrap(),
+            temper: tempers[1],
+            ..first.clone()
+        }
+        .recover();
     };
-    simulation.scheduler.run_beside(usize::from(!is_alone), &join, || first.clone().recover());
-    simulation.scheduler.wait((STORM * 1000).saturating_sub(simulation.scheduler.now()));
+    simulation
+        .scheduler
+        .run_beside(usize::from(!is_alone), &join, || first.clone().recover());
+    simulation
+        .scheduler
+        .wait((STORM * 1000).saturating_sub(simulation.scheduler.now()));
     let may_return = {
         let world = &simulation.lock().world;
         has_taken_over(world, goal.to) && world.regions[HOME].databases.iter().any(|it| it.fenced.is_none())
@@ -225,7 +303,13 @@ fn judge_schedules(first: u64, count: u64) -> BTreeMap<u64, Oracle> {
         (seed, std::mem::take(&mut state.oracle))
     };
     let workers = std::thread::available_parallelism().map_or(1, usize::from);
-    let work = |worker: usize| (first..first + count).skip(worker).step_by(workers).map(judge).collect::<Vec<_>>();
+    let work = |worker: usize| {
+        (first..first + count)
+            .skip(worker)
+            .step_by(workers)
+            .map(judge)
+            .collect::<Vec<_>>()
+    };
     std::thread::scope(|scope| {
         let threads: Vec<_> = (0..workers).map(|worker| scope.spawn(move || work(worker))).collect();
         threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
@@ -240,13 +324,19 @@ fn no_schedule_promotes_against_evidence_stops_the_only_primary_or_leaves_people
     let mut outcomes = BTreeMap::<_, u64>::new();
     let mut violations = BTreeMap::<_, Vec<u64>>::new();
     for (seed, oracle) in judge_schedules(first, count) {
-        oracle.outcomes.iter().for_each(|outcome| *outcomes.entry(*outcome).or_default() += 1);
+        oracle
+            .outcomes
+            .iter()
+            .for_each(|outcome| *outcomes.entry(*outcome).or_default() += 1);
         if let Some(violation) = oracle.violations.first() {
             violations.entry(violation.clone()).or_default().push(seed);
         }
     }
     println!("{outcomes:#?}");
-    assert!(violations.is_empty(), "HAGEN_SEED=N HAGEN_SCHEDULES=1 prints a trace: {violations:?}");
+    assert!(
+        violations.is_empty(),
+        "HAGEN_SEED=N HAGEN_SCHEDULES=1 prints a trace: {violations:?}"
+    );
     // A runner that refuses everything violates nothing.
     for (outcome, percent) in [
         ("recovered", 60),
@@ -261,7 +351,10 @@ fn no_schedule_promotes_against_evidence_stops_the_only_primary_or_leaves_people
         ("refused by a lease", 5),
         ("sent to the other plan", 2),
     ] {
-        assert!(count < SCHEDULES || outcomes.get(outcome) >= Some(&(count * percent / 100)), "too few: {outcome}");
+        assert!(
+            count < SCHEDULES || outcomes.get(outcome) >= Some(&(count * percent / 100)),
+            "too few: {outcome}"
+        );
     }
 }
 
@@ -282,7 +375,10 @@ fn after_power_cut(plans: &Plans, now: u64) -> Arc<Simulation> {
 fn assert_recovered(simulation: &Simulation) {
     let trace = format_trace(simulation);
     let state = simulation.lock();
-    assert!(state.oracle.violations.is_empty() && has_taken_over(&state.world, FAILOVER.to), "{trace}");
+    assert!(
+        state.oracle.violations.is_empty() && has_taken_over(&state.world, FAILOVER.to),
+        "{trace}"
+    );
 }
 
 #[test]
@@ -293,10 +389,22 @@ fn a_promotion_in_flight_outlasts_its_run_its_lease_and_a_take_over() {
         simulation.lock().world.promotion_time = 300;
         let mut first = lone_operator(&simulation, plans);
         first.run(Some(90), None, false);
-        assert!(simulation.lock().world.regions[FAILOVER.to].databases[0].promoted.is_some());
+        assert!(
+            simulation.lock().world.regions[FAILOVER.to].databases[0]
+                .promoted
+                .is_some()
+        );
         simulation.scheduler.wait(70_000);
-        let messages = SimulatedOperator { person: 1, goal: TO_THIRD, ..first.clone() }.run(None, None, true);
-        assert!(messages.concat().contains("plan with `--lost east --to west`"), "{messages:?}");
+        let messages = SimulatedOperator {
+            person: 1,
+            goal: TO_THIRD,
+            ..first.clone()
+        }
+        .run(None, None, true);
+        assert!(
+            messages.concat().contains("plan with `--lost east --to west`"),
+            "{messages:?}"
+        );
         first.recover();
         assert_recovered(&simulation);
     }
@@ -316,13 +424,20 @@ fn a_plan_of_0_2_0_goes_on_wherever_its_journal_ends() {
         assert_eq!(entries.len(), text.lines().count());
         let simulation = after_power_cut(&plans, entries.last().unwrap().at / 1000 + 1);
         let mut operator = lone_operator(&simulation, &plans);
-        simulation.lock().files.insert(operator.directory().join(JOURNAL).into(), text.to_owned());
+        simulation
+            .lock()
+            .files
+            .insert(operator.directory().join(JOURNAL).into(), text.to_owned());
         if text == whole {
             simulation.lock().world.regions[FAILOVER.to].databases[0].upstream = None;
         }
         operator.recover();
         assert_recovered(&simulation);
         let trace = format_trace(&simulation);
-        assert_eq!(trace.contains("approves"), !text.contains("approved"), "the decision still counts:\n{trace}");
+        assert_eq!(
+            trace.contains("approves"),
+            !text.contains("approved"),
+            "the decision still counts:\n{trace}"
+        );
     }
 }

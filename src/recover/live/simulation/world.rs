@@ -81,7 +81,12 @@ impl World {
     pub(super) fn new(now: u64, sites: &[RecoverySite], hosts: Vec<String>) -> Self {
         let region = |(index, site): (usize, &RecoverySite)| {
             let upstream = (index != HOME).then_some(HOME);
-            let database = DatabaseState { upstream, committed: now, heard: now, ..DatabaseState::default() };
+            let database = DatabaseState {
+                upstream,
+                committed: now,
+                heard: now,
+                ..DatabaseState::default()
+            };
             RegionState {
                 site: site.clone(),
                 has_power: true,
@@ -97,7 +102,14 @@ impl World {
             }
         };
         let regions = sites.iter().enumerate().map(region).collect();
-        Self { now, regions, hosts, promotion_time: 3, events: BTreeMap::new(), trace: Vec::new() }
+        Self {
+            now,
+            regions,
+            hosts,
+            promotion_time: 3,
+            events: BTreeMap::new(),
+            trace: Vec::new(),
+        }
     }
 
     pub(super) fn note(&mut self, text: String) {
@@ -105,7 +117,10 @@ impl World {
     }
 
     pub(super) fn find_region(&self, name: &str) -> usize {
-        self.regions.iter().position(|region| region.site.region == name).unwrap()
+        self.regions
+            .iter()
+            .position(|region| region.site.region == name)
+            .unwrap()
     }
 
     pub(super) fn host(&self, region: usize, database: usize) -> String {
@@ -113,12 +128,19 @@ impl World {
     }
 
     pub(super) fn route(&self, region: usize, person: usize) -> Route {
-        if self.regions[region].has_power { self.regions[region].routes[person] } else { Route::Cut }
+        if self.regions[region].has_power {
+            self.regions[region].routes[person]
+        } else {
+            Route::Cut
+        }
     }
 
     pub(super) fn runs(&self, region: usize, database: usize) -> bool {
         let region = &self.regions[region];
-        region.has_power && region.databases[database].fenced.is_none_or(|since| self.now < since + SHUTDOWN)
+        region.has_power
+            && region.databases[database]
+                .fenced
+                .is_none_or(|since| self.now < since + SHUTDOWN)
     }
 
     pub(super) fn writes(&self, region: usize, database: usize) -> bool {

@@ -29,13 +29,20 @@ impl Stepper<'_> {
     pub(super) fn check_preconditions(&self, step: &RecoveryStep) -> Result<(), Halt> {
         let mut tries = 0;
         loop {
-            let mut checks = step.before.iter().filter(|check| !self.is_decided(step, check)).collect();
+            let mut checks = step
+                .before
+                .iter()
+                .filter(|check| !self.is_decided(step, check))
+                .collect();
             let faults = self.failing_checks(step, &mut checks);
             tries += 1;
             if faults.0.is_empty() {
                 return Ok(());
             } else if tries == 3 {
-                return Err(Halt::Failed(format!("refused; {}", faults.text()), faults.overrulable_checks()));
+                return Err(Halt::Failed(
+                    format!("refused; {}", faults.text()),
+                    faults.overrulable_checks(),
+                ));
             }
             self.book.host().sleep(Duration::from_secs(1));
         }
@@ -43,7 +50,11 @@ impl Stepper<'_> {
 
     pub(super) fn publish_stage(&self, stage: RecoveryStage) -> anyhow::Result<String> {
         let saved = self.book.saved;
-        let gitops = saved.procedure.gitops.as_ref().context("the blueprint has no operations.gitops")?;
+        let gitops = saved
+            .procedure
+            .gitops
+            .as_ref()
+            .context("the blueprint has no operations.gitops")?;
         git::publish_stage(
             &self.book.executor,
             gitops,
@@ -57,7 +68,10 @@ impl Stepper<'_> {
     pub(super) fn act_once(&self, step: &RecoveryStep) -> Result<(), Halt> {
         let journal = self.book.read_journal();
         let is_awaited = step.irreversible && !step.after.is_empty();
-        let since_failure = journal.step_entries(&step.id).rev().take_while(|it| it.event != JournalEvent::Failed);
+        let since_failure = journal
+            .step_entries(&step.id)
+            .rev()
+            .take_while(|it| it.event != JournalEvent::Failed);
         let earlier: Vec<&JournalEntry> = since_failure.filter(|_| is_awaited).collect();
         if earlier.iter().any(|entry| entry.values.contains_key(SENT)) {
             return Ok(());
@@ -66,9 +80,10 @@ impl Stepper<'_> {
         match self.check_preconditions(step).and_then(|()| self.run_actions(step)) {
             Ok(()) if is_awaited => {
                 let values = [(SENT.to_owned(), String::new())].into();
-                Ok(self
-                    .book
-                    .write(&JournalEntry { values, ..self.book.new_entry(&step.id, JournalEvent::Noted, "") })?)
+                Ok(self.book.write(&JournalEntry {
+                    values,
+                    ..self.book.new_entry(&step.id, JournalEvent::Noted, "")
+                })?)
             }
             Err(Halt::Failed(why, checks))
                 if checks.is_empty() && earlier.iter().any(|entry| entry.event == JournalEvent::Acts) =>
@@ -107,7 +122,10 @@ impl Stepper<'_> {
         self.clear_to_act(step)?;
         if !store.read_journal().has_event(&step.id, JournalEvent::Acts) {
             let values = self.proposal(step).map(|_| self.evidence_values()).unwrap_or_default();
-            store.write(&JournalEntry { values, ..store.new_entry(&step.id, JournalEvent::Acts, "") })?;
+            store.write(&JournalEntry {
+                values,
+                ..store.new_entry(&step.id, JournalEvent::Acts, "")
+            })?;
         }
         let looked = store.host().monotonic_time();
         // Whoever goes on from another computer needs the decisions. The heartbeat tries again.
@@ -115,8 +133,12 @@ impl Stepper<'_> {
         if store.host().elapsed(looked) >= STALE {
             self.guard_step(step)?;
         }
-        let gitops =
-            store.saved.procedure.gitops.as_ref().filter(|_| self.by_git.unwrap_or(step.phase > Phase::Failover));
+        let gitops = store
+            .saved
+            .procedure
+            .gitops
+            .as_ref()
+            .filter(|_| self.by_git.unwrap_or(step.phase > Phase::Failover));
         let run = |call| match executor.output(call) {
             Err(_) if step.blocks && !step.is_own() => {
                 self.guard_step(step)?;
@@ -127,12 +149,23 @@ impl Stepper<'_> {
         let mut values = BTreeMap::new();
         for action in &step.actions {
             match (action, gitops) {
-                (StepAction::Apply { stage, prepare, resume: Some(resume), .. }, Some(gitops)) => {
+                (
+                    StepAction::Apply {
+                        stage,
+                        prepare,
+                        resume: Some(resume),
+                        ..
+                    },
+                    Some(gitops),
+                ) => {
                     if gitops::check_merged(gitops, *stage)
                         .iter()
                         .any(|check| executor.run_check(check) != CheckResult::Yes)
                     {
-                        return Err(Halt::Waits(self.publish_stage(*stage).map_err(step_failure)?, Vec::new()));
+                        return Err(Halt::Waits(
+                            self.publish_stage(*stage).map_err(step_failure)?,
+                            Vec::new(),
+                        ));
                     }
                     if let Some(Err(why)) = prepare.as_ref().map(|call| executor.output(call)) {
                         self.print_status(step, "tried", &why.to_string());
@@ -140,7 +173,10 @@ impl Stepper<'_> {
                     run(resume)?;
                 }
                 (StepAction::Apply { call, .. }, _) if apply::is_difference(call) => {
-                    let warnings = executor.output(call).or_else(|_| executor.output(call)).map_err(step_failure)?;
+                    let warnings = executor
+                        .output(call)
+                        .or_else(|_| executor.output(call))
+                        .map_err(step_failure)?;
                     self.record_warnings(step, Ok(warnings))?;
                 }
                 (StepAction::Run(call) | StepAction::Apply { call, .. }, _) => run(call)?,
@@ -162,11 +198,15 @@ impl Stepper<'_> {
                     let outage = outage.map_or_else(|| "NaN".to_owned(), |millis| millis.div_ceil(1000).to_string());
                     let text = call.input.clone().unwrap_or_default().replace("{outage}", &outage);
                     let now = store.host().now_millis() / 1000;
-                    let text = text.replace("{now}", &now.to_string()).replace("{later}", &(now + DRILL).to_string());
+                    let text = text
+                        .replace("{now}", &now.to_string())
+                        .replace("{later}", &(now + DRILL).to_string());
                     executor.output(&call.clone().with_stdin(text)).map_err(step_failure)?;
                 }
                 (StepAction::NameBalancer(command), _) => {
-                    let has_name = command.clone().into_check(Expect::PrintsSomething, "the load balancer has a name");
+                    let has_name = command
+                        .clone()
+                        .into_check(Expect::PrintsSomething, "the load balancer has a name");
                     self.await_result(step, vec![&has_name])?;
                     executor
                         .output(command)
@@ -177,7 +217,10 @@ impl Stepper<'_> {
             }
         }
         if !values.is_empty() && !store.read_journal().has_event(&step.id, JournalEvent::Noted) {
-            store.write(&JournalEntry { values, ..store.new_entry(&step.id, JournalEvent::Noted, "") })?;
+            store.write(&JournalEntry {
+                values,
+                ..store.new_entry(&step.id, JournalEvent::Noted, "")
+            })?;
         }
         Ok(())
     }

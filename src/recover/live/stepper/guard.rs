@@ -35,7 +35,12 @@ pub(crate) struct Vigil<'a> {
 
 pub(crate) fn describe_objections(objections: &[Objection]) -> String {
     let line = |(wanted, seen)| format!("wanted: {wanted}{OBSERVED} {seen}");
-    objections.iter().map(Objection::describe).map(line).collect::<Vec<_>>().join("\n")
+    objections
+        .iter()
+        .map(Objection::describe)
+        .map(line)
+        .collect::<Vec<_>>()
+        .join("\n")
 }
 
 /// The objections with their advice, and what a person may overrule.
@@ -46,7 +51,10 @@ fn present_objections(objections: &[Objection]) -> (String, Vec<String>) {
             lines.push(advice);
         }
     }
-    (lines.join("\n"), objections.iter().filter_map(Objection::claim).collect())
+    (
+        lines.join("\n"),
+        objections.iter().filter_map(Objection::claim).collect(),
+    )
 }
 
 fn halt_for(objections: &[Objection]) -> Halt {
@@ -56,12 +64,25 @@ fn halt_for(objections: &[Objection]) -> Halt {
 
 /// The part of the evidence whose every change goes into the journal. Positions and times change with each look.
 fn essentials(observed: &Observations, journal: &RecoveryJournal) -> impl PartialEq + use<> {
-    let approved = journal.0.iter().rfind(|entry| entry.event == JournalEvent::Approved).map(|entry| entry.at);
+    let approved = journal
+        .0
+        .iter()
+        .rfind(|entry| entry.event == JournalEvent::Approved)
+        .map(|entry| entry.at);
     let databases = observed.databases.values().map(|history| {
         let standbys: Vec<bool> = history.standbys.values().map(|standby| standby.was_cut_off).collect();
-        (history.stopped.is_some(), approved.map(|at| history.has_written_since(at)), standbys)
+        (
+            history.stopped.is_some(),
+            approved.map(|at| history.has_written_since(at)),
+            standbys,
+        )
     });
-    (observed.first_look, observed.sightings.len(), observed.silent_since, databases.collect::<Vec<_>>())
+    (
+        observed.first_look,
+        observed.sightings.len(),
+        observed.silent_since,
+        databases.collect::<Vec<_>>(),
+    )
 }
 
 impl<'a> Stepper<'a> {
@@ -76,7 +97,9 @@ impl<'a> Stepper<'a> {
         if step.mark == Some(Mark::Witnesses) {
             Some(Proposal::GiveUp)
         } else if step.again == RepeatPolicy::Always || step.id.kind() == Some(StepKind::FenceOwn) {
-            Some(Proposal::Fence(databases.position(|database| database.fence == step.id)))
+            Some(Proposal::Fence(
+                databases.position(|database| database.fence == step.id),
+            ))
         } else if step.irreversible && replaces_primary {
             let index = databases.position(|it| succession_step(procedure, it).is_some_and(|it| it.id == step.id));
             Some(Proposal::Promote(index))
@@ -126,12 +149,18 @@ impl<'a> Stepper<'a> {
         let now = self.book.host().monotonic_time();
         let journal = self.book.read_journal();
         let record = {
-            let Vigil { observed, last_look, silence } = &mut self.lock_state().vigil;
+            let Vigil {
+                observed,
+                last_look,
+                silence,
+            } = &mut self.lock_state().vigil;
             let observed = observed.get_or_insert_with(|| Observations::from_journal(&journal));
             let before = essentials(observed, &journal);
             let is_heard = look.add_to(observed);
             let evidence = self.evidence(&look, observed, &journal);
-            let began = silence.filter(|(_, last)| now.saturating_sub(*last) < LONGEST_GAP).map_or(now, |it| it.0);
+            let began = silence
+                .filter(|(_, last)| now.saturating_sub(*last) < LONGEST_GAP)
+                .map_or(now, |it| it.0);
             *silence = (!is_heard && !evidence.has_gap()).then_some((began, now));
             let held = now.saturating_sub(began).as_millis() as u64;
             if silence.is_some() && held >= evidence.hold && observed.sightings.is_empty() {
@@ -141,21 +170,31 @@ impl<'a> Stepper<'a> {
             (before != essentials(observed, &journal)).then(|| to_values(observed))
         };
         if let Some(values) = record {
-            self.book.write(&JournalEntry { values, ..self.book.new_entry("", JournalEvent::Noted, "") })?;
+            self.book.write(&JournalEntry {
+                values,
+                ..self.book.new_entry("", JournalEvent::Noted, "")
+            })?;
         }
         Ok(look)
     }
 
     /// The evidence so far, as the values of an entry in the journal.
     pub(super) fn evidence_values(&self) -> BTreeMap<String, String> {
-        self.lock_state().vigil.observed.as_ref().map(to_values).unwrap_or_default()
+        self.lock_state()
+            .vigil
+            .observed
+            .as_ref()
+            .map(to_values)
+            .unwrap_or_default()
     }
 
     pub(crate) fn rule(&self, proposal: Proposal, look: &WitnessLook<'_>) -> Ruling {
         let journal = self.book.read_journal();
         let vigil = &self.lock_state().vigil;
         let nothing = Observations::default();
-        let held = vigil.silence.map_or(0, |(began, last)| last.saturating_sub(began).as_millis() as u64);
+        let held = vigil
+            .silence
+            .map_or(0, |(began, last)| last.saturating_sub(began).as_millis() as u64);
         let evidence = self.evidence(look, vigil.observed.as_ref().unwrap_or(&nothing), &journal);
         decide(proposal, &Evidence { held, ..evidence })
     }
@@ -175,19 +214,25 @@ impl<'a> Stepper<'a> {
 
     /// Returns when a new look allows the step.
     pub(super) fn guard_step(&self, step: &RecoveryStep) -> Result<(), Halt> {
-        self.proposal(step).map_or(Ok(()), |proposal| self.await_ruling(step, proposal))
+        self.proposal(step)
+            .map_or(Ok(()), |proposal| self.await_ruling(step, proposal))
     }
 
     /// Whether one new look allows the step.
     pub(super) fn is_allowed_now(&self, step: &RecoveryStep) -> Result<bool, Halt> {
-        let Some(proposal) = self.proposal(step) else { return Ok(true) };
+        let Some(proposal) = self.proposal(step) else {
+            return Ok(true);
+        };
         let ruling = self.rule(proposal, &self.take_look(0)?);
         self.check_not_ousted().map(|()| ruling == Ruling::Go)
     }
 
     /// Like [`Self::guard_step`], but the last look is enough to go on. For what comes before the step's commands.
     pub(super) fn guard_preparation(&self, step: &RecoveryStep) -> Result<(), Halt> {
-        match self.proposal(step).and_then(|proposal| self.rule_on_last_look(proposal)) {
+        match self
+            .proposal(step)
+            .and_then(|proposal| self.rule_on_last_look(proposal))
+        {
             Some(Ruling::Go) => Ok(()),
             Some(Ruling::Wait(_) | Ruling::Stop(_)) | None => self.guard_step(step),
         }
@@ -197,7 +242,13 @@ impl<'a> Stepper<'a> {
         let host = self.book.host();
         let limit = match proposal {
             Proposal::TrustFence(_) => step.limit,
-            _ => self.book.saved.procedure.witness_step().map_or(0, |step| step.limit).max(2 * LINGER / 1000),
+            _ => self
+                .book
+                .saved
+                .procedure
+                .witness_step()
+                .map_or(0, |step| step.limit)
+                .max(2 * LINGER / 1000),
         };
         let began = host.monotonic_time();
         let mut last_report = began;
@@ -233,7 +284,11 @@ impl<'a> Stepper<'a> {
                 last_report = host.monotonic_time();
                 self.lock_state().seen = text;
                 if let Err(why) = end_hung_receivers(self.book) {
-                    self.print_status(step, "note", &format!("a standby may not be reading its archive: {why}"));
+                    self.print_status(
+                        step,
+                        "note",
+                        &format!("a standby may not be reading its archive: {why}"),
+                    );
                 }
             }
             host.sleep(Duration::from_secs((host.elapsed(began).as_secs() / 20).clamp(1, 5)));
@@ -244,8 +299,18 @@ impl<'a> Stepper<'a> {
     pub(super) fn await_silence(&self, step: &RecoveryStep) -> Result<(), Halt> {
         if self.book.read_journal().completion_entry(&step.id).is_none() {
             self.print_status(step, "runs", &format!("{} (expected: {})", step.title, step.expected));
-            let copied = self.book.saved.procedure.databases.iter().filter(|database| !database.standbys.is_empty());
-            if let Some(delay) = copied.filter_map(|it| it.archive_delay).max().filter(|delay| *delay >= step.hold) {
+            let copied = self
+                .book
+                .saved
+                .procedure
+                .databases
+                .iter()
+                .filter(|database| !database.standbys.is_empty());
+            if let Some(delay) = copied
+                .filter_map(|it| it.archive_delay)
+                .max()
+                .filter(|delay| *delay >= step.hold)
+            {
                 let text = format!(
                     "A running primary may archive WAL only every {}, so this wait can miss its commits. Raise \
                      operations.recovery.witness above that.",
@@ -255,13 +320,24 @@ impl<'a> Stepper<'a> {
             }
         }
         self.guard_step(step)?;
-        let is_overruled = self.lock_state().vigil.observed.as_ref().is_some_and(|it| it.silent_since.is_none());
+        let is_overruled = self
+            .lock_state()
+            .vigil
+            .observed
+            .as_ref()
+            .is_some_and(|it| it.silent_since.is_none());
         let title = if is_overruled {
             "The region is given up although it was not confirmed to be silent"
         } else {
             &step.title
         };
-        self.finish_step(&RecoveryStep { title: title.to_owned(), ..step.clone() }, JournalEvent::Done)
+        self.finish_step(
+            &RecoveryStep {
+                title: title.to_owned(),
+                ..step.clone()
+            },
+            JournalEvent::Done,
+        )
     }
 
     /// Whether the region has never shown life, and was silent a moment ago. Then a fence need not wait for the silence
@@ -270,8 +346,12 @@ impl<'a> Stepper<'a> {
         let now = self.book.host().now_millis();
         let is_drill = self.book.read_journal().is_drill();
         let state = self.lock_state();
-        let Some(look) = &state.vigil.last_look else { return false };
-        let Some(observed) = &state.vigil.observed else { return false };
+        let Some(look) = &state.vigil.last_look else {
+            return false;
+        };
+        let Some(observed) = &state.vigil.observed else {
+            return false;
+        };
         !is_drill
             && now.abs_diff(look.at) < FRESH
             && observed.silent_since.is_some()
@@ -281,13 +361,23 @@ impl<'a> Stepper<'a> {
 
     /// Takes the step that fences a database.
     pub(super) fn fence_database(&self, step: &RecoveryStep, index: usize) -> Result<(), Halt> {
-        let recent = self.was_just_silent().then(|| self.lock_state().vigil.last_look.clone()).flatten();
+        let recent = self
+            .was_just_silent()
+            .then(|| self.lock_state().vigil.last_look.clone())
+            .flatten();
         let look = recent.map_or_else(|| self.take_look(0), Ok)?;
         let trust = Proposal::TrustFence(index);
         let journal = self.book.read_journal();
         let (Ruling::Stop(objections) | Ruling::Wait(objections)) = self.rule(trust, &look) else {
             let has_acted = journal.has_event(&step.id, JournalEvent::Acts);
-            return self.finish_step(step, if has_acted { JournalEvent::Done } else { JournalEvent::Found });
+            return self.finish_step(
+                step,
+                if has_acted {
+                    JournalEvent::Done
+                } else {
+                    JournalEvent::Found
+                },
+            );
         };
         if self.is_superseded(step) {
             return self.finish_step(step, JournalEvent::Found);

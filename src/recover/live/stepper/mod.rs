@@ -76,13 +76,21 @@ struct Faults<'a>(Vec<(&'a StepCheck, CheckResult)>);
 impl Faults<'_> {
     fn text(&self) -> String {
         let line = |(check, seen): &(&StepCheck, CheckResult)| {
-            format!("wanted: {}{OBSERVED} {}", check.description, seen.failure_message().unwrap_or_default())
+            format!(
+                "wanted: {}{OBSERVED} {}",
+                check.description,
+                seen.failure_message().unwrap_or_default()
+            )
         };
         self.0.iter().map(line).collect::<Vec<_>>().join("\n")
     }
 
     fn overrulable_checks(&self) -> Vec<String> {
-        self.0.iter().filter(|(check, _)| check.overrulable).map(|(check, _)| check.description.clone()).collect()
+        self.0
+            .iter()
+            .filter(|(check, _)| check.overrulable)
+            .map(|(check, _)| check.description.clone())
+            .collect()
     }
 
     fn is_certain(&self) -> bool {
@@ -121,9 +129,22 @@ impl<'a> Stepper<'a> {
 
     /// Prints something about a step, unless it is the same as last time.
     pub(crate) fn print_status(&self, step: &RecoveryStep, word: &str, text: &str) {
-        let line = format!("{word:7} {}  {}", step.id, text.trim_end().replace('\n', "\n                  "));
-        if self.lock_state().last_printed.insert(step.id.to_string(), line.clone()).as_ref() != Some(&line) {
-            (self.print)(&format!("{} {line}", &clock::format_timestamp(self.book.host().now_millis())[11..]));
+        let line = format!(
+            "{word:7} {}  {}",
+            step.id,
+            text.trim_end().replace('\n', "\n                  ")
+        );
+        if self
+            .lock_state()
+            .last_printed
+            .insert(step.id.to_string(), line.clone())
+            .as_ref()
+            != Some(&line)
+        {
+            (self.print)(&format!(
+                "{} {line}",
+                &clock::format_timestamp(self.book.host().now_millis())[11..]
+            ));
         }
     }
 
@@ -139,7 +160,10 @@ impl<'a> Stepper<'a> {
     }
 
     pub(crate) fn check_not_ousted(&self) -> Result<(), Halt> {
-        self.lock_state().ousted.clone().map_or(Ok(()), |why| Err(Halt::Refused(why)))
+        self.lock_state()
+            .ousted
+            .clone()
+            .map_or(Ok(()), |why| Err(Halt::Refused(why)))
     }
 
     /// Writes the state of a step into the journal, if it has changed.
@@ -158,7 +182,10 @@ impl<'a> Stepper<'a> {
         {
             return Ok(());
         }
-        self.book.write(&JournalEntry { checks: checks.to_vec(), ..self.book.new_entry(&step.id, event, text) })
+        self.book.write(&JournalEntry {
+            checks: checks.to_vec(),
+            ..self.book.new_entry(&step.id, event, text)
+        })
     }
 
     /// Takes a step, and records and prints how it ended.
@@ -172,8 +199,11 @@ impl<'a> Stepper<'a> {
             _ => return result,
         };
         self.record_state(step, event, text, checks)?;
-        let mut lines =
-            vec![step.people.as_ref().map_or_else(|| step.title.clone(), |who| format!("{who}: {}", step.title))];
+        let mut lines = vec![
+            step.people
+                .as_ref()
+                .map_or_else(|| step.title.clone(), |who| format!("{who}: {}", step.title)),
+        ];
         lines.extend(text.lines().map(str::to_owned));
         if event == JournalEvent::Waits {
             lines.extend(step.instructions());
@@ -191,7 +221,11 @@ impl<'a> Stepper<'a> {
         }
         let is_next = step.approval && event == JournalEvent::Waits;
         if is_next || !checks.is_empty() {
-            let why = if is_next { "Next" } else { "To overrule this and continue" };
+            let why = if is_next {
+                "Next"
+            } else {
+                "To overrule this and continue"
+            };
             lines.push(format!("{why}: {}", approve_command(self.display_path, step, checks)));
         }
         self.print_status(step, word, &lines.join("\n"));
@@ -210,7 +244,9 @@ impl<'a> Stepper<'a> {
             && !self.book.read_journal().is_final(self.book.saved)
         {
             let directory = shell_word(self.display_path);
-            lines.push(format!("To go back, stop this run and end the attempt: hagen recover abort {directory}"));
+            lines.push(format!(
+                "To go back, stop this run and end the attempt: hagen recover abort {directory}"
+            ));
         }
         lines
     }
@@ -226,14 +262,22 @@ impl<'a> Stepper<'a> {
         if is_past(step, &journal) {
             return self.finish_step(step, JournalEvent::Found);
         }
-        let after: Vec<&StepCheck> = step.after.iter().filter(|check| !(was_done && check.check_once)).collect();
+        let after: Vec<&StepCheck> = step
+            .after
+            .iter()
+            .filter(|check| !(was_done && check.check_once))
+            .collect();
         if was_done && after.is_empty() {
             return self.finish_step(step, JournalEvent::Done);
         }
         if step.people.is_some() {
             return self.await_people(step, &after);
         }
-        if !was_done && journal.latest_entry(&step.id).is_none_or(|last| last.event == JournalEvent::Failed) {
+        if !was_done
+            && journal
+                .latest_entry(&step.id)
+                .is_none_or(|last| last.event == JournalEvent::Failed)
+        {
             self.book.log(&step.id, JournalEvent::Began, "")?;
         }
         match self.proposal(step) {
@@ -245,7 +289,8 @@ impl<'a> Stepper<'a> {
             Some(Proposal::Fence(None) | Proposal::TrustFence(_) | Proposal::Promote(_)) | None => {}
         }
         let site = self.step_site(step);
-        site.filter(|site| site.part != SiteRole::Lost).map_or(Ok(()), |site| self.identify_once(site))?;
+        site.filter(|site| site.part != SiteRole::Lost)
+            .map_or(Ok(()), |site| self.identify_once(site))?;
         if self.is_needless(step)? {
             return Ok(self.book.log(&step.id, JournalEvent::Found, NOT_NEEDED)?);
         }
@@ -254,7 +299,14 @@ impl<'a> Stepper<'a> {
         let holds = !after.is_empty() && faults.0.is_empty() && (step.hold == 0 || was_done);
         if holds || self.is_superseded(step) {
             let was_executed = holds && (step.actions.is_empty() || journal.has_event(&step.id, JournalEvent::Acts));
-            return self.finish_step(step, if was_executed { JournalEvent::Done } else { JournalEvent::Found });
+            return self.finish_step(
+                step,
+                if was_executed {
+                    JournalEvent::Done
+                } else {
+                    JournalEvent::Found
+                },
+            );
         }
         if step.strict && step.actions.is_empty() && faults.is_certain() {
             return Err(Halt::Failed(faults.text(), faults.overrulable_checks()));
@@ -264,15 +316,19 @@ impl<'a> Stepper<'a> {
         }
         self.print_status(step, "runs", &format!("{} (expected: {})", step.title, step.expected));
         // Applying a stage again would undo what people have changed since.
-        let applies = step.actions.iter().any(|action| matches!(action, StepAction::Apply { .. }));
+        let applies = step
+            .actions
+            .iter()
+            .any(|action| matches!(action, StepAction::Apply { .. }));
         let is_spent = was_done && (applies || step.again == RepeatPolicy::Once)
             || journal.has_event(&step.id, JournalEvent::Skipped);
         if !is_spent && !step.actions.is_empty() {
             // A lost cluster that cannot be identified gets no command. People may still vouch for the fence.
-            site.map_or(Ok(()), |site| self.identify_once(site)).map_err(|halt| match halt {
-                Halt::Failed(why, _) => Halt::Failed(why, faults.overrulable_checks()),
-                other => other,
-            })?;
+            site.map_or(Ok(()), |site| self.identify_once(site))
+                .map_err(|halt| match halt {
+                    Halt::Failed(why, _) => Halt::Failed(why, faults.overrulable_checks()),
+                    other => other,
+                })?;
             // People may vouch for a result that hagen can neither bring about nor see.
             let may_vouch = step.id.kind() == Some(StepKind::GitopsHold) || step.runs_restore_script();
             self.act_once(step).map_err(|halt| match halt {
@@ -288,7 +344,10 @@ impl<'a> Stepper<'a> {
 
     /// Once a step has acted, its own work may be why the condition holds.
     fn is_needless(&self, step: &RecoveryStep) -> Result<bool, Halt> {
-        let check = step.unless.as_ref().filter(|_| !self.book.read_journal().has_event(&step.id, JournalEvent::Acts));
+        let check = step
+            .unless
+            .as_ref()
+            .filter(|_| !self.book.read_journal().has_event(&step.id, JournalEvent::Acts));
         match check.map(|check| self.book.executor.run_check(check)) {
             Some(CheckResult::Unknown(why)) => Err(step_failure(why)),
             seen => Ok(seen == Some(CheckResult::Yes)),
@@ -306,14 +365,23 @@ impl<'a> Stepper<'a> {
                 self.journal_restore(step)?;
             }
             self.book.log(&step.id, event, "")?;
-            self.print_status(step, if event == JournalEvent::Done { "done" } else { "found" }, &step.title);
+            self.print_status(
+                step,
+                if event == JournalEvent::Done { "done" } else { "found" },
+                &step.title,
+            );
         }
         self.lock_state().seen.clear();
         Ok(())
     }
 
     pub(crate) fn step_site(&self, step: &RecoveryStep) -> Option<&RecoverySite> {
-        self.book.saved.procedure.sites.iter().find(|site| Some(site.key()) == step.site)
+        self.book
+            .saved
+            .procedure
+            .sites
+            .iter()
+            .find(|site| Some(site.key()) == step.site)
     }
 
     /// Identifies a cluster once in a run, and notes it for later runs.
@@ -340,7 +408,10 @@ impl<'a> Stepper<'a> {
         let mut later = step.until.iter().filter_map(|id| self.book.saved.procedure.step(id));
         later.any(|later| {
             !later.after.is_empty()
-                && later.after.iter().all(|check| self.book.executor.run_check(check) == CheckResult::Yes)
+                && later
+                    .after
+                    .iter()
+                    .all(|check| self.book.executor.run_check(check) == CheckResult::Yes)
         })
     }
 
@@ -349,7 +420,13 @@ impl<'a> Stepper<'a> {
     fn failing_checks<'c>(&self, step: &RecoveryStep, checks: &mut Vec<&'c StepCheck>) -> Faults<'c> {
         let journal = self.book.read_journal();
         let is_guard = |it: &&RecoveryStep| it.id.kind() == Some(StepKind::GitopsHold) || it.is_own_stop();
-        let guards = self.book.saved.procedure.steps.iter().filter(|it| step.irreversible && is_guard(it));
+        let guards = self
+            .book
+            .saved
+            .procedure
+            .steps
+            .iter()
+            .filter(|it| step.irreversible && is_guard(it));
         let overruled: Vec<&String> = journal
             .step_entries(&step.id)
             // Whoever has vouched for a hold or a fence is not asked again at the promotion.
@@ -360,7 +437,10 @@ impl<'a> Stepper<'a> {
         // Stored approvals name a check by its text in the saved plan.
         checks.retain(|check| !(check.overrulable && overruled.contains(&&check.description)));
         if step.hold > 0 || step.people.is_some() && step.actions.is_empty() {
-            let all = self.book.executor.parallel_map(checks, |check| (*check, self.book.executor.run_check(check)));
+            let all = self
+                .book
+                .executor
+                .parallel_map(checks, |check| (*check, self.book.executor.run_check(check)));
             return Faults(all.into_iter().filter(|(_, seen)| *seen != CheckResult::Yes).collect());
         }
         while let Some(&check) = checks.first() {
@@ -373,10 +453,12 @@ impl<'a> Stepper<'a> {
     }
 
     fn await_people(&self, step: &RecoveryStep, after: &[&StepCheck]) -> Result<(), Halt> {
-        self.step_site(step).map_or(Ok(()), |site| self.identify_once(site)).map_err(|halt| match halt {
-            Halt::Failed(why, checks) => Halt::Waits(why, checks),
-            other => other,
-        })?;
+        self.step_site(step)
+            .map_or(Ok(()), |site| self.identify_once(site))
+            .map_err(|halt| match halt {
+                Halt::Failed(why, checks) => Halt::Waits(why, checks),
+                other => other,
+            })?;
         let faults = self.failing_checks(step, &mut after.to_vec());
         if let Some(StepAction::Publish(stage)) = step.actions.first()
             && !faults.0.is_empty()
@@ -436,7 +518,9 @@ impl<'a> Stepper<'a> {
                         )
                     },
                 );
-                let text = [vec![first], self.book.executor.progress_lines(&step.progress)].concat().join("\n");
+                let text = [vec![first], self.book.executor.progress_lines(&step.progress)]
+                    .concat()
+                    .join("\n");
                 if is_over {
                     return Err(Halt::Failed(text, faults.overrulable_checks()));
                 }

@@ -22,13 +22,18 @@ impl Stepper<'_> {
         let follow = || self.print_log(step, &shown);
         let mut result = Ok(String::new());
         let mut run = || result = self.book.executor.output(call);
-        self.book.host().run_with_watchers(Duration::from_secs(2), &[&follow], &mut run);
+        self.book
+            .host()
+            .run_with_watchers(Duration::from_secs(2), &[&follow], &mut run);
         follow();
         result.map(drop).map_err(step_failure)
     }
 
     fn read_log(&self) -> Vec<u8> {
-        self.book.host().read_file(&self.book.executor.directory.join(LOG)).unwrap_or_default()
+        self.book
+            .host()
+            .read_file(&self.book.executor.directory.join(LOG))
+            .unwrap_or_default()
     }
 
     fn print_log(&self, step: &RecoveryStep, shown: &AtomicUsize) {
@@ -48,13 +53,20 @@ impl Stepper<'_> {
 
     /// Copies the script's record into the journal. A step is not done before that.
     pub(super) fn journal_restore(&self, step: &RecoveryStep) -> Result<(), Halt> {
-        let record = self.book.executor.output(&script_command(&["facts"])).map_err(step_failure)?;
+        let record = self
+            .book
+            .executor
+            .output(&script_command(&["facts"]))
+            .map_err(step_failure)?;
         let journal = self.book.read_journal();
         if record.is_empty() || journal.0.iter().rev().find_map(|entry| entry.values.get(RECORD)) == Some(&record) {
             return Ok(());
         }
         let values = [(RECORD.to_owned(), record)].into();
-        Ok(self.book.write(&JournalEntry { values, ..self.book.new_entry(&step.id, JournalEvent::Noted, "") })?)
+        Ok(self.book.write(&JournalEntry {
+            values,
+            ..self.book.new_entry(&step.id, JournalEvent::Noted, "")
+        })?)
     }
 
     /// The evidence that people see at a decision of a restore.

@@ -35,7 +35,11 @@ pub(crate) struct ClientAddresses {
 fn router_addresses(site: &PatroniHostSite<'_>, region: &Region) -> Vec<String> {
     let at = |router: crate::blueprint::Router| {
         let bind = router::bind_address(site, &router);
-        if bind.parse::<IpAddr>().is_ok_and(|address| address.is_unspecified()) { router.address } else { bind }
+        if bind.parse::<IpAddr>().is_ok_and(|address| address.is_unspecified()) {
+            router.address
+        } else {
+            bind
+        }
     };
     let mut all: Vec<String> = site.cluster.routers(region).into_iter().map(at).collect();
     all.dedup();
@@ -43,21 +47,43 @@ fn router_addresses(site: &PatroniHostSite<'_>, region: &Region) -> Vec<String> 
 }
 
 fn join_endpoints(addresses: &[String], port: u16) -> String {
-    addresses.iter().map(|address| host_port(address, port)).collect::<Vec<_>>().join(",")
+    addresses
+        .iter()
+        .map(|address| host_port(address, port))
+        .collect::<Vec<_>>()
+        .join(",")
 }
 
 pub(crate) fn client_addresses(site: &PatroniHostSite<'_>) -> ClientAddresses {
     let cluster = site.cluster;
     let spec = &site.cluster.spec;
     let routers = router_addresses(site, site.region);
-    let port = if cluster.has_pool() { spec.pool.port } else { spec.router.port };
-    let with = |role| site.blueprint.regions.iter().filter(move |region| cluster.role(region) == Some(role));
+    let port = if cluster.has_pool() {
+        spec.pool.port
+    } else {
+        spec.router.port
+    };
+    let with = |role| {
+        site.blueprint
+            .regions
+            .iter()
+            .filter(move |region| cluster.role(region) == Some(role))
+    };
     let everywhere = with(PostgresRole::Standby).next().map(|_| {
         let regions = with(PostgresRole::Primary).chain(with(PostgresRole::Standby));
-        join_endpoints(&regions.flat_map(|region| router_addresses(site, region)).collect::<Vec<_>>(), spec.router.port)
+        join_endpoints(
+            &regions
+                .flat_map(|region| router_addresses(site, region))
+                .collect::<Vec<_>>(),
+            spec.router.port,
+        )
     });
     // Not verify-full: behind a router, the certificate is that of whichever member is primary.
-    let tls = if spec.tls.is_some() { "sslmode=verify-ca&sslrootcert=ca.crt" } else { "sslmode=disable" };
+    let tls = if spec.tls.is_some() {
+        "sslmode=verify-ca&sslrootcert=ca.crt"
+    } else {
+        "sslmode=disable"
+    };
     let virtual_address = site.virtual_address().map(|address| address.to_string());
     ClientAddresses {
         list: join_endpoints(&routers, port),

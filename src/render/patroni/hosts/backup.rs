@@ -134,8 +134,11 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost,
     }
     let repositories = site.repositories(&member.config);
     let numbers = repositories.iter().map(|r| r.number).collect();
-    let groups =
-        repositories.into_iter().map(|r| RepositorySection { name: r.name, needs: r.needs, settings: r.settings });
+    let groups = repositories.into_iter().map(|r| RepositorySection {
+        name: r.name,
+        needs: r.needs,
+        settings: r.settings,
+    });
     let conf = Pgbackrest {
         stanza: names::stanza(&site.cluster.name),
         repositories: groups.collect(),
@@ -149,10 +152,20 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost,
         environment: site.env_file(host),
         server: tls_server(site, member),
     };
-    out.push_host_file(host, "pgbackrest.conf", ArtifactKind::Pgbackrest, "patroni/hosts/pgbackrest.conf.tera", &conf);
+    out.push_host_file(
+        host,
+        "pgbackrest.conf",
+        ArtifactKind::Pgbackrest,
+        "patroni/hosts/pgbackrest.conf.tera",
+        &conf,
+    );
     let certificates = site.certificate_dir();
     let scheme = if certificates.is_some() { "https" } else { "http" };
-    let gateway = site.blueprint.spec.prometheus().and_then(|m| m.exporters.pushgateway.as_ref());
+    let gateway = site
+        .blueprint
+        .spec
+        .prometheus()
+        .and_then(|m| m.exporters.pushgateway.as_ref());
     let script = HostBackupScript {
         stanza: names::stanza(&site.cluster.name),
         config: format!("{}/pgbackrest.conf", member.config),
@@ -167,17 +180,31 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost,
         superuser: dcs::SUPERUSER,
         peers: backup_peers(site, member),
         certificates,
-        push: gateway
-            .map(|address| names::push_url(address, "postgres-backup", &site.blueprint.namespace, &site.cluster.name)),
+        push: gateway.map(|address| {
+            names::push_url(
+                address,
+                "postgres-backup",
+                &site.blueprint.namespace,
+                &site.cluster.name,
+            )
+        }),
         metric_backup: names::METRIC_BACKUP,
         metric_standby: names::METRIC_BACKUP_STANDBY,
         metric_restore: names::METRIC_RESTORE,
         drill: Drill::new(site.cluster),
     };
-    out.push_host_file(host, "backup.sh", ArtifactKind::Shell, "patroni/hosts/backup.sh.tera", &script);
+    out.push_host_file(
+        host,
+        "backup.sh",
+        ArtifactKind::Shell,
+        "patroni/hosts/backup.sh.tera",
+        &script,
+    );
     if reads_standby(site) {
-        let script =
-            ServerScript { config: format!("{}/pgbackrest.conf", member.config), common_name: site.cluster.object() };
+        let script = ServerScript {
+            config: format!("{}/pgbackrest.conf", member.config),
+            common_name: site.cluster.object(),
+        };
         out.push_host_file(
             host,
             "backup-server.sh",
@@ -215,7 +242,10 @@ fn tls_server(site: &PatroniHostSite<'_>, member: &Member) -> Option<PgbackrestS
 
 /// The other members, where a backup may read them.
 fn backup_peers(site: &PatroniHostSite<'_>, member: &Member) -> Vec<PgbackrestPeer> {
-    let others = site.members.iter().filter(|m| reads_standby(site) && m.name != member.name);
+    let others = site
+        .members
+        .iter()
+        .filter(|m| reads_standby(site) && m.name != member.name);
     let peer = |m: &Member| PgbackrestPeer {
         name: m.name.clone(),
         address: m.address.clone(),
@@ -245,10 +275,18 @@ fn scheduled_program<'a>(
 ) -> Option<ScheduledProgram<'a>> {
     let backup = site.cluster.spec.backup.as_ref()?;
     let (word, time, replaced_by, script) = match program {
-        Program::Backup(kind) => {
-            (kind.word(), kind.schedule(backup)?, kind.larger(backup), format!("backup.sh {}", kind.word()))
-        }
-        Program::VerifyBackup => ("verify", backup.verify.as_ref()?, Vec::new(), "verify-backup.sh".to_owned()),
+        Program::Backup(kind) => (
+            kind.word(),
+            kind.schedule(backup)?,
+            kind.larger(backup),
+            format!("backup.sh {}", kind.word()),
+        ),
+        Program::VerifyBackup => (
+            "verify",
+            backup.verify.as_ref()?,
+            Vec::new(),
+            "verify-backup.sh".to_owned(),
+        ),
         _ => return None,
     };
     Some(ScheduledProgram {
@@ -262,8 +300,12 @@ fn scheduled_program<'a>(
 fn render_timers(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost, member: &Member) {
     let site = out.site;
     for planned in &host.units {
-        let Some(ScheduledProgram { description, time, replaced_by, command }) =
-            scheduled_program(site, member, planned.program)
+        let Some(ScheduledProgram {
+            description,
+            time,
+            replaced_by,
+            command,
+        }) = scheduled_program(site, member, planned.program)
         else {
             continue;
         };

@@ -25,15 +25,27 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost,
     let certificates = site.certificate_dir();
     let scheme = if certificates.is_some() { "https" } else { "http" };
     let url = |address: &str, port: u16| format!("{scheme}://{}", host_port(address, port));
-    let peers = site.etcd.iter().map(|m| format!("{}={}", m.name, url(&m.address, m.ports.peer)));
+    let peers = site
+        .etcd
+        .iter()
+        .map(|m| format!("{}={}", m.name, url(&m.address, m.ports.peer)));
     let context = EtcdHostConfig {
         name: member.name.clone(),
         data: member.data.clone(),
         peer_url: url(&member.address, member.ports.peer),
         client_url: url(&member.address, member.ports.client),
         initial_cluster: peers.collect::<Vec<_>>().join(","),
-        token: format!("hagen-{}-{}-{}", site.blueprint.name, site.cluster.name, site.region.name),
+        token: format!(
+            "hagen-{}-{}-{}",
+            site.blueprint.name, site.cluster.name, site.region.name
+        ),
         certificates,
     };
-    out.push_host_file(host, "etcd.yml", ArtifactKind::Etcd, "patroni/hosts/etcd.yml.tera", &context);
+    out.push_host_file(
+        host,
+        "etcd.yml",
+        ArtifactKind::Etcd,
+        "patroni/hosts/etcd.yml.tera",
+        &context,
+    );
 }

@@ -41,8 +41,13 @@ struct Keepalived {
 
 /// The kernel setting that lets a router listen on the virtual address while another one holds it.
 pub(crate) fn nonlocal_bind_sysctl(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Option<&'static str> {
-    let sysctl_for =
-        |address: IpAddr| if address.is_ipv4() { "net.ipv4.ip_nonlocal_bind" } else { "net.ipv6.ip_nonlocal_bind" };
+    let sysctl_for = |address: IpAddr| {
+        if address.is_ipv4() {
+            "net.ipv4.ip_nonlocal_bind"
+        } else {
+            "net.ipv6.ip_nonlocal_bind"
+        }
+    };
     site.virtual_address().filter(|_| host.router.is_some()).map(sysctl_for)
 }
 
@@ -61,7 +66,10 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost)
     let spec = &site.cluster.spec;
     let routers = site.cluster.routers(site.region);
     let has_pool = site.cluster.has_pool();
-    let rank = routers.iter().position(|other| other.name == host.name).unwrap_or_default();
+    let rank = routers
+        .iter()
+        .position(|other| other.name == host.name)
+        .unwrap_or_default();
     let checked = std::iter::once(Program::Haproxy).chain(has_pool.then_some(Program::Pgbouncer));
     let context = Keepalived {
         cluster: site.cluster.name.clone(),
@@ -69,7 +77,11 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost)
         address: router.address.clone(),
         virtual_address: address.to_string(),
         prefix: if address.is_ipv4() { 32 } else { 128 },
-        peers: routers.into_iter().filter(|other| other.name != host.name).map(|other| other.address).collect(),
+        peers: routers
+            .into_iter()
+            .filter(|other| other.name != host.name)
+            .map(|other| other.address)
+            .collect(),
         id: virtual_router_id(address),
         // Each step delays a takeover by 80 ms, so that two routers do not take the address at once.
         priority: 200usize.saturating_sub(20 * rank).max(1),
@@ -79,7 +91,9 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost)
         account: HAPROXY_ACCOUNT,
         config: host.config.trim_end_matches('/').to_owned(),
         unit: site.unit_name(Program::Keepalived),
-        after: checked.map(|program| format!("{}.service", site.unit_name(program))).collect(),
+        after: checked
+            .map(|program| format!("{}.service", site.unit_name(program)))
+            .collect(),
         metrics: host_port(&router.address, spec.router.metrics_port),
         pool_port: has_pool.then_some(spec.pool.port),
         setting,
@@ -91,7 +105,11 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost)
         (helper, ArtifactKind::Shell, "patroni/hosts/keepalived.sh.tera"),
         (check, ArtifactKind::Shell, "patroni/hosts/router-check.sh.tera"),
         ("sysctl.conf", ArtifactKind::Text, "patroni/hosts/sysctl.conf.tera"),
-        (unit.as_str(), ArtifactKind::Systemd, "patroni/hosts/keepalived.service.tera"),
+        (
+            unit.as_str(),
+            ArtifactKind::Systemd,
+            "patroni/hosts/keepalived.service.tera",
+        ),
     ] {
         out.push_host_file(host, file, kind, template, &context);
     }

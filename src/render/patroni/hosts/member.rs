@@ -71,10 +71,21 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost,
         replication: dcs::REPLICATION,
         psql: format!("{}/psql", member.bin),
         publication: (logical && site.role == PostgresRole::Primary).then_some(dcs::PUBLICATION),
-        pgbackrest: site.cluster.spec.backup.as_ref().map(|_| format!("{}/pgbackrest.conf", member.config)),
+        pgbackrest: site
+            .cluster
+            .spec
+            .backup
+            .as_ref()
+            .map(|_| format!("{}/pgbackrest.conf", member.config)),
         stanza: names::stanza(&site.cluster.name),
     };
-    out.push_host_file(host, "post-init.sh", ArtifactKind::Shell, "patroni/hosts/post-init.sh.tera", &context);
+    out.push_host_file(
+        host,
+        "post-init.sh",
+        ArtifactKind::Shell,
+        "patroni/hosts/post-init.sh.tera",
+        &context,
+    );
     let place = SubscriberInputs {
         bin: member.bin.clone(),
         run: member.run.clone(),
@@ -86,7 +97,13 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost,
         sslmode: "verify-full",
     };
     if let Some(context) = Subscriber::new(site.cluster, site.region, place) {
-        out.push_host_file(host, "subscribe.sh", ArtifactKind::Shell, Subscriber::SUBSCRIBE, &context);
+        out.push_host_file(
+            host,
+            "subscribe.sh",
+            ArtifactKind::Shell,
+            Subscriber::SUBSCRIBE,
+            &context,
+        );
         out.push_host_file(host, "subscriber.sh", ArtifactKind::Shell, Subscriber::STEPS, &context);
     }
 }
@@ -103,7 +120,11 @@ fn patroni_config(site: &PatroniHostSite<'_>, host: &PatroniHost, member: &Membe
         rest: host_port(&member.address, member.ports.rest),
         rest_user: dcs::REST_USER,
         postgres: host_port(&member.address, member.ports.postgres),
-        etcd: site.etcd.iter().map(|m| host_port(&m.address, m.ports.client)).collect(),
+        etcd: site
+            .etcd
+            .iter()
+            .map(|m| host_port(&m.address, m.ports.client))
+            .collect(),
         certificates: site.certificate_dir(),
         sslmode: site.sslmode(),
         dcs: dcs::bootstrap_section(&site.dcs_inputs()),

@@ -36,10 +36,17 @@ pub(crate) fn store_setups<'a>(plan: &Plan<'a>) -> Vec<StoreSetup<'a>> {
 
 fn host_sites<'a>(plan: &Plan<'a>) -> impl Iterator<Item = PatroniHostSite<'a>> {
     let blueprint = plan.blueprint;
-    blueprint.postgres.iter().filter(|c| c.uses_patroni() && !c.on_kubernetes()).flat_map(move |cluster| {
-        let regions = plan.regions.iter().filter(|region_plan| cluster.role(region_plan.region).is_some());
-        regions.map(move |region_plan| PatroniHostSite::new(blueprint, cluster, region_plan))
-    })
+    blueprint
+        .postgres
+        .iter()
+        .filter(|c| c.uses_patroni() && !c.on_kubernetes())
+        .flat_map(move |cluster| {
+            let regions = plan
+                .regions
+                .iter()
+                .filter(|region_plan| cluster.role(region_plan.region).is_some());
+            regions.map(move |region_plan| PatroniHostSite::new(blueprint, cluster, region_plan))
+        })
 }
 
 fn render_site(site: &PatroniHostSite<'_>, jobs: &mut Jobs<'_>) {

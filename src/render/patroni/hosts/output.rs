@@ -31,7 +31,13 @@ impl HostOutput<'_, '_, '_> {
         let region = self.site.region;
         let path = format!("{}/{file}", self.site.output_dir());
         self.jobs.push(
-            File { path, kind, region: Some(region), template, origins: vec![path!["postgres", cluster]] },
+            File {
+                path,
+                kind,
+                region: Some(region),
+                template,
+                origins: vec![path!["postgres", cluster]],
+            },
             context,
         );
     }

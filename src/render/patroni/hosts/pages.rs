@@ -181,13 +181,17 @@ pub(crate) fn render_first_boot(out: &mut HostOutput<'_, '_, '_>, host: &Patroni
         account: account.clone(),
         config: host.config.clone(),
         directories: required_directories(site, host),
-        beside: host.member.as_ref().and_then(|m| m.data.rsplit_once('/')).map(|(parent, _)| parent.to_owned()),
-        programs: required_programs(site, host),
-        versions: required_versions(site, host),
-        postgres: host
+        beside: host
             .member
             .as_ref()
-            .map(|m| PostgresBinary { program: format!("{}/postgres", m.bin), version: site.cluster.spec.version }),
+            .and_then(|m| m.data.rsplit_once('/'))
+            .map(|(parent, _)| parent.to_owned()),
+        programs: required_programs(site, host),
+        versions: required_versions(site, host),
+        postgres: host.member.as_ref().map(|m| PostgresBinary {
+            program: format!("{}/postgres", m.bin),
+            version: site.cluster.spec.version,
+        }),
         standbys: expected_standbys(site, host),
         files: needed_files(site, host),
         environment: site.env_file(host),
@@ -204,33 +208,59 @@ pub(crate) fn render_first_boot(out: &mut HostOutput<'_, '_, '_>, host: &Patroni
         address: host.address.clone(),
         data: host.member.as_ref().map(|m| m.data.clone()).unwrap_or_default(),
         port: host.member.as_ref().map_or(0, |m| m.ports.postgres),
-        shared_socket: matches!(host.run.trim_end_matches('/'), "/run/postgresql" | "/var/run/postgresql"),
+        shared_socket: matches!(
+            host.run.trim_end_matches('/'),
+            "/run/postgresql" | "/var/run/postgresql"
+        ),
         passfile: host
             .member
             .as_ref()
             .filter(|_| site.role == PostgresRole::Subscriber)
             .map(super::member::passfile_path),
-        shared: host.member.as_ref().map_or_else(Vec::new, |m| shared_directories(site, &m.config)),
+        shared: host
+            .member
+            .as_ref()
+            .map_or_else(Vec::new, |m| shared_directories(site, &m.config)),
         nonlocal_bind: keepalived::nonlocal_bind_sysctl(site, host),
         watchdog: host.member.is_some() && site.cluster.spec.failover.watchdog == Watchdog::Required,
     };
-    out.push_host_file(host, "first-boot.sh", ArtifactKind::Shell, "patroni/hosts/first-boot.sh.tera", &context);
+    out.push_host_file(
+        host,
+        "first-boot.sh",
+        ArtifactKind::Shell,
+        "patroni/hosts/first-boot.sh.tera",
+        &context,
+    );
 }
 
 /// The fields of a subscriber's password file that come before the password.
 pub(super) fn subscription_fields(site: &PatroniHostSite<'_>) -> Option<String> {
-    let endpoint =
-        site.cluster.endpoint(&site.cluster.primary_region).filter(|_| site.role == PostgresRole::Subscriber)?;
+    let endpoint = site
+        .cluster
+        .endpoint(&site.cluster.primary_region)
+        .filter(|_| site.role == PostgresRole::Subscriber)?;
     let endpoint = endpoint.replace(':', "\\:");
-    Some(format!("{endpoint}:{}:*:{}", site.cluster.spec.router.port, dcs::REPLICATION))
+    Some(format!(
+        "{endpoint}:{}:*:{}",
+        site.cluster.spec.router.port,
+        dcs::REPLICATION
+    ))
 }
 
 fn required_directories(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Vec<FirstBootDirectory> {
     let account = &site.cluster.spec.account;
-    let own = |path: &str, mode| FirstBootDirectory { path: path.to_owned(), owner: account.clone(), mode };
+    let own = |path: &str, mode| FirstBootDirectory {
+        path: path.to_owned(),
+        owner: account.clone(),
+        mode,
+    };
     let mut all = Vec::new();
     if let Some(etcd) = &host.etcd {
-        all.push(FirstBootDirectory { path: etcd.data.clone(), owner: ETCD_ACCOUNT.to_owned(), mode: "0700" });
+        all.push(FirstBootDirectory {
+            path: etcd.data.clone(),
+            owner: ETCD_ACCOUNT.to_owned(),
+            mode: "0700",
+        });
     }
     if host.member.is_some() || (host.router.is_some() && site.cluster.has_pool()) {
         all.push(own(&host.run, "2775"));
@@ -312,8 +342,16 @@ fn expected_standbys(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Option<S
         Replication::Quorum => ("quorum_standby", "quorum"),
     };
     let least = (spec.synchronous_nodes as usize).min(site.members.len().saturating_sub(1));
-    let member = host.member.as_ref().filter(|_| site.role != PostgresRole::Standby && least > 0)?;
-    Some(Standbys { rest: procedures::rest_url(site, member), role, least, replication })
+    let member = host
+        .member
+        .as_ref()
+        .filter(|_| site.role != PostgresRole::Standby && least > 0)?;
+    Some(Standbys {
+        rest: procedures::rest_url(site, member),
+        role,
+        least,
+        replication,
+    })
 }
 
 /// The rendered files that must have been copied to a host.
@@ -334,9 +372,18 @@ fn needed_files(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Vec<String> {
     need(backs_up && site.role != PostgresRole::Standby, "recover.sh");
     need(host.member.is_some(), "start-over.sh");
     need(host.member.is_some(), "login.sh");
-    need(host.member.is_some() && site.role == PostgresRole::Subscriber, "subscribe.sh");
-    need(host.member.is_some() && site.role == PostgresRole::Subscriber, "subscriber.sh");
-    need(host.member.is_some() && site.role == PostgresRole::Standby, "promote.sh");
+    need(
+        host.member.is_some() && site.role == PostgresRole::Subscriber,
+        "subscribe.sh",
+    );
+    need(
+        host.member.is_some() && site.role == PostgresRole::Subscriber,
+        "subscriber.sh",
+    );
+    need(
+        host.member.is_some() && site.role == PostgresRole::Standby,
+        "promote.sh",
+    );
     need(host.router.is_some(), "haproxy.cfg");
     need(host.router.is_some(), "hold.sh");
     need(host.router.is_some() && site.cluster.has_pool(), "pgbouncer.ini");
@@ -349,7 +396,10 @@ fn needed_files(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Vec<String> {
 
 /// The directories that are a repository: the same ones on all members.
 fn shared_directories(site: &PatroniHostSite<'_>, config: &str) -> Vec<String> {
-    site.repositories(config).into_iter().filter_map(|r| r.directory).collect()
+    site.repositories(config)
+        .into_iter()
+        .filter_map(|r| r.directory)
+        .collect()
 }
 
 /// The variables that a member's environment file must set.
@@ -362,21 +412,44 @@ pub(super) fn env_variables(site: &PatroniHostSite<'_>) -> Vec<HostEnvVariable> 
         given: false,
     };
     let mut all = vec![
-        variable("PATRONI_SUPERUSER_PASSWORD", "of postgres, the superuser", &credentials.superuser),
+        variable(
+            "PATRONI_SUPERUSER_PASSWORD",
+            "of postgres, the superuser",
+            &credentials.superuser,
+        ),
         variable(
             "PATRONI_REPLICATION_PASSWORD",
             "of replicator, which standbys use for streaming",
             &credentials.replication,
         ),
-        variable("PATRONI_REWIND_PASSWORD", "of rewinder, which pg_rewind uses", &credentials.rewind),
-        variable("PATRONI_RESTAPI_PASSWORD", "of the REST API's user, patroni", &credentials.rest),
-        variable("HAGEN_APPLICATION_PASSWORD", "of the services' role", &credentials.application),
-        variable("DATA_SOURCE_PASS", "of monitor, the exporter's role", &credentials.monitoring),
+        variable(
+            "PATRONI_REWIND_PASSWORD",
+            "of rewinder, which pg_rewind uses",
+            &credentials.rewind,
+        ),
+        variable(
+            "PATRONI_RESTAPI_PASSWORD",
+            "of the REST API's user, patroni",
+            &credentials.rest,
+        ),
+        variable(
+            "HAGEN_APPLICATION_PASSWORD",
+            "of the services' role",
+            &credentials.application,
+        ),
+        variable(
+            "DATA_SOURCE_PASS",
+            "of monitor, the exporter's role",
+            &credentials.monitoring,
+        ),
     ];
     for repository in site.repositories("") {
         for secret in repository.secrets {
             let given = !secret.variable.ends_with("_CIPHER_PASS");
-            all.push(HostEnvVariable { given, ..variable(&secret.variable, &secret.meaning, &secret.reference) });
+            all.push(HostEnvVariable {
+                given,
+                ..variable(&secret.variable, &secret.meaning, &secret.reference)
+            });
         }
     }
     all
@@ -398,7 +471,12 @@ pub(super) fn key_files(site: &PatroniHostSite<'_>) -> Vec<HostEnvVariable> {
 /// The page of the cluster.
 pub(crate) fn render_readme(out: &mut HostOutput<'_, '_, '_>) {
     let context = build_page(out.site);
-    out.push("README.md", ArtifactKind::Markdown, "patroni/hosts/README.md.tera", &context);
+    out.push(
+        "README.md",
+        ArtifactKind::Markdown,
+        "patroni/hosts/README.md.tera",
+        &context,
+    );
     RunbookStore::for_postgres(out.site.cluster, out.site.region).render_runbooks(&context, out.jobs);
 }
 
@@ -439,7 +517,12 @@ fn build_page(site: &PatroniHostSite<'_>) -> PatroniHostReadme {
         monitoring_secret: site.cluster.credentials.monitoring.clone(),
         backup: spec.backup.is_some(),
         shared: shared_directories(site, &config),
-        needs: site.repositories(&config).iter().filter_map(|r| r.needs).take(1).collect(),
+        needs: site
+            .repositories(&config)
+            .iter()
+            .filter_map(|r| r.needs)
+            .take(1)
+            .collect(),
         ttl: spec.failover.ttl.to_string(),
         slot: names::standby_slot(&site.region.name),
         old_slot: names::standby_slot(&site.cluster.primary_region),
@@ -455,7 +538,10 @@ fn build_page(site: &PatroniHostSite<'_>) -> PatroniHostReadme {
         sync_port: router::sync_check(site).map(|_| spec.router.sync_port),
         backup_port: backup::reads_standby(site).then_some(spec.ports.backup),
         common_name: site.cluster.object(),
-        asked_primary: spec.backup.as_ref().is_some_and(|b| b.from == Some(BackupSource::Primary)),
+        asked_primary: spec
+            .backup
+            .as_ref()
+            .is_some_and(|b| b.from == Some(BackupSource::Primary)),
         primary_region: site.cluster.primary_region.clone(),
         first: site.members.first().map(|m| m.name.clone()).unwrap_or_default(),
         synchronous: spec.replication.is_synchronous(),
@@ -463,13 +549,22 @@ fn build_page(site: &PatroniHostSite<'_>) -> PatroniHostReadme {
         passfile: subscription_fields(site).map(|fields| format!("{fields}:PASSWORD")),
         streams: standby_regions.is_some_and(|c| c.mode == CrossRegionMode::StreamingStandby),
         alerted: site.blueprint.spec.prometheus().is_some(),
-        readers: standby_regions.iter().flat_map(|c| &c.to).map(|region| downstream_region(site, region)).collect(),
+        readers: standby_regions
+            .iter()
+            .flat_map(|c| &c.to)
+            .map(|region| downstream_region(site, region))
+            .collect(),
         standby_regions: standby_regions.map(|c| c.to.clone()).unwrap_or_default(),
     }
 }
 
 fn downstream_region(site: &PatroniHostSite<'_>, region: &str) -> DownstreamRegion {
-    let logical = site.cluster.spec.cross_region.as_ref().is_some_and(|c| c.mode == CrossRegionMode::Logical);
+    let logical = site
+        .cluster
+        .spec
+        .cross_region
+        .as_ref()
+        .is_some_and(|c| c.mode == CrossRegionMode::Logical);
     let slot = if logical {
         let slot = names::subscriber_slot(region);
         let database = &site.cluster.database;
@@ -479,7 +574,10 @@ fn downstream_region(site: &PatroniHostSite<'_>, region: &str) -> DownstreamRegi
     } else {
         format!("--set slots.{}.type=physical", names::standby_slot(region))
     };
-    DownstreamRegion { region: region.to_owned(), slot }
+    DownstreamRegion {
+        region: region.to_owned(),
+        slot,
+    }
 }
 
 /// The names that certificates must cover: every host address, the region's endpoint and the virtual address.
@@ -525,7 +623,11 @@ fn firewall_rules(site: &PatroniHostSite<'_>) -> Vec<FirewallRule> {
 
 /// etcd listens only on its host's address, and requires a client certificate with TLS.
 fn etcdctl_command(site: &PatroniHostSite<'_>) -> String {
-    let address = site.etcd.first().map(|m| format!("{}:{}", m.address, m.ports.client)).unwrap_or_default();
+    let address = site
+        .etcd
+        .first()
+        .map(|m| format!("{}:{}", m.address, m.ports.client))
+        .unwrap_or_default();
     site.certificate_dir().map_or_else(
         || format!("etcdctl --endpoints=http://{address}"),
         |at| {
@@ -535,7 +637,13 @@ fn etcdctl_command(site: &PatroniHostSite<'_>) -> String {
 }
 
 fn host_row(host: &PatroniHost) -> PatroniHostRow {
-    let files = |timed| host.units.iter().filter(|unit| unit.program.is_timed() == timed).map(Unit::file).collect();
+    let files = |timed| {
+        host.units
+            .iter()
+            .filter(|unit| unit.program.is_timed() == timed)
+            .map(Unit::file)
+            .collect()
+    };
     let units = files(false);
     let timers = files(true);
     PatroniHostRow {

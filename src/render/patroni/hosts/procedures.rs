@@ -93,15 +93,33 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost,
         LoginScript::TEMPLATE,
         &LoginScript::new(site.cluster, &member.bin, &member.run, member.ports.postgres),
     );
-    out.push_host_file(host, "start-over.sh", ArtifactKind::Shell, "patroni/hosts/start-over.sh.tera", &context);
+    out.push_host_file(
+        host,
+        "start-over.sh",
+        ArtifactKind::Shell,
+        "patroni/hosts/start-over.sh.tera",
+        &context,
+    );
     if site.role == PostgresRole::Standby {
         let context = promote_context(site, member);
-        out.push_host_file(host, "promote.sh", ArtifactKind::Shell, "patroni/hosts/promote.sh.tera", &context);
+        out.push_host_file(
+            host,
+            "promote.sh",
+            ArtifactKind::Shell,
+            "patroni/hosts/promote.sh.tera",
+            &context,
+        );
     }
     // A standby region goes back in time with the primary one, never by itself.
     if site.cluster.spec.backup.is_some() && site.role != PostgresRole::Standby {
         let context = recover_context(site, member);
-        out.push_host_file(host, "recover.sh", ArtifactKind::Shell, "patroni/hosts/recover.sh.tera", &context);
+        out.push_host_file(
+            host,
+            "recover.sh",
+            ArtifactKind::Shell,
+            "patroni/hosts/recover.sh.tera",
+            &context,
+        );
     }
 }
 
@@ -114,14 +132,25 @@ pub(super) fn base_context(site: &PatroniHostSite<'_>, member: &Member) -> Membe
         config: member.config.clone(),
         scope: site.cluster.scope(),
         own_rest: rest_url(site, member),
-        members: site.members.iter().map(|m| RestPeer { name: m.name.clone(), rest: rest_url(site, m) }).collect(),
+        members: site
+            .members
+            .iter()
+            .map(|m| RestPeer {
+                name: m.name.clone(),
+                rest: rest_url(site, m),
+            })
+            .collect(),
         ttl: site.cluster.spec.failover.ttl.to_string(),
     }
 }
 
 /// The base address of a member's Patroni.
 pub(crate) fn rest_url(site: &PatroniHostSite<'_>, member: &Member) -> String {
-    let scheme = if site.certificate_dir().is_some() { "https" } else { "http" };
+    let scheme = if site.certificate_dir().is_some() {
+        "https"
+    } else {
+        "http"
+    };
     format!("{scheme}://{}", host_port(&member.address, member.ports.rest))
 }
 
@@ -166,18 +195,30 @@ fn downstream_steps(site: &PatroniHostSite<'_>) -> Vec<String> {
         )),
         PostgresRole::Primary => None,
     };
-    if site.role == PostgresRole::Primary { others.filter_map(step).collect() } else { Vec::new() }
+    if site.role == PostgresRole::Primary {
+        others.filter_map(step).collect()
+    } else {
+        Vec::new()
+    }
 }
 
 fn promote_context(site: &PatroniHostSite<'_>, member: &Member) -> Promote {
     let cluster = site.cluster;
     let old = &cluster.primary_region;
-    let others = || site.blueprint.regions.iter().filter(|r| r.name != site.region.name && cluster.role(r).is_some());
+    let others = || {
+        site.blueprint
+            .regions
+            .iter()
+            .filter(|r| r.name != site.region.name && cluster.role(r).is_some())
+    };
     let failover = &cluster.spec.failover;
     Promote {
         common: base_context(site, member),
         primary_region: old.clone(),
-        other_rests: others().flat_map(|r| cluster.members(r)).map(|m| rest_url(site, &m)).collect(),
+        other_rests: others()
+            .flat_map(|r| cluster.members(r))
+            .map(|m| rest_url(site, &m))
+            .collect(),
         slots: others().map(|r| names::standby_slot(&r.name)).collect(),
         // Each member looks once in a loop; then the promotion, and as much again for a slow machine.
         patience: 2 * failover.loop_wait.secs() + 60,
@@ -203,18 +244,28 @@ fn post_promotion_steps(site: &PatroniHostSite<'_>) -> Vec<String> {
     if let Some(from) = cluster.endpoint(old)
         && let Some(to) = cluster.endpoint(region)
     {
-        let instruction = if cluster.virtual_address(old).is_some_and(|address| address.to_string() == from) {
+        let instruction = if cluster
+            .virtual_address(old)
+            .is_some_and(|address| address.to_string() == from)
+        {
             format!("give the services {to} instead of {from}, which stays in {old}")
         } else {
             format!("point the name {from} at the address of {to}")
         };
-        all.push(format!("{instruction}: services that use it cannot write until then, or until step 2 reaches them"));
+        all.push(format!(
+            "{instruction}: services that use it cannot write until then, or until step 2 reaches them"
+        ));
     }
     all.push(format!(
         "in the blueprint, swap the roles of {old} and {region} and update crossRegion.to; then render, and deploy \
          the result to the services"
     ));
-    if site.blueprint.spec.route53().is_some_and(|dns| dns.records.values().any(|record| record.gate.is_some())) {
+    if site
+        .blueprint
+        .spec
+        .route53()
+        .is_some_and(|dns| dns.records.values().any(|record| record.gate.is_some()))
+    {
         all.push("open the DNS gate as the DNS page describes, so that clients follow".to_owned());
     }
     if cluster.spec.backup.is_some() {
@@ -223,7 +274,9 @@ fn post_promotion_steps(site: &PatroniHostSite<'_>) -> Vec<String> {
             site.unit_name(Program::Backup(BackupType::Full))
         ));
     }
-    all.push(format!("keep the fence until {old} is a standby: see \"The old region comes back\" in README.md"));
+    all.push(format!(
+        "keep the fence until {old} is a standby: see \"The old region comes back\" in README.md"
+    ));
     let third = |r: &&crate::blueprint::Region| r.name != *old && r.name != *region && cluster.role(r).is_some();
     for other in site.blueprint.regions.iter().filter(third) {
         let other = &other.name;
@@ -232,6 +285,9 @@ fn post_promotion_steps(site: &PatroniHostSite<'_>) -> Vec<String> {
              --forget-cluster on one member and start-over.sh on the others"
         ));
     }
-    let numbered = all.into_iter().enumerate().map(|(at, step)| format!("  {}. {step}", at + 1));
+    let numbered = all
+        .into_iter()
+        .enumerate()
+        .map(|(at, step)| format!("  {}. {step}", at + 1));
     numbered.collect()
 }

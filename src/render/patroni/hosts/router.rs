@@ -103,7 +103,13 @@ struct Pgbouncer {
 pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost, router: &Router) {
     let site = out.site;
     let context = haproxy_config(site, host, router);
-    out.push_host_file(host, "haproxy.cfg", ArtifactKind::Haproxy, "patroni/hosts/haproxy.cfg.tera", &context);
+    out.push_host_file(
+        host,
+        "haproxy.cfg",
+        ArtifactKind::Haproxy,
+        "patroni/hosts/haproxy.cfg.tera",
+        &context,
+    );
     let socket = context.socket;
     let context = HoldScript {
         socket: socket.clone(),
@@ -111,7 +117,13 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost,
         rests: site.members.iter().map(|m| procedures::rest_url(site, m)).collect(),
         unit: site.unit_name(Program::Haproxy),
     };
-    out.push_host_file(host, "hold.sh", ArtifactKind::Shell, "patroni/hosts/hold.sh.tera", &context);
+    out.push_host_file(
+        host,
+        "hold.sh",
+        ArtifactKind::Shell,
+        "patroni/hosts/hold.sh.tera",
+        &context,
+    );
     if site.cluster.has_pool() {
         let context = pgbouncer_config(site, router);
         out.push_host_file(
@@ -142,7 +154,12 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost,
 
 /// The address that router and pool listen on.
 pub(crate) fn bind_address(site: &PatroniHostSite<'_>, router: &Router) -> String {
-    site.cluster.spec.router.bind.as_ref().map_or_else(|| router.address.clone(), ToString::to_string)
+    site.cluster
+        .spec
+        .router
+        .bind
+        .as_ref()
+        .map_or_else(|| router.address.clone(), ToString::to_string)
 }
 
 /// The directory of HAProxy's own socket: beside the other run-time directories, of its account, since that of the pool
@@ -163,7 +180,11 @@ fn haproxy_config(site: &PatroniHostSite<'_>, host: &PatroniHost, router: &Route
     };
     let standby = site.role == PostgresRole::Standby;
     // The leader of a standby cluster is a replica too: there it may be the only one.
-    let (leader, path) = if standby { ("/leader", "read-only") } else { ("/primary", "replica") };
+    let (leader, path) = if standby {
+        ("/leader", "read-only")
+    } else {
+        ("/primary", "replica")
+    };
     Haproxy {
         virtual_binds: site.virtual_address().map(|address| {
             let at = |port| host_port(&address.to_string(), port);
@@ -174,7 +195,11 @@ fn haproxy_config(site: &PatroniHostSite<'_>, host: &PatroniHost, router: &Route
             }
         }),
         // In brackets: HAProxy reads what is behind the last colon as a port.
-        source: if router.address.contains(':') { format!("[{}]", router.address) } else { router.address.clone() },
+        source: if router.address.contains(':') {
+            format!("[{}]", router.address)
+        } else {
+            router.address.clone()
+        },
         primary_bind: host_port(&bind, spec.router.port),
         replica_bind: host_port(&bind, spec.router.replica_port),
         sync: sync_check(site).map(|check| SyncListener {

@@ -30,36 +30,59 @@ pub(crate) fn store_setup<'a>(site: &PatroniHostSite<'a>) -> StoreSetup<'a> {
         account: &site.cluster.spec.account,
         hosts: hosts.into_iter().map(|host| host_setup(site, host)).collect(),
         scripted: Vec::new(),
-        shares: site.repositories("").into_iter().filter_map(|repository| repository.directory).collect(),
+        shares: site
+            .repositories("")
+            .into_iter()
+            .filter_map(|repository| repository.directory)
+            .collect(),
         subscribes: site.role == PostgresRole::Subscriber,
     }
 }
 
 fn host_setup(site: &PatroniHostSite<'_>, host: &PatroniHost) -> HostSetup {
     // Restores and old data go beside the data directory, so the account must own its parent.
-    let data_parent = host.member.as_ref().and_then(|member| member.data.rsplit_once('/')).map(|(parent, _)| parent);
+    let data_parent = host
+        .member
+        .as_ref()
+        .and_then(|member| member.data.rsplit_once('/'))
+        .map(|(parent, _)| parent);
     let directory = |path: &str, owner: &str| SetupDirectory {
         path: path.to_owned(),
         owner: owner.to_owned(),
         mode: "0755",
         enforced: false,
     };
-    let data_parent =
-        data_parent.filter(|path| !path.is_empty()).map(|path| directory(path, &site.cluster.spec.account));
+    let data_parent = data_parent
+        .filter(|path| !path.is_empty())
+        .map(|path| directory(path, &site.cluster.spec.account));
     HostSetup {
         name: host.name.clone(),
         address: host.address.clone(),
         config: host.config.clone(),
         takes_scripts: false,
-        packages: host.units.iter().flat_map(|unit| required_packages(site, unit.program)).collect(),
-        directories: data_parent.into_iter().chain([directory(&host.config, "root")]).collect(),
+        packages: host
+            .units
+            .iter()
+            .flat_map(|unit| required_packages(site, unit.program))
+            .collect(),
+        directories: data_parent
+            .into_iter()
+            .chain([directory(&host.config, "root")])
+            .collect(),
         secrets: secret_files(site, host),
         certificate: host_certificate(site, host),
         sysctl: keepalived::nonlocal_bind_sysctl(site, host).map(|_| {
-            (format!("{}/{}/sysctl.conf", site.output_dir(), host.name), format!("60-hagen-{}.conf", site.cluster.name))
+            (
+                format!("{}/{}/sysctl.conf", site.output_dir(), host.name),
+                format!("60-hagen-{}.conf", site.cluster.name),
+            )
         }),
         guards: same_data_guard(site, host).into_iter().collect(),
-        actions: host.units.iter().flat_map(|unit| unit_actions(site, host, unit)).collect(),
+        actions: host
+            .units
+            .iter()
+            .flat_map(|unit| unit_actions(site, host, unit))
+            .collect(),
     }
 }
 
@@ -67,8 +90,11 @@ fn host_setup(site: &PatroniHostSite<'_>, host: &PatroniHost) -> HostSetup {
 fn same_data_guard(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Option<UnitAction> {
     let member = host.member.as_ref()?;
     let unit = host.units.iter().find(|unit| unit.program == Program::Patroni)?;
-    let arguments =
-        [join_path(&host.config, "patroni.yml"), member.data.clone(), site.cluster.spec.version.to_string()];
+    let arguments = [
+        join_path(&host.config, "patroni.yml"),
+        member.data.clone(),
+        site.cluster.spec.version.to_string(),
+    ];
     Some(UnitAction::new(InstallStage::Patroni, "same_data", unit).with_args(arguments))
 }
 
@@ -76,14 +102,25 @@ fn required_packages(site: &PatroniHostSite<'_>, program: Program) -> Vec<HostPa
     let cluster = site.cluster;
     let supported = |program: OutsideProgram| program.versions().requirement();
     let curl = HostPackage::new("curl", &["curl"], PackageSource::Distribution, "any");
-    let optional =
-        |program, project, versions| vec![HostPackage::new(program, &[], PackageSource::Optional(project), versions)];
+    let optional = |program, project, versions| {
+        vec![HostPackage::new(
+            program,
+            &[],
+            PackageSource::Optional(project),
+            versions,
+        )]
+    };
     match program {
         Program::Etcd => {
             let names = ["etcd-server", "etcd-client"];
             vec![
-                HostPackage::new("etcd", &names, PackageSource::Distribution, supported(OutsideProgram::Etcd))
-                    .with_unit("etcd"),
+                HostPackage::new(
+                    "etcd",
+                    &names,
+                    PackageSource::Distribution,
+                    supported(OutsideProgram::Etcd),
+                )
+                .with_unit("etcd"),
             ]
         }
         Program::Patroni => {
@@ -93,12 +130,20 @@ fn required_packages(site: &PatroniHostSite<'_>, program: Program) -> Vec<HostPa
             let mut all = vec![
                 HostPackage::new("PostgreSQL", &[&server], PackageSource::Postgresql, version.to_string())
                     .with_unit("postgresql"),
-                HostPackage::new("Patroni", &["patroni", "python3-etcd"], PackageSource::Postgresql, patroni)
-                    .with_unit("patroni"),
+                HostPackage::new(
+                    "Patroni",
+                    &["patroni", "python3-etcd"],
+                    PackageSource::Postgresql,
+                    patroni,
+                )
+                .with_unit("patroni"),
                 curl,
             ];
-            let pgbackrest =
-                versions::min_pgbackrest(cluster, backup::reads_standby(site), needed_versions(site.repositories("")));
+            let pgbackrest = versions::min_pgbackrest(
+                cluster,
+                backup::reads_standby(site),
+                needed_versions(site.repositories("")),
+            );
             all.extend(pgbackrest.map(|required| {
                 let range = OutsideProgram::Pgbackrest.versions().requirement_from(required.least);
                 HostPackage::new("pgBackRest", &["pgbackrest"], PackageSource::Postgresql, range)
@@ -137,9 +182,11 @@ fn required_packages(site: &PatroniHostSite<'_>, program: Program) -> Vec<HostPa
             let range = format!("{}; not 0.20.0", supported(OutsideProgram::PostgresExporter));
             optional(POSTGRES_EXPORTER, "prometheus-community/postgres_exporter", range)
         }
-        Program::BackupExporter => {
-            optional(BACKUP_EXPORTER, "woblerr/pgbackrest_exporter", supported(OutsideProgram::PgbackrestExporter))
-        }
+        Program::BackupExporter => optional(
+            BACKUP_EXPORTER,
+            "woblerr/pgbackrest_exporter",
+            supported(OutsideProgram::PgbackrestExporter),
+        ),
         Program::PoolExporter => optional(
             POOL_EXPORTER,
             "prometheus-community/pgbouncer_exporter",
@@ -165,7 +212,11 @@ fn secret_files(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Vec<SecretFil
     };
     let mut all = Vec::new();
     let mut file = |destination: String, owner: &str, lines| {
-        all.push(SecretFile { destination, owner: owner.to_owned(), content: Content::Lines(lines) });
+        all.push(SecretFile {
+            destination,
+            owner: owner.to_owned(),
+            content: Content::Lines(lines),
+        });
     };
     if let Some(member) = &host.member {
         let variable = |entry: pages::HostEnvVariable| SecretLine {
@@ -173,7 +224,11 @@ fn secret_files(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Vec<SecretFil
             ..line(SecretLineFormat::Variable, &entry.name, &entry.reference)
         };
         // systemd reads it, so the account needs no access.
-        file(site.env_file(host), "root", pages::env_variables(site).into_iter().map(variable).collect());
+        file(
+            site.env_file(host),
+            "root",
+            pages::env_variables(site).into_iter().map(variable).collect(),
+        );
         if let Some(fields) = pages::subscription_fields(site) {
             file(
                 member::passfile_path(member),
@@ -182,17 +237,24 @@ fn secret_files(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Vec<SecretFil
             );
         }
         for key in pages::key_files(site) {
-            let whole = SecretLine { given: true, ..line(SecretLineFormat::Whole, "", &key.reference) };
+            let whole = SecretLine {
+                given: true,
+                ..line(SecretLineFormat::Whole, "", &key.reference)
+            };
             file(join_path(&member.config, &key.name), account, vec![whole]);
         }
     }
     if host.router.is_some() && site.cluster.has_pool() {
-        let logins =
-            [(site.cluster.user.as_str(), &credentials.application), (dcs::MONITORING, &credentials.monitoring)];
+        let logins = [
+            (site.cluster.user.as_str(), &credentials.application),
+            (dcs::MONITORING, &credentials.monitoring),
+        ];
         file(
             userlist_path(host),
             account,
-            logins.map(|(user, reference)| line(SecretLineFormat::Login, user, reference)).into(),
+            logins
+                .map(|(user, reference)| line(SecretLineFormat::Login, user, reference))
+                .into(),
         );
         file(
             site.pool_env_file(host),
@@ -216,14 +278,25 @@ fn host_certificate(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Option<Ho
         // Whoever has this name may read the database through pgBackRest's server.
         common_name: (host.member.is_some() && backup::reads_standby(site)).then(|| site.cluster.object()),
         // A client reaches any member through any router.
-        names: if serves { pages::certificate_names(site) } else { vec![host.address.clone()] },
-        readers: account.into_iter().chain(host.etcd.as_ref().map(|_| ETCD_ACCOUNT.to_owned())).collect(),
+        names: if serves {
+            pages::certificate_names(site)
+        } else {
+            vec![host.address.clone()]
+        },
+        readers: account
+            .into_iter()
+            .chain(host.etcd.as_ref().map(|_| ETCD_ACCOUNT.to_owned()))
+            .collect(),
     })
 }
 
 fn unit_actions(site: &PatroniHostSite<'_>, host: &PatroniHost, unit: &Unit) -> Vec<UnitAction> {
     let own = |file: &str| [join_path(&host.config, file)];
-    let tls: Vec<String> = site.certificate_dir().iter().flat_map(|directory| certificate_files(directory)).collect();
+    let tls: Vec<String> = site
+        .certificate_dir()
+        .iter()
+        .flat_map(|directory| certificate_files(directory))
+        .collect();
     let authority = tls.first().cloned();
     let environment = [site.env_file(host)];
     let action = |stage, function| UnitAction::new(stage, function, unit);
@@ -258,9 +331,9 @@ fn unit_actions(site: &PatroniHostSite<'_>, host: &PatroniHost, unit: &Unit) -> 
             .reload_on(own("pgbackrest.conf"))
             .reload_on(tls)
             .restart_on(environment),
-        (Program::Haproxy, _) => {
-            action(InstallStage::Routers, "serving").reload_on(own("haproxy.cfg")).reload_on(authority)
-        }
+        (Program::Haproxy, _) => action(InstallStage::Routers, "serving")
+            .reload_on(own("haproxy.cfg"))
+            .reload_on(authority),
         (Program::Pgbouncer, _) => action(InstallStage::Routers, "serving")
             .reload_on(own("pgbouncer.ini"))
             .reload_on([userlist_path(host)])
@@ -278,12 +351,23 @@ fn unit_actions(site: &PatroniHostSite<'_>, host: &PatroniHost, unit: &Unit) -> 
 }
 
 fn etcd_url(site: &PatroniHostSite<'_>, member: &EtcdMember, port: u16) -> String {
-    let scheme = if site.certificate_dir().is_some() { "https" } else { "http" };
+    let scheme = if site.certificate_dir().is_some() {
+        "https"
+    } else {
+        "http"
+    };
     format!("{scheme}://{}", host_port(&member.address, port))
 }
 
 /// The options with which `etcdctl` logs in.
 fn etcd_tls(site: &PatroniHostSite<'_>) -> Vec<String> {
-    let files = site.certificate_dir().into_iter().flat_map(|directory| certificate_files(&directory));
-    ["cacert", "cert", "key"].into_iter().zip(files).map(|(option, file)| format!("--{option}={file}")).collect()
+    let files = site
+        .certificate_dir()
+        .into_iter()
+        .flat_map(|directory| certificate_files(&directory));
+    ["cacert", "cert", "key"]
+        .into_iter()
+        .zip(files)
+        .map(|(option, file)| format!("--{option}={file}"))
+        .collect()
 }

@@ -58,19 +58,25 @@ impl<'a> PatroniHostSite<'a> {
         };
         // The last assignment of the directories wins, so members come last.
         for member in &etcd {
-            let host = hosts.entry(member.name.clone()).or_insert_with(|| new(&member.name, &member.address));
+            let host = hosts
+                .entry(member.name.clone())
+                .or_insert_with(|| new(&member.name, &member.address));
             host.config.clone_from(&member.config);
             host.etcd = Some(member.clone());
         }
         for router in &cluster.routers(region) {
-            let host = hosts.entry(router.name.clone()).or_insert_with(|| new(&router.name, &router.address));
+            let host = hosts
+                .entry(router.name.clone())
+                .or_insert_with(|| new(&router.name, &router.address));
             host.config = router.config.clone();
             host.run = router.run.clone();
             host.log = router.log.clone();
             host.router = Some(router.clone());
         }
         for member in &members {
-            let host = hosts.entry(member.name.clone()).or_insert_with(|| new(&member.name, &member.address));
+            let host = hosts
+                .entry(member.name.clone())
+                .or_insert_with(|| new(&member.name, &member.address));
             host.config = member.config.clone();
             host.run = member.run.clone();
             host.log = member.log.clone();
@@ -84,7 +90,15 @@ impl<'a> PatroniHostSite<'a> {
             }
         }
         let role = cluster.role(region).unwrap_or(PostgresRole::Primary);
-        Self { blueprint, cluster, region, role, hosts: hosts.into_values().collect(), members, etcd }
+        Self {
+            blueprint,
+            cluster,
+            region,
+            role,
+            hosts: hosts.into_values().collect(),
+            members,
+            etcd,
+        }
     }
 
     pub(crate) fn output_dir(&self) -> String {
@@ -98,22 +112,44 @@ impl<'a> PatroniHostSite<'a> {
 
     /// The directory of the certificates, where there is encryption.
     pub(crate) fn certificate_dir(&self) -> Option<String> {
-        self.cluster.spec.tls.as_ref().and_then(|t| t.certificates.as_ref()).map(ToString::to_string)
+        self.cluster
+            .spec
+            .tls
+            .as_ref()
+            .and_then(|t| t.certificates.as_ref())
+            .map(ToString::to_string)
     }
 
     /// Omits the pgBackRest command, which names a per-member directory and so goes into each member's file.
     pub(crate) fn dcs_inputs(&self) -> DcsInputs<'_> {
         let addresses = |in_region: &dyn Fn(&Region) -> Vec<String>| -> Vec<String> {
-            let all: BTreeSet<String> =
-                self.blueprint.regions.iter().filter(|r| self.cluster.role(r).is_some()).flat_map(in_region).collect();
+            let all: BTreeSet<String> = self
+                .blueprint
+                .regions
+                .iter()
+                .filter(|r| self.cluster.role(r).is_some())
+                .flat_map(in_region)
+                .collect();
             all.into_iter().collect()
         };
         DcsInputs {
             cluster: self.cluster,
             region: self.region,
             certificates: self.certificate_dir(),
-            members: addresses(&|r| self.cluster.members(r).iter().map(|m| hba_address(&m.address)).collect()),
-            clients: addresses(&|r| self.cluster.routers(r).iter().map(|m| hba_address(&m.address)).collect()),
+            members: addresses(&|r| {
+                self.cluster
+                    .members(r)
+                    .iter()
+                    .map(|m| hba_address(&m.address))
+                    .collect()
+            }),
+            clients: addresses(&|r| {
+                self.cluster
+                    .routers(r)
+                    .iter()
+                    .map(|m| hba_address(&m.address))
+                    .collect()
+            }),
             // Only the router follows the leader.
             endpoint_port: self.cluster.spec.router.port,
             pgbackrest: None,

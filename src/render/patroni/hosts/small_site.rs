@@ -36,11 +36,23 @@ pub(crate) fn small_site(site: &PatroniHostSite<'_>) -> Option<SmallSite> {
     let has_list = !spec.consensus.hosts.is_empty();
     // The list replaces the default in all regions, so a new one must name the hosts of all.
     let members = if has_list {
-        site.members.iter().filter(|member| !used.contains(&member.address)).take(3 - used.len()).cloned().collect()
+        site.members
+            .iter()
+            .filter(|member| !used.contains(&member.address))
+            .take(3 - used.len())
+            .cloned()
+            .collect()
     } else {
-        site.blueprint.regions.iter().flat_map(|region| cluster.members(region)).collect::<Vec<_>>()
+        site.blueprint
+            .regions
+            .iter()
+            .flat_map(|region| cluster.members(region))
+            .collect::<Vec<_>>()
     };
-    let mut entries: Vec<String> = members.iter().map(|it| entry(&it.name, &it.address, &it.zone)).collect();
+    let mut entries: Vec<String> = members
+        .iter()
+        .map(|it| entry(&it.name, &it.address, &it.zone))
+        .collect();
     let mut zones: Vec<&String> = site.etcd.iter().filter_map(|member| member.zone.as_ref()).collect();
     zones.extend(members.iter().map(|member| &member.zone));
     let mut free = site.region.spec.zones.iter().filter(|zone| !zones.contains(zone));

@@ -71,7 +71,10 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost)
 
 fn unit_context(site: &PatroniHostSite<'_>, host: &PatroniHost, account: String) -> PatroniUnitContext {
     let spec = &site.cluster.spec;
-    let of_etcd = host.etcd.as_ref().map(|_| format!("{}.service", site.unit_name(Program::Etcd)));
+    let of_etcd = host
+        .etcd
+        .as_ref()
+        .map(|_| format!("{}.service", site.unit_name(Program::Etcd)));
     let ports = host.member.as_ref().map_or(spec.ports, |m| m.ports);
     PatroniUnitContext {
         cluster: site.cluster.name.clone(),

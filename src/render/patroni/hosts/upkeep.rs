@@ -30,7 +30,9 @@ struct MajorUpgradeScript<'a> {
 fn has_explicit_dirs(site: &PatroniHostSite<'_>, member: &Member) -> (bool, bool) {
     let spec = &site.cluster.spec;
     let host = spec.hosts.iter().find(|(name, _)| name.to_string() == member.name);
-    let own = host.and_then(|(_, host)| host.directories.as_ref()).unwrap_or(&spec.directories);
+    let own = host
+        .and_then(|(_, host)| host.directories.as_ref())
+        .unwrap_or(&spec.directories);
     (own.data.is_some(), own.bin.is_some())
 }
 
@@ -46,11 +48,22 @@ pub(super) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost,
         cluster: &site.cluster.name,
         version: site.cluster.spec.version,
         superuser: dcs::SUPERUSER,
-        stanza: site.cluster.spec.backup.as_ref().map(|_| names::stanza(&site.cluster.name)),
+        stanza: site
+            .cluster
+            .spec
+            .backup
+            .as_ref()
+            .map(|_| names::stanza(&site.cluster.name)),
         fixed_data,
         fixed_bin,
     };
-    out.push_host_file(host, "upgrade-major.sh", ArtifactKind::Shell, "patroni/hosts/upgrade-major.sh.tera", &context);
+    out.push_host_file(
+        host,
+        "upgrade-major.sh",
+        ArtifactKind::Shell,
+        "patroni/hosts/upgrade-major.sh.tera",
+        &context,
+    );
 }
 
 /// Template context of `upgrades.md` and `failover-trial.md`.
@@ -105,7 +118,10 @@ fn host_row(host: &PatroniHost) -> MaintenanceHost<'_> {
         name: &host.name,
         config: &host.config,
         data: host.member.as_ref().map(|member| member.data.as_str()),
-        etcd: host.etcd.as_ref().map(|member| host_port(&member.address, member.ports.client)),
+        etcd: host
+            .etcd
+            .as_ref()
+            .map(|member| host_port(&member.address, member.ports.client)),
     }
 }
 
@@ -115,10 +131,16 @@ fn build_page<'a>(site: &'a PatroniHostSite<'a>, assessed: &Assessed<'_>) -> Pat
     let with = |has: fn(&PatroniHost) -> bool| site.hosts.iter().filter(move |host| has(host));
     let named = |has: fn(&PatroniHost) -> bool| with(has).map(|host| host.name.as_str()).collect();
     let regions = |role: PostgresRole| {
-        let all = site.blueprint.regions.iter().filter(|region| cluster.role(region) == Some(role));
+        let all = site
+            .blueprint
+            .regions
+            .iter()
+            .filter(|region| cluster.role(region) == Some(role));
         all.map(|region| region.name.as_str()).collect()
     };
-    let routers: Vec<&str> = with(|host| host.router.is_some()).map(|host| host.address.as_str()).collect();
+    let routers: Vec<&str> = with(|host| host.router.is_some())
+        .map(|host| host.address.as_str())
+        .collect();
     let store = ItemRef::Postgres(&cluster.name).to_string();
     PatroniMaintenancePage {
         cluster: &cluster.name,
@@ -146,7 +168,11 @@ fn build_page<'a>(site: &'a PatroniHostSite<'a>, assessed: &Assessed<'_>) -> Pat
         database: &cluster.database,
         user: &cluster.user,
         client_hosts: routers.join(","),
-        client_port: if cluster.has_pool() { spec.pool.port } else { spec.router.port },
+        client_port: if cluster.has_pool() {
+            spec.pool.port
+        } else {
+            spec.router.port
+        },
         host_lost: ExpectedImpact::for_store(assessed.assessment(), "postgres-host", &store),
         crash: ExpectedImpact::for_store(assessed.assessment(), "postgres-process", &store),
     }
@@ -155,13 +181,32 @@ fn build_page<'a>(site: &'a PatroniHostSite<'a>, assessed: &Assessed<'_>) -> Pat
 /// The pages of every cluster on hosts, in each of its regions.
 pub(in crate::render) fn render_pages(assessed: &Assessed<'_>, jobs: &mut Jobs<'_>) {
     let plan = &assessed.plan;
-    for cluster in plan.blueprint.postgres.iter().filter(|c| c.uses_patroni() && !c.on_kubernetes()) {
-        for region_plan in plan.regions.iter().filter(|region_plan| cluster.role(region_plan.region).is_some()) {
+    for cluster in plan
+        .blueprint
+        .postgres
+        .iter()
+        .filter(|c| c.uses_patroni() && !c.on_kubernetes())
+    {
+        for region_plan in plan
+            .regions
+            .iter()
+            .filter(|region_plan| cluster.role(region_plan.region).is_some())
+        {
             let site = PatroniHostSite::new(plan.blueprint, cluster, region_plan);
             let context = build_page(&site, assessed);
             let mut out = HostOutput { site: &site, jobs };
-            out.push("upgrades.md", ArtifactKind::Markdown, "patroni/hosts/upgrades.md.tera", &context);
-            out.push("failover-trial.md", ArtifactKind::Markdown, "patroni/hosts/failover-trial.md.tera", &context);
+            out.push(
+                "upgrades.md",
+                ArtifactKind::Markdown,
+                "patroni/hosts/upgrades.md.tera",
+                &context,
+            );
+            out.push(
+                "failover-trial.md",
+                ArtifactKind::Markdown,
+                "patroni/hosts/failover-trial.md.tera",
+                &context,
+            );
         }
     }
 }

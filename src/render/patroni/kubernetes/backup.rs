@@ -95,7 +95,10 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
     ];
     shared.extend(keys_volume(site));
     let mut volumes = shared.clone();
-    volumes.push(site::secret_volume("tls", &names::postgres_backup_tls(&site.cluster.name)));
+    volumes.push(site::secret_volume(
+        "tls",
+        &names::postgres_backup_tls(&site.cluster.name),
+    ));
     // A volume of its own, as large as a member's, that goes with the pod.
     shared.push(json!({"name": "restore", "ephemeral": {"volumeClaimTemplate": {"spec": site::claim_spec(storage)}}}));
     let pgbackrest = pgbackrest_context(site);
@@ -120,9 +123,18 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
         policy: site.network_policy(&name, PatroniPart::Backup),
         name,
     };
-    site.push(jobs, PatroniPart::Backup, "patroni/kubernetes/backup.yaml.tera", context);
+    site.push(
+        jobs,
+        PatroniPart::Backup,
+        "patroni/kubernetes/backup.yaml.tera",
+        context,
+    );
     let needed = versions::min_pgbackrest(site.cluster, true, needed_versions(site.repositories()));
-    let verify = Verify { needed, stanza: names::stanza(&site.cluster.name), drill: Drill::new(site.cluster) };
+    let verify = Verify {
+        needed,
+        stanza: names::stanza(&site.cluster.name),
+        drill: Drill::new(site.cluster),
+    };
     jobs.part("verify.sh", "patroni/kubernetes/verify.sh.tera", &verify);
     jobs.part("versions.sh", "patroni/kubernetes/job-versions.sh.tera", &verify);
 }
@@ -185,7 +197,13 @@ fn cron_time(times: &cron::TimeBox) -> Option<String> {
                 _ => ranges.push((*value, *value)),
             }
         }
-        let text = |(first, last): &(u8, u8)| if first == last { first.to_string() } else { format!("{first}-{last}") };
+        let text = |(first, last): &(u8, u8)| {
+            if first == last {
+                first.to_string()
+            } else {
+                format!("{first}-{last}")
+            }
+        };
         ranges.iter().map(text).collect::<Vec<_>>().join(",")
     };
     Some((0..times.len()).map(field).collect::<Vec<_>>().join(" "))
@@ -195,7 +213,12 @@ fn cron_time(times: &cron::TimeBox) -> Option<String> {
 pub(super) fn pgbackrest_env(site: &PatroniPodSite<'_>, config: &str) -> Vec<Value> {
     let mut env = vec![env_value("PGBACKREST_CONFIG", config)];
     let repositories = site.repositories();
-    env.extend(repositories.iter().flat_map(|r| &r.secrets).map(|s| site::env_from_secret(&s.variable, &s.reference)));
+    env.extend(
+        repositories
+            .iter()
+            .flat_map(|r| &r.secrets)
+            .map(|s| site::env_from_secret(&s.variable, &s.reference)),
+    );
     env
 }
 
@@ -208,7 +231,11 @@ fn job_env(site: &PatroniPodSite<'_>) -> Vec<Value> {
         env_value("REPOSITORIES", numbers.join(" ")),
         env_value(
             "SOURCES",
-            if site.cluster.backs_up_from_standby(site.region) { "standby primary" } else { "primary" },
+            if site.cluster.backs_up_from_standby(site.region) {
+                "standby primary"
+            } else {
+                "primary"
+            },
         ),
         env_value("METRIC_BACKUP", names::METRIC_BACKUP),
         env_value("METRIC_STANDBY", names::METRIC_BACKUP_STANDBY),
@@ -217,7 +244,12 @@ fn job_env(site: &PatroniPodSite<'_>) -> Vec<Value> {
     if let Some(address) = site.exporters().and_then(|e| e.pushgateway.as_ref()) {
         env.push(env_value(
             "PUSH",
-            names::push_url(address, "postgres-backup", &site.blueprint.namespace, &site.cluster.name),
+            names::push_url(
+                address,
+                "postgres-backup",
+                &site.blueprint.namespace,
+                &site.cluster.name,
+            ),
         ));
     }
     env
@@ -284,7 +316,12 @@ pub(super) fn pgbackrest_context(site: &PatroniPodSite<'_>) -> PgbackrestConf {
     let repositories = site.repositories().into_iter();
     PgbackrestConf {
         stanza: names::stanza(&site.cluster.name),
-        repositories: repositories.map(|r| RepositorySettings { name: r.name, settings: r.settings }).collect(),
+        repositories: repositories
+            .map(|r| RepositorySettings {
+                name: r.name,
+                settings: r.settings,
+            })
+            .collect(),
         hosts: site.member_pods().into_iter().map(|(_, host)| host).collect(),
         tls_port: site.cluster.spec.ports.backup,
         certificates: BACKUP_TLS_DIR,

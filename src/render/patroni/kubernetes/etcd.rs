@@ -40,7 +40,10 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
     let Some(image) = &consensus.image else { return };
     let etcd = names::postgres_etcd(&site.cluster.name);
     let ports = consensus.ports;
-    let default = raw::Storage { size: Bytes::new(4 << 30), class: None };
+    let default = raw::Storage {
+        size: Bytes::new(4 << 30),
+        class: None,
+    };
     let mut mounts = vec![volume_mount("data", DATA)];
     let mut volumes = Vec::new();
     if let Some(secret) = site.tls_secret() {
@@ -64,7 +67,12 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
         monitor: site.pod_monitor(&etcd, PatroniPart::Consensus, &[("metrics", false)]),
         etcd,
     };
-    site.push(jobs, PatroniPart::Consensus, "patroni/kubernetes/etcd.yaml.tera", context);
+    site.push(
+        jobs,
+        PatroniPart::Consensus,
+        "patroni/kubernetes/etcd.yaml.tera",
+        context,
+    );
 }
 
 /// The TLS flags of etcdctl, if TLS is enabled.
@@ -79,8 +87,10 @@ fn etcd_command(site: &PatroniPodSite<'_>, etcd: &str) -> Vec<String> {
     let ports = site.cluster.spec.consensus.ports;
     let own = site.pod_host("$(POD_NAME)", etcd);
     let members = site.etcd_pods();
-    let initial: Vec<String> =
-        members.iter().map(|(pod, host)| format!("{pod}={scheme}://{host}:{}", ports.peer)).collect();
+    let initial: Vec<String> = members
+        .iter()
+        .map(|(pod, host)| format!("{pod}={scheme}://{host}:{}", ports.peer))
+        .collect();
     let mut command = vec![
         "etcd".to_owned(),
         "--name=$(POD_NAME)".to_owned(),
@@ -91,7 +101,10 @@ fn etcd_command(site: &PatroniPodSite<'_>, etcd: &str) -> Vec<String> {
         format!("--initial-advertise-peer-urls={scheme}://{own}:{}", ports.peer),
         format!("--listen-metrics-urls=http://0.0.0.0:{ETCD_METRICS}"),
         format!("--initial-cluster={}", initial.join(",")),
-        format!("--initial-cluster-token={}-{}-{}", site.blueprint.name, site.region.name, etcd),
+        format!(
+            "--initial-cluster-token={}-{}-{}",
+            site.blueprint.name, site.region.name, etcd
+        ),
         format!("--quota-backend-bytes={QUOTA}"),
         "--auto-compaction-mode=periodic".to_owned(),
         "--auto-compaction-retention=1h".to_owned(),

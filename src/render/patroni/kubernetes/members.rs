@@ -125,7 +125,12 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
     let Some(storage) = &spec.storage else { return };
     let sidecars = sidecar_containers(site, jobs, image);
     let mut metrics = vec![("patroni", spec.tls.is_some())];
-    metrics.extend(sidecars.iter().filter(|s| s.port_name != "pgbackrest-tls").map(|s| (s.port_name, false)));
+    metrics.extend(
+        sidecars
+            .iter()
+            .filter(|s| s.port_name != "pgbackrest-tls")
+            .map(|s| (s.port_name, false)),
+    );
     let requests = spec.resources.clone().unwrap_or(crate::plan::workloads::MEMBER);
     let scripts = subscriber_scripts(site);
     let probe = |path: &str| json!({"path": path, "port": "patroni", "scheme": site.scheme().to_uppercase()});
@@ -139,8 +144,10 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
         backup: spec.backup.as_ref().map(|_| MemberBackupConfig {
             annotations: backup::identity_annotations(site),
             tls_port: spec.ports.backup,
-            member_conf: jobs
-                .render_fragment("patroni/kubernetes/pgbackrest-member.conf.tera", &backup::pgbackrest_context(site)),
+            member_conf: jobs.render_fragment(
+                "patroni/kubernetes/pgbackrest-member.conf.tera",
+                &backup::pgbackrest_context(site),
+            ),
         }),
         services: client_services(site),
         patroni_yml: patroni::patroni_yml(site),
@@ -154,22 +161,39 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
         image: site.blueprint.image_in(site.region, image.as_str()),
         command: site::with_certificate_reload(site, jobs, Reload::Hangup, &["/etc/patroni/start.sh"]),
         patroni_env: patroni_env(site),
-        probes: PatroniProbes { liveness: probe("/liveness"), readiness: probe("/readiness") },
+        probes: PatroniProbes {
+            liveness: probe("/liveness"),
+            readiness: probe("/readiness"),
+        },
         resources: stores::resource_requirements(&requests),
-        mounts: Mounts { patroni: volume_mounts(site) },
+        mounts: Mounts {
+            patroni: volume_mounts(site),
+        },
         sidecars,
         volumes: pod_volumes(site, requests.memory),
         claim: site::claim_spec(storage),
         policy: site.network_policy(&site.object, PatroniPart::Database),
         monitor: site.pod_monitor(&site.object, PatroniPart::Database, &metrics),
     };
-    site.push(jobs, PatroniPart::Database, "patroni/kubernetes/members.yaml.tera", context);
+    site.push(
+        jobs,
+        PatroniPart::Database,
+        "patroni/kubernetes/members.yaml.tera",
+        context,
+    );
     let mut needed = vec![versions::min_patroni(site.cluster)];
     // Members are read through their TLS server, the primary as well.
     // The jobs check the needs of the repositories, which must not keep a database from starting.
     needed.extend(versions::min_pgbackrest(site.cluster, true, Vec::new()));
     let initdb = spec.backup.as_ref().map(|_| format!("{}/initdb", site.bin_dir()));
-    jobs.part("start.sh", "patroni/kubernetes/start.sh.tera", &MemberStartScript { versions: needed, initdb });
+    jobs.part(
+        "start.sh",
+        "patroni/kubernetes/start.sh.tera",
+        &MemberStartScript {
+            versions: needed,
+            initdb,
+        },
+    );
     let login = LoginScript::new(site.cluster, &site.bin_dir(), SOCKET_DIR, spec.ports.postgres);
     jobs.part("login.sh", LoginScript::TEMPLATE, &login);
     if let Some(scripts) = scripts {
@@ -208,11 +232,17 @@ fn passfile_container(site: &PatroniPodSite<'_>) -> Subscription {
         env: vec![
             env_value("PASSFILE", PASSFILE),
             // libpq takes every other colon for the end of a field.
-            env_value("PUBLISHER", format!("{}:{}", host.replace(':', "\\:"), site.cluster.spec.ports.postgres)),
+            env_value(
+                "PUBLISHER",
+                format!("{}:{}", host.replace(':', "\\:"), site.cluster.spec.ports.postgres),
+            ),
             env_value("REPLICATION_USER", dcs::REPLICATION),
             site::env_from_secret("REPLICATION_PASSWORD", &site.cluster.credentials.replication),
         ],
-        mounts: vec![read_only_mount("config", "/etc/patroni"), volume_mount("run", SOCKET_DIR)],
+        mounts: vec![
+            read_only_mount("config", "/etc/patroni"),
+            volume_mount("run", SOCKET_DIR),
+        ],
         resources: site::sidecar_resources("10m", "16Mi", "64Mi"),
     }
 }
@@ -248,8 +278,11 @@ fn client_services(site: &PatroniPodSite<'_>) -> Vec<PatroniClientService> {
     } else {
         "Patroni's role label selects it, with the value `primary` since Patroni 4 (R-PG-36)"
     };
-    let (primary, replicas) =
-        if site.cluster.has_router() { ("primary", "replicas") } else { ("postgres", "postgres") };
+    let (primary, replicas) = if site.cluster.has_router() {
+        ("primary", "replicas")
+    } else {
+        ("postgres", "postgres")
+    };
     let mut services = vec![
         PatroniClientService {
             why: match site.role {
@@ -293,7 +326,12 @@ fn client_services(site: &PatroniPodSite<'_>) -> Vec<PatroniClientService> {
 /// leader could be mistaken for a local member: its acknowledgement would count, and the local member could be promoted
 /// without the commit.
 pub(super) fn member_name_region<'a>(site: &PatroniPodSite<'a>) -> Option<&'a str> {
-    site.cluster.spec.cross_region.as_ref().filter(|_| site.has_etcd()).map(|_| site.region.name.as_str())
+    site.cluster
+        .spec
+        .cross_region
+        .as_ref()
+        .filter(|_| site.has_etcd())
+        .map(|_| site.region.name.as_str())
 }
 
 /// Patroni's environment: the member's name and address, and all passwords.
@@ -303,10 +341,16 @@ fn patroni_env(site: &PatroniPodSite<'_>) -> Vec<Value> {
     let own = site.pod_host("$(POD_NAME)", &names::postgres_members(&site.cluster.name));
     let mut env = vec![
         env_from_field("POD_NAME", "metadata.name"),
-        env_value("PATRONI_NAME", names::patroni_member("$(POD_NAME)", member_name_region(site))),
+        env_value(
+            "PATRONI_NAME",
+            names::patroni_member("$(POD_NAME)", member_name_region(site)),
+        ),
         env_from_field("POD_NAMESPACE", "metadata.namespace"),
         env_value("PATRONI_SCOPE", site.cluster.scope()),
-        env_value("PATRONI_POSTGRESQL_CONNECT_ADDRESS", format!("{own}:{}", spec.ports.postgres)),
+        env_value(
+            "PATRONI_POSTGRESQL_CONNECT_ADDRESS",
+            format!("{own}:{}", spec.ports.postgres),
+        ),
         env_value("PATRONI_RESTAPI_CONNECT_ADDRESS", format!("{own}:{}", spec.ports.rest)),
         env_value("PATRONI_SUPERUSER_USERNAME", dcs::SUPERUSER),
         site::env_from_secret("PATRONI_SUPERUSER_PASSWORD", &c.superuser),
@@ -363,7 +407,10 @@ fn pod_volumes(site: &PatroniPodSite<'_>, memory: crate::blueprint::units::Bytes
         volumes.push(site::secret_volume("tls", &secret));
     }
     if site.cluster.spec.backup.is_some() {
-        volumes.push(site::secret_volume("backup-tls", &names::postgres_backup_tls(&site.cluster.name)));
+        volumes.push(site::secret_volume(
+            "backup-tls",
+            &names::postgres_backup_tls(&site.cluster.name),
+        ));
         volumes.extend(backup::keys_volume(site));
     }
     volumes
@@ -409,7 +456,10 @@ fn sidecar_containers(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>, image: &ra
             command: Vec::new(),
             args: vec![format!("--web.listen-address=:{}", spec.ports.exporter)],
             env: vec![
-                env_value("DATA_SOURCE_URI", format!("127.0.0.1:{}/postgres?sslmode={mode}", spec.ports.postgres)),
+                env_value(
+                    "DATA_SOURCE_URI",
+                    format!("127.0.0.1:{}/postgres?sslmode={mode}", spec.ports.postgres),
+                ),
                 env_value("DATA_SOURCE_USER", dcs::MONITORING),
                 site::env_from_secret("DATA_SOURCE_PASS", &site.cluster.credentials.monitoring),
             ],
@@ -419,7 +469,10 @@ fn sidecar_containers(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>, image: &ra
             mounts: Vec::new(),
         });
     }
-    if let Some(image) = exporters.and_then(|e| e.pgbackrest.as_ref()).filter(|_| spec.backup.is_some()) {
+    if let Some(image) = exporters
+        .and_then(|e| e.pgbackrest.as_ref())
+        .filter(|_| spec.backup.is_some())
+    {
         let mut mounts = vec![
             read_only_mount("config", "/etc/patroni"),
             volume_mount("tmp", "/tmp"),

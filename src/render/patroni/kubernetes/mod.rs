@@ -25,7 +25,9 @@ pub(crate) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
     let blueprint = plan.blueprint;
     for cluster in blueprint.postgres_in_pods() {
         for region_plan in &plan.regions {
-            let Some(site) = PatroniPodSite::new(blueprint, cluster, region_plan) else { continue };
+            let Some(site) = PatroniPodSite::new(blueprint, cluster, region_plan) else {
+                continue;
+            };
             members::render_file(&site, jobs);
             etcd::render_file(&site, jobs);
             router::render_file(&site, jobs);

@@ -122,8 +122,13 @@ struct DataLossRow {
 pub(super) fn render_readme(site: &PatroniPodSite<'_>, jobs: &mut Jobs) {
     let path = format!("{}/patroni/{}/README.md", site.region.name, site.cluster.name);
     let template = "patroni/kubernetes/README.md.tera";
-    let file =
-        File { path, kind: ArtifactKind::Markdown, region: Some(site.region), template, origins: site.origins() };
+    let file = File {
+        path,
+        kind: ArtifactKind::Markdown,
+        region: Some(site.region),
+        template,
+        origins: site.origins(),
+    };
     let page = build_page(site);
     jobs.push(file, &page);
     RunbookStore::for_postgres(site.cluster, site.region).render_runbooks(&page, jobs);
@@ -223,13 +228,25 @@ fn build_page(site: &PatroniPodSite<'_>) -> PatroniPodsPage {
     let router = site.cluster.has_router().then(|| names::postgres_router(&cluster.name));
     let pool = cluster.has_pool().then(|| names::postgres_pool(&cluster.name));
     let (etcd_flags, etcd_peer) = etcd_flags_and_peer_url(site);
-    let apply = format!("{} apply --server-side --field-manager=hagen", platform::kubectl_command(region));
+    let apply = format!(
+        "{} apply --server-side --field-manager=hagen",
+        platform::kubectl_command(region)
+    );
     let old = site.blueprint.region(&cluster.primary_region).unwrap_or(region);
     let old_k = platform::namespaced_kubectl(site.blueprint, old);
     let old_members = cluster.member_count(old);
-    let cross = spec.cross_region.as_ref().filter(|_| site.role == PostgresRole::Primary);
+    let cross = spec
+        .cross_region
+        .as_ref()
+        .filter(|_| site.role == PostgresRole::Primary);
     let reads = |other: &&String, role| site.blueprint.region(other).and_then(|r| cluster.role(r)) == Some(role);
-    let others = |role| cross.iter().flat_map(|c| &c.to).filter(move |other| reads(other, role)).cloned();
+    let others = |role| {
+        cross
+            .iter()
+            .flat_map(|c| &c.to)
+            .filter(move |other| reads(other, role))
+            .cloned()
+    };
     let has_restore_test = spec.backup.as_ref().is_some_and(|backup| backup.verify.is_some());
     PatroniPodsPage {
         cluster: cluster.name.clone(),
@@ -259,13 +276,23 @@ fn build_page(site: &PatroniPodSite<'_>) -> PatroniPodsPage {
         candidate_word: sync_word.unwrap_or("Replica"),
         alerts: postgres_alert_names(site.blueprint, region, &cluster.name)
             .into_iter()
-            .map(|name| AlertSectionRow { name, section: regional_alert_section(site, name) })
+            .map(|name| AlertSectionRow {
+                name,
+                section: regional_alert_section(site, name),
+            })
             .collect(),
-        rpo: cluster.targets.rpo.map(|rpo| RpoSetting { value: rpo.to_string(), field: rpo_field(site) }),
+        rpo: cluster.targets.rpo.map(|rpo| RpoSetting {
+            value: rpo.to_string(),
+            field: rpo_field(site),
+        }),
         scenarios: scenario_rpos(site),
         loss: describe_data_loss(site),
         region_losses: region_losses(site, &cluster.primary_region),
-        archive_timeout: spec.backup.as_ref().map(|b| b.archive_timeout.to_string()).unwrap_or_default(),
+        archive_timeout: spec
+            .backup
+            .as_ref()
+            .map(|b| b.archive_timeout.to_string())
+            .unwrap_or_default(),
         loop_wait: spec.failover.loop_wait.to_string(),
         slot_wal: dcs::max_slot_wal_size(cluster).to_string(),
         etcd: site.has_etcd().then(|| names::postgres_etcd(&cluster.name)),
@@ -295,7 +322,10 @@ fn build_page(site: &PatroniPodSite<'_>) -> PatroniPodsPage {
         followed: others(PostgresRole::Standby).map(standby_region_slot).collect(),
         fellows: other_standbys(site),
         subscribers: others(PostgresRole::Subscriber)
-            .map(|region| RegionSlot { slot: names::subscriber_slot(&region), region })
+            .map(|region| RegionSlot {
+                slot: names::subscriber_slot(&region),
+                region,
+            })
             .collect(),
         old_subscriber: names::subscriber_slot(&cluster.primary_region),
         old_slot: names::standby_slot(&cluster.primary_region),
@@ -305,7 +335,10 @@ fn build_page(site: &PatroniPodSite<'_>) -> PatroniPodsPage {
             names::pod(object, 0)
         ),
         fence: format!("{old_k} scale statefulset/{object} --replicas=0 {REQUEST_TIMEOUT_FLAG}"),
-        fenced: format!("{old_k} wait --for=delete pod --selector={} --timeout=10m", selector(PatroniPart::Database)),
+        fenced: format!(
+            "{old_k} wait --for=delete pod --selector={} --timeout=10m",
+            selector(PatroniPart::Database)
+        ),
         fence_undo: format!("{old_k} scale statefulset/{object} --replicas={old_members}"),
         old_endpoint: cluster.endpoint(&cluster.primary_region),
         new_endpoint: cluster.endpoint(&region.name),
@@ -318,11 +351,18 @@ fn build_page(site: &PatroniPodSite<'_>) -> PatroniPodsPage {
 }
 
 fn standby_region_slot(region: String) -> RegionSlot {
-    RegionSlot { slot: names::standby_slot(&region), region }
+    RegionSlot {
+        slot: names::standby_slot(&region),
+        region,
+    }
 }
 
 fn other_standbys(site: &PatroniPodSite<'_>) -> Vec<RegionSlot> {
-    let others = site.blueprint.regions.iter().filter(|other| other.name != site.region.name);
+    let others = site
+        .blueprint
+        .regions
+        .iter()
+        .filter(|other| other.name != site.region.name);
     let standbys = others.filter(|other| site.cluster.role(other) == Some(PostgresRole::Standby));
     standbys.map(|other| standby_region_slot(other.name.clone())).collect()
 }
@@ -336,8 +376,14 @@ fn scenario_rpos(site: &PatroniPodSite<'_>) -> Vec<DataLossRow> {
         (Scenario::DataCorruption, "when data is wrong or deleted"),
     ];
     let other = |(scenario, what): (Scenario, &str)| {
-        let rpo = site.blueprint.targets(&spec.objectives, spec.tier.as_ref(), Some(scenario)).rpo?;
-        (Some(rpo) != site.cluster.targets.rpo).then(|| DataLossRow { what: what.to_owned(), gone: rpo.human() })
+        let rpo = site
+            .blueprint
+            .targets(&spec.objectives, spec.tier.as_ref(), Some(scenario))
+            .rpo?;
+        (Some(rpo) != site.cluster.targets.rpo).then(|| DataLossRow {
+            what: what.to_owned(),
+            gone: rpo.human(),
+        })
     };
     all.into_iter().filter_map(other).collect()
 }
@@ -346,7 +392,10 @@ fn scenario_rpos(site: &PatroniPodSite<'_>) -> Vec<DataLossRow> {
 fn rpo_field(site: &PatroniPodSite<'_>) -> String {
     let spec = &site.cluster.spec;
     let objectives = &site.blueprint.spec.objectives;
-    let tier = spec.tier.as_ref().filter(|tier| objectives.tiers.get(*tier).is_some_and(|t| t.rpo.is_some()));
+    let tier = spec
+        .tier
+        .as_ref()
+        .filter(|tier| objectives.tiers.get(*tier).is_some_and(|t| t.rpo.is_some()));
     match (spec.objectives.rpo, tier) {
         (Some(_), _) => format!("postgres.{}.objectives.rpo", site.cluster.name),
         (None, Some(tier)) => format!("objectives.tiers.{tier}.rpo"),
@@ -384,7 +433,10 @@ fn etcd_flags_and_peer_url(site: &PatroniPodSite<'_>) -> (String, String) {
     let mut flags = vec![format!("--endpoints={scheme}://{host}:{}", ports.client)];
     flags.extend(etcd_flags(site));
     let service = names::postgres_etcd(&site.cluster.name);
-    (flags.join(" "), format!("{scheme}://{}:{}", site.pod_host("POD", &service), ports.peer))
+    (
+        flags.join(" "),
+        format!("{scheme}://{}:{}", site.pod_host("POD", &service), ports.peer),
+    )
 }
 
 /// The command that removes the cluster from the DCS while no member runs.
@@ -398,7 +450,9 @@ fn clear_dcs_command(site: &PatroniPodSite<'_>) -> String {
             dcs::key_namespace(&site.blueprint.name)
         );
     }
-    let keys = names::patroni_config_maps(&scope).into_iter().map(|key| format!("configmap/{key}"));
+    let keys = names::patroni_config_maps(&scope)
+        .into_iter()
+        .map(|key| format!("configmap/{key}"));
     format!("k delete {} --ignore-not-found", keys.collect::<Vec<_>>().join(" "))
 }
 

@@ -73,11 +73,20 @@ fn config_document(site: &PatroniPodSite<'_>) -> Map<String, Value> {
 }
 
 fn restored_generation(site: &PatroniPodSite<'_>) -> Option<u32> {
-    site.cluster.spec.backup.as_ref()?.restore_generation.filter(|_| site.region.is_primary())
+    site.cluster
+        .spec
+        .backup
+        .as_ref()?
+        .restore_generation
+        .filter(|_| site.region.is_primary())
 }
 
 pub(super) fn bootstrap_method(site: &PatroniPodSite<'_>) -> &'static str {
-    if restored_generation(site).is_some() { "former_backups" } else { "initdb" }
+    if restored_generation(site).is_some() {
+        "former_backups"
+    } else {
+        "initdb"
+    }
 }
 
 fn dcs_inputs<'a>(site: &'a PatroniPodSite<'_>) -> DcsInputs<'a> {
@@ -89,14 +98,23 @@ fn dcs_inputs<'a>(site: &'a PatroniPodSite<'_>) -> DcsInputs<'a> {
         members: Vec::new(),
         clients: vec!["all".to_owned()],
         endpoint_port: site.cluster.spec.ports.postgres,
-        pgbackrest: site.cluster.spec.backup.as_ref().map(|_| dcs::pgbackrest_command(site.cluster, None)),
+        pgbackrest: site
+            .cluster
+            .spec
+            .backup
+            .as_ref()
+            .map(|_| dcs::pgbackrest_command(site.cluster, None)),
     }
 }
 
 /// The v3 API (R-PG-04), by host names that outlive the pods' addresses.
 fn etcd_section(site: &PatroniPodSite<'_>) -> Value {
     let port = site.cluster.spec.consensus.ports.client;
-    let hosts: Vec<String> = site.etcd_pods().iter().map(|(_, host)| format!("{host}:{port}")).collect();
+    let hosts: Vec<String> = site
+        .etcd_pods()
+        .iter()
+        .map(|(_, host)| format!("{host}:{port}"))
+        .collect();
     let mut etcd = json!({"hosts": hosts});
     if site.cluster.spec.tls.is_some() {
         etcd["protocol"] = json!("https");

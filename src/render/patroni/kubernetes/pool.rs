@@ -80,7 +80,10 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
     let pool = names::postgres_pool(&site.cluster.name);
     let config = jobs.render_fragment("patroni/kubernetes/pgbouncer.ini.tera", &pgbouncer_context(site));
     let finish = longest_call(site).secs() + 5;
-    let stop = StopScript { deregister_seconds: ENDPOINT_REMOVAL_SECONDS, drain_seconds: finish };
+    let stop = StopScript {
+        deregister_seconds: ENDPOINT_REMOVAL_SECONDS,
+        drain_seconds: finish,
+    };
     let mut mounts = vec![
         read_only_mount("config", "/etc/pgbouncer"),
         read_only_mount("users", "/etc/pgbouncer-users"),
@@ -103,9 +106,15 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
         mounts.push(read_only_mount("tls", TLS_DIR));
         volumes.push(site::secret_volume("tls", &secret));
     }
-    let exporter = site.exporters().and_then(|e| e.pgbouncer.as_ref()).map(|image| exporter_sidecar(site, image));
+    let exporter = site
+        .exporters()
+        .and_then(|e| e.pgbouncer.as_ref())
+        .map(|image| exporter_sidecar(site, image));
     let fence = guarded_pool(site).build_fence(jobs);
-    let ports = [exporter.as_ref().map(|_| "metrics"), fence.as_ref().map(|_| fence::SIDECAR)];
+    let ports = [
+        exporter.as_ref().map(|_| "metrics"),
+        fence.as_ref().map(|_| fence::SIDECAR),
+    ];
     let metrics: Vec<(&str, bool)> = ports.into_iter().flatten().map(|port| (port, false)).collect();
     let context = PgbouncerObjects {
         replicas: spec.pool.replicas,
@@ -151,11 +160,19 @@ fn guarded_pool<'a>(site: &PatroniPodSite<'a>) -> GuardedPool<'a> {
 /// The longest call of a client through the pool; 30 s where none is stated.
 fn longest_call(site: &PatroniPodSite<'_>) -> Duration {
     let callers = calls::find_callers(site.blueprint, &ItemRef::Postgres(&site.cluster.name).to_string());
-    callers.iter().filter_map(|(_, need)| need.spec.timeout).max().unwrap_or(Duration::from_secs(30))
+    callers
+        .iter()
+        .filter_map(|(_, need)| need.spec.timeout)
+        .max()
+        .unwrap_or(Duration::from_secs(30))
 }
 
 fn exporter_sidecar(site: &PatroniPodSite<'_>, image: &raw::Image) -> PgbouncerExporter {
-    let mode = if site.cluster.spec.tls.is_some() { "require" } else { "disable" };
+    let mode = if site.cluster.spec.tls.is_some() {
+        "require"
+    } else {
+        "disable"
+    };
     let address = format!(
         "host=127.0.0.1 port={} user={} dbname=pgbouncer sslmode={mode}",
         site.cluster.spec.pool.port,
@@ -167,14 +184,21 @@ fn exporter_sidecar(site: &PatroniPodSite<'_>, image: &raw::Image) -> PgbouncerE
             format!("--web.listen-address=:{}", names::PORT_PGBOUNCER_EXPORTER),
             format!("--pgBouncer.connectionString={address}"),
         ],
-        env: vec![site::env_from_secret("PGPASSWORD", &site.cluster.credentials.monitoring)],
+        env: vec![site::env_from_secret(
+            "PGPASSWORD",
+            &site.cluster.credentials.monitoring,
+        )],
         port: names::PORT_PGBOUNCER_EXPORTER,
     }
 }
 
 /// The primary's endpoint, if it is in another region.
 fn remote_primary(site: &PatroniPodSite<'_>) -> Option<String> {
-    if site.role == PostgresRole::Primary { None } else { site.cluster.endpoint(&site.cluster.primary_region) }
+    if site.role == PostgresRole::Primary {
+        None
+    } else {
+        site.cluster.endpoint(&site.cluster.primary_region)
+    }
 }
 
 fn pgbouncer_context(site: &PatroniPodSite<'_>) -> PgbouncerIni {

@@ -160,7 +160,11 @@ fn remote_pool_warnings(site: &PatroniPodSite<'_>) -> Vec<String> {
         return Vec::new();
     }
     let pool = names::postgres_pool(&site.cluster.name);
-    let others = site.blueprint.regions.iter().filter(|r| r.name != site.region.name && site.cluster.role(r).is_some());
+    let others = site
+        .blueprint
+        .regions
+        .iter()
+        .filter(|r| r.name != site.region.name && site.cluster.role(r).is_some());
     let warning = |region: &crate::blueprint::Region| {
         format!(
             "{}: its pool connects here and would write before you have checked the data. Run {} scale \
@@ -188,12 +192,18 @@ fn downstream_steps(site: &PatroniPodSite<'_>) -> Vec<String> {
         )),
         PostgresRole::Primary => None,
     };
-    if site.role == PostgresRole::Primary { others.filter_map(step).collect() } else { Vec::new() }
+    if site.role == PostgresRole::Primary {
+        others.filter_map(step).collect()
+    } else {
+        Vec::new()
+    }
 }
 
 fn render_inspection_job(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
     let Some(image) = &site.cluster.spec.image else { return };
-    let Some(storage) = &site.cluster.spec.storage else { return };
+    let Some(storage) = &site.cluster.spec.storage else {
+        return;
+    };
     let account = names::postgres_backups(&site.cluster.name);
     let mut pod_labels = site.labels(PatroniPart::Backup);
     pod_labels.extend(backup::identity_labels(site));
@@ -224,5 +234,11 @@ fn render_inspection_job(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
         mounts,
         volumes,
     };
-    site.push_as(jobs, PatroniPart::Backup, "-look", "patroni/kubernetes/look.yaml.tera", context);
+    site.push_as(
+        jobs,
+        PatroniPart::Backup,
+        "-look",
+        "patroni/kubernetes/look.yaml.tera",
+        context,
+    );
 }

@@ -64,8 +64,10 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
     let router = names::postgres_router(&site.cluster.name);
     let config = jobs.render_fragment("patroni/kubernetes/haproxy.cfg.tera", &haproxy_context(site));
     let mut mounts = vec![read_only_mount("config", "/etc/haproxy"), volume_mount("run", "/run")];
-    let mut volumes =
-        vec![json!({"name": "config", "configMap": {"name": router}}), json!({"name": "run", "emptyDir": {}})];
+    let mut volumes = vec![
+        json!({"name": "config", "configMap": {"name": router}}),
+        json!({"name": "run", "emptyDir": {}}),
+    ];
     if let Some(secret) = site.tls_secret() {
         mounts.push(read_only_mount("tls", TLS_DIR));
         // The authority alone: the router passes encrypted sessions on and needs no key.
@@ -97,7 +99,12 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
         monitor: site.pod_monitor(&router, PatroniPart::Router, &[("metrics", false)]),
         router,
     };
-    site.push(jobs, PatroniPart::Router, "patroni/kubernetes/router.yaml.tera", context);
+    site.push(
+        jobs,
+        PatroniPart::Router,
+        "patroni/kubernetes/router.yaml.tera",
+        context,
+    );
 }
 
 fn haproxy_context(site: &PatroniPodSite<'_>) -> HaproxyCfg {
@@ -107,7 +114,11 @@ fn haproxy_context(site: &PatroniPodSite<'_>) -> HaproxyCfg {
     // In a standby region the leader of the standby cluster is what clients are led to: it answers reads, and it takes
     // writes from the moment that it is promoted, without a change here.
     let standby = site.role == PostgresRole::Standby;
-    let (primary_check, replica_check) = if standby { ("/leader", "/read-only") } else { ("/primary", "/replica") };
+    let (primary_check, replica_check) = if standby {
+        ("/leader", "/read-only")
+    } else {
+        ("/primary", "/replica")
+    };
     HaproxyCfg {
         clients: (2 * spec.pool.clients).max(1000),
         timeout,
@@ -119,7 +130,11 @@ fn haproxy_context(site: &PatroniPodSite<'_>) -> HaproxyCfg {
         primary_check,
         replica_check,
         lag: spec.failover.maximum_lag.get(),
-        servers: site.member_pods().into_iter().map(|(name, host)| Backend { name, host }).collect(),
+        servers: site
+            .member_pods()
+            .into_iter()
+            .map(|(name, host)| Backend { name, host })
+            .collect(),
         postgres_port: spec.ports.postgres,
         rest_port: spec.ports.rest,
         replica_port: spec.router.replica_port,

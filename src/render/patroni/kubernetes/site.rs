@@ -79,7 +79,14 @@ impl<'a> PatroniPodSite<'a> {
     pub(super) fn new(blueprint: &'a Blueprint, cluster: &'a Postgres, plan: &'a RegionPlan<'a>) -> Option<Self> {
         let region = plan.region;
         let role = cluster.role(region)?;
-        Some(Self { blueprint, cluster, region, plan, role, object: cluster.object() })
+        Some(Self {
+            blueprint,
+            cluster,
+            region,
+            plan,
+            role,
+            object: cluster.object(),
+        })
     }
 
     fn identity(&self, part: PatroniPart) -> ObjectIdentity<'_> {
@@ -112,7 +119,11 @@ impl<'a> PatroniPodSite<'a> {
 
     /// The part whose pods clients of PostgreSQL reach.
     pub(super) fn client_facing_part(&self) -> PatroniPart {
-        if self.cluster.has_router() { PatroniPart::Router } else { PatroniPart::Database }
+        if self.cluster.has_router() {
+            PatroniPart::Router
+        } else {
+            PatroniPart::Database
+        }
     }
 
     /// Whether there is an etcd.
@@ -123,7 +134,11 @@ impl<'a> PatroniPodSite<'a> {
     /// The Secret with certificates, where there is encryption.
     pub(super) fn tls_secret(&self) -> Option<String> {
         let tls = self.cluster.spec.tls.as_ref()?;
-        Some(tls.secret.as_ref().map_or_else(|| names::postgres_tls(&self.cluster.name), ToString::to_string))
+        Some(
+            tls.secret
+                .as_ref()
+                .map_or_else(|| names::postgres_tls(&self.cluster.name), ToString::to_string),
+        )
     }
 
     /// The mount point of the certificates, if the cluster uses TLS.
@@ -133,24 +148,37 @@ impl<'a> PatroniPodSite<'a> {
 
     /// `http` or `https`, for REST and etcd.
     pub(super) fn scheme(&self) -> &'static str {
-        if self.cluster.spec.tls.is_some() { "https" } else { "http" }
+        if self.cluster.spec.tls.is_some() {
+            "https"
+        } else {
+            "http"
+        }
     }
 
     /// The host name of a pod behind a headless Service: it outlives the pod's address.
     pub(super) fn pod_host(&self, pod: &str, service: &str) -> String {
-        format!("{pod}.{service}.{}.svc.{}", self.blueprint.namespace, self.blueprint.spec.platform.kubernetes.domain)
+        format!(
+            "{pod}.{service}.{}.svc.{}",
+            self.blueprint.namespace, self.blueprint.spec.platform.kubernetes.domain
+        )
     }
 
     /// The pods of the members, with their host names.
     pub(super) fn member_pods(&self) -> Vec<(String, String)> {
         let service = names::postgres_members(&self.cluster.name);
-        self.cluster.pods(self.region).map(|pod| (pod.clone(), self.pod_host(&pod, &service))).collect()
+        self.cluster
+            .pods(self.region)
+            .map(|pod| (pod.clone(), self.pod_host(&pod, &service)))
+            .collect()
     }
 
     /// The pods of etcd, with their host names.
     pub(super) fn etcd_pods(&self) -> Vec<(String, String)> {
         let service = names::postgres_etcd(&self.cluster.name);
-        self.cluster.etcd_pods(self.region).map(|pod| (pod.clone(), self.pod_host(&pod, &service))).collect()
+        self.cluster
+            .etcd_pods(self.region)
+            .map(|pod| (pod.clone(), self.pod_host(&pod, &service)))
+            .collect()
     }
 
     /// The repositories of pgBackRest. A token is mounted where a workload identity is named; else the node's own role
@@ -171,7 +199,10 @@ impl<'a> PatroniPodSite<'a> {
     }
 
     pub(super) fn data_dir(&self) -> String {
-        format!("/var/lib/postgresql/{}/{}", self.cluster.spec.version, self.cluster.name)
+        format!(
+            "/var/lib/postgresql/{}/{}",
+            self.cluster.spec.version, self.cluster.name
+        )
     }
 
     pub(super) fn bin_dir(&self) -> String {
@@ -195,7 +226,12 @@ impl<'a> PatroniPodSite<'a> {
         let traffic = self.plan.traffic_of(&path!["postgres", &self.cluster.name], kind);
         let ingress = flows::ingress_rules(self.blueprint, &traffic.inbound);
         let egress = flows::egress_rules(self.blueprint, &traffic.outbound);
-        common::network_policy(self.object_metadata(name, part), &self.selector(part), &ingress, &egress)
+        common::network_policy(
+            self.object_metadata(name, part),
+            &self.selector(part),
+            &ingress,
+            &egress,
+        )
     }
 
     fn object_metadata(&self, name: &str, part: PatroniPart) -> serde_json::Map<String, Value> {
@@ -233,7 +269,10 @@ impl<'a> PatroniPodSite<'a> {
             endpoint
         };
         let mut metadata = self.object_metadata(name, part);
-        metadata.insert("labels".into(), json!(common::monitor_labels(self.blueprint, &self.labels(part))));
+        metadata.insert(
+            "labels".into(),
+            json!(common::monitor_labels(self.blueprint, &self.labels(part))),
+        );
         Some(json!({
             "apiVersion": "monitoring.coreos.com/v1",
             "kind": "PodMonitor",
@@ -257,7 +296,11 @@ impl<'a> PatroniPodSite<'a> {
         let selector = self.selector(part);
         let zones = stores::zone_share(pods, self.region.spec.zones.len(), &selector);
         let nodes = stores::volume_bound_constraint(names::HOSTNAME, 1, &selector);
-        if self.blueprint.has_zone_labels(self.region) { json!([zones, nodes]) } else { json!([nodes]) }
+        if self.blueprint.has_zone_labels(self.region) {
+            json!([zones, nodes])
+        } else {
+            json!([nodes])
+        }
     }
 
     /// Over zones and nodes, for pods that move.
@@ -300,9 +343,18 @@ impl<'a> PatroniPodSite<'a> {
             own: T,
         }
         let path = format!("{}/kubernetes/{}{suffix}.yaml", self.region.name, self.object);
-        let context = Merged { base: self.base_context(part), own: context };
+        let context = Merged {
+            base: self.base_context(part),
+            own: context,
+        };
         jobs.push(
-            File { path, kind: ArtifactKind::Kubernetes, region: Some(self.region), template, origins: self.origins() },
+            File {
+                path,
+                kind: ArtifactKind::Kubernetes,
+                region: Some(self.region),
+                template,
+                origins: self.origins(),
+            },
             &context,
         );
     }
@@ -337,8 +389,10 @@ pub(super) fn read_only_mount(name: &str, path: &str) -> Value {
 
 /// A volume with a Secret, for the group to read: keys must not be readable by all.
 pub(super) fn secret_volume(name: &str, secret: &str) -> Value {
-    let items: Vec<Value> =
-        ["tls.crt", "tls.key", "ca.crt"].iter().map(|key| json!({"key": key, "path": key})).collect();
+    let items: Vec<Value> = ["tls.crt", "tls.key", "ca.crt"]
+        .iter()
+        .map(|key| json!({"key": key, "path": key}))
+        .collect();
     json!({"name": name, "secret": {"secretName": secret, "defaultMode": 0o440, "items": items}})
 }
 
@@ -366,8 +420,12 @@ pub(super) fn with_certificate_reload(
         Reload::Hangup => ("patroni/kubernetes/reload.sh.tera", "HUP"),
         Reload::Haproxy => ("patroni/kubernetes/haproxy-reload.sh.tera", "USR2"),
     };
-    let script = site.certificate_directory().map(|_| jobs.render_fragment(template, &NoVariables {}));
-    let wrapper = script.iter().flat_map(|script| ["/bin/sh", "-c", script, TLS_DIR, signal]);
+    let script = site
+        .certificate_directory()
+        .map(|_| jobs.render_fragment(template, &NoVariables {}));
+    let wrapper = script
+        .iter()
+        .flat_map(|script| ["/bin/sh", "-c", script, TLS_DIR, signal]);
     wrapper.chain(program.iter().copied()).map(str::to_owned).collect()
 }
 
@@ -400,6 +458,10 @@ pub(super) fn config_digest(text: &str) -> String {
 }
 
 pub(super) fn selector_string(site: &PatroniPodSite<'_>, part: PatroniPart) -> String {
-    let pairs: Vec<String> = site.selector(part).into_iter().map(|(key, value)| format!("{key}={value}")).collect();
+    let pairs: Vec<String> = site
+        .selector(part)
+        .into_iter()
+        .map(|(key, value)| format!("{key}={value}"))
+        .collect();
     pairs.join(",")
 }

@@ -50,7 +50,10 @@ pub(super) fn render_script(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
     };
     // X-PT-7; without a router the Service follows the label that the new primary has.
     let (follows, way) = if site.cluster.has_router() {
-        ("the router", (spec.router.interval.millis() * (RISE + 1)).div_ceil(1000))
+        (
+            "the router",
+            (spec.router.interval.millis() * (RISE + 1)).div_ceil(1000),
+        )
     } else {
         ("the Service", 3)
     };

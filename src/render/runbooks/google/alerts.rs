@@ -37,7 +37,10 @@ struct GoogleAlertList<'a> {
 fn runbook_links(blueprint: &Blueprint, subject: &GoogleAlertSubject) -> Vec<(String, String)> {
     vec![match subject {
         GoogleAlertSubject::Region(region, item) => {
-            let lost = (format!("{region} is lost"), format!("{}region-{region}", regions::page_prefix(blueprint)));
+            let lost = (
+                format!("{region} is lost"),
+                format!("{}region-{region}", regions::page_prefix(blueprint)),
+            );
             return blueprint
                 .cloud_run()
                 .next()
@@ -67,19 +70,31 @@ fn unmonitored_items(blueprint: &Blueprint) -> BTreeSet<String> {
         .iter()
         .filter(|(_, item)| !spec.creates_memorystore(item))
         .map(|(name, _)| ItemRef::Redis(name.as_str()).to_string());
-    let switches =
-        spec.switches.iter().filter(|(_, item)| item.metric.is_none()).map(|(name, _)| format!("switches.{name}"));
-    let clusters = spec.postgres.keys().map(|name| ItemRef::Postgres(name.as_str()).to_string());
+    let switches = spec
+        .switches
+        .iter()
+        .filter(|(_, item)| item.metric.is_none())
+        .map(|(name, _)| format!("switches.{name}"));
+    let clusters = spec
+        .postgres
+        .keys()
+        .map(|name| ItemRef::Postgres(name.as_str()).to_string());
     services
         .chain(stores)
         .chain(switches)
         .chain(clusters)
-        .chain(spec.external.keys().map(|name| ItemRef::External(name.as_str()).to_string()))
+        .chain(
+            spec.external
+                .keys()
+                .map(|name| ItemRef::External(name.as_str()).to_string()),
+        )
         .collect()
 }
 
 pub(super) fn render_pages(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
-    let Some(monitoring) = blueprint.spec.cloud_monitoring() else { return };
+    let Some(monitoring) = blueprint.spec.cloud_monitoring() else {
+        return;
+    };
     let mut all: BTreeMap<&str, GoogleAlertPage> = BTreeMap::new();
     for policy in alerts::alert_policies(blueprint) {
         let kind = policy.kind;
@@ -100,7 +115,11 @@ pub(super) fn render_pages(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
     }
     for (name, alert) in &all {
         jobs.push(
-            runbook_file(&format!("{name}/README"), "runbooks/google/alert.md.tera", vec![path!["monitoring"]]),
+            runbook_file(
+                &format!("{name}/README"),
+                "runbooks/google/alert.md.tera",
+                vec![path!["monitoring"]],
+            ),
             alert,
         );
     }
@@ -114,7 +133,11 @@ pub(super) fn render_pages(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
         unwatched: unmonitored_items(blueprint),
     };
     jobs.push(
-        runbook_file("google-monitoring", "runbooks/google/monitoring.md.tera", vec![path!["monitoring"]]),
+        runbook_file(
+            "google-monitoring",
+            "runbooks/google/monitoring.md.tera",
+            vec![path!["monitoring"]],
+        ),
         &page_context(blueprint, list),
     );
 }

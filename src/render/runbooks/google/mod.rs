@@ -77,7 +77,11 @@ fn cloud_run_view<'a>(blueprint: &Blueprint, service: &'a Service) -> CloudRunVi
         least: service.spec.replicas.min,
         most: service.max(),
         url: public_url(service).map(|url| shell_word(&url).into_owned()),
-        needs: service.needs.iter().map(|need| (need.reference.as_str(), page(need))).collect(),
+        needs: service
+            .needs
+            .iter()
+            .map(|need| (need.reference.as_str(), page(need)))
+            .collect(),
     }
 }
 
@@ -147,7 +151,12 @@ pub(super) fn guide_links(blueprint: &Blueprint) -> Vec<Guide> {
         let scenarios = [of::PRIMARY, of::CORRUPTION, of::OVERLOAD, of::ZONE, of::BACKUPS];
         let scenarios = &scenarios[..4 + usize::from(spec.backup.is_some())];
         let symptom = format!("Calls to redis.{name} fail or time out.");
-        all.push(guide(format!("memorystore-{name}.md"), format!("{name} on Memorystore"), Some(&symptom), scenarios));
+        all.push(guide(
+            format!("memorystore-{name}.md"),
+            format!("{name} on Memorystore"),
+            Some(&symptom),
+            scenarios,
+        ));
     }
     if blueprint.spec.edge.ingress == raw::Ingress::GoogleGlobal {
         let symptom = Some("The regions work, but clients cannot connect.");
@@ -168,10 +177,20 @@ pub(super) fn guide_links(blueprint: &Blueprint) -> Vec<Guide> {
     }
     if !buckets::gcs_buckets(blueprint).is_empty() {
         let symptom = Some("A file in Cloud Storage, or Terraform's state, is damaged or gone.");
-        all.push(guide("google-storage.md".into(), "Cloud Storage".into(), symptom, &[of::CORRUPTION]));
+        all.push(guide(
+            "google-storage.md".into(),
+            "Cloud Storage".into(),
+            symptom,
+            &[of::CORRUPTION],
+        ));
     }
     if blueprint.cloud_run().next().is_some() && !blueprint.spec.operations.drills.is_empty() {
-        all.push(guide("google-drills.md".into(), "Drills on Google Cloud".into(), None, &[of::DRILL]));
+        all.push(guide(
+            "google-drills.md".into(),
+            "Drills on Google Cloud".into(),
+            None,
+            &[of::DRILL],
+        ));
     }
     all.extend(regions::guide_links(blueprint));
     all
@@ -204,15 +223,24 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
             zone: blueprint.spec.cloud_dns().map(google::managed_zone),
         };
         jobs.push(
-            runbook_file("google-balancer", "runbooks/google/balancer.md.tera", vec![path!["edge"]]),
+            runbook_file(
+                "google-balancer",
+                "runbooks/google/balancer.md.tera",
+                vec![path!["edge"]],
+            ),
             &page_context(blueprint, edge),
         );
     }
     let buckets = buckets::gcs_buckets(blueprint);
     if !buckets.is_empty() {
-        let rows = buckets
-            .iter()
-            .map(|bucket| (bucket.name, bucket.location, bucket.second, bucket.versions.map(|kept| kept.to_string())));
+        let rows = buckets.iter().map(|bucket| {
+            (
+                bucket.name,
+                bucket.location,
+                bucket.second,
+                bucket.versions.map(|kept| kept.to_string()),
+            )
+        });
         let file = runbook_file(
             "google-storage",
             "runbooks/google/storage.md.tera",

@@ -65,10 +65,19 @@ fn move_commands(change: &ClientMove<'_>) -> MoveCommands {
     }
     MoveCommands {
         create: change.creation_lines(),
-        raise: change.blueprint.cloud_run().map(|service| change.raise_minimum(service).shell_line()).collect(),
+        raise: change
+            .blueprint
+            .cloud_run()
+            .map(|service| change.raise_minimum(service).shell_line())
+            .collect(),
         drain: change.drain_lines(),
         backends: backends.iter().map(|call| call.shell_line()).collect(),
-        ask: change.blueprint.cloud_run().filter_map(check_answer).map(|check| check.ask.shell_line()).collect(),
+        ask: change
+            .blueprint
+            .cloud_run()
+            .filter_map(check_answer)
+            .map(|check| check.ask.shell_line())
+            .collect(),
     }
 }
 
@@ -77,8 +86,16 @@ fn move_view<'a>(blueprint: &'a Blueprint, name: &'a str, to: Option<&'a Region>
     let spec = &blueprint.spec;
     let tested = to.map_or(name, |region| region.name.as_str());
     let change = match to {
-        Some(_) if tested == name => ClientMove { blueprint, from: vec![&blueprint.primary().name], to: name },
-        Some(_) => ClientMove { blueprint, from: vec![name], to: tested },
+        Some(_) if tested == name => ClientMove {
+            blueprint,
+            from: vec![&blueprint.primary().name],
+            to: name,
+        },
+        Some(_) => ClientMove {
+            blueprint,
+            from: vec![name],
+            to: tested,
+        },
         None => ClientMove::to_reserve(blueprint, name),
     };
     RegionMoveView {
@@ -90,9 +107,18 @@ fn move_view<'a>(blueprint: &'a Blueprint, name: &'a str, to: Option<&'a Region>
         is_empty: to.is_none() || change.lacks_services(),
         joins: to.is_none() || change.joins(),
         commands: move_commands(&change),
-        services: blueprint.cloud_run().map(|service| cloud_run_view(blueprint, service)).collect(),
-        backends: change.affected_services().map(|service| google::service_name(spec, &service.name)).collect(),
-        stores: blueprint.memorystore_instances().map(|redis| memorystore_view(blueprint, redis)).collect(),
+        services: blueprint
+            .cloud_run()
+            .map(|service| cloud_run_view(blueprint, service))
+            .collect(),
+        backends: change
+            .affected_services()
+            .map(|service| google::service_name(spec, &service.name))
+            .collect(),
+        stores: blueprint
+            .memorystore_instances()
+            .map(|redis| memorystore_view(blueprint, redis))
+            .collect(),
         checks: spec
             .operations
             .checks
@@ -108,10 +134,13 @@ pub(super) fn guide_links(blueprint: &Blueprint) -> Vec<Guide> {
     if replaces_recovery(blueprint) || blueprint.cloud_run().next().is_none() {
         return Vec::new();
     }
-    let lost = blueprint
-        .regions
-        .iter()
-        .map(|region| ("region", &region.name, "is lost, and you move Cloud Run's clients by hand."));
+    let lost = blueprint.regions.iter().map(|region| {
+        (
+            "region",
+            &region.name,
+            "is lost, and you move Cloud Run's clients by hand.",
+        )
+    });
     let reserves = blueprint
         .spec
         .reserve_regions
@@ -134,7 +163,13 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
     let mut push = |kind: &str, template, view: RegionMoveView<'_>, recovery| {
         let page = format!("{}{kind}-{}", page_prefix(blueprint), view.name);
         let file = runbook_file(&page, template, vec![path!["regions", view.name]]);
-        jobs.push(file, &GooglePageContext { recovery, ..page_context(blueprint, view) });
+        jobs.push(
+            file,
+            &GooglePageContext {
+                recovery,
+                ..page_context(blueprint, view)
+            },
+        );
     };
     let has_plans = replaces_recovery(blueprint);
     let home = &blueprint.primary().name;
@@ -142,11 +177,26 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
         let name = &region.name;
         let survivor = Intent::choose_survivor(blueprint, name).and_then(|other| blueprint.region(&other));
         let recovery = has_plans.then(|| outline_loss(plan, name));
-        push("region", "runbooks/google/region.md.tera", move_view(blueprint, name, survivor), recovery);
+        push(
+            "region",
+            "runbooks/google/region.md.tera",
+            move_view(blueprint, name, survivor),
+            recovery,
+        );
         if !region.is_primary() && has_plans {
-            let intent = Intent { lost: None, to: Some(name.clone()), new: None, restore: None };
+            let intent = Intent {
+                lost: None,
+                to: Some(name.clone()),
+                new: None,
+                restore: None,
+            };
             let recovery = outline_plan(plan, &format!("move-to-{name}"), &intent, &["--planned", "--to", name]);
-            push("move-to", "runbooks/google/move.md.tera", move_view(blueprint, name, Some(region)), Some(recovery));
+            push(
+                "move-to",
+                "runbooks/google/move.md.tera",
+                move_view(blueprint, name, Some(region)),
+                Some(recovery),
+            );
         }
     }
     for name in blueprint.spec.reserve_regions.keys() {
@@ -158,13 +208,25 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
         };
         let flags = ["--lost", home, "--to", name];
         let recovery = has_plans.then(|| outline_plan(plan, &format!("reserve-{name}"), &intent, &flags));
-        push("reserve", "runbooks/google/reserve.md.tera", move_view(blueprint, name, None), recovery);
+        push(
+            "reserve",
+            "runbooks/google/reserve.md.tera",
+            move_view(blueprint, name, None),
+            recovery,
+        );
     }
     if !blueprint.spec.operations.drills.is_empty() {
-        let file = runbook_file("google-drills", "runbooks/google/drills.md.tera", vec![path!["operations", "drills"]]);
+        let file = runbook_file(
+            "google-drills",
+            "runbooks/google/drills.md.tera",
+            vec![path!["operations", "drills"]],
+        );
         jobs.push(
             file,
-            &page_context(blueprint, move_view(blueprint, &blueprint.primary().name, blueprint.regions.get(1))),
+            &page_context(
+                blueprint,
+                move_view(blueprint, &blueprint.primary().name, blueprint.regions.get(1)),
+            ),
         );
     }
 }

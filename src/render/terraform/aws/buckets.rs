@@ -14,7 +14,9 @@ pub(super) fn add_buckets(blueprint: &Blueprint, account: Account<'_>, store: &S
         source.holds == crate::blueprint::raw::SourceContent::TerraformState && source.at == store.origin.to_string()
     });
     for bucket in store.buckets() {
-        let Some(place) = aws::module_directory(blueprint, bucket.region) else { continue };
+        let Some(place) = aws::module_directory(blueprint, bucket.region) else {
+            continue;
+        };
         let root = roots.root_mut(&place);
         root.add_blocks("s3", TITLE, &store.origin, bucket_resources(account, store, bucket));
         if let Some(replica) = store.replica.filter(|replica| *replica != bucket) {
@@ -22,7 +24,9 @@ pub(super) fn add_buckets(blueprint: &Blueprint, account: Account<'_>, store: &S
                 "S3 accepts the replication only when the replica exists, so apply the root module of `{}` first. \
                  Apply the global one, which has the role, before anything writes. Objects from before then need S3 \
                  Batch Replication.",
-                aws::module_directory(blueprint, replica.region).as_deref().unwrap_or(replica.region)
+                aws::module_directory(blueprint, replica.region)
+                    .as_deref()
+                    .unwrap_or(replica.region)
             ));
         }
         if let Some(days) = store.lock_days {
@@ -69,23 +73,39 @@ fn bucket_resources(account: Account<'_>, store: &S3Store<'_>, bucket: S3Bucket<
         .set("bucket", bucket.name)
         .nest(prevent_destroy());
     let part = |kind: &str| regional(&format!("aws_s3_bucket_{kind}")).set("bucket", own.attribute("bucket"));
-    let private = ["block_public_acls", "block_public_policy", "ignore_public_acls", "restrict_public_buckets"]
-        .into_iter()
-        .fold(part("public_access_block"), |block, setting| block.set(setting, true));
+    let private = [
+        "block_public_acls",
+        "block_public_policy",
+        "ignore_public_acls",
+        "restrict_public_buckets",
+    ]
+    .into_iter()
+    .fold(part("public_access_block"), |block, setting| block.set(setting, true));
     let arn = policy::bucket_arn(bucket);
     let in_clear = [
         ("Principal", "*".into()),
         ("Resource", Expr::list([arn.clone(), format!("{arn}/*")])),
-        ("Condition", policy::iam_condition("Bool", "aws:SecureTransport", "false")),
+        (
+            "Condition",
+            policy::iam_condition("Bool", "aws:SecureTransport", "false"),
+        ),
     ];
-    let only_tls =
-        part("policy").set("policy", policy::policy_document([policy::iam_statement("Deny", &["s3:*"], in_clear)]));
-    let mut all = vec![own.clone(), private.clone(), only_tls.set("depends_on", Expr::list([private.reference()]))];
+    let only_tls = part("policy").set(
+        "policy",
+        policy::policy_document([policy::iam_statement("Deny", &["s3:*"], in_clear)]),
+    );
+    let mut all = vec![
+        own.clone(),
+        private.clone(),
+        only_tls.set("depends_on", Expr::list([private.reference()])),
+    ];
     let mut cipher = HclBlock::new("apply_server_side_encryption_by_default");
     if store.has_key {
         let key = regional("aws_kms_key").set("description", format!("The objects in {}", bucket.name));
         let key = key.set("enable_key_rotation", true).nest(prevent_destroy());
-        cipher = cipher.set("sse_algorithm", "aws:kms").set("kms_master_key_id", key.attribute("arn"));
+        cipher = cipher
+            .set("sse_algorithm", "aws:kms")
+            .set("kms_master_key_id", key.attribute("arn"));
         let alias = regional("aws_kms_alias")
             .set("name", policy::key_alias(bucket))
             .set("target_key_id", key.attribute("key_id"));
@@ -93,22 +113,33 @@ fn bucket_resources(account: Account<'_>, store: &S3Store<'_>, bucket: S3Bucket<
     } else {
         cipher = cipher.set("sse_algorithm", "AES256");
     }
-    let rule = HclBlock::new("rule").set("bucket_key_enabled", store.has_key).nest(cipher);
+    let rule = HclBlock::new("rule")
+        .set("bucket_key_enabled", store.has_key)
+        .nest(cipher);
     all.push(part("server_side_encryption_configuration").nest(rule));
-    let versions = store.has_versions().then(|| part("versioning").nest(enabled_block("versioning_configuration")));
+    let versions = store
+        .has_versions()
+        .then(|| part("versioning").nest(enabled_block("versioning_configuration")));
     let versioned = |kind: &str| {
-        part(kind).set_optional("depends_on", versions.as_ref().map(|versioning| Expr::list([versioning.reference()])))
+        part(kind).set_optional(
+            "depends_on",
+            versions.as_ref().map(|versioning| Expr::list([versioning.reference()])),
+        )
     };
     all.extend(versions.clone());
     all.push(versioned("lifecycle_configuration").nest(expiry_rule(store)));
     all.extend(store.lock_days.map(|days| {
-        let retention = HclBlock::new("default_retention").set("mode", "COMPLIANCE").set("days", days);
+        let retention = HclBlock::new("default_retention")
+            .set("mode", "COMPLIANCE")
+            .set("days", days);
         versioned("object_lock_configuration").nest(HclBlock::new("rule").nest(retention))
     }));
     if let Some(replica) = store.replica.filter(|replica| *replica != bucket) {
         let role = account.iam_arn(bucket.region, &format!("role/{}", policy::replication_role(bucket)));
         all.push(
-            versioned("replication_configuration").set("role", role).nest(replication_rule(account, store, replica)),
+            versioned("replication_configuration")
+                .set("role", role)
+                .nest(replication_rule(account, store, replica)),
         );
     }
     all
@@ -116,7 +147,10 @@ fn bucket_resources(account: Account<'_>, store: &S3Store<'_>, bucket: S3Bucket<
 
 /// No rule expires a current object: the backup tools know which ones they still need.
 fn expiry_rule(store: &S3Store<'_>) -> HclBlock {
-    let rule = HclBlock::new("rule").set("id", "expire").set("status", "Enabled").nest(HclBlock::new("filter"));
+    let rule = HclBlock::new("rule")
+        .set("id", "expire")
+        .set("status", "Enabled")
+        .nest(HclBlock::new("filter"));
     let rule = rule.nest(HclBlock::new("abort_incomplete_multipart_upload").set("days_after_initiation", 7));
     let Some(days) = store.version_days else { return rule };
     rule.nest(HclBlock::new("noncurrent_version_expiration").set("noncurrent_days", days))
@@ -124,7 +158,10 @@ fn expiry_rule(store: &S3Store<'_>) -> HclBlock {
 }
 
 fn replication_rule(account: Account<'_>, store: &S3Store<'_>, replica: S3Bucket<'_>) -> HclBlock {
-    let mut rule = HclBlock::new("rule").set("id", "all").set("status", "Enabled").nest(HclBlock::new("filter"));
+    let mut rule = HclBlock::new("rule")
+        .set("id", "all")
+        .set("status", "Enabled")
+        .nest(HclBlock::new("filter"));
     rule = rule.comment_next("A deletion hides the object in the replica too. Its versions stay there.");
     rule = rule.nest(enabled_block("delete_marker_replication"));
     let mut destination = HclBlock::new("destination").set("bucket", policy::bucket_arn(replica));

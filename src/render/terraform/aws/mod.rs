@@ -15,7 +15,9 @@ use crate::plan::{Plan, aws};
 pub(super) fn add_resources(plan: &Plan<'_>, roots: &mut Roots) {
     let blueprint = plan.blueprint;
     route53::add_records(plan, roots);
-    let Some(settings) = &blueprint.spec.platform.aws else { return };
+    let Some(settings) = &blueprint.spec.platform.aws else {
+        return;
+    };
     let account = policy::Account(&settings.account);
     let stores = aws::s3_stores(blueprint);
     for store in stores.values() {

@@ -32,7 +32,11 @@ pub(crate) fn replication_role(bucket: S3Bucket<'_>) -> String {
     if bucket.name.len() <= 52 {
         return format!("{}-replication", bucket.name);
     }
-    let hash: String = Sha256::digest(bucket.name).iter().take(4).map(|byte| format!("{byte:02x}")).collect();
+    let hash: String = Sha256::digest(bucket.name)
+        .iter()
+        .take(4)
+        .map(|byte| format!("{byte:02x}"))
+        .collect();
     format!("{}-{hash}-replication", &bucket.name[..43])
 }
 
@@ -51,7 +55,10 @@ impl Account<'_> {
         iam_statement(
             "Allow",
             actions,
-            [("Resource", self.kms_arn(bucket.region, "key/*").into()), ("Condition", by_alias)],
+            [
+                ("Resource", self.kms_arn(bucket.region, "key/*").into()),
+                ("Condition", by_alias),
+            ],
         )
     }
 }
@@ -61,7 +68,10 @@ pub(crate) fn iam_condition(test: &str, key: &str, value: impl Into<Expr>) -> Ex
 }
 
 pub(crate) fn iam_statement<const N: usize>(effect: &str, actions: &[&str], rest: [(&str, Expr); N]) -> Expr {
-    let head = [("Effect", Expr::from(effect)), ("Action", Expr::list(actions.iter().copied()))];
+    let head = [
+        ("Effect", Expr::from(effect)),
+        ("Action", Expr::list(actions.iter().copied())),
+    ];
     Expr::object(head.into_iter().chain(rest))
 }
 
@@ -70,5 +80,11 @@ pub(crate) fn allow_statement(actions: &[&str], resources: impl IntoIterator<Ite
 }
 
 pub(crate) fn policy_document(statements: impl IntoIterator<Item = Expr>) -> Expr {
-    Expr::call("jsonencode", [Expr::object([("Version", "2012-10-17".into()), ("Statement", Expr::list(statements))])])
+    Expr::call(
+        "jsonencode",
+        [Expr::object([
+            ("Version", "2012-10-17".into()),
+            ("Statement", Expr::list(statements)),
+        ])],
+    )
 }

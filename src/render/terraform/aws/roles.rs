@@ -15,8 +15,9 @@ const TITLE: &str = "Roles in IAM.";
 const TRUST: (usize, usize) = (2048, 480);
 
 fn with_policy(role: HclBlock, name: &str, statements: Vec<Expr>) -> [HclBlock; 2] {
-    let policy =
-        HclBlock::resource("aws_iam_role_policy", name).set("name", "access").set("role", role.attribute("name"));
+    let policy = HclBlock::resource("aws_iam_role_policy", name)
+        .set("name", "access")
+        .set("role", role.attribute("name"));
     [role, policy.set("policy", policy_document(statements))]
 }
 
@@ -27,11 +28,21 @@ pub(super) fn add_replication_role(account: Account<'_>, store: &S3Store<'_>, ro
     let service = [("Principal", Expr::object([("Service", "s3.amazonaws.com")]))];
     let role = HclBlock::resource("aws_iam_role", &name)
         .with_comment(format!("S3 copies {} to {}.", store.own.name, replica.name));
-    let role = role
-        .set("name", &name)
-        .set("assume_role_policy", policy_document([iam_statement("Allow", &["sts:AssumeRole"], service)]));
-    let mut reads = vec!["s3:GetObjectVersionForReplication", "s3:GetObjectVersionAcl", "s3:GetObjectVersionTagging"];
-    reads.extend(store.lock_days.iter().flat_map(|_| ["s3:GetObjectRetention", "s3:GetObjectLegalHold"]));
+    let role = role.set("name", &name).set(
+        "assume_role_policy",
+        policy_document([iam_statement("Allow", &["sts:AssumeRole"], service)]),
+    );
+    let mut reads = vec![
+        "s3:GetObjectVersionForReplication",
+        "s3:GetObjectVersionAcl",
+        "s3:GetObjectVersionTagging",
+    ];
+    reads.extend(
+        store
+            .lock_days
+            .iter()
+            .flat_map(|_| ["s3:GetObjectRetention", "s3:GetObjectLegalHold"]),
+    );
     let mut statements = vec![
         allow_statement(&["s3:GetReplicationConfiguration", "s3:ListBucket"], [source.clone()]),
         allow_statement(&reads, [format!("{source}/*")]),
@@ -44,21 +55,31 @@ pub(super) fn add_replication_role(account: Account<'_>, store: &S3Store<'_>, ro
         statements.push(account.use_key(store.own, &["kms:Decrypt"]));
         statements.push(account.use_key(replica, &["kms:Encrypt", "kms:Decrypt", "kms:GenerateDataKey"]));
     }
-    roots.root_mut(GLOBAL).add_blocks("iam", TITLE, &store.origin, with_policy(role, &name, statements));
+    roots
+        .root_mut(GLOBAL)
+        .add_blocks("iam", TITLE, &store.origin, with_policy(role, &name, statements));
 }
 
 /// The statement that trusts some ServiceAccounts of one cluster, and the variable that names the cluster.
 fn trust_statement(account: Account<'_>, region: &Region, subjects: &[String]) -> (HclBlock, Expr) {
-    let description =
-        format!("The OIDC issuer URL of the cluster in {}. IAM must have an identity provider for it.", region.name);
+    let description = format!(
+        "The OIDC issuer URL of the cluster in {}. IAM must have an identity provider for it.",
+        region.name
+    );
     let variable = HclBlock::variable(&format!("oidc_issuer_{}", region.name), "string", &description);
     let issuer = || Expr::call("trimprefix", [variable.reference(), "https://".into()]);
-    let provider = Expr::Joined(vec![account.iam_arn(region.aws_region(), "oidc-provider/").into(), issuer()]);
+    let provider = Expr::Joined(vec![
+        account.iam_arn(region.aws_region(), "oidc-provider/").into(),
+        issuer(),
+    ]);
     let claims = Expr::call("formatlist", ["%s:%s".into(), issuer(), Expr::list(["aud", "sub"])]);
     let values = Expr::list(["sts.amazonaws.com".into(), Expr::list(subjects)]);
     let rest = [
         ("Principal", Expr::object([("Federated", provider)])),
-        ("Condition", Expr::object([("StringEquals", Expr::call("zipmap", [claims, values]))])),
+        (
+            "Condition",
+            Expr::object([("StringEquals", Expr::call("zipmap", [claims, values]))]),
+        ),
     ];
     let statement = iam_statement("Allow", &["sts:AssumeRoleWithWebIdentity"], rest);
     (variable, statement)
@@ -66,14 +87,27 @@ fn trust_statement(account: Account<'_>, region: &Region, subjects: &[String]) -
 
 /// The pods may use the replica too, so a failover needs no change in IAM. They can delete no version.
 fn bucket_grants(account: Account<'_>, store: &S3Store<'_>) -> Vec<Expr> {
-    let below = if store.prefix.is_empty() { "*".to_owned() } else { format!("{}/*", store.prefix) };
-    let objects = ["s3:GetObject", "s3:GetObjectVersion", "s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload"];
+    let below = if store.prefix.is_empty() {
+        "*".to_owned()
+    } else {
+        format!("{}/*", store.prefix)
+    };
+    let objects = [
+        "s3:GetObject",
+        "s3:GetObjectVersion",
+        "s3:PutObject",
+        "s3:DeleteObject",
+        "s3:AbortMultipartUpload",
+    ];
     let mut all = vec![
         allow_statement(
             &["s3:ListBucket", "s3:ListBucketVersions", "s3:GetBucketLocation"],
             store.buckets().map(bucket_arn),
         ),
-        allow_statement(&objects, store.buckets().map(|bucket| format!("{}/{below}", bucket_arn(bucket)))),
+        allow_statement(
+            &objects,
+            store.buckets().map(|bucket| format!("{}/{below}", bucket_arn(bucket))),
+        ),
     ];
     let with_keys = store.buckets().filter(|_| store.has_key);
     all.extend(with_keys.map(|bucket| account.use_key(bucket, &["kms:Decrypt", "kms:GenerateDataKey"])));
@@ -91,7 +125,13 @@ fn use_queues(workload: &IamWorkload<'_>) -> Option<Expr> {
         "sqs:GetQueueUrl",
     ];
     let arn = |queue: &Queue<'_>| {
-        format!("arn:{}:sqs:{}:{}:{}", policy::arn_partition(queue.region), queue.region, queue.account, queue.name)
+        format!(
+            "arn:{}:sqs:{}:{}:{}",
+            policy::arn_partition(queue.region),
+            queue.region,
+            queue.account,
+            queue.name
+        )
     };
     (!workload.queues.is_empty()).then(|| allow_statement(&actions, workload.queues.iter().map(arn)))
 }
@@ -105,15 +145,26 @@ pub(super) fn add_workload_role(
 ) {
     let name = workload.role.name;
     let root = roots.root_mut(GLOBAL);
-    let subjects = workload.accounts.iter().map(|item| format!("system:serviceaccount:{}:{item}", blueprint.namespace));
+    let subjects = workload
+        .accounts
+        .iter()
+        .map(|item| format!("system:serviceaccount:{}:{item}", blueprint.namespace));
     let subjects: Vec<String> = subjects.collect();
-    let (variables, trusted): (Vec<_>, Vec<_>) =
-        blueprint.regions.iter().map(|item| trust_statement(account, item, &subjects)).unzip();
+    let (variables, trusted): (Vec<_>, Vec<_>) = blueprint
+        .regions
+        .iter()
+        .map(|item| trust_statement(account, item, &subjects))
+        .unzip();
     let role =
         HclBlock::resource("aws_iam_role", name).with_comment(format!("The pods that {} names.", workload.origin));
-    let role = role.set("name", name).set_optional("path", workload.role.path.map(|path| format!("/{path}/")));
-    let statements =
-        workload.stores.iter().filter_map(|store| stores.get(store)).flat_map(|store| bucket_grants(account, store));
+    let role = role
+        .set("name", name)
+        .set_optional("path", workload.role.path.map(|path| format!("/{path}/")));
+    let statements = workload
+        .stores
+        .iter()
+        .filter_map(|store| stores.get(store))
+        .flat_map(|store| bucket_grants(account, store));
     let blocks = with_policy(
         role.set("assume_role_policy", policy_document(trusted)),
         name,

@@ -11,7 +11,12 @@ pub(super) fn add_records(plan: &Plan<'_>, roots: &mut Roots) {
         return;
     }
     let root = roots.root_mut(GLOBAL);
-    root.add_blocks("route53", "The records and health checks in Route 53.", &path!["dns"], blocks);
+    root.add_blocks(
+        "route53",
+        "The records and health checks in Route 53.",
+        &path!["dns"],
+        blocks,
+    );
     root.add_note(
         "The records overwrite existing ones of the same name, so apply them only when the regions serve. \
          `../dns/README.md` says which client gets which answer.",

@@ -37,16 +37,25 @@ fn add_version_variable(site: &mut AwsStoreBuilder<'_>, cluster: &Postgres) -> E
     let description = format!("{item}: the exact version, {major}.MINOR. Every region needs the same.");
     let variable = HclBlock::variable(&format!("{}_version", site.name), "string", &description);
     let check = HclBlock::new("validation")
-        .set("condition", Expr::call("startswith", [variable.reference(), format!("{major}.").into()]))
-        .set("error_message", format!("The blueprint says version {major}, so write {major}.MINOR."));
+        .set(
+            "condition",
+            Expr::call("startswith", [variable.reference(), format!("{major}.").into()]),
+        )
+        .set(
+            "error_message",
+            format!("The blueprint says version {major}, so write {major}.MINOR."),
+        );
     site.add_block(variable.nest(check))
 }
 
 pub(super) fn add_cluster(site: &mut AwsStoreBuilder<'_>, cluster: &Postgres) {
     let major = cluster.spec.version;
     let region = site.region.aws_region();
-    let version =
-        if site.store.is_replicated() { add_version_variable(site, cluster) } else { major.to_string().into() };
+    let version = if site.store.is_replicated() {
+        add_version_variable(site, cluster)
+    } else {
+        major.to_string().into()
+    };
     let (subnets, groups) = site.network_variables();
     let key = site.kms_key_variable();
     let global = add_global_cluster(site, cluster, &version);
@@ -66,11 +75,20 @@ pub(super) fn add_cluster(site: &mut AwsStoreBuilder<'_>, cluster: &Postgres) {
             )
             .set("master_password_wo_version", 1);
     }
-    let mut ignored =
-        vec!["cluster_identifier", "database_name", "master_username", "master_password_wo_version", "kms_key_id"];
+    let mut ignored = vec![
+        "cluster_identifier",
+        "database_name",
+        "master_username",
+        "master_password_wo_version",
+        "kms_key_id",
+    ];
     if site.store.is_replicated() {
         // The global database sets the version of its members.
-        ignored.extend(["global_cluster_identifier", "replication_source_identifier", "engine_version"]);
+        ignored.extend([
+            "global_cluster_identifier",
+            "replication_source_identifier",
+            "engine_version",
+        ]);
     }
     let block = block
         .set("apply_immediately", site.apply_immediately())
@@ -93,7 +111,10 @@ pub(super) fn add_cluster(site: &mut AwsStoreBuilder<'_>, cluster: &Postgres) {
         )
         .set("count", site.store.standby_count() + 1)
         .set("region", region)
-        .set("identifier", Expr::Joined(vec![format!("{}-", site.id).into(), Expr::code("count.index + 1")]))
+        .set(
+            "identifier",
+            Expr::Joined(vec![format!("{}-", site.id).into(), Expr::code("count.index + 1")]),
+        )
         .set("cluster_identifier", block.attribute("id"))
         .set("engine", ENGINE)
         .set("instance_class", site.class)
@@ -103,6 +124,10 @@ pub(super) fn add_cluster(site: &mut AwsStoreBuilder<'_>, cluster: &Postgres) {
         .set("auto_minor_version_upgrade", !site.store.is_replicated())
         .nest(HclBlock::new("lifecycle").set("ignore_changes", Expr::list([Expr::code("identifier")])));
     site.add_output("address", block.attribute("endpoint"), "its address in this region.");
-    site.add_output("reader_address", block.attribute("reader_endpoint"), "the address of its readers in this region.");
+    site.add_output(
+        "reader_address",
+        block.attribute("reader_endpoint"),
+        "the address of its readers in this region.",
+    );
     site.blocks.extend([block, instances]);
 }

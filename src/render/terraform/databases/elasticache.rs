@@ -23,7 +23,12 @@ fn parameter_group(site: &AwsStoreBuilder<'_>, redis: &Redis, is_cluster: bool) 
     site.resource("aws_elasticache_parameter_group")
         .set("name", site.store.base_id())
         .set("family", "redis7")
-        .nest_all(eviction.as_ref().and_then(|it| it.as_str()).map(|policy| parameter("maxmemory-policy", policy)))
+        .nest_all(
+            eviction
+                .as_ref()
+                .and_then(|it| it.as_str())
+                .map(|policy| parameter("maxmemory-policy", policy)),
+        )
         .nest_all(is_cluster.then(|| parameter("cluster-enabled", "yes")))
         // A restore changes the identifier, and the restored store uses this group, too.
         .nest(HclBlock::new("lifecycle").set("ignore_changes", Expr::list([Expr::code("name")])))
@@ -59,11 +64,12 @@ pub(super) fn add_replication_group(site: &mut AwsStoreBuilder<'_>, redis: &Redi
             .set("at_rest_encryption_enabled", true)
             .set("transit_encryption_enabled", redis.spec.tls.is_some())
     };
-    let password = redis
-        .spec
-        .auth
-        .enabled
-        .then(|| site.add_password(HclBlock::stored_secret, "the password of the services, 16 to 128 characters."));
+    let password = redis.spec.auth.enabled.then(|| {
+        site.add_password(
+            HclBlock::stored_secret,
+            "the password of the services, 16 to 128 characters.",
+        )
+    });
     let inherited = INHERITED.into_iter().filter(|_| site.store.is_replicated());
     let group = group
         .set_optional("replicas_per_node_group", is_cluster.then_some(replicas))
@@ -78,8 +84,17 @@ pub(super) fn add_replication_group(site: &mut AwsStoreBuilder<'_>, redis: &Redi
         .set_optional("auth_token", password)
         .set_optional("snapshot_retention_limit", site.store.retention_days())
         .set("final_snapshot_identifier", format!("{}-final", site.id))
-        .nest(lifecycle_guard(&["replication_group_id"].into_iter().chain(inherited).collect::<Vec<_>>()));
-    let address = if is_cluster { "configuration_endpoint_address" } else { "primary_endpoint_address" };
+        .nest(lifecycle_guard(
+            &["replication_group_id"]
+                .into_iter()
+                .chain(inherited)
+                .collect::<Vec<_>>(),
+        ));
+    let address = if is_cluster {
+        "configuration_endpoint_address"
+    } else {
+        "primary_endpoint_address"
+    };
     site.add_output("address", group.attribute(address), "its address in this region.");
     if !is_cluster {
         site.add_output(
@@ -94,10 +109,17 @@ pub(super) fn add_replication_group(site: &mut AwsStoreBuilder<'_>, redis: &Redi
             .set("primary_replication_group_id", group.attribute("id"))
             .set("cache_node_type", site.class)
             .set_optional("num_node_groups", shards)
-            .nest(lifecycle_guard(&["global_replication_group_id_suffix", "primary_replication_group_id"]))
+            .nest(lifecycle_guard(&[
+                "global_replication_group_id_suffix",
+                "primary_replication_group_id",
+            ]))
     });
     if let Some(global) = &global {
-        site.add_output("global_id", global.attribute("global_replication_group_id"), "what the other regions join.");
+        site.add_output(
+            "global_id",
+            global.attribute("global_replication_group_id"),
+            "what the other regions join.",
+        );
     }
     site.blocks.extend([parameters, group].into_iter().chain(global));
 }

@@ -30,8 +30,19 @@ pub(super) fn add_resources(blueprint: &Blueprint, roots: &mut Roots) {
         for region in blueprint.regions.iter().filter(|region| store.in_region(region)) {
             let id = store.id_in(region);
             let name = store.resource_name();
-            let mut site = AwsStoreBuilder { store: &store, region, class, id, name, blocks: Vec::new() };
-            match (store.vendor, blueprint.postgres(store.name), blueprint.redis(store.name)) {
+            let mut site = AwsStoreBuilder {
+                store: &store,
+                region,
+                class,
+                id,
+                name,
+                blocks: Vec::new(),
+            };
+            match (
+                store.vendor,
+                blueprint.postgres(store.name),
+                blueprint.redis(store.name),
+            ) {
                 (Vendor::Rds, Some(cluster), _) => rds::add_instance(&mut site, blueprint, cluster),
                 (Vendor::Aurora, Some(cluster), _) => aurora::add_cluster(&mut site, cluster),
                 (Vendor::Elasticache, _, Some(redis)) => elasticache::add_replication_group(&mut site, redis),
@@ -44,7 +55,9 @@ pub(super) fn add_resources(blueprint: &Blueprint, roots: &mut Roots) {
             // A store without a copy follows the primary role, and its data stays where it was.
             if region.is_primary() && blueprint.spec.metadata.epoch > 0 {
                 for other in blueprint.regions.iter().filter(|other| !store.in_region(other)) {
-                    roots.root_mut(&other.name).release_store(&store.blueprint_path(), &site.blocks);
+                    roots
+                        .root_mut(&other.name)
+                        .release_store(&store.blueprint_path(), &site.blocks);
                 }
             }
             let root = roots.root_mut(&region.name);
@@ -99,7 +112,11 @@ impl AwsStoreBuilder<'_> {
 
     fn add_variable(&mut self, suffix: &str, kind: &str, purpose: &str) -> Expr {
         let description = format!("{}: {purpose}", self.store.item_ref());
-        self.add_block(HclBlock::variable(&format!("{}_{suffix}", self.name), kind, &description))
+        self.add_block(HclBlock::variable(
+            &format!("{}_{suffix}", self.name),
+            kind,
+            &description,
+        ))
     }
 
     fn add_password(&mut self, variable: fn(&str, &str) -> HclBlock, purpose: &str) -> Expr {
@@ -122,7 +139,11 @@ impl AwsStoreBuilder<'_> {
 
     fn add_output(&mut self, suffix: &str, value: Expr, purpose: &str) {
         let description = format!("{}: {purpose}", self.store.item_ref());
-        self.blocks.push(HclBlock::output(&format!("{}_{suffix}", self.name), value, &description));
+        self.blocks.push(HclBlock::output(
+            &format!("{}_{suffix}", self.name),
+            value,
+            &description,
+        ));
     }
 
     /// The subnet group and the security groups.
@@ -166,5 +187,8 @@ fn lifecycle_guard(ignored: &[&str]) -> HclBlock {
     HclBlock::new("lifecycle")
         .set("prevent_destroy", true)
         .comment_next("These count only at creation. A promotion or a restore changes them, and must replace nothing.")
-        .set("ignore_changes", Expr::list(ignored.iter().map(|name| Expr::code(*name))))
+        .set(
+            "ignore_changes",
+            Expr::list(ignored.iter().map(|name| Expr::code(*name))),
+        )
 }

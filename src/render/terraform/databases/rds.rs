@@ -9,12 +9,23 @@ use crate::render::hcl::{Expr, HclBlock};
 const MAX_STORAGE_GIB: u64 = 65_536;
 
 pub(super) fn add_instance(site: &mut AwsStoreBuilder<'_>, blueprint: &Blueprint, cluster: &Postgres) {
-    let size = cluster.spec.storage.as_ref().map_or(0, |storage| storage.size.mebibytes().div_ceil(1024));
+    let size = cluster
+        .spec
+        .storage
+        .as_ref()
+        .map_or(0, |storage| storage.size.mebibytes().div_ceil(1024));
     let (subnets, groups) = site.network_variables();
     let key = site.kms_key_variable();
-    let instance = site.resource("aws_db_instance").set("identifier", &site.id).set("instance_class", site.class);
+    let instance = site
+        .resource("aws_db_instance")
+        .set("identifier", &site.id)
+        .set("instance_class", site.class);
     let instance = if site.is_copy() {
-        let source = site.add_variable("source", "string", "the ARN that the primary region prints as its output.");
+        let source = site.add_variable(
+            "source",
+            "string",
+            "the ARN that the primary region prints as its output.",
+        );
         instance.set("replicate_source_db", source)
     } else {
         instance
@@ -22,11 +33,17 @@ pub(super) fn add_instance(site: &mut AwsStoreBuilder<'_>, blueprint: &Blueprint
             .set("engine_version", cluster.spec.version.to_string())
             .set("db_name", &cluster.database)
             .set("username", "postgres")
-            .set("password_wo", site.add_password(HclBlock::secret, "the password of the administrator postgres."))
+            .set(
+                "password_wo",
+                site.add_password(HclBlock::secret, "the password of the administrator postgres."),
+            )
             .set("password_wo_version", 1)
     };
     // Replicas have backups of their own only from PostgreSQL 14 on.
-    let days = site.store.retention_days().filter(|_| !site.is_copy() || cluster.spec.version >= 14);
+    let days = site
+        .store
+        .retention_days()
+        .filter(|_| !site.is_copy() || cluster.spec.version >= 14);
     let instance = instance
         .set("apply_immediately", site.apply_immediately())
         .set("allow_major_version_upgrade", site.allow_major_upgrade())
@@ -38,7 +55,10 @@ pub(super) fn add_instance(site: &mut AwsStoreBuilder<'_>, blueprint: &Blueprint
         .comment_next("RDS grows the volume by itself, up to twice its size.")
         .set("storage_type", "gp3")
         .set("allocated_storage", size)
-        .set_optional("max_allocated_storage", Some(size * 2).filter(|most| *most <= MAX_STORAGE_GIB))
+        .set_optional(
+            "max_allocated_storage",
+            Some(size * 2).filter(|most| *most <= MAX_STORAGE_GIB),
+        )
         .set("storage_encrypted", true)
         .set_optional("kms_key_id", key)
         .comment_next("The backups outlive the instance.")
@@ -57,7 +77,11 @@ pub(super) fn add_instance(site: &mut AwsStoreBuilder<'_>, blueprint: &Blueprint
         ]));
     site.add_output("address", instance.attribute("address"), "its address in this region.");
     if site.store.is_replicated() {
-        site.add_output("arn", instance.attribute("arn"), "the source for the replicas in other regions.");
+        site.add_output(
+            "arn",
+            instance.attribute("arn"),
+            "the source for the replicas in other regions.",
+        );
     }
     let arn = instance.attribute("arn");
     site.add_block(instance);

@@ -27,7 +27,10 @@ pub(crate) fn custom_role(scope: ProjectScope<'_>, label: &str, name: &str, perm
 }
 
 pub(crate) fn grant_role(scope: ProjectScope<'_>, label: &str, role: Expr, member: Expr) -> HclBlock {
-    scope.resource("google_project_iam_member", label).set("role", role).set("member", member)
+    scope
+        .resource("google_project_iam_member", label)
+        .set("role", role)
+        .set("member", member)
 }
 
 /// The condition that limits a grant to a bucket's objects below a directory.

@@ -21,23 +21,40 @@ pub(crate) fn add_balancer(scope: ProjectScope<'_>, roots: &mut Roots) {
         return;
     }
     let root = roots.root_mut(GLOBAL);
-    let regions = blueprint.regions.iter().map(|region| &region.name).chain(blueprint.spec.reserve_regions.keys());
+    let regions = blueprint
+        .regions
+        .iter()
+        .map(|region| &region.name)
+        .chain(blueprint.spec.reserve_regions.keys());
     let known: Vec<String> = regions.map(|name| quote_string(name)).collect();
     for (name, description) in [
         ("drained", "The regions that get no clients, in an incident."),
-        ("activated", "The standby and reserve regions that get clients, in an incident."),
+        (
+            "activated",
+            "The standby and reserve regions that get clients, in an incident.",
+        ),
     ] {
         // A lost region may stay in `drained` after the blueprint has given it up.
-        let lost = blueprint.spec.lost_regions.keys().filter(|_| name == "drained").map(|name| quote_string(name));
+        let lost = blueprint
+            .spec
+            .lost_regions
+            .keys()
+            .filter(|_| name == "drained")
+            .map(|name| quote_string(name));
         let names = known.iter().cloned().chain(lost).collect::<Vec<_>>().join(", ");
         let check = HclBlock::new("validation")
-            .set("condition", Expr::code(format!("length(setsubtract(var.{name}, [{names}])) == 0")))
+            .set(
+                "condition",
+                Expr::code(format!("length(setsubtract(var.{name}, [{names}])) == 0")),
+            )
             .set("error_message", "The blueprint has no such region.");
         root.add_blocks(
             "balancer",
             TITLE,
             &at,
-            [HclBlock::variable(name, "set(string)", description).set("default", Expr::List(Vec::new())).nest(check)],
+            [HclBlock::variable(name, "set(string)", description)
+                .set("default", Expr::List(Vec::new()))
+                .nest(check)],
         );
     }
     for service in hosts.values().flatten() {
@@ -48,14 +65,24 @@ pub(crate) fn add_balancer(scope: ProjectScope<'_>, roots: &mut Roots) {
             [backend_service(scope, service)],
         );
     }
-    let address = scope.resource("google_compute_global_address", "public").set("name", &blueprint.name);
-    let output = HclBlock::output("address", address.attribute("address"), "The address of every public host.");
+    let address = scope
+        .resource("google_compute_global_address", "public")
+        .set("name", &blueprint.name);
+    let output = HclBlock::output(
+        "address",
+        address.attribute("address"),
+        "The address of every public host.",
+    );
     root.add_blocks(
         "balancer",
         TITLE,
         &at,
-        [https_resources(scope, &hosts, &address), redirect_resources(scope, &address), vec![address.clone(), output]]
-            .concat(),
+        [
+            https_resources(scope, &hosts, &address),
+            redirect_resources(scope, &address),
+            vec![address.clone(), output],
+        ]
+        .concat(),
     );
     root.add_note(
         "Apply the regions first: the backends name their endpoint groups. Google issues a certificate only after its \
@@ -70,11 +97,19 @@ fn backend_name(service: &Service) -> HclBlock {
 
 fn backend_service(scope: ProjectScope<'_>, service: &Service) -> HclBlock {
     let name = google::service_name(&scope.blueprint.spec, &service.name);
-    let usual: Vec<String> =
-        serving_regions(scope.blueprint, service).map(|region| quote_string(&region.name)).collect();
-    let regions = format!("setsubtract(setunion([{}], var.activated), var.drained)", usual.join(", "));
+    let usual: Vec<String> = serving_regions(scope.blueprint, service)
+        .map(|region| quote_string(&region.name))
+        .collect();
+    let regions = format!(
+        "setsubtract(setunion([{}], var.activated), var.drained)",
+        usual.join(", ")
+    );
     let group = Expr::Joined(vec![
-        format!("https://www.googleapis.com/compute/v1/projects/{}/regions/", scope.project).into(),
+        format!(
+            "https://www.googleapis.com/compute/v1/projects/{}/regions/",
+            scope.project
+        )
+        .into(),
         Expr::code("backend.value"),
         format!("/networkEndpointGroups/{name}").into(),
     ]);
@@ -91,7 +126,13 @@ fn backend_service(scope: ProjectScope<'_>, service: &Service) -> HclBlock {
         .nest(HclBlock::new("base_ejection_time").set("seconds", 180));
     let guard = HclBlock::new("precondition")
         .set("condition", Expr::code(format!("length({regions}) > 0")))
-        .set("error_message", format!("No region would serve {}. Name another one in `activated`.", service.name));
+        .set(
+            "error_message",
+            format!(
+                "No region would serve {}. Name another one in `activated`.",
+                service.name
+            ),
+        );
     scope
         .resource("google_compute_backend_service", &service.name)
         .set("name", name)
@@ -115,18 +156,32 @@ fn url_map(scope: ProjectScope<'_>, hosts: &BTreeMap<&str, Vec<&Service>>) -> [H
         .set("default_service", nowhere.attribute("id"));
     for (host, services) in hosts {
         let matcher = with_digest(&format!("host-{host}"), 63);
-        let whole =
-            services.iter().find(|service| route_prefix(service).is_empty()).map(|service| backend_name(service));
-        let rules = services.iter().filter(|service| !route_prefix(service).is_empty()).map(|service| {
-            let paths = [route_prefix(service).to_owned(), format!("{}/*", route_prefix(service))];
-            HclBlock::new("path_rule")
-                .set("paths", Expr::list(paths))
-                .set("service", backend_name(service).attribute("id"))
-        });
+        let whole = services
+            .iter()
+            .find(|service| route_prefix(service).is_empty())
+            .map(|service| backend_name(service));
+        let rules = services
+            .iter()
+            .filter(|service| !route_prefix(service).is_empty())
+            .map(|service| {
+                let paths = [route_prefix(service).to_owned(), format!("{}/*", route_prefix(service))];
+                HclBlock::new("path_rule")
+                    .set("paths", Expr::list(paths))
+                    .set("service", backend_name(service).attribute("id"))
+            });
         let default = whole.as_ref().unwrap_or(&nowhere).attribute("id");
         map = map
-            .nest(HclBlock::new("host_rule").set("hosts", Expr::list([*host])).set("path_matcher", &matcher))
-            .nest(HclBlock::new("path_matcher").set("name", matcher).set("default_service", default).nest_all(rules));
+            .nest(
+                HclBlock::new("host_rule")
+                    .set("hosts", Expr::list([*host]))
+                    .set("path_matcher", &matcher),
+            )
+            .nest(
+                HclBlock::new("path_matcher")
+                    .set("name", matcher)
+                    .set("default_service", default)
+                    .nest_all(rules),
+            );
     }
     [nowhere, map]
 }
@@ -160,15 +215,23 @@ fn https_resources(
         .set("name", system)
         .set("url_map", map.attribute("id"))
         .set("ssl_policy", policy.attribute("id"))
-        .set("ssl_certificates", Expr::list(certificates.iter().map(|certificate| certificate.attribute("id"))));
+        .set(
+            "ssl_certificates",
+            Expr::list(certificates.iter().map(|certificate| certificate.attribute("id"))),
+        );
     let rule = forwarding_rule(scope, "https", 443, address, &proxy);
     [vec![nowhere, map], certificates, vec![policy, proxy, rule]].concat()
 }
 
 fn redirect_resources(scope: ProjectScope<'_>, address: &HclBlock) -> Vec<HclBlock> {
     let name = format!("{}-http", scope.blueprint.name);
-    let to_https = HclBlock::new("default_url_redirect").set("https_redirect", true).set("strip_query", false);
-    let map = scope.resource("google_compute_url_map", "http").set("name", &name).nest(to_https);
+    let to_https = HclBlock::new("default_url_redirect")
+        .set("https_redirect", true)
+        .set("strip_query", false);
+    let map = scope
+        .resource("google_compute_url_map", "http")
+        .set("name", &name)
+        .nest(to_https);
     let proxy = scope
         .resource("google_compute_target_http_proxy", "http")
         .set("name", name)
@@ -194,9 +257,13 @@ fn forwarding_rule(
 }
 
 fn add_dns_records(scope: ProjectScope<'_>, address: &HclBlock, root: &mut Root) {
-    let Some(dns) = scope.blueprint.spec.cloud_dns() else { return };
+    let Some(dns) = scope.blueprint.spec.cloud_dns() else {
+        return;
+    };
     let zone = google::managed_zone(dns);
-    root.add_note(format!("The zone `{zone}` must exist in Cloud DNS, and your registrar must name its servers."));
+    root.add_note(format!(
+        "The zone `{zone}` must exist in Cloud DNS, and your registrar must name its servers."
+    ));
     for (label, record) in &dns.records {
         let host = names::record_host(label, dns.zone.as_str());
         let block = scope

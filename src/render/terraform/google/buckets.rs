@@ -28,7 +28,9 @@ fn expiry_rule(kept: Duration, directory: Option<&String>) -> HclBlock {
     let condition = HclBlock::new("condition")
         .set("days_since_noncurrent_time", kept.secs().div_ceil(86_400).max(1))
         .set_optional("matches_prefix", directory.map(|directory| Expr::list([directory])));
-    HclBlock::new("lifecycle_rule").nest(HclBlock::new("action").set("type", "Delete")).nest(condition)
+    HclBlock::new("lifecycle_rule")
+        .nest(HclBlock::new("action").set("type", "Delete"))
+        .nest(condition)
 }
 
 fn bucket_resource(scope: ProjectScope<'_>, bucket: &GcsBucket<'_>) -> HclBlock {
@@ -38,8 +40,10 @@ fn bucket_resource(scope: ProjectScope<'_>, bucket: &GcsBucket<'_>) -> HclBlock 
         None => bucket.location,
     };
     let pair = bucket.second.map(|second| {
-        HclBlock::new("custom_placement_config")
-            .set("data_locations", Expr::list([bucket.location, second].map(str::to_uppercase)))
+        HclBlock::new("custom_placement_config").set(
+            "data_locations",
+            Expr::list([bucket.location, second].map(str::to_uppercase)),
+        )
     });
     let protection = bucket.immutable.map(|time| {
         HclBlock::new("retention_policy")
@@ -53,7 +57,10 @@ fn bucket_resource(scope: ProjectScope<'_>, bucket: &GcsBucket<'_>) -> HclBlock 
         .resource("google_storage_bucket", bucket.name)
         .set("name", bucket.name)
         .set("location", location.to_uppercase())
-        .set_optional("rpo", (bucket.is_turbo && bucket.second.is_some()).then_some("ASYNC_TURBO"))
+        .set_optional(
+            "rpo",
+            (bucket.is_turbo && bucket.second.is_some()).then_some("ASYNC_TURBO"),
+        )
         .set("uniform_bucket_level_access", true)
         .set("public_access_prevention", "enforced")
         .set("deletion_policy", "PREVENT")
@@ -61,5 +68,10 @@ fn bucket_resource(scope: ProjectScope<'_>, bucket: &GcsBucket<'_>) -> HclBlock 
         .nest(HclBlock::new("versioning").set("enabled", has_versions))
         .nest_all(protection)
         .nest_all(bucket.versions.map(|kept| expiry_rule(kept, None)))
-        .nest_all(bucket.exports.iter().map(|(directory, kept)| expiry_rule(*kept, Some(directory))))
+        .nest_all(
+            bucket
+                .exports
+                .iter()
+                .map(|(directory, kept)| expiry_rule(*kept, Some(directory))),
+        )
 }

@@ -35,26 +35,42 @@ impl MemorystoreInstance<'_> {
 
     /// Keyed by the part of the variable name after `NAME_`.
     pub(crate) fn connection_settings(&self) -> Vec<(&'static str, Expr)> {
-        let mut all =
-            vec![("HOST", self.attribute("host")), ("PORT", Expr::call("tostring", [self.attribute("port")]))];
+        let mut all = vec![
+            ("HOST", self.attribute("host")),
+            ("PORT", Expr::call("tostring", [self.attribute("port")])),
+        ];
         if self.store.spec.replicas_per_shard > 1 {
             all.push(("READER_HOST", self.attribute("read_endpoint")));
         }
         if self.store.spec.tls.is_some() {
             // No system trusts Memorystore's own authority.
-            all.push(("CA_PEM", Expr::call("join", ["\n".into(), self.attribute("server_ca_certs[*].cert")])));
+            all.push((
+                "CA_PEM",
+                Expr::call("join", ["\n".into(), self.attribute("server_ca_certs[*].cert")]),
+            ));
         }
         all
     }
 
     /// Adds the secret with its password, unless it has none.
     pub(crate) fn add_password_secret(&self, root: &mut Root) -> Option<SecretManagerRef> {
-        self.store.spec.auth.enabled.then(|| self.add_secret("password", self.attribute("auth_string"), root))
+        self.store
+            .spec
+            .auth
+            .enabled
+            .then(|| self.add_secret("password", self.attribute("auth_string"), root))
     }
 
     /// Adds the secret with its whole URL.
     pub(crate) fn add_url_secret(&self, root: &mut Root) -> SecretManagerRef {
-        let mut parts = vec![if self.store.spec.tls.is_some() { "rediss://" } else { "redis://" }.into()];
+        let mut parts = vec![
+            if self.store.spec.tls.is_some() {
+                "rediss://"
+            } else {
+                "redis://"
+            }
+            .into(),
+        ];
         if self.store.spec.auth.enabled {
             parts.extend([":".into(), self.attribute("auth_string"), "@".into()]);
         }
@@ -80,7 +96,12 @@ impl MemorystoreInstance<'_> {
             id: scope.attribute(&secret, "secret_id"),
             version: scope.attribute(&version, "version"),
         };
-        root.add_blocks("memorystore", TITLE, &path!["redis", &self.store.name], [secret, version]);
+        root.add_blocks(
+            "memorystore",
+            TITLE,
+            &path!["redis", &self.store.name],
+            [secret, version],
+        );
         known
     }
 }
@@ -92,13 +113,19 @@ pub(crate) fn add_instance<'a>(
     stored: &MemorystoreDeployment<'a>,
     root: &mut Root,
 ) -> MemorystoreInstance<'a> {
-    let scope = ProjectScope { always_on: stored.provisioned, ..scope };
+    let scope = ProjectScope {
+        always_on: stored.provisioned,
+        ..scope
+    };
     let store = stored.store;
     let region = &site.region.name;
     let spec = &store.spec;
     let at = path!["redis", &store.name];
     let has_readers = spec.replicas_per_shard > 1;
-    let eviction = serde_json::json!(store.eviction).as_str().unwrap_or_default().to_owned();
+    let eviction = serde_json::json!(store.eviction)
+        .as_str()
+        .unwrap_or_default()
+        .to_owned();
     let keeps_keys = matches!(spec.usage, raw::Usage::Sessions | raw::Usage::Queue);
     let snapshots = HclBlock::new("persistence_config")
         .with_comment("Only Memorystore itself can load this snapshot, when all nodes have failed.")
@@ -108,28 +135,59 @@ pub(crate) fn add_instance<'a>(
         .resource("google_redis_instance", &store.name)
         .set("name", google::store_id(&scope.blueprint.spec, &store.name, spec))
         .set("region", region)
-        .set("tier", if spec.replicas_per_shard == 0 { "BASIC" } else { "STANDARD_HA" })
+        .set(
+            "tier",
+            if spec.replicas_per_shard == 0 {
+                "BASIC"
+            } else {
+                "STANDARD_HA"
+            },
+        )
         .set("memory_size_gb", spec.memory.get() / GIB)
         .set_optional("read_replicas_mode", has_readers.then_some("READ_REPLICAS_ENABLED"))
         .set_optional("replica_count", has_readers.then_some(spec.replicas_per_shard))
         .set("redis_version", "REDIS_7_2")
-        .set("authorized_network", format!("projects/{}/global/networks/{}", scope.project, scope.network()))
+        .set(
+            "authorized_network",
+            format!("projects/{}/global/networks/{}", scope.project, scope.network()),
+        )
         .set("auth_enabled", spec.auth.enabled)
-        .set("transit_encryption_mode", if spec.tls.is_some() { "SERVER_AUTHENTICATION" } else { "DISABLED" })
+        .set(
+            "transit_encryption_mode",
+            if spec.tls.is_some() {
+                "SERVER_AUTHENTICATION"
+            } else {
+                "DISABLED"
+            },
+        )
         // Drills create and delete a cache that is in reserve.
         .set("deletion_protection", keeps_keys || stored.provisioned)
         .set("redis_configs", Expr::object([("maxmemory-policy", eviction)]))
         .nest_all(keeps_keys.then_some(snapshots));
     let address = Expr::call("one", [Expr::code(format!("{}[*].host", block.address()))]);
-    let output = HclBlock::output(&format!("redis_{}_host", store.name), address, "The address of this instance.");
+    let output = HclBlock::output(
+        &format!("redis_{}_host", store.name),
+        address,
+        "The address of this instance.",
+    );
     root.add_blocks("memorystore", TITLE, &at, [block.clone(), output]);
     if spec.auth.enabled {
         root.stores_secret("the password that Memorystore chooses");
     }
-    let instance = MemorystoreInstance { scope, store, region: region.clone(), block };
+    let instance = MemorystoreInstance {
+        scope,
+        store,
+        region: region.clone(),
+        block,
+    };
     if let Some(export) = buckets::memorystore_export(scope.blueprint, store) {
         let title = "Cloud Scheduler exports each instance to one file. The bucket keeps the previous versions.";
-        root.add_blocks("exports", title, &at.key("backup"), export_resources(&instance, &export));
+        root.add_blocks(
+            "exports",
+            title,
+            &at.key("backup"),
+            export_resources(&instance, &export),
+        );
     }
     instance
 }
@@ -142,13 +200,29 @@ fn export_resources(instance: &MemorystoreInstance<'_>, export: &MemorystoreExpo
     let account = access::service_account(scope, &starts, &format!("{id}-export"), region);
     // Google reserves the id of a deleted role for weeks, so the roles outlive a drill that builds a reserve and
     // removes it.
-    let lasting = super::ProjectScope { always_on: true, ..scope };
-    let may_start =
-        access::custom_role(lasting, &starts, &format!("{id}-export-{region}"), &["redis.instances.export"]);
-    let files = ["storage.buckets.get", "storage.objects.create", "storage.objects.delete", "storage.objects.get"];
+    let lasting = super::ProjectScope {
+        always_on: true,
+        ..scope
+    };
+    let may_start = access::custom_role(
+        lasting,
+        &starts,
+        &format!("{id}-export-{region}"),
+        &["redis.instances.export"],
+    );
+    let files = [
+        "storage.buckets.get",
+        "storage.objects.create",
+        "storage.objects.delete",
+        "storage.objects.get",
+    ];
     let may_write = access::custom_role(lasting, &writes, &format!("{id}-write-{region}"), &files);
-    let starter =
-        access::grant_role(scope, &starts, lasting.attribute(&may_start, "name"), scope.attribute(&account, "member"));
+    let starter = access::grant_role(
+        scope,
+        &starts,
+        lasting.attribute(&may_start, "name"),
+        scope.attribute(&account, "member"),
+    );
     let writer = access::grant_role(
         scope,
         &writes,
@@ -163,7 +237,11 @@ fn export_resources(instance: &MemorystoreInstance<'_>, export: &MemorystoreExpo
         .set("http_method", "POST")
         .set(
             "uri",
-            Expr::Joined(vec!["https://redis.googleapis.com/v1/".into(), instance.attribute("id"), ":export".into()]),
+            Expr::Joined(vec![
+                "https://redis.googleapis.com/v1/".into(),
+                instance.attribute("id"),
+                ":export".into(),
+            ]),
         )
         .set("headers", Expr::object([("Content-Type", "application/json")]))
         .set("body", Expr::call("base64encode", [body]))

@@ -26,26 +26,41 @@ struct ProjectScope<'a> {
 impl ProjectScope<'_> {
     fn resource(self, kind: &str, name: &str) -> HclBlock {
         let count = (!self.always_on).then(|| Expr::code("var.active ? 1 : 0"));
-        HclBlock::resource(kind, name).set_optional("count", count).set("project", self.project)
+        HclBlock::resource(kind, name)
+            .set_optional("count", count)
+            .set("project", self.project)
     }
 
     /// An attribute of a resource of this scope.
     fn attribute(self, resource: &HclBlock, name: &str) -> Expr {
-        Expr::code(format!("{}{}.{name}", resource.address(), if self.always_on { "" } else { "[0]" }))
+        Expr::code(format!(
+            "{}{}.{name}",
+            resource.address(),
+            if self.always_on { "" } else { "[0]" }
+        ))
     }
 
     fn network(self) -> String {
         let google = self.blueprint.spec.platform.google.as_ref();
-        google.and_then(|google| google.network.as_ref()).map_or_else(|| "default".to_owned(), ToString::to_string)
+        google
+            .and_then(|google| google.network.as_ref())
+            .map_or_else(|| "default".to_owned(), ToString::to_string)
     }
 }
 
 /// Adds the resources of `platform.google`.
 pub(super) fn add_resources(blueprint: &Blueprint, roots: &mut Roots) {
-    let Some(project) = google::project_id(blueprint) else { return };
-    let scope = ProjectScope { blueprint, project, always_on: true };
-    for site in
-        google::region_plans(blueprint).iter().filter(|site| !site.services.is_empty() || !site.stores.is_empty())
+    let Some(project) = google::project_id(blueprint) else {
+        return;
+    };
+    let scope = ProjectScope {
+        blueprint,
+        project,
+        always_on: true,
+    };
+    for site in google::region_plans(blueprint)
+        .iter()
+        .filter(|site| !site.services.is_empty() || !site.stores.is_empty())
     {
         add_region(scope, site, roots.root_mut(&site.region.name));
     }
@@ -59,11 +74,19 @@ pub(super) fn add_resources(blueprint: &Blueprint, roots: &mut Roots) {
 
 /// An instance that runs beside the primary follows that role, and its data stays where it was.
 fn release_moved_instances(blueprint: &Blueprint, roots: &mut Roots) {
-    for site in google::region_plans(blueprint).iter().filter(|site| blueprint.region(&site.region.name).is_some()) {
-        for store in blueprint.memorystore_instances().filter(|store| store.in_region(blueprint.primary())) {
+    for site in google::region_plans(blueprint)
+        .iter()
+        .filter(|site| blueprint.region(&site.region.name).is_some())
+    {
+        for store in blueprint
+            .memorystore_instances()
+            .filter(|store| store.in_region(blueprint.primary()))
+        {
             if site.stores.iter().all(|item| item.store.name != store.name) {
                 let instance = HclBlock::resource("google_redis_instance", &store.name);
-                roots.root_mut(&site.region.name).release_store(&path!["redis", &store.name], &[instance]);
+                roots
+                    .root_mut(&site.region.name)
+                    .release_store(&path!["redis", &store.name], &[instance]);
             }
         }
     }
@@ -77,9 +100,17 @@ fn add_region(scope: ProjectScope<'_>, site: &GoogleRegionPlan<'_>, root: &mut R
         scope.project
     ));
     if site.services.iter().any(|item| !item.provisioned) || site.stores.iter().any(|item| !item.provisioned) {
-        let active =
-            HclBlock::variable("active", "bool", "Whether to create what waits for the loss of other regions.");
-        root.add_blocks("variables", "", &path!["regions", &site.region.name], [active.set("default", false)]);
+        let active = HclBlock::variable(
+            "active",
+            "bool",
+            "Whether to create what waits for the loss of other regions.",
+        );
+        root.add_blocks(
+            "variables",
+            "",
+            &path!["regions", &site.region.name],
+            [active.set("default", false)],
+        );
         root.add_note(
             "What has a `count` does not exist until you set `active`. Run `terraform plan -var=active=true` in every \
              drill, so that it works when you need it.",
@@ -88,10 +119,24 @@ fn add_region(scope: ProjectScope<'_>, site: &GoogleRegionPlan<'_>, root: &mut R
     let instances = site
         .stores
         .iter()
-        .map(|item| (item.store.name.as_str(), memorystore::add_instance(scope, site, item, root)))
+        .map(|item| {
+            (
+                item.store.name.as_str(),
+                memorystore::add_instance(scope, site, item, root),
+            )
+        })
         .collect();
     for deployed in &site.services {
-        run::add_service(ProjectScope { always_on: deployed.provisioned, ..scope }, site, deployed, &instances, root);
+        run::add_service(
+            ProjectScope {
+                always_on: deployed.provisioned,
+                ..scope
+            },
+            site,
+            deployed,
+            &instances,
+            root,
+        );
     }
 }
 

@@ -19,7 +19,9 @@ struct NotificationChannelIds {
 
 pub(crate) fn add_monitoring(scope: ProjectScope<'_>, roots: &mut Roots) {
     let blueprint = scope.blueprint;
-    let Some(monitoring) = blueprint.spec.cloud_monitoring() else { return };
+    let Some(monitoring) = blueprint.spec.cloud_monitoring() else {
+        return;
+    };
     let root = roots.root_mut(GLOBAL);
     let channels = add_channels(scope, root);
     for (host, services) in services_by_host(blueprint) {
@@ -33,13 +35,21 @@ pub(crate) fn add_monitoring(scope: ProjectScope<'_>, roots: &mut Roots) {
         }
     }
     for policy in alerts::alert_policies(blueprint) {
-        if matches!(policy.subject, GoogleAlertSubject::Switch(_) | GoogleAlertSubject::Counter(_)) {
+        if matches!(
+            policy.subject,
+            GoogleAlertSubject::Switch(_) | GoogleAlertSubject::Counter(_)
+        ) {
             root.add_note(
                 "Nothing here collects the metrics of switches and fallbacks. Your services must write them to \
                  Managed Service for Prometheus, or their alerts never fire.",
             );
         }
-        root.add_blocks("monitoring", TITLE, &policy.origin, [alert_policy(scope, monitoring, &policy, &channels)]);
+        root.add_blocks(
+            "monitoring",
+            TITLE,
+            &policy.origin,
+            [alert_policy(scope, monitoring, &policy, &channels)],
+        );
     }
     if monitoring.dashboards {
         root.add_blocks(
@@ -89,21 +99,33 @@ fn add_channels(scope: ProjectScope<'_>, root: &mut Root) -> NotificationChannel
 
 fn uptime_check(scope: ProjectScope<'_>, host: &str, service: &Service) -> HclBlock {
     // Without a path that is known to succeed, any answer of the service itself counts.
-    let (path, classes) = ready_path(service)
-        .map_or_else(|| (format!("{}/", route_prefix(service)), 2..=4), |path| (path.to_owned(), 2..=2));
+    let (path, classes) = ready_path(service).map_or_else(
+        || (format!("{}/", route_prefix(service)), 2..=4),
+        |path| (path.to_owned(), 2..=2),
+    );
     let accepted = classes.map(|class| {
         HclBlock::new("accepted_response_status_codes").set("status_class", format!("STATUS_CLASS_{class}XX"))
     });
-    let check =
-        HclBlock::new("http_check").set("path", path).set("port", 443).set("use_ssl", true).set("validate_ssl", true);
+    let check = HclBlock::new("http_check")
+        .set("path", path)
+        .set("port", 443)
+        .set("use_ssl", true)
+        .set("validate_ssl", true);
     let labels = Expr::object([("host", host), ("project_id", scope.project)]);
     scope
         .resource("google_monitoring_uptime_check_config", &service.name)
-        .set("display_name", google::service_name(&scope.blueprint.spec, &service.name))
+        .set(
+            "display_name",
+            google::service_name(&scope.blueprint.spec, &service.name),
+        )
         .set("period", "60s")
         .set("timeout", "10s")
         .nest(check.nest_all(accepted))
-        .nest(HclBlock::new("monitored_resource").set("type", "uptime_url").set("labels", labels))
+        .nest(
+            HclBlock::new("monitored_resource")
+                .set("type", "uptime_url")
+                .set("labels", labels),
+        )
 }
 
 fn alert_policy(
@@ -137,11 +159,18 @@ fn alert_policy(
     };
     scope
         .resource("google_monitoring_alert_policy", &format!("{} {subject}", kind.name))
-        .set("display_name", format!("{} {}: {subject}", scope.blueprint.name, kind.name))
+        .set(
+            "display_name",
+            format!("{} {}: {subject}", scope.blueprint.name, kind.name),
+        )
         .set("combiner", "OR")
         .set_optional("severity", severity)
         .set("notification_channels", Expr::list(to.into_iter().flatten().cloned()))
-        .nest(HclBlock::new("conditions").set("display_name", kind.name).nest(condition))
+        .nest(
+            HclBlock::new("conditions")
+                .set("display_name", kind.name)
+                .nest(condition),
+        )
         .nest_all(policy.reads_logs().then_some(limit))
         .nest(documentation)
 }

@@ -65,24 +65,43 @@ pub(crate) fn add_service(
     let region = &site.region.name;
     let name = google::service_name(&scope.blueprint.spec, &service.name);
     let account = access::service_account(scope, &service.name, &name, region);
-    let mut builder = CloudRunBuilder { scope, site, service, account, root, settings: CloudRunSettings::default() };
+    let mut builder = CloudRunBuilder {
+        scope,
+        site,
+        service,
+        account,
+        root,
+        settings: CloudRunSettings::default(),
+    };
     builder.add_connections(deployed, stores);
     let CloudRunBuilder { account, settings, .. } = builder;
     let readers: Vec<HclBlock> = (settings.secrets.iter())
         .map(|(label, id)| {
             scope
-                .resource("google_secret_manager_secret_iam_member", &format!("{}_{label}", service.name))
+                .resource(
+                    "google_secret_manager_secret_iam_member",
+                    &format!("{}_{label}", service.name),
+                )
                 .set("secret_id", id.clone())
                 .set("role", "roles/secretmanager.secretAccessor")
                 .set("member", scope.attribute(&account, "member"))
         })
         .collect();
-    let least =
-        Expr::code(format!("lookup(var.min_instances, {}, {})", quote_string(&service.name), deployed.min_instances));
+    let least = Expr::code(format!(
+        "lookup(var.min_instances, {}, {})",
+        quote_string(&service.name),
+        deployed.min_instances
+    ));
     let (ingress, why) = if service.is_public() {
-        ("INGRESS_TRAFFIC_INTERNAL_LOAD_BALANCER", "Anybody may call it, but not past the load balancer.")
+        (
+            "INGRESS_TRAFFIC_INTERNAL_LOAD_BALANCER",
+            "Anybody may call it, but not past the load balancer.",
+        )
     } else {
-        ("INGRESS_TRAFFIC_ALL", "Only the services that need it may call it, with an ID token of their account.")
+        (
+            "INGRESS_TRAFFIC_ALL",
+            "Only the services that need it may call it, with an ID token of their account.",
+        )
     };
     let block = scope
         .resource("google_cloud_run_v2_service", &service.name)
@@ -92,7 +111,10 @@ pub(crate) fn add_service(
         .comment_next(why)
         .set("ingress", ingress)
         .set("invoker_iam_disabled", service.is_public())
-        .set_optional("depends_on", (!readers.is_empty()).then(|| Expr::list(readers.iter().map(HclBlock::reference))))
+        .set_optional(
+            "depends_on",
+            (!readers.is_empty()).then(|| Expr::list(readers.iter().map(HclBlock::reference))),
+        )
         .nest(HclBlock::new("scaling").set("min_instance_count", least))
         .nest(revision_template(scope, &site.region, service, &account, &settings))
         .nest(
@@ -114,11 +136,20 @@ pub(crate) fn add_service(
         "map(number)",
         "Replaces the minimum of instances in an incident, by service.",
     );
-    let subnet = HclBlock::variable("subnetwork", "string", "Your subnet in this region. It needs at least a /26.");
+    let subnet = HclBlock::variable(
+        "subnetwork",
+        "string",
+        "Your subnet in this region. It needs at least a /26.",
+    );
     let variables = [minimum.set("default", Expr::Object(Vec::new()))]
         .into_iter()
         .chain(settings.is_in_network.then(|| subnet.set("default", scope.network())));
-    let blocks = variables.chain([account]).chain(readers).chain([block]).chain(group).chain(settings.grants);
+    let blocks = variables
+        .chain([account])
+        .chain(readers)
+        .chain([block])
+        .chain(group)
+        .chain(settings.grants);
     root.add_blocks(
         &format!("service-{}", service.name),
         &format!("{} on Cloud Run.", service.name),
@@ -139,8 +170,9 @@ impl CloudRunBuilder<'_> {
             for (key, value) in known.chain(resilience_settings(need, false)) {
                 self.settings.set_plain(format!("{prefix}_{key}"), value);
             }
-            if let Some((name, Url::Text(text))) =
-                connection.url_variable(self.service).filter(|(name, _)| !is_given(name))
+            if let Some((name, Url::Text(text))) = connection
+                .url_variable(self.service)
+                .filter(|(name, _)| !is_given(name))
             {
                 // Cloud Run cannot put a password into a URL, so the whole URL is a secret then.
                 if text.contains("$(") {
@@ -150,17 +182,32 @@ impl CloudRunBuilder<'_> {
                     self.settings.set_plain(name, text);
                 }
             }
-            let is_private = self.scope.blueprint.spec.external.get(need.name.as_str()).and_then(|item| item.private);
+            let is_private = self
+                .scope
+                .blueprint
+                .spec
+                .external
+                .get(need.name.as_str())
+                .and_then(|item| item.private);
             self.settings.is_in_network |= matches!(need.target, NeedTarget::Redis | NeedTarget::Postgres)
                 || need.is_declared_store()
                 || is_private == Some(true);
-            let instance = stores.get(need.name.as_str()).filter(|_| need.target == NeedTarget::Redis);
+            let instance = stores
+                .get(need.name.as_str())
+                .filter(|_| need.target == NeedTarget::Redis);
             if let Some(instance) = instance.filter(|_| !is_given(&format!("{prefix}_HOST"))) {
-                let replaced = [Some(format!("{prefix}_PASSWORD")), need.spec.env.as_ref().map(ToString::to_string)];
+                let replaced = [
+                    Some(format!("{prefix}_PASSWORD")),
+                    need.spec.env.as_ref().map(ToString::to_string),
+                ];
                 secrets.retain(|name, _| is_given(name) || !replaced.contains(&Some(name.clone())));
                 self.connect_memorystore(need, instance);
             } else if !self.connect_service(need) && !self.connect_bucket(need) {
-                for key in connection.unknown.keys().filter(|key| !is_given(&format!("{prefix}_{key}"))) {
+                for key in connection
+                    .unknown
+                    .keys()
+                    .filter(|key| !is_given(&format!("{prefix}_{key}")))
+                {
                     self.root.add_note(format!(
                         "The blueprint does not say `{prefix}_{key}` of `{}`. Set it in the service's `env`.",
                         self.service.name
@@ -181,7 +228,10 @@ impl CloudRunBuilder<'_> {
             self.settings.set_secret(
                 name,
                 format!("reads_{id}"),
-                SecretManagerRef { id: id.into(), version: "latest".into() },
+                SecretManagerRef {
+                    id: id.into(),
+                    version: "latest".into(),
+                },
             );
         }
     }
@@ -192,7 +242,8 @@ impl CloudRunBuilder<'_> {
             self.settings.set_plain(format!("{prefix}_{key}"), value);
         }
         if let Some(secret) = instance.add_password_secret(self.root) {
-            self.settings.set_secret(format!("{prefix}_PASSWORD"), format!("{}_password", need.name), secret);
+            self.settings
+                .set_secret(format!("{prefix}_PASSWORD"), format!("{}_password", need.name), secret);
         }
         if let Some(name) = &need.spec.env {
             self.settings.set_secret(
@@ -208,36 +259,59 @@ impl CloudRunBuilder<'_> {
         let scope = self.scope;
         let spec = &self.scope.blueprint.spec;
         let region = &self.site.region.name;
-        let callee = scope.blueprint.service(&need.name).filter(|_| need.target == NeedTarget::Service);
+        let callee = scope
+            .blueprint
+            .service(&need.name)
+            .filter(|_| need.target == NeedTarget::Service);
         if !callee.is_some_and(|item| spec.creates_cloud_run(&item.spec) && !item.is_public()) {
             return false;
         }
         let project = HclBlock::labelled("data", &["google_project", "this"]).set("project_id", scope.project);
         let name = google::service_name(spec, &need.name);
         let prefix = names::env_prefix(&need.name);
-        let host = [format!("{name}-").into(), project.attribute("number"), format!(".{region}.run.app").into()];
+        let host = [
+            format!("{name}-").into(),
+            project.attribute("number"),
+            format!(".{region}.run.app").into(),
+        ];
         let url = Expr::Joined(["https://".into()].into_iter().chain(host.clone()).collect());
-        self.settings.set_plain(format!("{prefix}_HOST"), Expr::Joined(host.into()));
+        self.settings
+            .set_plain(format!("{prefix}_HOST"), Expr::Joined(host.into()));
         self.settings.set_plain(format!("{prefix}_PORT"), "443");
-        self.settings.set_plain(need.spec.env.as_ref().map_or(format!("{prefix}_URL"), ToString::to_string), url);
+        self.settings.set_plain(
+            need.spec
+                .env
+                .as_ref()
+                .map_or(format!("{prefix}_URL"), ToString::to_string),
+            url,
+        );
         self.root.add_blocks(
             "project",
             "The project's number is part of every service's address.",
             &path!["platform", "google"],
             [project],
         );
-        let at = self.site.services.binary_search_by(|item| item.client.service.name.cmp(&need.name));
+        let at = self
+            .site
+            .services
+            .binary_search_by(|item| item.client.service.name.cmp(&need.name));
         let both = ProjectScope {
             always_on: scope.always_on && at.is_ok_and(|at| self.site.services[at].provisioned),
             ..scope
         };
         let invoker = both
-            .resource("google_cloud_run_v2_service_iam_member", &format!("{}_calls_{}", self.service.name, need.name))
+            .resource(
+                "google_cloud_run_v2_service_iam_member",
+                &format!("{}_calls_{}", self.service.name, need.name),
+            )
             .set("name", name)
             .set("location", region)
             .set("role", "roles/run.invoker")
             .set("member", scope.attribute(&self.account, "member"))
-            .set("depends_on", Expr::list([HclBlock::resource("google_cloud_run_v2_service", &need.name).reference()]));
+            .set(
+                "depends_on",
+                Expr::list([HclBlock::resource("google_cloud_run_v2_service", &need.name).reference()]),
+            );
         self.settings.grants.push(invoker);
         true
     }
@@ -245,15 +319,18 @@ impl CloudRunBuilder<'_> {
     fn connect_bucket(&mut self, need: &Need) -> bool {
         let storage =
             ItemRef::storage_name(&need.reference).and_then(|name| self.scope.blueprint.spec.storage.get(name));
-        let Some(bucket) =
-            storage.filter(|item| item.kind == raw::ObjectStorageKind::Gcs).and_then(|item| item.bucket.as_ref())
+        let Some(bucket) = storage
+            .filter(|item| item.kind == raw::ObjectStorageKind::Gcs)
+            .and_then(|item| item.bucket.as_ref())
         else {
             return false;
         };
         let label = format!("{}_uses_{}", self.service.name, need.name);
         let member = self.scope.attribute(&self.account, "member");
         let grant = access::grant_role(self.scope, &label, "roles/storage.objectUser".into(), member);
-        self.settings.grants.push(grant.nest(access::prefix_condition(bucket, "")));
+        self.settings
+            .grants
+            .push(grant.nest(access::prefix_condition(bucket, "")));
         true
     }
 }
@@ -270,30 +347,55 @@ fn revision_template(
     let variable = |(name, value): (&String, &CloudRunEnvValue)| match value {
         CloudRunEnvValue::Plain(value) => HclBlock::new("env").set("name", name).set("value", value.clone()),
         CloudRunEnvValue::Secret(secret) => {
-            let key =
-                HclBlock::new("secret_key_ref").set("secret", secret.id.clone()).set("version", secret.version.clone());
-            HclBlock::new("env").set("name", name).nest(HclBlock::new("value_source").nest(key))
+            let key = HclBlock::new("secret_key_ref")
+                .set("secret", secret.id.clone())
+                .set("version", secret.version.clone());
+            HclBlock::new("env")
+                .set("name", name)
+                .nest(HclBlock::new("value_source").nest(key))
         }
     };
     let resources = HclBlock::new("resources")
-        .set("limits", Expr::object([("cpu", (cpu.millis() / 1000).to_string()), ("memory", memory.kubernetes())]))
+        .set(
+            "limits",
+            Expr::object([
+                ("cpu", (cpu.millis() / 1000).to_string()),
+                ("memory", memory.kubernetes()),
+            ]),
+        )
         .comment_next("Subscriptions and connection pools need the processor between requests too.")
         .set("cpu_idle", false);
     let container = HclBlock::new("containers")
         .set("image", scope.blueprint.required_image_in(region, spec.image.as_ref()))
-        .nest(HclBlock::new("ports").set("name", "http1").set("container_port", spec.port))
+        .nest(
+            HclBlock::new("ports")
+                .set("name", "http1")
+                .set("container_port", spec.port),
+        )
         .nest(resources)
         .nest_all(probe_blocks(spec))
         .nest_all(settings.values.iter().map(variable));
     let interface = HclBlock::new("network_interfaces")
         .set("network", scope.network())
         .set("subnetwork", Expr::code("var.subnetwork"));
-    let network = HclBlock::new("vpc_access").set("egress", "PRIVATE_RANGES_ONLY").nest(interface);
+    let network = HclBlock::new("vpc_access")
+        .set("egress", "PRIVATE_RANGES_ONLY")
+        .nest(interface);
     HclBlock::new("template")
         .set("service_account", scope.attribute(account, "email"))
-        .set("max_instance_request_concurrency", spec.concurrency.unwrap_or(CONCURRENCY))
+        .set(
+            "max_instance_request_concurrency",
+            spec.concurrency.unwrap_or(CONCURRENCY),
+        )
         .comment_next("A WebSocket is one request. It ends after this time, and its client must connect again.")
-        .set("timeout", format_seconds(spec.route.as_ref().map_or(300, |route| route.timeout.millis().div_ceil(1000))))
+        .set(
+            "timeout",
+            format_seconds(
+                spec.route
+                    .as_ref()
+                    .map_or(300, |route| route.timeout.millis().div_ceil(1000)),
+            ),
+        )
         .nest(HclBlock::new("scaling").set("max_instance_count", service.max()))
         .nest_all(settings.is_in_network.then_some(network))
         .nest(container)
@@ -317,7 +419,9 @@ fn probe_blocks(spec: &raw::Service) -> Vec<HclBlock> {
         Some(probe) => written(
             "startup_probe",
             probe,
-            u32::try_from(STARTUP_SECONDS / probe.period.secs().max(1)).unwrap_or(1).max(1),
+            u32::try_from(STARTUP_SECONDS / probe.period.secs().max(1))
+                .unwrap_or(1)
+                .max(1),
         ),
         None => HclBlock::new("startup_probe")
             .set("period_seconds", STARTUP.period)
@@ -329,6 +433,9 @@ fn probe_blocks(spec: &raw::Service) -> Vec<HclBlock> {
         written("readiness_probe", probe, READINESS.failures)
             .with_comment("The load balancer leaves a region in which too many instances fail this.")
     });
-    let liveness = probes.liveness.as_ref().map(|probe| written("liveness_probe", probe, LIVENESS.failures));
+    let liveness = probes
+        .liveness
+        .as_ref()
+        .map(|probe| written("liveness_probe", probe, LIVENESS.failures));
     [startup].into_iter().chain(readiness).chain(liveness).collect()
 }

@@ -27,5 +27,8 @@ fn import_block(resource: &HclBlock, id: impl Into<Expr>) -> HclBlock {
 
 /// Leaves these arguments as the dashboard has them.
 fn ignore_changes(arguments: &[&str]) -> HclBlock {
-    HclBlock::new("lifecycle").set("ignore_changes", Expr::list(arguments.iter().map(|name| Expr::code(*name))))
+    HclBlock::new("lifecycle").set(
+        "ignore_changes",
+        Expr::list(arguments.iter().map(|name| Expr::code(*name))),
+    )
 }

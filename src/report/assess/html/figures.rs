@@ -73,15 +73,27 @@ fn figure_json(figure: &Figure, shared: &mut ValueInterner) -> Value {
 
 /// The tags beside the verdict of a row.
 fn row_caveats(row: &Row) -> Vec<String> {
-    let qualified = || row.figures().map(|(_, figure)| figure).filter(|figure| figure.is_qualified());
+    let qualified = || {
+        row.figures()
+            .map(|(_, figure)| figure)
+            .filter(|figure| figure.is_qualified())
+    };
     let conditions = qualified().filter_map(|it| Some(format!("if lag < {}", it.condition.as_ref()?.lag_under)));
     let tags = [
-        qualified().any(|figure| !figure.vendor_typical.is_empty()).then_some("typical"),
+        qualified()
+            .any(|figure| !figure.vendor_typical.is_empty())
+            .then_some("typical"),
         row.degraded.then_some("degraded"),
         row.loses_data_for_good().then_some("data loss"),
     ];
-    let durations = row.figures().flat_map(|(_, figure)| figure.open_conditions()).map(ToString::to_string);
-    conditions.chain(durations).chain(tags.into_iter().flatten().map(str::to_owned)).collect()
+    let durations = row
+        .figures()
+        .flat_map(|(_, figure)| figure.open_conditions())
+        .map(ToString::to_string);
+    conditions
+        .chain(durations)
+        .chain(tags.into_iter().flatten().map(str::to_owned))
+        .collect()
 }
 
 fn row_json(scenario: &Scenario, row: &Row, items: &[String], shared: &mut ValueInterner) -> Value {
@@ -114,9 +126,13 @@ fn budget_json(objective: &Availability, items: &[String]) -> Option<Value> {
 /// The statements that the sources of steps cite, by id. The reader of the page may have no `hagen explain`.
 fn cited_facts(shared: &ValueInterner) -> BTreeMap<&'static str, &'static str> {
     let sources = shared.values.iter().filter_map(|step| step["source"].as_str());
-    let ids: BTreeSet<&str> =
-        sources.flat_map(|source| source.split(|c: char| !c.is_ascii_alphanumeric() && c != '-')).collect();
-    facts::facts().filter(|fact| ids.contains(fact.id)).map(|fact| (fact.id, fact.statement)).collect()
+    let ids: BTreeSet<&str> = sources
+        .flat_map(|source| source.split(|c: char| !c.is_ascii_alphanumeric() && c != '-'))
+        .collect();
+    facts::facts()
+        .filter(|fact| ids.contains(fact.id))
+        .map(|fact| (fact.id, fact.statement))
+        .collect()
 }
 
 /// All scenarios and budgets, the values that rows share, and the facts that steps cite.
@@ -125,11 +141,16 @@ pub(crate) fn assessment_json(assessment: &Assessment) -> Value {
     let mut scenarios = Vec::new();
     for scenario in &assessment.scenarios {
         let [rows, second] = [&scenario.rows, &scenario.second].map(|rows| {
-            rows.iter().map(|entry| row_json(scenario, entry, &assessment.items, &mut shared)).collect::<Vec<_>>()
+            rows.iter()
+                .map(|entry| row_json(scenario, entry, &assessment.items, &mut shared))
+                .collect::<Vec<_>>()
         });
         scenarios.push(json!({"id": scenario.id, "title": scenario.title, "rows": rows, "second": second}));
     }
-    let budgets: Vec<_> =
-        assessment.availability.iter().filter_map(|objective| budget_json(objective, &assessment.items)).collect();
+    let budgets: Vec<_> = assessment
+        .availability
+        .iter()
+        .filter_map(|objective| budget_json(objective, &assessment.items))
+        .collect();
     json!({"scenarios": scenarios, "budgets": budgets, "shared": shared.values, "facts": cited_facts(&shared)})
 }

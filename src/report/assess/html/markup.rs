@@ -10,17 +10,24 @@ use crate::verdict::model::Verdict;
 
 /// A text as the content of an element.
 pub(crate) fn escape_html(text: &str) -> String {
-    one_line(text).replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
+    one_line(text)
+        .replace('&', "&amp;")
+        .replace('<', "&lt;")
+        .replace('>', "&gt;")
 }
 
 /// An element with a text, in which a pair of backticks marks code.
 fn render_element(tag: &str, text: &str) -> String {
     let last = text.matches('`').count();
-    let parts = text.split('`').map(escape_html).enumerate().map(|(at, part)| match at % 2 {
-        0 => part,
-        _ if at < last => format!("<code>{part}</code>"),
-        _ => format!("`{part}"),
-    });
+    let parts = text
+        .split('`')
+        .map(escape_html)
+        .enumerate()
+        .map(|(at, part)| match at % 2 {
+            0 => part,
+            _ if at < last => format!("<code>{part}</code>"),
+            _ => format!("`{part}"),
+        });
     format!("<{tag}>{}</{tag}>", parts.collect::<String>())
 }
 
@@ -39,10 +46,22 @@ pub(super) const fn verdict_class(verdict: Verdict) -> &'static str {
 }
 
 fn render_point(point: &ReportPoint) -> String {
-    let badge = format!("<span class=\"badge {}\">{}</span>", verdict_class(point.tone), point.label.to_lowercase());
-    let link = format!("<a href=\"#{}\">{}</a>", point.anchor, escape_html(&capitalize(&point.title)));
+    let badge = format!(
+        "<span class=\"badge {}\">{}</span>",
+        verdict_class(point.tone),
+        point.label.to_lowercase()
+    );
+    let link = format!(
+        "<a href=\"#{}\">{}</a>",
+        point.anchor,
+        escape_html(&capitalize(&point.title))
+    );
     let entry = |lines: &Vec<String>| match lines.as_slice() {
-        [first, _, ..] => format!("{}<ul>{}</ul>", render_element("p", first), render_elements("li", &lines[1..])),
+        [first, _, ..] => format!(
+            "{}<ul>{}</ul>",
+            render_element("p", first),
+            render_elements("li", &lines[1..])
+        ),
         _ => render_elements("p", lines),
     };
     let text = render_element("span", &point.text);
@@ -57,14 +76,20 @@ pub(crate) fn render_blocks(blocks: &[ReportBlock]) -> String {
         ReportBlock::Text(text) => render_element("p", text),
         ReportBlock::List(items) => format!("<ul>{}</ul>", render_elements("li", items)),
         ReportBlock::Points(points) => {
-            format!("<div class=\"card\">{}</div>", points.iter().map(render_point).collect::<String>())
+            format!(
+                "<div class=\"card\">{}</div>",
+                points.iter().map(render_point).collect::<String>()
+            )
         }
         ReportBlock::Yaml(lines) => {
             let lines: Vec<_> = lines.iter().map(|line| escape_html(line)).collect();
             format!("<pre class=\"card\"><code>{}</code></pre>", lines.join("\n"))
         }
         ReportBlock::Table(rows) => {
-            let body: Vec<_> = rows[1..].iter().map(|row| format!("<tr>{}</tr>", render_elements("td", row))).collect();
+            let body: Vec<_> = rows[1..]
+                .iter()
+                .map(|row| format!("<tr>{}</tr>", render_elements("td", row)))
+                .collect();
             let head = render_elements("th", &rows[0]);
             let body = body.join("\n");
             format!(
@@ -72,7 +97,12 @@ pub(crate) fn render_blocks(blocks: &[ReportBlock]) -> String {
             )
         }
     };
-    blocks.iter().filter(|block| !block.is_empty()).map(html).collect::<Vec<_>>().join("\n")
+    blocks
+        .iter()
+        .filter(|block| !block.is_empty())
+        .map(html)
+        .collect::<Vec<_>>()
+        .join("\n")
 }
 
 fn show_control_characters(value: &mut Value) {
@@ -92,5 +122,8 @@ pub(crate) fn script_json(mut value: Value) -> String {
 
 /// The name by which a Content-Security-Policy allows one script or style sheet: its SHA-256 in Base64.
 pub(crate) fn csp_hash(text: &str) -> String {
-    format!("sha256-{}", data_encoding::BASE64.encode(&Sha256::digest(text.as_bytes())))
+    format!(
+        "sha256-{}",
+        data_encoding::BASE64.encode(&Sha256::digest(text.as_bytes()))
+    )
 }

@@ -64,17 +64,29 @@ pub(super) fn is_store_backup(need: &Requirement) -> bool {
 /// The gravest kind of cause in some steps. There is none if only a time is missing.
 fn diagnose<'a>(scenario: &Scenario, own: &'a Derivation, figure: &Figure) -> Vec<(CauseKind<'a>, &'a Term)> {
     let needs = |status: RequirementStatus| -> Vec<_> {
-        let all = own.counted_steps().flat_map(|step| step.needs.iter().map(move |need| (need, step)));
-        all.filter(|(need, _)| need.status == status).map(|(need, step)| (CauseKind::Need(need), step)).collect()
+        let all = own
+            .counted_steps()
+            .flat_map(|step| step.needs.iter().map(move |need| (need, step)));
+        all.filter(|(need, _)| need.status == status)
+            .map(|(need, step)| (CauseKind::Need(need), step))
+            .collect()
     };
     let endless = own.counted_steps().find(|step| step.time.bound == Bound::Unbounded);
-    let manual = own.counted_steps().filter(|it| it.by == Actor::People && !ALWAYS_MANUAL.contains(&scenario.id));
+    let manual = own
+        .counted_steps()
+        .filter(|it| it.by == Actor::People && !ALWAYS_MANUAL.contains(&scenario.id));
     let is_slow = match &figure.target {
         Some(target) => figure.verdict == Verdict::Fails && own.time.worst >= target.seconds,
         None => own.time.bound == Bound::Known,
     };
-    let longest = own.counted_steps().filter(|_| is_slow).max_by_key(|step| (step.time.worst, step.is_never_zero));
-    let lasting = manual.last().map(|step| (CauseKind::Manual, step)).or(longest.map(|step| (CauseKind::Slow, step)));
+    let longest = own
+        .counted_steps()
+        .filter(|_| is_slow)
+        .max_by_key(|step| (step.time.worst, step.is_never_zero));
+    let lasting = manual
+        .last()
+        .map(|step| (CauseKind::Manual, step))
+        .or(longest.map(|step| (CauseKind::Slow, step)));
     let unknown = needs(RequirementStatus::Unknown);
     // A doubt about the backup does not explain why a restore is needed.
     let is_backup =
@@ -83,7 +95,11 @@ fn diagnose<'a>(scenario: &Scenario, own: &'a Derivation, figure: &Figure) -> Ve
     let (unsaved, lost): (Vec<_>, Vec<_>) = (needs(RequirementStatus::Lost).into_iter())
         .partition(|(kind, _)| matches!(kind, CauseKind::Need(need) if is_store_backup(need)));
     // A store without a backup is a finding of `data-corruption`, which a lost node or zone need not repeat.
-    let lost = if lost.is_empty() || ALWAYS_MANUAL.contains(&scenario.id) { [lost, unsaved].concat() } else { lost };
+    let lost = if lost.is_empty() || ALWAYS_MANUAL.contains(&scenario.id) {
+        [lost, unsaved].concat()
+    } else {
+        lost
+    };
     let ranks = [
         lost,
         Vec::from_iter(endless.map(|step| (CauseKind::Endless, step))),
@@ -96,22 +112,48 @@ pub(super) fn find_root_causes<'a>(scenario: &'a Scenario) -> Vec<RootCause<'a>>
     let causes_of = |row: &'a Row, figure: &'a Figure, own: &'a Derivation, is_loss: bool| {
         diagnose(scenario, own, figure).into_iter().map(move |(kind, step)| {
             let items = row.items.iter().map(String::as_str).collect();
-            RootCause { kind, step, items, row, figure, own, is_loss }
+            RootCause {
+                kind,
+                step,
+                items,
+                row,
+                figure,
+                own,
+                is_loss,
+            }
         })
     };
     let mut found = Vec::new();
     for row in &scenario.rows {
-        let loss = row.loss.iter().filter(|it| it.verdict != Verdict::Holds && !it.derivation.time.is_none());
+        let loss = row
+            .loss
+            .iter()
+            .filter(|it| it.verdict != Verdict::Holds && !it.derivation.time.is_none());
         found.extend(loss.flat_map(|loss| causes_of(row, loss, &loss.derivation, true)));
-        found.extend(row.own_outage.iter().flat_map(|own| causes_of(row, &row.outage, own, false)));
+        found.extend(
+            row.own_outage
+                .iter()
+                .flat_map(|own| causes_of(row, &row.outage, own, false)),
+        );
     }
     // Some outages show only in the callers, such as that of a proxy or of an external service.
-    let struck = scenario.rows.iter().filter(|row| row.own_outage.is_some()).flat_map(|row| &row.items);
+    let struck = scenario
+        .rows
+        .iter()
+        .filter(|row| row.own_outage.is_some())
+        .flat_map(|row| &row.items);
     let mut known: BTreeSet<&String> = struck.collect();
-    for row in scenario.rows.iter().filter(|row| row.own_outage.is_none() && row.has_notable_outage()) {
+    for row in scenario
+        .rows
+        .iter()
+        .filter(|row| row.own_outage.is_none() && row.has_notable_outage())
+    {
         let causes = causes_of(row, &row.outage, &row.outage.derivation, false);
         let new = causes.filter(|cause| known.insert(&cause.step.item));
-        found.extend(new.map(|cause| RootCause { items: vec![&cause.step.item], ..cause }));
+        found.extend(new.map(|cause| RootCause {
+            items: vec![&cause.step.item],
+            ..cause
+        }));
     }
     found
 }

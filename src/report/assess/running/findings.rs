@@ -63,9 +63,17 @@ type CauseWording = (String, Option<String>, Vec<Path>);
 impl<'a> FindingWriter<'a> {
     pub(super) fn new(blueprint: &'a Blueprint, names: ObjectNames<'a>) -> Self {
         let stores = blueprint.declared_stores().flat_map(|(name, store)| {
-            store.services.iter().map(move |service| (format!("services.{service}"), format!("stores.{name}")))
+            store
+                .services
+                .iter()
+                .map(move |service| (format!("services.{service}"), format!("stores.{name}")))
         });
-        Self { blueprint, names, graph: CallGraph::new(blueprint), stores: stores.collect() }
+        Self {
+            blueprint,
+            names,
+            graph: CallGraph::new(blueprint),
+            stores: stores.collect(),
+        }
     }
 
     /// A store stands for the workloads that run it.
@@ -76,7 +84,9 @@ impl<'a> FindingWriter<'a> {
     /// The item that a cause belongs to. The loss of a read replica is not one of its store.
     fn owner<'s>(&'s self, item: &'s str) -> &'s str {
         let is_replica = ItemRef::service_name(item).is_some_and(|name| {
-            self.blueprint.store_of_service(name).is_some_and(|(_, it)| it.replicates() && !it.is_writer(name))
+            self.blueprint
+                .store_of_service(name)
+                .is_some_and(|(_, it)| it.replicates() && !it.is_writer(name))
         });
         if is_replica { item } else { self.subject(item) }
     }
@@ -93,7 +103,9 @@ impl<'a> FindingWriter<'a> {
             {
                 at.key("volume")
             }
-            (Some(2..), _) => at.key("spread").key(if scenario == NODE_LOSS.id { "node" } else { "zone" }),
+            (Some(2..), _) => at
+                .key("spread")
+                .key(if scenario == NODE_LOSS.id { "node" } else { "zone" }),
             (None, Some((at, store)))
                 if store.failover.mode == Some(FailoverMode::Manual) && store.members > Some(1) =>
             {
@@ -114,11 +126,17 @@ impl<'a> FindingWriter<'a> {
         if service.is_some() && scenario == PROCESS_HANG.id && matches!(cause.kind, CauseKind::Manual) {
             return at.key("probes").key("liveness");
         }
-        let input = cause.step.inputs.iter().find(|it| constants::override_key(&it.field).is_none());
+        let input = cause
+            .step
+            .inputs
+            .iter()
+            .find(|it| constants::override_key(&it.field).is_none());
         let input = input.and_then(|it| it.field.parse::<Path>().ok());
         // A slow failover has a setting of its own, and more members would not shorten it.
         let is_setting = matches!(cause.kind, CauseKind::Slow)
-            && input.as_ref().is_some_and(|field| field.starts_with(&crate::path!["stores"]));
+            && input
+                .as_ref()
+                .is_some_and(|field| field.starts_with(&crate::path!["stores"]));
         if cause.is_loss || is_setting || is_rollback || [DATA_CORRUPTION.id, PROCESS_HANG.id].contains(&scenario) {
             input.unwrap_or(at)
         } else {
@@ -130,7 +148,11 @@ impl<'a> FindingWriter<'a> {
         let what = &cause.step.what;
         let worst = cause.step.time.worst;
         let total = cause.own.time.worst;
-        let extent = if cause.own.time.bound == Bound::Known { "up to" } else { "more than" };
+        let extent = if cause.own.time.bound == Bound::Known {
+            "up to"
+        } else {
+            "more than"
+        };
         let reason = match cause.kind {
             CauseKind::Need(need) => {
                 let is_place = [NODE_LOSS.id, ZONE_LOSS.id].contains(&scenario);
@@ -144,10 +166,18 @@ impl<'a> FindingWriter<'a> {
                     let fix = self.names.advice(&at).or_else(|| self.names.describe_fix(need));
                     return (need.reason.clone(), fix, vec![at]);
                 }
-                return (need.reason.clone(), self.names.describe_fix(need), vec![need.at.clone()]);
+                return (
+                    need.reason.clone(),
+                    self.names.describe_fix(need),
+                    vec![need.at.clone()],
+                );
             }
             CauseKind::Endless if cause.is_loss && !cause.row.loses_data_for_good() => {
-                let at = self.subject(cause.items[0]).parse::<Path>().unwrap_or_default().key("lag");
+                let at = self
+                    .subject(cause.items[0])
+                    .parse::<Path>()
+                    .unwrap_or_default()
+                    .key("lag");
                 let fix = format!("measure the lag and write `{at}` in an overlay, or `cache: true` for a cache");
                 let fix = at.starts_with(&crate::path!["stores"]).then_some(fix);
                 return (format!("{what}, and nothing limits the data loss"), fix, vec![at]);
@@ -156,22 +186,42 @@ impl<'a> FindingWriter<'a> {
             CauseKind::Manual => format!("the outage lasts until {what}"),
             CauseKind::Slow if cause.is_loss => format!("{extent} {total} of writes can be lost: {what}"),
             CauseKind::Slow if cause.step.by == Actor::People => {
-                let key = cause.step.inputs.first().map(|it| format!(" in `{}` of an overlay", it.field));
+                let key = cause
+                    .step
+                    .inputs
+                    .first()
+                    .map(|it| format!(" in `{}` of an overlay", it.field));
                 let reason = format!("the outage lasts {extent} {total}, and its longest step is manual");
-                let fix =
-                    format!("shorten that step ({what}: {worst}), and write your own time{}", key.unwrap_or_default());
+                let fix = format!(
+                    "shorten that step ({what}: {worst}), and write your own time{}",
+                    key.unwrap_or_default()
+                );
                 return (reason, Some(fix), Vec::new());
             }
             CauseKind::Slow => format!("the outage lasts {extent} {total}, including {worst} until {what}"),
         };
-        let fields = Vec::from_iter(cause.items.iter().map(|item| self.deciding_field(scenario, item, cause)));
+        let fields = Vec::from_iter(
+            cause
+                .items
+                .iter()
+                .map(|item| self.deciding_field(scenario, item, cause)),
+        );
         let advice = fields.first().and_then(|at| self.names.advice(at));
         // A remediation is one of the whole figure, so it may belong to something that the items call.
         let is_own = cause.own.time == cause.figure.derivation.time;
-        match cause.figure.remediations.as_ref().and_then(|found| found.smallest.as_ref()) {
+        match cause
+            .figure
+            .remediations
+            .as_ref()
+            .and_then(|found| found.smallest.as_ref())
+        {
             Some(change) if is_own && advice.is_none() => {
                 let fix = format!("set `{}` to {} (result: {})", change.field, change.value, change.time);
-                (reason, Some(self.names.reword(&fix)), Vec::from_iter(change.field.parse().ok()))
+                (
+                    reason,
+                    Some(self.names.reword(&fix)),
+                    Vec::from_iter(change.field.parse().ok()),
+                )
             }
             Some(_) | None => {
                 let is_slow = matches!(cause.kind, CauseKind::Slow) && cause.verdict() == Verdict::Fails;
@@ -186,19 +236,32 @@ impl<'a> FindingWriter<'a> {
         let starts = Vec::from_iter(failed.iter().filter_map(|item| Some((self.graph.node(item)?, ()))));
         let reached = self.graph.spread(&starts, None).into_iter().zip(self.graph.names());
         let reached = reached.filter(|(how, item)| how.is_some() && waiting.contains(item.as_str()));
-        words::unique(reached.map(|(_, item)| self.subject(item)).filter(|item| !failed.contains(item)))
+        words::unique(
+            reached
+                .map(|(_, item)| self.subject(item))
+                .filter(|item| !failed.contains(item)),
+        )
     }
 
     /// The findings of a scenario, the gravest first.
     pub(super) fn write_findings(&self, scenario: &Scenario) -> Vec<RunningFinding> {
-        let waiting = scenario.rows.iter().filter(|row| row.has_notable_outage()).flat_map(|row| &row.items);
+        let waiting = scenario
+            .rows
+            .iter()
+            .filter(|row| row.has_notable_outage())
+            .flat_map(|row| &row.items);
         let waiting: BTreeSet<&str> = waiting.map(String::as_str).collect();
         // The items of one row share their times, but each may need another fix.
         let mut single = Vec::new();
         for cause in find_root_causes(scenario) {
-            single.extend(cause.items.iter().map(|item| RootCause { items: vec![*item], ..cause }));
+            single.extend(cause.items.iter().map(|item| RootCause {
+                items: vec![*item],
+                ..cause
+            }));
         }
-        let worded = single.into_iter().map(|cause| (self.word_cause(scenario.id, &cause), cause));
+        let worded = single
+            .into_iter()
+            .map(|cause| (self.word_cause(scenario.id, &cause), cause));
         let mut findings = Vec::new();
         for alike in words::group_by(worded, |((reason, fix, _), cause)| {
             // Stores share no finding, or each would seem to stop the callers of the others.
@@ -208,7 +271,10 @@ impl<'a> FindingWriter<'a> {
             let causes = || alike.iter().map(|(_, cause)| cause);
             let items = words::unique(causes().flat_map(|cause| &cause.items).map(|item| self.owner(item)));
             let stopped = causes().filter(|cause| !cause.is_loss).flat_map(|cause| &cause.items);
-            let callers = self.find_callers(&stopped.flat_map(|item| [*item, self.subject(item)]).collect(), &waiting);
+            let callers = self.find_callers(
+                &stopped.flat_map(|item| [*item, self.subject(item)]).collect(),
+                &waiting,
+            );
             let fields = alike.iter().flat_map(|((.., fields), _)| fields);
             let mut objects = words::unique(fields.filter_map(|at| self.names.locate(at)));
             let ((reason, fix, fields), _) = &alike[0];

@@ -78,13 +78,27 @@ fn describe_backup(name: &str, backup: &DeclaredBackup) -> String {
 
 /// The backup of each volume that keeps data, or `None` for a volume without one.
 fn volume_backups(blueprint: &Blueprint, service: &Service) -> Vec<Option<String>> {
-    let volumes = pod_volumes(blueprint, service).into_iter().filter(|volume| !volume.claim.scratch);
-    volumes.map(|it| Some(format!("volume {} (≤ {:#} old)", it.name, it.claim.backup.as_ref()?.max_age?))).collect()
+    let volumes = pod_volumes(blueprint, service)
+        .into_iter()
+        .filter(|volume| !volume.claim.scratch);
+    volumes
+        .map(|it| {
+            Some(format!(
+                "volume {} (≤ {:#} old)",
+                it.name,
+                it.claim.backup.as_ref()?.max_age?
+            ))
+        })
+        .collect()
 }
 
 fn join_backups(found: impl Iterator<Item = String>, otherwise: &str) -> String {
     let found = words::unique(found);
-    if found.is_empty() { otherwise.to_owned() } else { words::list_items(&found) }
+    if found.is_empty() {
+        otherwise.to_owned()
+    } else {
+        words::list_items(&found)
+    }
 }
 
 pub(super) fn list_stores(
@@ -93,27 +107,51 @@ pub(super) fn list_stores(
     calls: &[RecognisedCall],
 ) -> Vec<RecognisedStore> {
     let mut callers: BTreeMap<&String, Vec<&String>> = BTreeMap::new();
-    calls.iter().for_each(|call| callers.entry(&call.needs).or_default().push(&call.caller));
+    calls
+        .iter()
+        .for_each(|call| callers.entry(&call.needs).or_default().push(&call.caller));
     let callers_of = |items: &[String]| {
-        let all = items.iter().filter_map(|item| callers.get(item)).flatten().map(|caller| (*caller).clone());
+        let all = items
+            .iter()
+            .filter_map(|item| callers.get(item))
+            .flatten()
+            .map(|caller| (*caller).clone());
         words::unique(all.filter(|caller| !items.contains(caller)))
     };
     let mut all = Vec::new();
     let mut in_stores = BTreeSet::new();
     for (name, store) in blueprint.declared_stores() {
-        let services = Vec::from_iter(store.services.iter().filter_map(|name| blueprint.service(name.as_str())));
+        let services = Vec::from_iter(
+            store
+                .services
+                .iter()
+                .filter_map(|name| blueprint.service(name.as_str())),
+        );
         in_stores.extend(services.iter().map(|service| &service.name));
         let mut items = vec![ItemRef::Store(name).to_string()];
-        items.extend(services.iter().map(|service| ItemRef::Service(&service.name).to_string()));
+        items.extend(
+            services
+                .iter()
+                .map(|service| ItemRef::Service(&service.name).to_string()),
+        );
         let members = count_members(blueprint, store);
-        let own = store.backups.iter().map(|(name, backup)| describe_backup(name.as_str(), backup));
-        let of_volumes = services.iter().flat_map(|service| volume_backups(blueprint, service)).flatten();
+        let own = store
+            .backups
+            .iter()
+            .map(|(name, backup)| describe_backup(name.as_str(), backup));
+        let of_volumes = services
+            .iter()
+            .flat_map(|service| volume_backups(blueprint, service))
+            .flatten();
         let otherwise = match (store.cache, store.no_other_backups) {
             (true, _) => "none (it is a cache)",
             (false, true) => "none",
             (false, false) => NONE_FOUND,
         };
-        let shards = store.shards.filter(|count| *count > 1).map(|count| format!(", in each of {count} shards"));
+        let shards = store
+            .shards
+            .filter(|count| *count > 1)
+            .map(|count| format!(", in each of {count} shards"));
         all.push(RecognisedStore {
             engine: store.engine.clone(),
             members,
@@ -146,17 +184,29 @@ impl RecognisedStore {
     pub(super) fn describe(&self) -> String {
         let name = bare_name(&self.item);
         let engine = self.engine.as_deref().unwrap_or("data on a volume");
-        let members =
-            self.members.map_or_else(|| "members unknown".to_owned(), |it| words::count_noun(it as usize, "member"));
-        let callers = if self.callers.is_empty() { NONE_FOUND.to_owned() } else { name_items(&self.callers) };
-        let Self { replication, backups, .. } = self;
+        let members = self.members.map_or_else(
+            || "members unknown".to_owned(),
+            |it| words::count_noun(it as usize, "member"),
+        );
+        let callers = if self.callers.is_empty() {
+            NONE_FOUND.to_owned()
+        } else {
+            name_items(&self.callers)
+        };
+        let Self {
+            replication, backups, ..
+        } = self;
         format!("{name} ({engine}, {members}). Replication: {replication}. Backups: {backups}. Callers: {callers}.")
     }
 }
 
 impl RecognisedCall {
     pub(super) fn describe(&self) -> String {
-        let evidence = self.evidence.as_ref().map(|field| format!(": {field}")).unwrap_or_default();
+        let evidence = self
+            .evidence
+            .as_ref()
+            .map(|field| format!(": {field}"))
+            .unwrap_or_default();
         format!("{} needs {}{evidence}", bare_name(&self.caller), bare_name(&self.needs))
     }
 }

@@ -17,7 +17,14 @@ use crate::verdict::model::{Assessment, Figure};
 /// The sections whose entries go by their bare names.
 const ITEM_PREFIXES: [&str; 2] = ["services.", "stores."];
 /// The sections that a message may ask for.
-const SECTIONS: [&str; 6] = ["services.", "stores.", "claims.", "regions.", "assessment.", "operations."];
+const SECTIONS: [&str; 6] = [
+    "services.",
+    "stores.",
+    "claims.",
+    "regions.",
+    "assessment.",
+    "operations.",
+];
 
 /// An object of the sources, or one of its fields.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
@@ -53,9 +60,17 @@ impl SourceField {
     /// The release and the line in parentheses, or nothing.
     fn whereabouts(&self) -> String {
         let release = self.helm_release.as_ref().map(|name| format!("Helm release {name}"));
-        let line = self.file.as_ref().zip(self.line).map(|(file, line)| format!("{file}:{line}"));
+        let line = self
+            .file
+            .as_ref()
+            .zip(self.line)
+            .map(|(file, line)| format!("{file}:{line}"));
         let parts = Vec::from_iter(release.into_iter().chain(line));
-        if parts.is_empty() { String::new() } else { format!(" ({})", parts.join("; ")) }
+        if parts.is_empty() {
+            String::new()
+        } else {
+            format!(" ({})", parts.join("; "))
+        }
     }
 
     /// The text that stands in for a path of the blueprint. It must fit a table, so a pod's fields are short.
@@ -67,14 +82,21 @@ impl SourceField {
 
 impl fmt::Display for SourceField {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let field = self.field.as_ref().map(|field| format!(", `{field}`")).unwrap_or_default();
+        let field = self
+            .field
+            .as_ref()
+            .map(|field| format!(", `{field}`"))
+            .unwrap_or_default();
         write!(f, "{} {}{field}{}", self.kind, self.name, self.whereabouts())
     }
 }
 
 /// The name of a service or store without its section.
 pub(crate) fn bare_name(item: &str) -> &str {
-    ITEM_PREFIXES.into_iter().find_map(|prefix| item.strip_prefix(prefix)).unwrap_or(item)
+    ITEM_PREFIXES
+        .into_iter()
+        .find_map(|prefix| item.strip_prefix(prefix))
+        .unwrap_or(item)
 }
 
 /// The origins of an imported blueprint, and the document that has its overlays.
@@ -87,8 +109,17 @@ pub(crate) struct ObjectNames<'a> {
 impl ObjectNames<'_> {
     /// The overlay that writes exactly this field. The imported text is the first source.
     fn find_overlay(self, at: &Path) -> Option<SourceField> {
-        let span = self.document.root.locate(at).whole.then(|| self.document.span(&Place::Key(at.clone())))?;
-        let source = self.document.sources.get(span.file as usize).filter(|_| span.file > 0)?;
+        let span = self
+            .document
+            .root
+            .locate(at)
+            .whole
+            .then(|| self.document.span(&Place::Key(at.clone())))?;
+        let source = self
+            .document
+            .sources
+            .get(span.file as usize)
+            .filter(|_| span.file > 0)?;
         Some(SourceField {
             kind: "Overlay".to_owned(),
             name: source.name.clone(),
@@ -102,7 +133,10 @@ impl ObjectNames<'_> {
     /// The place in which the user can change a field, or else the object that it belongs to.
     pub(super) fn locate(self, at: &Path) -> Option<SourceField> {
         let mut prefixes = std::iter::successors(Some(at.clone()), Path::parent).filter(|it| it.steps().len() > 1);
-        prefixes.find_map(|at| self.find_overlay(&at).or_else(|| self.origins.0.get(&at).map(SourceField::from)))
+        prefixes.find_map(|at| {
+            self.find_overlay(&at)
+                .or_else(|| self.origins.0.get(&at).map(SourceField::from))
+        })
     }
 
     fn exact_origin(&self, at: &Path) -> Option<&LocatedOrigin> {
@@ -118,8 +152,16 @@ impl ObjectNames<'_> {
     pub(super) fn describe_fix(self, need: &Requirement) -> Option<String> {
         self.advice(&need.at).or_else(|| {
             let fix = self.reword(need.fix.as_ref()?);
-            let names_field = fix.split('`').skip(1).step_by(2).any(|it| SECTIONS.iter().any(|s| it.starts_with(s)));
-            Some(if names_field { format!("{fix} (in an overlay)") } else { fix })
+            let names_field = fix
+                .split('`')
+                .skip(1)
+                .step_by(2)
+                .any(|it| SECTIONS.iter().any(|s| it.starts_with(s)));
+            Some(if names_field {
+                format!("{fix} (in an overlay)")
+            } else {
+                fix
+            })
         })
     }
 
@@ -137,7 +179,8 @@ impl ObjectNames<'_> {
             // A sentence may end in "services.", and a file may be called `services.yaml`.
             let is_item = name.len() < rest.len() && {
                 let item = rest.trim_end_matches(|c: char| !c.is_alphanumeric());
-                item.parse::<Path>().is_ok_and(|at| at.steps().len() == 2 && self.document.root.locate(&at).whole)
+                item.parse::<Path>()
+                    .is_ok_and(|at| at.steps().len() == 2 && self.document.root.locate(&at).whole)
             };
             format!("{open}{}", if is_item { name } else { rest })
         };
@@ -162,7 +205,10 @@ impl ObjectNames<'_> {
     }
 
     fn relabel(self, field: &mut String) {
-        let label = field.parse().ok().and_then(|at| SourceField::from(self.exact_origin(&at)?).label());
+        let label = field
+            .parse()
+            .ok()
+            .and_then(|at| SourceField::from(self.exact_origin(&at)?).label());
         if let Some(label) = label {
             *field = label;
         }
@@ -172,12 +218,20 @@ impl ObjectNames<'_> {
         if step.id == NOTICE.name {
             "somebody notices the fault".clone_into(&mut step.what);
         }
-        step.inputs.iter_mut().map(|input| &mut input.field).chain(&mut step.missing).for_each(|it| self.relabel(it));
+        step.inputs
+            .iter_mut()
+            .map(|input| &mut input.field)
+            .chain(&mut step.missing)
+            .for_each(|it| self.relabel(it));
         for need in &mut step.needs {
             self.relabel(&mut need.field);
             if need.is_unmet() {
                 let place = self.locate(&need.at).map(|it| {
-                    if it.label().as_ref() == Some(&need.field) { it.whereabouts() } else { format!("; see {it}") }
+                    if it.label().as_ref() == Some(&need.field) {
+                        it.whereabouts()
+                    } else {
+                        format!("; see {it}")
+                    }
                 });
                 need.fix = self.describe_fix(need).map(|fix| fix + &place.unwrap_or_default());
             }
@@ -185,19 +239,39 @@ impl ObjectNames<'_> {
     }
 
     fn translate_figure(self, figure: &mut Figure) {
-        figure.derivation.steps.iter_mut().for_each(|step| self.translate_step(step));
-        figure.ranges.iter_mut().for_each(|range| self.relabel(&mut range.field));
-        figure.condition.iter_mut().for_each(|condition| self.relabel(&mut condition.field));
+        figure
+            .derivation
+            .steps
+            .iter_mut()
+            .for_each(|step| self.translate_step(step));
+        figure
+            .ranges
+            .iter_mut()
+            .for_each(|range| self.relabel(&mut range.field));
+        figure
+            .condition
+            .iter_mut()
+            .for_each(|condition| self.relabel(&mut condition.field));
         if let Some(found) = &mut figure.remediations {
-            found.smallest.iter_mut().chain(&mut found.gains_most).for_each(|change| self.relabel(&mut change.field));
+            found
+                .smallest
+                .iter_mut()
+                .chain(&mut found.gains_most)
+                .for_each(|change| self.relabel(&mut change.field));
         }
     }
 
     /// Replaces the fields and fixes of all steps with those of the objects. Times and verdicts stay.
     pub(crate) fn translate(self, assessment: &mut Assessment) {
-        let rows = assessment.scenarios.iter_mut().flat_map(|it| it.rows.iter_mut().chain(&mut it.second));
+        let rows = assessment
+            .scenarios
+            .iter_mut()
+            .flat_map(|it| it.rows.iter_mut().chain(&mut it.second));
         for row in rows.chain(assessment.state.iter_mut().flat_map(|answer| &mut answer.rows)) {
-            [&mut row.outage].into_iter().chain(&mut row.loss).for_each(|figure| self.translate_figure(figure));
+            [&mut row.outage]
+                .into_iter()
+                .chain(&mut row.loss)
+                .for_each(|figure| self.translate_figure(figure));
         }
     }
 }

@@ -26,7 +26,16 @@ pub(super) struct OverlayBlank {
 }
 
 fn path_keys(at: &Path) -> Vec<&str> {
-    at.steps().iter().map_while(|step| if let Step::Key(key) = step { Some(key.as_str()) } else { None }).collect()
+    at.steps()
+        .iter()
+        .map_while(|step| {
+            if let Step::Key(key) = step {
+                Some(key.as_str())
+            } else {
+                None
+            }
+        })
+        .collect()
 }
 
 /// `None` for a field that an object sets, or that its finding describes better than a blank could.
@@ -39,7 +48,11 @@ fn blank_for(at: &Path, step: &Term) -> Option<OverlayBlank> {
             let what = part.map_or(step.what.as_str(), |constant| constant.what);
             (
                 BLANK,
-                if name == constants::NOTICE.name { "the time until somebody starts to work on a fault" } else { what },
+                if name == constants::NOTICE.name {
+                    "the time until somebody starts to work on a fault"
+                } else {
+                    what
+                },
             )
         }
         ["stores", name] => {
@@ -58,12 +71,21 @@ fn blank_for(at: &Path, step: &Term) -> Option<OverlayBlank> {
         ["stores", _, "failover", "failsafe"] => ("BOOL", "Patroni's failsafe_mode: true or false"),
         ["stores", _, "spread", _] => ("RULE", "required, preferred or unconstrained"),
         ["stores", _, "failover", "mode"] => ("MODE", "automatic or manual"),
-        ["stores", _, .., "lag" | "time" | "failover" | "maxAge" | "retention" | "restoreTime"]
+        [
+            "stores",
+            _,
+            ..,
+            "lag" | "time" | "failover" | "maxAge" | "retention" | "restoreTime",
+        ]
         | ["operations", "decision", _]
         | ["operations", "contacts", _, "respondWithin"] => ("TIME", step.what.as_str()),
         _ => return None,
     };
-    Some(OverlayBlank { at: at.clone(), value: value.to_owned(), comment: comment.to_owned() })
+    Some(OverlayBlank {
+        at: at.clone(),
+        value: value.to_owned(),
+        comment: comment.to_owned(),
+    })
 }
 
 /// The blanks of some rows, each once. Those of the whole system come first, because they settle most.
@@ -74,18 +96,32 @@ pub(super) fn find_blanks<'a>(rows: impl Iterator<Item = &'a Row>, document: &Do
         for step in open.flat_map(|(_, figure)| figure.derivation.counted_steps()) {
             fields.extend(step.missing.iter().map(|field| (field.as_str(), step)));
         }
-        let Some(loss) = row.loss.as_ref().map(|loss| &loss.derivation) else { continue };
+        let Some(loss) = row.loss.as_ref().map(|loss| &loss.derivation) else {
+            continue;
+        };
         // The backup of a store covers its claims.
-        let key = if loss.requirements().any(is_store_backup) { ".backups" } else { ".backup" };
+        let key = if loss.requirements().any(is_store_backup) {
+            ".backups"
+        } else {
+            ".backup"
+        };
         for step in loss.counted_steps() {
-            let lost = step.needs.iter().filter(|it| it.status == RequirementStatus::Lost && it.field.ends_with(key));
+            let lost = step
+                .needs
+                .iter()
+                .filter(|it| it.status == RequirementStatus::Lost && it.field.ends_with(key));
             fields.extend(lost.map(|need| (need.field.as_str(), step)));
         }
     }
-    let blanks = fields.into_iter().filter_map(|(field, step)| blank_for(&field.parse().ok()?, step));
+    let blanks = fields
+        .into_iter()
+        .filter_map(|(field, step)| blank_for(&field.parse().ok()?, step));
     let mut blanks = Vec::from_iter(blanks.filter(|blank| !document.root.locate(&blank.at).whole));
-    let section =
-        |at: &Path| ["operations", "stores", "claims"].iter().position(|it| path_keys(at).first() == Some(it));
+    let section = |at: &Path| {
+        ["operations", "stores", "claims"]
+            .iter()
+            .position(|it| path_keys(at).first() == Some(it))
+    };
     blanks.sort_by_cached_key(|blank| (section(&blank.at), blank.at.clone()));
     blanks.dedup_by(|inner, outer| inner.at.starts_with(&outer.at));
     blanks
@@ -93,7 +129,9 @@ pub(super) fn find_blanks<'a>(rows: impl Iterator<Item = &'a Row>, document: &Do
 
 /// The whole file, or nothing without blanks.
 pub(super) fn overlay_lines(blanks: &[OverlayBlank]) -> Vec<String> {
-    let head = ["apiVersion: hagen.dev/v1", "kind: Overlay"].into_iter().filter(|_| !blanks.is_empty());
+    let head = ["apiVersion: hagen.dev/v1", "kind: Overlay"]
+        .into_iter()
+        .filter(|_| !blanks.is_empty());
     let mut lines = Vec::from_iter(head.map(str::to_owned));
     let mut open = Vec::new();
     for blank in blanks {
@@ -101,13 +139,22 @@ pub(super) fn overlay_lines(blanks: &[OverlayBlank]) -> Vec<String> {
         let Some(last) = keys.pop() else { continue };
         let shared = keys.iter().zip(&open).take_while(|(new, old)| new == old).count();
         let entry = |depth: usize, key: &str| format!("{}{}:", "  ".repeat(depth), yaml_string(key));
-        lines.extend(keys.iter().enumerate().skip(shared).map(|(depth, key)| entry(depth, key)));
+        lines.extend(
+            keys.iter()
+                .enumerate()
+                .skip(shared)
+                .map(|(depth, key)| entry(depth, key)),
+        );
         let line = format!("{} {}", entry(keys.len(), last), blank.value);
         if line.len() + "  # ".len() + blank.comment.len() <= COLUMNS {
             lines.push(format!("{line}  # {}", one_line(&blank.comment)));
         } else {
             let mark = format!("{}# ", "  ".repeat(keys.len()));
-            lines.extend(wrap_text(&words::capitalize(&blank.comment), &mark, &mark).into_iter().chain([line]));
+            lines.extend(
+                wrap_text(&words::capitalize(&blank.comment), &mark, &mark)
+                    .into_iter()
+                    .chain([line]),
+            );
         }
         open = keys;
     }

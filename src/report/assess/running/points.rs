@@ -84,7 +84,11 @@ fn name_cause(finding: &RunningFinding) -> String {
     let items = name_items(&finding.items);
     let reason = &finding.reason;
     let names_item = reason.split([' ', ',', '`', ':', ';']).any(|word| word == items);
-    if names_item { reason.clone() } else { format!("{items}: {reason}") }
+    if names_item {
+        reason.clone()
+    } else {
+        format!("{items}: {reason}")
+    }
 }
 
 /// The first cause, and the number of other items that need the same fix.
@@ -113,7 +117,11 @@ fn describe_alike(alike: &[&RunningFinding]) -> String {
     if others.is_empty() {
         describe_cause(alike[0])
     } else {
-        format!("{} The same goes for {}.", describe_cause(alike[0]), name_subjects(&others))
+        format!(
+            "{} The same goes for {}.",
+            describe_cause(alike[0]),
+            name_subjects(&others)
+        )
     }
 }
 
@@ -152,41 +160,67 @@ pub(super) fn first_fixes(mut findings: Vec<&RunningFinding>) -> Vec<ReportPoint
 }
 
 pub(super) fn list_points(all: &[ScenarioFindings<'_>], is_verbose: bool) -> Vec<ReportPoint> {
-    let mut listed = Vec::from_iter(all.iter().filter(|it| !it.findings.is_empty() && (it.is_covered || is_verbose)));
+    let mut listed = Vec::from_iter(
+        all.iter()
+            .filter(|it| !it.findings.is_empty() && (it.is_covered || is_verbose)),
+    );
     listed.sort_by_key(|it| {
         let place = [NODE_LOSS.id, ZONE_LOSS.id].iter().position(|id| *id == it.scenario.id);
-        Reverse((it.is_covered, it.scenario.standing(), it.label_and_tone().1, it.loses_data(), place))
+        Reverse((
+            it.is_covered,
+            it.scenario.standing(),
+            it.label_and_tone().1,
+            it.loses_data(),
+            place,
+        ))
     });
 
     let points = listed.into_iter().map(|entry| {
-        let groups = words::group_by(entry.findings.iter().copied(), |&finding| (&finding.fix, &finding.reason));
+        let groups = words::group_by(entry.findings.iter().copied(), |&finding| {
+            (&finding.fix, &finding.reason)
+        });
         let details = groups
             .iter()
             .map(|alike| [vec![describe_alike(alike)], describe_fix(alike, usize::MAX)].concat())
             .collect();
         let (label, tone) = entry.label_and_tone();
         let text = words::capitalize(&entry.describe_figures()) + ".";
-        ReportPoint { label, tone, anchor: entry.scenario.id, title: entry.scenario.title.to_owned(), text, details }
+        ReportPoint {
+            label,
+            tone,
+            anchor: entry.scenario.id,
+            title: entry.scenario.title.to_owned(),
+            text,
+            details,
+        }
     });
     points.collect()
 }
 
 /// Names every scenario that has no point.
 pub(super) fn list_others(all: &[ScenarioFindings<'_>], is_verbose: bool) -> ReportBlock {
-    let others = all.iter().filter(|it| it.findings.is_empty() || !(it.is_covered || is_verbose));
+    let others = all
+        .iter()
+        .filter(|it| it.findings.is_empty() || !(it.is_covered || is_verbose));
     let mut labelled = Vec::from_iter(others.map(|entry| {
         let scenario = entry.scenario;
         let title = entry.scenario.title;
         let figures = Vec::from_iter(scenario.figures());
         let timed = format!("{title} ({})", entry.describe_figures());
         let (label, text) = match scenario.standing() {
-            Standing::Unknown => ("UNKNOWN, because a step has no known duration".to_owned(), title.to_owned()),
+            Standing::Unknown => (
+                "UNKNOWN, because a step has no known duration".to_owned(),
+                title.to_owned(),
+            ),
             Standing::Holds | Standing::HoldsIf | Standing::Accepted | Standing::Fails => {
                 (words::capitalize(&words::qualified_verdict(&figures)), timed)
             }
             Standing::NoTarget if entry.is_covered => ("No target".to_owned(), timed),
             Standing::NoTarget => {
-                let loss = match (entry.loses_data(), scenario.rows.iter().any(Row::may_lose_data_for_good)) {
+                let loss = match (
+                    entry.loses_data(),
+                    scenario.rows.iter().any(Row::may_lose_data_for_good),
+                ) {
                     (true, _) => " (data can be lost for good)",
                     (false, true) => " (some data may have no copy)",
                     (false, false) => "",
@@ -197,8 +231,14 @@ pub(super) fn list_others(all: &[ScenarioFindings<'_>], is_verbose: bool) -> Rep
         (Reverse((scenario.standing(), entry.is_covered)), label, text)
     }));
     labelled.sort_by_key(|(rank, ..)| *rank);
-    let lines = words::group_by(labelled, |(_, label, _)| label.clone()).into_iter().map(|alike| {
-        format!("{}: {}.", alike[0].1, Vec::from_iter(alike.iter().map(|(.., text)| text.as_str())).join(", "))
-    });
+    let lines = words::group_by(labelled, |(_, label, _)| label.clone())
+        .into_iter()
+        .map(|alike| {
+            format!(
+                "{}: {}.",
+                alike[0].1,
+                Vec::from_iter(alike.iter().map(|(.., text)| text.as_str())).join(", ")
+            )
+        });
     ReportBlock::List(lines.collect())
 }

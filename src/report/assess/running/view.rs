@@ -42,13 +42,18 @@ pub(crate) struct RunningView {
 }
 
 fn is_covered(blueprint: &Blueprint, scenario: &Scenario) -> bool {
-    let key = ALL.iter().find(|failure| failure.id == scenario.id).map(|failure| failure.targets);
+    let key = ALL
+        .iter()
+        .find(|failure| failure.id == scenario.id)
+        .map(|failure| failure.targets);
     scenario.verdict() != Verdict::NoTarget
         || matches!(key, Some(ScenarioKey::Released(key)) if crate::verdict::is_covered(blueprint, key))
 }
 
 fn list_assumptions<'a>(scenarios: impl Iterator<Item = &'a Scenario>, names: ObjectNames<'_>) -> Vec<String> {
-    let needs = scenarios.flat_map(Scenario::figures).flat_map(|figure| figure.derivation.requirements());
+    let needs = scenarios
+        .flat_map(Scenario::figures)
+        .flat_map(|figure| figure.derivation.requirements());
     let mut assumed = Vec::from_iter(needs.filter(|need| need.status == RequirementStatus::Assumed));
     // Those about the whole system have the shortest paths, and must not be cut off.
     assumed.sort_by_key(|need| need.at.steps().len());
@@ -66,15 +71,27 @@ impl RunningView {
         let writer = FindingWriter::new(blueprint, names);
         let dependencies = inventory::list_calls(blueprint, names);
         let is_alone = assessment.scenarios.len() == 1;
-        let covered = Vec::from_iter(assessment.scenarios.iter().filter(|it| is_alone || is_covered(blueprint, it)));
+        let covered = Vec::from_iter(
+            assessment
+                .scenarios
+                .iter()
+                .filter(|it| is_alone || is_covered(blueprint, it)),
+        );
         let blanks = overlay::find_blanks(covered.iter().flat_map(|scenario| &scenario.rows), names.document);
         Self {
             namespaces: imported.namespaces.clone(),
             catalog: crate::knowledge::catalog::catalog().added.clone(),
-            findings: assessment.scenarios.iter().flat_map(|scenario| writer.write_findings(scenario)).collect(),
+            findings: assessment
+                .scenarios
+                .iter()
+                .flat_map(|scenario| writer.write_findings(scenario))
+                .collect(),
             stores: inventory::list_stores(blueprint, names, &dependencies),
             dependencies,
-            overlay: overlay::overlay_lines(&blanks).into_iter().map(|line| line + "\n").collect(),
+            overlay: overlay::overlay_lines(&blanks)
+                .into_iter()
+                .map(|line| line + "\n")
+                .collect(),
             blanks,
             covered: covered.iter().map(|scenario| scenario.id).collect(),
             workloads: blueprint.services.len() + blueprint.jobs.len(),
@@ -95,9 +112,16 @@ impl RunningView {
     fn overlay_blocks(&self) -> Vec<ReportBlock> {
         let how = "Fill in what you know, delete the rest, and add `--overlay FILE`. TIME is like `10m`, BASIS is \
                    `measured` or `guess`, and DATE is YYYY-MM-DD.";
-        let how = ReportBlock::Text(if self.blanks.is_empty() { String::new() } else { how.to_owned() });
+        let how = ReportBlock::Text(if self.blanks.is_empty() {
+            String::new()
+        } else {
+            how.to_owned()
+        });
         let file = ReportBlock::Yaml(overlay::overlay_lines(&self.blanks));
-        how.with_heading("What the sources do not show").into_iter().chain([file]).collect()
+        how.with_heading("What the sources do not show")
+            .into_iter()
+            .chain([file])
+            .collect()
     }
 
     fn detail_blocks(&self, assessment: &Assessment, names: ObjectNames<'_>) -> Vec<ReportBlock> {
@@ -116,15 +140,25 @@ impl RunningView {
     }
 
     pub(crate) fn screen_ending(&self, assessment: &Assessment, names: ObjectNames<'_>) -> ScreenEnding {
-        let covered = assessment.scenarios.iter().filter(|scenario| self.covered.contains(&scenario.id));
-        let findings = self.findings.iter().filter(|finding| self.covered.contains(&finding.scenario));
+        let covered = assessment
+            .scenarios
+            .iter()
+            .filter(|scenario| self.covered.contains(&scenario.id));
+        let findings = self
+            .findings
+            .iter()
+            .filter(|finding| self.covered.contains(&finding.scenario));
         let mut fixes = points::first_fixes(findings.collect());
         fixes.extend(
             [Verdict::Fails, Verdict::Unknown]
                 .into_iter()
                 .filter_map(|verdict| availability::budget_point(assessment, verdict)),
         );
-        ScreenEnding { fixes, unjudged: summary::list_unjudged(assessment), assumed: list_assumptions(covered, names) }
+        ScreenEnding {
+            fixes,
+            unjudged: summary::list_unjudged(assessment),
+            assumed: list_assumptions(covered, names),
+        }
     }
 
     /// With `is_verbose`, the scenarios that `--rto` and `--rpo` do not cover get points too.
@@ -134,10 +168,16 @@ impl RunningView {
         names: ObjectNames<'_>,
         is_verbose: bool,
     ) -> AssessmentSummary {
-        let all = Vec::from_iter(assessment.scenarios.iter().map(|scenario| ScenarioFindings {
-            scenario,
-            findings: self.findings.iter().filter(|finding| finding.scenario == scenario.id).collect(),
-            is_covered: self.covered.contains(&scenario.id),
+        let all = Vec::from_iter(assessment.scenarios.iter().map(|scenario| {
+            ScenarioFindings {
+                scenario,
+                findings: self
+                    .findings
+                    .iter()
+                    .filter(|finding| finding.scenario == scenario.id)
+                    .collect(),
+                is_covered: self.covered.contains(&scenario.id),
+            }
         }));
         let budgets = [Verdict::Fails, Verdict::Unknown].map(|verdict| availability::budget_point(assessment, verdict));
         let mut points = points::list_points(&all, is_verbose);

@@ -44,8 +44,17 @@ impl FirstScreen {
         let mut blocks = vec![board.to_table(is_complete)];
         blocks.extend(board.region_table().filter(|_| !is_complete));
         blocks.push(ReportBlock::List(remarks.concat()));
-        let environment = assessment.environment.as_ref().map(|name| format!(" ({name})")).unwrap_or_default();
-        Self { name: format!("{}{environment}", assessment.system), headline, tone, blocks }
+        let environment = assessment
+            .environment
+            .as_ref()
+            .map(|name| format!(" ({name})"))
+            .unwrap_or_default();
+        Self {
+            name: format!("{}{environment}", assessment.system),
+            headline,
+            tone,
+            blocks,
+        }
     }
 
     /// The screen for a terminal or for Markdown, with the blocks that follow it.
@@ -66,6 +75,9 @@ impl ScreenEnding {
             notes::guessed_times(assessment),
             notes::typical_times(assessment),
         ];
-        vec![ReportBlock::Points(self.fixes), ReportBlock::List(limits.into_iter().flatten().collect())]
+        vec![
+            ReportBlock::Points(self.fixes),
+            ReportBlock::List(limits.into_iter().flatten().collect()),
+        ]
     }
 }

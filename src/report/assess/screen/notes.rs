@@ -14,8 +14,12 @@ const MAX_LIST_LENGTH: usize = 180;
 
 /// The worst that happens in a scenario where no target looks.
 fn untargeted_harm(scenario: &Scenario) -> Option<String> {
-    let unwatched =
-        Vec::from_iter(scenario.rows.iter().filter(|row| row.loss.as_ref().is_some_and(|loss| loss.target.is_none())));
+    let unwatched = Vec::from_iter(
+        scenario
+            .rows
+            .iter()
+            .filter(|row| row.loss.as_ref().is_some_and(|loss| loss.target.is_none())),
+    );
     if let Some(items) = name_items(&unwatched, Row::loses_data_for_good) {
         return Some(format!("the data of {items} can be lost for good"));
     }
@@ -41,11 +45,18 @@ fn name_items(rows: &[&Row], applies: fn(&Row) -> bool) -> Option<String> {
 }
 
 pub(super) fn untargeted(assessment: &Assessment) -> Vec<String> {
-    let harms = assessment.scenarios.iter().filter_map(|scenario| Some((untargeted_harm(scenario)?, scenario.title)));
-    let clauses = Vec::from_iter(words::group_by(harms, |(harm, _)| harm.clone()).into_iter().map(|alike| {
-        let titles = Vec::from_iter(alike.iter().map(|(_, title)| *title));
-        format!("{} ({})", alike[0].0, titles.join(", "))
-    }));
+    let harms = assessment
+        .scenarios
+        .iter()
+        .filter_map(|scenario| Some((untargeted_harm(scenario)?, scenario.title)));
+    let clauses = Vec::from_iter(
+        words::group_by(harms, |(harm, _)| harm.clone())
+            .into_iter()
+            .map(|alike| {
+                let titles = Vec::from_iter(alike.iter().map(|(_, title)| *title));
+                format!("{} ({})", alike[0].0, titles.join(", "))
+            }),
+    );
     let mut lines = Vec::from_iter((!clauses.is_empty()).then(|| format!("Without a target: {}.", clauses.join("; "))));
     if assessment.standing() == Standing::NoTarget {
         lines.push("To get a verdict, set targets, such as `--rto 30m --rpo 5m`.".to_owned());
@@ -71,8 +82,9 @@ pub(super) fn accepted_risks(assessment: &Assessment) -> Vec<String> {
 
 /// The fields for which no condition stands in.
 pub(super) fn missing_facts(assessment: &Assessment) -> Option<String> {
-    let unknown =
-        assessment.figures().filter(|figure| figure.standing() == Standing::Unknown && figure.unmet_needs().is_empty());
+    let unknown = assessment
+        .figures()
+        .filter(|figure| figure.standing() == Standing::Unknown && figure.unmet_needs().is_empty());
     reasons::describe_missing(unknown.flat_map(reasons::missing_inputs).map(|(_, field)| field))
 }
 
@@ -92,8 +104,17 @@ pub(super) fn abridged(label: &str, entries: &[String]) -> Option<String> {
 /// Counts the verdicts that rest on a time that nobody has measured.
 pub(super) fn guessed_times(assessment: &Assessment) -> Option<String> {
     let is_guessed = |figure: &Figure| figure.target.is_some() && words::is_guessed(figure);
-    let count = assessment.scenarios.iter().filter(|scenario| scenario.figures().any(is_guessed)).count();
-    (count > 0).then(|| format!("The verdict rests on a guessed time in {}.", words::count_noun(count, "scenario")))
+    let count = assessment
+        .scenarios
+        .iter()
+        .filter(|scenario| scenario.figures().any(is_guessed))
+        .count();
+    (count > 0).then(|| {
+        format!(
+            "The verdict rests on a guessed time in {}.",
+            words::count_noun(count, "scenario")
+        )
+    })
 }
 
 pub(super) fn is_typical(figure: &Figure) -> bool {
@@ -102,17 +123,29 @@ pub(super) fn is_typical(figure: &Figure) -> bool {
 
 /// Names the verdicts that rest on a time that the vendor does not promise.
 pub(super) fn typical_times(assessment: &Assessment) -> Option<String> {
-    let scenarios = assessment.scenarios.iter().filter(|scenario| scenario.figures().any(is_typical));
+    let scenarios = assessment
+        .scenarios
+        .iter()
+        .filter(|scenario| scenario.figures().any(is_typical));
     let titles = Vec::from_iter(scenarios.map(|scenario| scenario.title));
-    (!titles.is_empty())
-        .then(|| format!("Only a vendor's typical time, which incidents exceed: {}.", titles.join(", ")))
+    (!titles.is_empty()).then(|| {
+        format!(
+            "Only a vendor's typical time, which incidents exceed: {}.",
+            titles.join(", ")
+        )
+    })
 }
 
 /// A service level fails no target, but one below the objective is worth knowing.
 pub(super) fn low_service_level(assessment: &Assessment) -> Option<String> {
-    let low =
-        assessment.availability.iter().find(|group| group.levels.percent.is_some_and(|level| level < group.target))?;
-    Some(format!("The providers promise less than the target of {}%; see `--explain availability`.", low.target))
+    let low = assessment
+        .availability
+        .iter()
+        .find(|group| group.levels.percent.is_some_and(|level| level < group.target))?;
+    Some(format!(
+        "The providers promise less than the target of {}%; see `--explain availability`.",
+        low.target
+    ))
 }
 
 pub(super) fn scope(imported: &Imported) -> Vec<String> {

@@ -27,7 +27,11 @@ fn major_version(tag: &str) -> Option<u32> {
 /// The owner and the name of an image, or only the name of one from Docker's library.
 fn short_name(repository: &str) -> String {
     let name = basename(repository);
-    match repository.rsplit('/').nth(1).filter(|owner| !matches!(*owner, "library" | "docker.io")) {
+    match repository
+        .rsplit('/')
+        .nth(1)
+        .filter(|owner| !matches!(*owner, "library" | "docker.io"))
+    {
         Some("bitnamilegacy" | "bitnamisecure") => format!("bitnami/{name}"),
         Some(owner) => format!("{owner}/{name}"),
         None => name.to_owned(),
@@ -43,13 +47,24 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
         let is_newest = !image.has_digest && matches!(image.tag, "" | "latest" | "alpine");
         let version = major_version(image.tag).or(is_newest.then_some(u32::MAX));
         let name = short_name(image.repository);
-        let layout =
-            self.engine.layouts.iter().find(|layout| layout.images.contains(&name) && layout.since <= version)?;
-        let program = main.container.at("command").items().first().map(|word| basename(word.text("")));
+        let layout = self
+            .engine
+            .layouts
+            .iter()
+            .find(|layout| layout.images.contains(&name) && layout.since <= version)?;
+        let program = main
+            .container
+            .at("command")
+            .items()
+            .first()
+            .map(|word| basename(word.text("")));
         let mut texts = main.scripts.iter().chain(&main.files);
         let may_move = program.is_some_and(|program| !layout.is_volume || !self.engine.is_started_by(program))
             || texts.any(|text| self.engine.moved_by.iter().any(|word| text.mentions(word)))
-            || main.missing.iter().any(|object| self.is_configured_from(object.mount_path))
+            || main
+                .missing
+                .iter()
+                .any(|object| self.is_configured_from(object.mount_path))
             || main.container.at("workingDir").is_set();
         (!may_move).then_some(layout)
     }
@@ -64,12 +79,21 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
 
     fn is_usual_mount(&self, path: &str) -> bool {
         let of_image = self.image_layout().map(|layout| &layout.mount_path);
-        self.engine.directories.iter().chain(of_image).any(|usual| is_within(path, usual) || is_within(usual, path))
+        self.engine
+            .directories
+            .iter()
+            .chain(of_image)
+            .any(|usual| is_within(path, usual) || is_within(usual, path))
     }
 
     /// The usual mount that lies nearest to the data. Sockets, logs and certificates lie beside it.
     fn nearest_mount(&self) -> Option<(&'a str, &'a str)> {
-        let holds_data = |path| self.engine.directories.iter().any(|usual| is_within(&format!("{usual}/data"), path));
+        let holds_data = |path| {
+            self.engine
+                .directories
+                .iter()
+                .any(|usual| is_within(&format!("{usual}/data"), path))
+        };
         let usual = self.main.mounts().filter(|(_, path)| self.is_usual_mount(path));
         usual.max_by_key(|(_, path)| (holds_data(*path), path.len()))
     }
@@ -77,7 +101,10 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
     /// Whether a mount may hold the data of a server whose data directory is unknown.
     fn may_hold_data(&self, path: &str) -> bool {
         let main = &self.main;
-        let mut directories = main.variables.iter().filter(|(name, _)| name.to_ascii_uppercase().contains("DATA"));
+        let mut directories = main
+            .variables
+            .iter()
+            .filter(|(name, _)| name.to_ascii_uppercase().contains("DATA"));
         let is_named = main.mentions(path)
             || main.files.iter().any(|file| file.mentions(path))
             || directories.any(|(_, value)| value.as_deref().is_some_and(|value| is_within(value, path)));
@@ -95,7 +122,10 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
         let layout = self.image_layout();
         let default = layout.filter(|_| !self.may_move_by_variable());
         let version = major_version(ImageName::parse(main.image()).tag);
-        let stated = self.variable(&["DATA_DIR"]).or(main.variable("PGDATA")).filter(|path| !path.contains('$'));
+        let stated = self
+            .variable(&["DATA_DIR"])
+            .or(main.variable("PGDATA"))
+            .filter(|path| !path.contains('$'));
         let directory = stated.map(str::to_owned).or(default.map(|layout| {
             let major = version.or(layout.since).unwrap_or_default().to_string();
             format!("{}/{}", layout.mount_path, layout.subdirectory.replace("MAJOR", &major))
@@ -113,16 +143,21 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
         let is_on_empty_dir = place.intended.is_some_and(|name| !self.pod.outlives_pod(name));
         let may_last = !place.lasting.is_empty() && !is_on_empty_dir;
         let Some(directory) = directory else {
-            place
-                .lasting
-                .retain(|volume| main.mounts().any(|(name, path)| name == *volume && self.may_hold_data(path)));
+            place.lasting.retain(|volume| {
+                main.mounts()
+                    .any(|(name, path)| name == *volume && self.may_hold_data(path))
+            });
             place.doubt = may_last.then_some("the image or its settings may put the data on another mount");
             return place;
         };
-        place.lasting.retain(|volume| main.volume_at(&directory) == Some(volume));
+        place
+            .lasting
+            .retain(|volume| main.volume_at(&directory) == Some(volume));
         let image_volume = layout.filter(|layout| layout.is_volume && is_within(&directory, &layout.mount_path));
         let is_hidden = image_volume.is_some_and(|layout| {
-            !main.mounts().any(|(_, path)| is_within(&directory, path) && is_within(path, &layout.mount_path))
+            !main
+                .mounts()
+                .any(|(_, path)| is_within(&directory, path) && is_within(path, &layout.mount_path))
         });
         if is_hidden && place.lasting.pop().is_some() {
             place.doubt = Some("a container runtime can be set to ignore the `VOLUME` of an image");

@@ -19,7 +19,16 @@ const CLIENTS: &str = "sleep tail cat cron crond psql pg_dump pg_dumpall pg_isre
 /// Words that may stand before the program of a command.
 const LAUNCHERS: &str = "exec env tini dumb-init then else do while until if ! --";
 /// The prefixes of the variables of Bitnami's and the official images.
-const PREFIXES: [&str; 8] = ["REPMGR", "POSTGRESQL", "POSTGRES", "REDIS", "VALKEY", "MYSQL", "MARIADB", "MONGODB"];
+const PREFIXES: [&str; 8] = [
+    "REPMGR",
+    "POSTGRESQL",
+    "POSTGRES",
+    "REDIS",
+    "VALKEY",
+    "MYSQL",
+    "MARIADB",
+    "MONGODB",
+];
 
 /// A workload that runs a store's server, a Sentinel, or both.
 pub(crate) struct ServerPod<'a, T> {
@@ -36,18 +45,22 @@ pub(crate) struct ServerPod<'a, T> {
 /// The first word of each command. Start scripts are read by lines, so that one unusual construct hides nothing.
 pub(crate) fn started_programs<'v, T: ObjectTree>(view: &'v ContainerView<'_, T>) -> impl Iterator<Item = &'v str> {
     let lines = view.scripts.iter().flat_map(ContainerText::code_lines);
-    lines.flat_map(|line| line.split([';', '&', '|'])).filter_map(|command| {
-        let words = command.split_whitespace().filter(|word| !word.contains('='));
-        let mut words = words.map(|word| basename(word.trim_matches(['"', '\'']))).peekable();
-        while words.next_if(|word| lists_word(LAUNCHERS, word)).is_some() {}
-        let switches_user = words.next_if(|word| matches!(*word, "gosu" | "su-exec")).is_some();
-        words.nth(usize::from(switches_user))
-    })
+    lines
+        .flat_map(|line| line.split([';', '&', '|']))
+        .filter_map(|command| {
+            let words = command.split_whitespace().filter(|word| !word.contains('='));
+            let mut words = words.map(|word| basename(word.trim_matches(['"', '\'']))).peekable();
+            while words.next_if(|word| lists_word(LAUNCHERS, word)).is_some() {}
+            let switches_user = words.next_if(|word| matches!(*word, "gosu" | "su-exec")).is_some();
+            words.nth(usize::from(switches_user))
+        })
 }
 
 fn setting_words(text: &str) -> impl Iterator<Item = &str> {
     let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '-' | '_'));
-    words.map(|word| word.trim_start_matches('-')).filter(|word| !word.is_empty())
+    words
+        .map(|word| word.trim_start_matches('-'))
+        .filter(|word| !word.is_empty())
 }
 
 fn image_has<T: ObjectTree>(container: &T, test: impl Fn(&str) -> bool) -> bool {
@@ -59,23 +72,40 @@ pub(crate) fn is_tool<T: ObjectTree>(container: &T) -> bool {
 }
 
 fn declares_port<T: ObjectTree>(container: &T, engine: &KnownEngine) -> bool {
-    container.at("ports").items().iter().any(|port| port.at("containerPort").literal().parse() == Ok(engine.port))
+    container
+        .at("ports")
+        .items()
+        .iter()
+        .any(|port| port.at("containerPort").literal().parse() == Ok(engine.port))
 }
 
 /// An image that is not listed needs the server's program, or two other marks.
 fn find_engine<T: ObjectTree>(container: &T) -> Option<&'static KnownEngine> {
     let program = basename(container.at("command").items().first().map_or("", |word| word.text("")));
     let has_marks = |engine: &&KnownEngine| {
-        let mut paths = container.at("volumeMounts").items().iter().map(|mount| mount.text("mountPath"));
+        let mut paths = container
+            .at("volumeMounts")
+            .items()
+            .iter()
+            .map(|mount| mount.text("mountPath"));
         let is_listening = declares_port(container, engine);
         let marks = [
             is_listening,
-            image_has(container, |word| engine.is_plain_image(word) || is_listening && word == "db"),
+            image_has(container, |word| {
+                engine.is_plain_image(word) || is_listening && word == "db"
+            }),
             paths.any(|path| {
-                engine.directories.iter().any(|directory| directory != "/data" && is_within(path, directory))
+                engine
+                    .directories
+                    .iter()
+                    .any(|directory| directory != "/data" && is_within(path, directory))
             }),
             engine.family == EngineFamily::Postgres
-                && container.at("env").items().iter().any(|variable| variable.text("name") == "PGDATA"),
+                && container
+                    .at("env")
+                    .items()
+                    .iter()
+                    .any(|variable| variable.text("name") == "PGDATA"),
         ];
         engine.is_started_by(program) || marks.into_iter().filter(|mark| *mark).count() >= 2
     };
@@ -92,9 +122,13 @@ fn runs_sentinel<T: ObjectTree>(view: &ContainerView<'_, T>) -> bool {
 fn runs_server<T: ObjectTree>(view: &ContainerView<'_, T>, engine: &KnownEngine) -> bool {
     let starts = |list: &str| started_programs(view).any(|program| lists_word(list, program));
     let has_ports = !view.container.at("ports").items().is_empty();
-    let has_data = view.mounts().any(|(_, path)| engine.directories.iter().any(|directory| is_within(path, directory)));
+    let has_data = view
+        .mounts()
+        .any(|(_, path)| engine.directories.iter().any(|directory| is_within(path, directory)));
     let keeps_entrypoint = view.container.at("command").items().is_empty()
-        && command_line(view.container).first().is_none_or(|word| !word.ends_with("sh"));
+        && command_line(view.container)
+            .first()
+            .is_none_or(|word| !word.ends_with("sh"));
     started_programs(view).any(|program| engine.is_started_by(program) || program.contains("entrypoint"))
         || !starts(PROXIES)
             && (declares_port(view.container, engine)
@@ -134,7 +168,10 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
             init: ContainerView::read_all(&pod, find, "initContainers"),
             pod,
         };
-        let is_dataless = ROLE_VARIABLES.iter().filter_map(|name| server.variable(&[*name])).any(is_dataless_role);
+        let is_dataless = ROLE_VARIABLES
+            .iter()
+            .filter_map(|name| server.variable(&[*name]))
+            .any(is_dataless_role);
 
         (!is_dataless).then_some(server)
     }
@@ -144,8 +181,13 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
         let mut words = Vec::new();
         for view in self.views() {
             // A mounted script that nothing starts may be meant for another mode.
-            let texts = view.scripts.iter().chain(view.files.iter().filter(|file| !file.is_script()));
-            let lines = texts.flat_map(ContainerText::code_lines).filter(|line| !line.starts_with("//"));
+            let texts = view
+                .scripts
+                .iter()
+                .chain(view.files.iter().filter(|file| !file.is_script()));
+            let lines = texts
+                .flat_map(ContainerText::code_lines)
+                .filter(|line| !line.starts_with("//"));
             let set = view.variables.iter().filter(|(_, value)| value.as_deref() != Some(""));
             let variables = set.flat_map(|(name, value)| [name.as_str(), value.as_deref().unwrap_or_default()]);
             words.extend(lines.chain(variables).flat_map(setting_words));
@@ -156,7 +198,9 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
 
     /// The first variable that has one of these names after the prefix of an image.
     pub(crate) fn variable(&self, names: &[&str]) -> Option<&str> {
-        let mut all = names.iter().flat_map(|name| PREFIXES.map(|prefix| format!("{prefix}_{name}")));
+        let mut all = names
+            .iter()
+            .flat_map(|name| PREFIXES.map(|prefix| format!("{prefix}_{name}")));
         all.find_map(|name| self.main.variable(&name).filter(|value| !value.is_empty()))
     }
 
@@ -168,12 +212,16 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
     /// Whether a Redis is told to keep an append-only file. `None` if its image decides.
     pub(crate) fn appends_to_log(&self) -> Option<bool> {
         let setting = ServerSettings::new(self.views()).find(&["appendonly"]);
-        self.variable(&["AOF_ENABLED"]).or(setting.as_ref().map(|found| found.word(0))).map(is_on)
+        self.variable(&["AOF_ENABLED"])
+            .or(setting.as_ref().map(|found| found.word(0)))
+            .map(is_on)
     }
 
     /// Whether a mount may hold the server's configuration.
     fn is_configured_from(&self, path: &str) -> bool {
-        let mut words = command_line(self.main.container).into_iter().flat_map(|word| word.split('='));
+        let mut words = command_line(self.main.container)
+            .into_iter()
+            .flat_map(|word| word.split('='));
         path.contains("conf")
             || path.ends_with(".cnf")
             || words.any(|word| is_within(word, path) && word.ends_with(".conf"))
