@@ -409,7 +409,7 @@ fn parse_endpoint(text: &str) -> Result<Endpoint, String> {
         .filter(|kind| *kind != LiveKind::Redis)
         .ok_or(
             "the kind is one of kubernetes, route53, prometheus, patroni; the addresses of Redis nodes come from the \
-         blueprint",
+             blueprint",
         )?;
     if address.is_empty() {
         return Err("the address is empty".to_owned());

@@ -80,7 +80,7 @@ impl RiskRating {
         )
         .by(
             "do not apply this tree: write `role: primary` in this region, or move the primary with `hagen \
-                      recover plan --planned`",
+             recover plan --planned`",
         )
     }
 

@@ -308,7 +308,7 @@ fn layout_changes(declared: &Declared, live: &Layout) -> Vec<Change> {
                 "Sentinel makes the replica follow the primary; bootstrap.sh prints what is still missing"
             } else {
                 "run `CLUSTER REPLICATE` on the declared replica; bootstrap.sh does this for a node that has no \
-                     primary"
+                 primary"
             });
             push(
                 format!("shards[{number}].replicas"),

@@ -214,8 +214,8 @@ pub(super) fn operator_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<St
             let versions = OutsideProgram::BarmanPlugin.versions().requirement();
             let text = format!(
                 "The Barman Cloud plugin ({versions}) in the namespace {namespace}, and cert-manager for its \
-             certificates. No failover happens while its pod is away: give it the same tolerationSeconds: 10 as the \
-             operator (F-CN-125)."
+                 certificates. No failover happens while its pod is away: give it the same tolerationSeconds: 10 as \
+                 the operator (F-CN-125)."
             );
             (
                 path!["postgres", &cluster.name, "backup"],

@@ -276,20 +276,23 @@ fn eviction_time(tolerations: &[Value]) -> Option<Duration> {
 
 /// Reports a `toleration` that the list of an adopted workload replaces.
 pub(super) fn check_adopted_tolerations(blueprint: &Blueprint) -> Vec<Diagnostic> {
-    let check =
-        |service: &Service| {
-            let written = service.spec.toleration.filter(|time| *time != DEFAULT_TOLERATION)?;
-            let rendered = eviction_time(service.spec.adopted.as_ref()?.pod.field("tolerations").as_array()?);
-            let at = path!["services", service.name];
-            let stay = rendered.map_or_else(|| "forever".to_owned(), |time| format!("for {time:#}"));
-            let problem = Diagnostic::warning("BP647", Place::Key(at.key("toleration")), "`toleration` has no effect")
-            .also(Place::Key(at.key("adopted").key("pod").key("tolerations")), "this list replaces hagen's")
+    let check = |service: &Service| {
+        let written = service.spec.toleration.filter(|time| *time != DEFAULT_TOLERATION)?;
+        let rendered = eviction_time(service.spec.adopted.as_ref()?.pod.field("tolerations").as_array()?);
+        let at = path!["services", service.name];
+        let stay = rendered.map_or_else(|| "forever".to_owned(), |time| format!("for {time:#}"));
+        let problem = Diagnostic::warning("BP647", Place::Key(at.key("toleration")), "`toleration` has no effect")
+            .also(
+                Place::Key(at.key("adopted").key("pod").key("tolerations")),
+                "this list replaces hagen's",
+            )
             .because(format!("the pods stay on a lost node {stay}, not for {written:#}"))
             .fix(
-                "use `kubernetes` instead of `adopted`, or list the tolerations for `unreachable` and `not-ready` too",
+                "use `kubernetes` instead of `adopted`, or list the tolerations for `unreachable` and \
+                 `not-ready` too",
             );
-            (rendered != Some(written)).then_some(problem)
-        };
+        (rendered != Some(written)).then_some(problem)
+    };
     blueprint.services.iter().filter_map(check).collect()
 }
 

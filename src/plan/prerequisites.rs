@@ -376,23 +376,32 @@ fn load_balancer_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
 
 /// The network between the regions.
 fn network_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
-    let describe =
-        |cluster: &Postgres| {
-            let names: Vec<String> = blueprint
-                .regions
-                .iter()
-                .flat_map(|region| endpoint_addresses(cluster, region))
-                .collect();
-            (blueprint.regions.iter().filter_map(|region| cluster.endpoint(&region.name)).count() > 1).then(|| {
+    let describe = |cluster: &Postgres| {
+        let names: Vec<String> = blueprint
+            .regions
+            .iter()
+            .flat_map(|region| endpoint_addresses(cluster, region))
+            .collect();
+        (blueprint
+            .regions
+            .iter()
+            .filter_map(|region| cluster.endpoint(&region.name))
+            .count()
+            > 1)
+        .then(|| {
             let text = format!(
                 "A network between the regions (peering, a transit gateway) over which each one resolves and reaches \
                  {} on port {}.",
                 names.join(" and "),
                 cluster.spec.ports.postgres
             );
-            (endpoints_field(cluster), region_names(blueprint, |region| cluster.endpoint(&region.name).is_some()), text)
+            (
+                endpoints_field(cluster),
+                region_names(blueprint, |region| cluster.endpoint(&region.name).is_some()),
+                text,
+            )
         })
-        };
+    };
     blueprint.postgres_on_kubernetes().filter_map(describe).collect()
 }
 

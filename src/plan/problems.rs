@@ -190,7 +190,7 @@ fn check_recipients(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagn
                 )
                 .fix(
                     "list the Alertmanagers in monitoring.exporters.alertmanagers: \
-                      `[alertmanager.example.com:9093]`",
+                     `[alertmanager.example.com:9093]`",
                 ),
             );
         }

@@ -111,7 +111,7 @@ pub(crate) fn evaluation_failed(error: &RegoEngineError, place: Place, subject: 
         .because("a policy that does not terminate would block the check forever")
         .fix(
             "look for a function that calls itself, or assign the common part of nested comprehensions to a \
-                 variable",
+             variable",
         );
     }
     let unknown = error.text.strip_prefix("could not find function ");

@@ -37,7 +37,7 @@ pub(super) fn add_replay_step(script: &mut ProcedureBuilder<'_>, here: SiteDatab
     .at_site(here.site)
     .note(
         "PostgreSQL would wait about 20 min for an archive that is gone. If all archives answer, these \
-             commands change nothing and print nothing.",
+         commands change nothing and print nothing.",
     )
     .with_action(StepAction::Warn(archives.choose_command()))
     .with_action(StepAction::Warn(archives.release_command()));

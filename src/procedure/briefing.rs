@@ -10,7 +10,7 @@ pub(super) fn add_tell_step(script: &mut ProcedureBuilder<'_>) {
     let Some(lost) = &intent.lost else { return };
     let mut step = script.manual_step(StepKind::Tell, "Announce the incident").note(
         "Send the first messages now; the rendered tree has them in runbooks/incident.md. The recovery \
-             continues in the meantime.",
+         continues in the meantime.",
     );
     step.notes.extend(
         blueprint

@@ -195,8 +195,8 @@ pub(super) fn add_stop(script: &mut ProcedureBuilder<'_>) {
         Some(_) => script
             .manual_step(StepKind::FenceProvided.qualified("stores"), title)
             .note(
-                "Stop each old primary, or cut it off, so that it takes no write if the region returns. hagen does not \
-             watch it, and two stores that both take writes cannot be merged.",
+                "Stop each old primary, or cut it off, so that it takes no write if the region returns. hagen does \
+                 not watch it, and two stores that both take writes cannot be merged.",
             ),
         None => script
             .manual_step(StepKind::StoreDrain, title)

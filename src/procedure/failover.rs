@@ -225,7 +225,7 @@ fn add_decision(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, witnesse
     }
     let cost = if lost.region == script.blueprint.primary().name {
         "Writes that have not left the region are lost. If the region will be back before this recovery ends, \
-             waiting loses nothing."
+         waiting loses nothing."
     } else {
         "The primary stops keeping WAL for that region, so the region will need a new copy of the data."
     };

@@ -155,7 +155,7 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>) {
         .manual_step(StepKind::ProjectProtect, "Back up and watch the new project")
         .note(
             "Give the new project's secrets to your backup jobs and your monitoring. If the old project returns, keep \
-         clients away.",
+             clients away.",
         );
     script.add_step(protect.note(section_note(5)).with_mark(Mark::Redundant));
     // Everything but the copy concerns production.

@@ -281,7 +281,7 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
             "Old data, or a tree with a renamed region, starts a second primary. Send no clients there."
         } else {
             "Old data, or a tree with a renamed region, starts a second primary. Send no clients there. Follow \
-                     \"Start over, with the old volumes kept\" on the cluster's page in joining/."
+             \"Start over, with the old volumes kept\" on the cluster's page in joining/."
         },
     );
     let blueprint = script.blueprint;

@@ -70,7 +70,7 @@ pub(super) fn in_survivor(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite
     .cause("Create the Secrets that alone/README.md lists, with the passwords of the lost region.")
     .cause(
         "Old volumes would start with old data. Follow \"Start over, with the old volumes kept\" on the cluster's \
-             page in alone/.",
+         page in alone/.",
     );
     script.add_step(RecoveryStep { strict: true, ..ready });
     script.add_step(
@@ -163,7 +163,7 @@ pub(super) fn restore_step(script: &ProcedureBuilder<'_>, here: SiteDatabase<'_>
     )
     .note(
         "Writes that the archive lacks are lost. Without a readable backup the cluster does not start; it \
-                 never starts empty.",
+         never starts empty.",
     )
     .before(lost.iter().map(|lost| script.database(here.cluster, lost).is_fenced()))
     .with_estimate(

@@ -250,10 +250,10 @@ pub(crate) fn redirect_clients(script: &mut ProcedureBuilder<'_>, site: &Recover
         .map(|db| u64::from(db.cluster.spec.pool.replicas));
     let note = if !databases.is_empty() && databases.iter().all(|db| db.cluster.uses_cnpg()) {
         "This points the region's services to the database in the same region, which restarts them. It needs no \
-             DNS change."
+         DNS change."
     } else {
         "This points the region's clients to the database in the same region, and turns on its backups. It needs \
-             no DNS change."
+         no DNS change."
     };
     let step = RecoveryStep::new(
         StepKind::PgClients,

@@ -194,11 +194,9 @@ impl TargetBlock<'_> {
             (None, Some(other)) => {
                 format!("another target applies to everything that this one covers, such as `{other}`")
             }
-            (None, None) => {
-                "this target covers no service that takes requests; a store's availability is judged through its \
-                 callers"
-                    .to_owned()
-            }
+            (None, None) => "this target covers no service that takes requests; a store's availability is judged \
+                             through its callers"
+                .to_owned(),
         })
     }
 }

@@ -604,7 +604,7 @@ fn no_report_shows_a_credential() {
         "files/pod.yaml",
         &format!(
             "apiVersion: v1\nkind: Pod\nmetadata: {{name: a}}\nspec: {pod}\n---\napiVersion: v1\nkind: Secret\n\
-                  metadata: {{name: s}}\nstringData:\n  any: CANARY7\n  any: CANARY8\n"
+             metadata: {{name: s}}\nstringData:\n  any: CANARY7\n  any: CANARY8\n"
         ),
     );
     for format in [

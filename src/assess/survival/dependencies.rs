@@ -177,7 +177,7 @@ fn own_address_requirements(lost: LostRegions<'_>, service: &Service) -> Vec<Req
                         "the variable {name} fixes the address of {store}, and no step points it to the new primary"
                     ),
                     "remove it, so that hagen sets the address in each region; or repoint that name in a step of \
-                 `operations.recovery.steps` with `phase: promote`",
+                     `operations.recovery.steps` with `phase: promote`",
                 )
             }
         })

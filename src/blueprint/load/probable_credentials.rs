@@ -92,6 +92,6 @@ fn build_warning(node: &Node, path: &Path) -> Diagnostic {
     .because("a secret in a blueprint would be copied into every clone and every rendered file (R-PG-22)")
     .fix(
         "put it into a Secret and refer to it: `{secret: NAME, key: KEY}` (for a service under `secrets`); if it \
-             is public, waive BP027",
+         is public, waive BP027",
     )
 }

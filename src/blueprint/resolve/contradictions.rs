@@ -68,12 +68,12 @@ impl Resolver<'_> {
             )
             .because(
                 "in `transaction` mode the next statement may use another server connection. PgBouncer can keep \
-                     prepared statements since 1.21 and does so by default since 1.24. Versions before 1.21 do not \
-                     start with the setting, so hagen does not render it here",
+                 prepared statements since 1.21 and does so by default since 1.24. Versions before 1.21 do not \
+                 start with the setting, so hagen does not render it here",
             )
             .fix(
                 "write `pool.preparedStatements: 200` for PgBouncer 1.21 or newer, or `0` if no driver prepares \
-                     statements",
+                 statements",
             ),
         );
     }

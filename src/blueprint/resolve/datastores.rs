@@ -301,7 +301,7 @@ impl Resolver<'_> {
                 )
                 .because(
                     "PostgreSQL truncates application names to 63 characters, so a commit would wait for a name \
-                         that no standby has",
+                     that no standby has",
                 )
                 .fix("give the cluster a shorter name"),
             );
@@ -597,7 +597,7 @@ impl Resolver<'_> {
                 .also(place("retryTimeout"), "retryTimeout")
                 .because(
                     "Patroni requires loopWait + 2 × retryTimeout ≤ ttl; since 3.2 it adjusts the values itself \
-                         and only logs the change (F-PT-02, R-PG-01)",
+                     and only logs the change (F-PT-02, R-PG-01)",
                 )
                 .fix(format!("write `ttl: {}s` or more", sum.div_ceil(1000))),
             );

@@ -227,7 +227,7 @@ impl Resolver<'_> {
                 .also(Place::Key(path!["regions", &primary]), "the primary region")
                 .because(
                     "if that region fails, you cannot delete the object, and the health check cannot tell a \
-                         deleted object from an unreachable one",
+                     deleted object from an unreachable one",
                 )
                 .fix("host the object in another region"),
             );
@@ -341,17 +341,17 @@ impl Resolver<'_> {
                     )
                     .because(if region.spec.provider == raw::Provider::Aws {
                         "Route 53 aliases need the id, and hagen has no built-in id for this kind of load \
-                             balancer in this region"
+                         balancer in this region"
                     } else {
                         "Route 53 aliases need the id, and hagen looks it up only if `provider` is aws"
                     })
                     .rests_on(path!["regions", &region.name, "provider"])
                     .fix(if region.spec.provider == raw::Provider::Aws {
                         "write `hostedZoneId: Z…`; `aws elbv2 describe-load-balancers` shows it as \
-                             CanonicalHostedZoneId"
+                         CanonicalHostedZoneId"
                     } else {
                         "write `provider: aws` in this region; outside AWS, leave `dns` out, because records can \
-                             point only to AWS load balancers"
+                         point only to AWS load balancers"
                     }),
                 ),
                 (Some(written), Some(known)) if written != known => self.problems.push(

@@ -84,11 +84,11 @@ impl Resolver<'_> {
             )
             .because(
                 "it sends from the identity `ingress`, and not from a pod, so public services refuse every \
-                     request (F-K8-24)",
+                 request (F-K8-24)",
             )
             .fix(
                 "add a CiliumNetworkPolicy with `fromEntities: [ingress]` for the public services, as in hagen's \
-                     docs/platform.md, and then waive this warning",
+                 docs/platform.md, and then waive this warning",
             ),
         );
     }

@@ -230,11 +230,11 @@ impl Resolver<'_> {
             )
             .because(format!(
                 "public certificate authorities such as Let's Encrypt allow at most {MOST_NAMES} names per \
-                     certificate (F-LB-11)"
+                 certificate (F-LB-11)"
             ))
             .fix(
                 "route several services under one host by `path`, or provide a wildcard certificate in \
-                     `edge.tls.secret`",
+                 `edge.tls.secret`",
             ),
         );
     }

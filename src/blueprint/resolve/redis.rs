@@ -333,7 +333,7 @@ impl Resolver<'_> {
                 .rests_on(at.key("platform"))
                 .because(
                     "on Kubernetes the job needs an image with redis-cli, a client for the destinations and a \
-                         shell",
+                     shell",
                 )
                 .fix(image_fix(at, &at.key("backup").key("image"))),
             );

@@ -195,7 +195,7 @@ impl Resolver<'_> {
             )
             .because(
                 "hagen restricts its namespace with NetworkPolicies and pod security, which would break the \
-                     workloads already there",
+                 workloads already there",
             )
             .fix("write `platform: {namespace: NAME}` with a dedicated namespace"),
         );

@@ -328,7 +328,7 @@ impl Walker {
                 .because("a secret in a blueprint would be copied into every clone and every rendered file (R-PG-22)")
                 .fix(
                     "put it into a Secret and refer to it: `{secret: NAME, key: KEY}` (for a service under \
-                         `secrets`)",
+                     `secrets`)",
                 ),
             );
             return true;

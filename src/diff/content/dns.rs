@@ -119,7 +119,7 @@ pub(crate) fn rate_check_field(field: &str) -> RiskRating {
         )
         .by(
             "create a new check, point the records to it, then delete the old one: apply.sh does this for a \
-                     new reference",
+             new reference",
         ),
         _ => RiskRating::new(
             Risk::DnsVisible,

@@ -35,7 +35,7 @@ pub(super) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
             }
             rating.by(
                 "use `patronictl edit-config`, because Patroni reads `bootstrap.dcs` only when it creates the \
-                     cluster",
+                 cluster",
             )
         }
         [
@@ -58,7 +58,7 @@ pub(super) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         )
         .by(
             "do not just restart them: stop the cluster and move the data first, with pg_upgrade for a new \
-                     major version",
+             major version",
         ),
         ["postgresql", "bin_dir"] => RiskRating::new(
             Risk::Outage,

@@ -91,7 +91,7 @@ fn rate_repository(edit: &SettingEdit<'_>, (repository, option): (&str, &str)) -
         )
         .by(
             "add a new destination with the new cipher or passphrase, and keep the old one until the new one \
-                     covers the retention",
+             covers the retention",
         ),
         "bundle" | "block" => RiskRating::new(Risk::Reload, "the change applies to the next backup"),
         _ => return None,

@@ -116,7 +116,7 @@ fn rate_cluster_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         ["storage" | "walStorage", "storageClass"] => {
             RiskRating::new(Risk::Recreate, "only new volumes get another storage class").by(
                 "replace one standby at a time with `kubectl cnpg destroy`, then switch over and replace the old \
-                     primary",
+                 primary",
             )
         }
         ["postgresql", "parameters", name] => {

@@ -38,7 +38,7 @@ pub(crate) fn rate_recovery_changes(blueprint: &Blueprint, rendered: &Value, liv
         );
         let rating = RiskRating::new(Risk::DataLoss, why).by(
             "do not apply this tree: add the last overlay that `hagen recover` applied (in the plan's overlays/) \
-                 to the blueprint",
+             to the blueprint",
         );
         let at = path::format_path(&["metadata", "annotations", EPOCH].map(|key| Step::Key(key.to_owned())));
         // The server's refusal has the same cause, and its usual advice, to delete the object, would do harm.
@@ -86,26 +86,39 @@ fn configured_writer(blueprint: &Blueprint, object: &Value) -> Option<WriterLoca
 
 /// The risk of a configuration that leads to another writer than the deployed one does.
 fn redirect_risk(blueprint: &Blueprint, rendered: &Value, live: &Value, recovers: bool) -> Option<RiskRating> {
-    Some(match (configured_writer(blueprint, live)?, configured_writer(blueprint, rendered)?) {
-        (old, new) if old == new => return None,
-        (WriterLocation::Here, _) => RiskRating::demotion(),
-        (_, WriterLocation::Here) if recovers => RiskRating::new(Risk::Failover, "this region starts to take writes"),
-        (_, WriterLocation::Here) => {
-            RiskRating::new(Risk::DataLoss, "this region stops following the primary region, so their data may diverge")
-                .by("do not apply this tree: change the roles with `hagen recover`")
-        }
-        (WriterLocation::At(old), _) if old.split('.').any(|label| label == blueprint.primary().name) => {
-            RiskRating::new(Risk::Failover, "this region reconnects to its primary at another address")
+    Some(
+        match (
+            configured_writer(blueprint, live)?,
+            configured_writer(blueprint, rendered)?,
+        ) {
+            (old, new) if old == new => return None,
+            (WriterLocation::Here, _) => RiskRating::demotion(),
+            (_, WriterLocation::Here) if recovers => {
+                RiskRating::new(Risk::Failover, "this region starts to take writes")
+            }
+            (_, WriterLocation::Here) => RiskRating::new(
+                Risk::DataLoss,
+                "this region stops following the primary region, so their data may diverge",
+            )
+            .by("do not apply this tree: change the roles with `hagen recover`"),
+            (WriterLocation::At(old), _) if old.split('.').any(|label| label == blueprint.primary().name) => {
+                RiskRating::new(
+                    Risk::Failover,
+                    "this region reconnects to its primary at another address",
+                )
                 .by("check first that the new address leads to the same primary")
-        }
-        _ if recovers => RiskRating::new(Risk::Failover, "this region starts to follow another primary"),
-        // A promotion with patronictl leaves no trace in any object, so a standby on paper may take writes.
-        _ => RiskRating::new(
-            Risk::DataLoss,
-            "the tree points this region to another primary, although no recovery has run; if that primary is new, it \
-             is empty, and this region has the only copy of the data",
-        )
-        .by("after the loss of a region, use `hagen recover plan --lost`; apply this tree only if the same primary \
-             has a new address"),
-    })
+            }
+            _ if recovers => RiskRating::new(Risk::Failover, "this region starts to follow another primary"),
+            // A promotion with patronictl leaves no trace in any object, so a standby on paper may take writes.
+            _ => RiskRating::new(
+                Risk::DataLoss,
+                "the tree points this region to another primary, although no recovery has run; if that primary is \
+                 new, it is empty, and this region has the only copy of the data",
+            )
+            .by(
+                "after the loss of a region, use `hagen recover plan --lost`; apply this tree only if the same \
+                 primary has a new address",
+            ),
+        },
+    )
 }

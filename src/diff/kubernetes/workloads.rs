@@ -24,7 +24,7 @@ pub(super) fn restart_rating(subject: RiskSubject<'_>) -> RiskRating {
         )
         .by(
             "follow \"Roll a change\" in REGION/patroni/CLUSTER/README.md: restart the replicas, switch over, \
-                     then restart the old primary",
+             then restart the old primary",
         ),
         (true, Some(StorePart::Redis)) => RiskRating::new(
             Risk::BriefOutage,

@@ -196,7 +196,7 @@ fn cert_manager_alerts(context: &AlertContext<'_>) -> [AlertRule; 2] {
     .annotations(
         "cert-manager reports no certificates",
         "cert-manager is down, is not scraped, or is scraped without honorLabels (the label is then \
-             exported_namespace). The expiry dates of the certificates are unknown.",
+         exported_namespace). The expiry dates of the certificates are unknown.",
     )
     .threshold_reason("the metric is absent (R-AL-21)")
     .fires_without_series(scope.equality_labels())

@@ -101,7 +101,7 @@ fn leaderless_alert(name: &str, scope: &MetricScope) -> AlertRule {
     .annotations(
         format!("An etcd member of PostgreSQL {name} has no leader"),
         "{{ $labels.instance }} is cut off from the other members, or has just started and not joined. It does \
-             not count towards the majority. Patroni uses another member.",
+         not count towards the majority. Patroni uses another member.",
     )
     .threshold_reason("every member has a leader")
     .test_fires(
@@ -157,7 +157,7 @@ fn leader_changes_alert(name: &str, scope: &MetricScope) -> AlertRule {
     .annotations(
         format!("The etcd of PostgreSQL {name} changes its leader too often"),
         "The leader changed more than three times in 15 min, because of a slow disk or a bad network. Patroni \
-             can lose its leader key at each change.",
+         can lose its leader key at each change.",
     )
     .threshold_reason("3 in 15 min")
     .test_fires(

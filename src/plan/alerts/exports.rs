@@ -62,7 +62,7 @@ pub(crate) fn export_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<
                 .annotations(
                     format!("The restore test of {} is overdue", export.title()),
                     "The job failed, did not run, or could not push its result. Only a restore shows that a \
-                         backup works (R-BK-13).",
+                     backup works (R-BK-13).",
                 )
             }));
         }

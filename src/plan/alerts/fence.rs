@@ -50,8 +50,8 @@ fn fenced_alert(context: &AlertContext<'_>, cluster: &Postgres) -> AlertRule {
             cluster.name
         ),
         "Another region was promoted. Lead the clients there, and keep the old primary's volumes: they hold the \
-             rows that never left it. In a pod of the pool, /etc/fence/fence.sh status shows which region writes. Use \
-             the container fence, or fence-gate if the pod has not started.",
+         rows that never left it. In a pod of the pool, /etc/fence/fence.sh status shows which region writes. Use \
+         the container fence, or fence-gate if the pod has not started.",
     )
     .threshold_reason("a planned move closes the pool only until it follows the new primary")
     .test_fires("the pool is closed", with(1), MetricLabels::new())
@@ -74,7 +74,7 @@ fn witness_alert(context: &AlertContext<'_>, cluster: &Postgres) -> AlertRule {
             cluster.name
         ),
         "No other region answers the fence, so it does not stop writes here. Check that none was promoted. In a \
-             pod of the pool, run /etc/fence/fence.sh status in the container fence: it prints each region's error.",
+         pod of the pool, run /etc/fence/fence.sh status in the container fence: it prints each region's error.",
     )
     .threshold_reason("longer than a failover within the other region")
     .test_fires("no region answers", with(0), MetricLabels::new())

@@ -209,7 +209,7 @@ fn undelivered_alert(region: &Region, scope: &MetricScope) -> AlertRule {
     .annotations(
         format!("The alerts of {} are not delivered", region.name),
         "The region's Prometheus has no Alertmanager or cannot send to it, or the Alertmanager cannot reach a \
-                 receiver. The region cannot report this itself. Check which alerts are firing there.",
+         receiver. The region cannot report this itself. Check which alerts are firing there.",
     )
     .threshold_reason("no such alert fires in the region")
     .federated()

@@ -138,7 +138,7 @@ fn node_not_ready() -> AlertRule {
     .annotations(
         "A node is not ready",
         "{{ $labels.node }} is not ready or is unreachable. Its pods move when their toleration expires. A lost \
-             node has the status `unknown`, not `false` (R-AL-22).",
+         node has the status `unknown`, not `false` (R-AL-22).",
     )
     .threshold_reason("a node that restarts is back within 5 min")
     .test_fires(
@@ -189,7 +189,7 @@ fn unschedulable_alert(scope: &MetricScope) -> AlertRule {
     .annotations(
         "Pods cannot be scheduled",
         "No node has enough capacity or satisfies the spread constraints and volumes of the pods. After the loss \
-             of a zone, these pods are the missing capacity.",
+         of a zone, these pods are the missing capacity.",
     )
     .threshold_reason("none")
     .test_fires("one waits", pod(1), MetricLabels::new())
@@ -289,7 +289,7 @@ fn statefulset_alert(scope: &MetricScope) -> AlertRule {
     .annotations(
         "A StatefulSet has too few ready pods",
         "{{ $labels.statefulset }} is missing a pod. The pod is a member or node of a data store, and is bound to \
-             its volume and zone.",
+         its volume and zone.",
     )
     .threshold_reason("a start takes less than 10 min")
     .test_fires("one of three is missing", with(2), fires)

@@ -227,7 +227,7 @@ fn target_down_alert(scope: &MetricScope, expects_targets: bool) -> AlertRule {
     .annotations(
         "A target cannot be scraped",
         "{{ $labels.job }} {{ $labels.instance }} does not answer, or no target of this system is scraped. Its \
-             metrics are missing (R-AL-01, R-AL-02).",
+         metrics are missing (R-AL-01, R-AL-02).",
     )
     .threshold_reason("a restart takes less than five minutes")
     .test_fires("it does not answer", series(0), fires)

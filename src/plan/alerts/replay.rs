@@ -43,7 +43,7 @@ fn paused_alert(context: &AlertContext<'_>, cluster: &Postgres, scope: &MetricSc
     .annotations(
         format!("A standby of PostgreSQL {} has paused its replay", cluster.name),
         "Usually the primary has a higher limit, such as max_connections. Do not promote the standby or resume \
-             its replay before it has restarted with that value: either shuts it down (F-PG-20).",
+         its replay before it has restarted with that value: either shuts it down (F-PG-20).",
     )
     .threshold_reason("a paused standby does not resume by itself, and may be unable to take over")
     .test_fires("replay is paused", with(1), MetricLabels::new())

@@ -53,7 +53,7 @@ pub(super) fn sentinel_alerts(context: &AlertContext<'_>, store: &Redis) -> Vec<
             format!("Fewer sentinels of Redis {name} answer than declared"),
             format!(
                 "With fewer than {majority} sentinels, a failover cannot start and clients cannot discover a new \
-                     primary."
+                 primary."
             ),
         )
         .threshold_reason(format!("{count} sentinels are declared"))
@@ -69,7 +69,7 @@ pub(super) fn sentinel_alerts(context: &AlertContext<'_>, store: &Redis) -> Vec<
         .annotations(
             format!("The sentinels of Redis {name} have no quorum for a failover"),
             "Fewer than a majority of the sentinels reach enough others to declare the primary down and authorise \
-                 a failover. If the primary fails now, no replica takes over (F-RD-18).",
+             a failover. If the primary fails now, no replica takes over (F-RD-18).",
         )
         .threshold_reason(format!("{majority} of {count} sentinels must see a quorum (R-RD-25)"))
         .test_fires(
@@ -91,7 +91,7 @@ pub(super) fn sentinel_alerts(context: &AlertContext<'_>, store: &Redis) -> Vec<
         .annotations(
             format!("The sentinels of Redis {name} report different primaries"),
             "Clients of different sentinels write to different nodes, and the writes to one of these nodes are \
-                 lost (X-RD-4). After a normal failover, all sentinels report the new primary within seconds.",
+             lost (X-RD-4). After a normal failover, all sentinels report the new primary within seconds.",
         )
         .threshold_reason("every sentinel learns of a failover within 2 s (F-RD-20)")
         .test_fires("two are named", named([first, other]), MetricLabels::new())

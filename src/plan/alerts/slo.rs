@@ -453,7 +453,7 @@ fn metrics_absent_alert(batch: &ServiceBatch, counter: &Counter<'_>) -> AlertRul
     .annotations(
         format!("{SERVICE} has no request metrics"),
         "The service is down, is not scraped, or has had no request since it started. Its SLO alerts cannot fire \
-             without the request counter.",
+         without the request counter.",
     )
     .threshold_reason("the metric is absent (R-AL-21)")
     .test_fires("one service has no counter", counted.clone().skip(1).collect(), fires)

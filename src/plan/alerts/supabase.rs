@@ -170,7 +170,7 @@ fn function_down(project: &Supabase, example: &Service) -> AlertRule {
     .annotations(
         "The edge function {{ $labels.service }} does not answer",
         "It is missing or fails, Supabase is down, or blackbox_exporter is. The probe has no token, so it counts \
-             401 as an answer.",
+         401 as an answer.",
     )
     .threshold_reason("every probe failed for two minutes")
     .test_fires("no answer", with("probe_success", 0), labels(&service))

@@ -41,7 +41,7 @@ pub(crate) fn check_exports(blueprint: &Blueprint) -> Vec<Diagnostic> {
             .because("it runs as a CronJob, and needs bash, curl, openssl, rclone and, for a dump, PostgreSQL")
             .fix(
                 "write `jobImage: REGISTRY/NAME:TAG@sha256:DIGEST` under `platform`; if you have no Kubernetes, \
-                     write `flavour: files` under `monitoring.prometheus`",
+                 write `flavour: files` under `monitoring.prometheus`",
             ),
         ),
         (None, Some(_)) => problems.push(

@@ -60,7 +60,7 @@ pub(crate) fn check_monitoring(blueprint: &Blueprint) -> Vec<Diagnostic> {
                 )
                 .because(
                     "an alert on logs fires at once, and one on metrics may look back only 25 h with its \
-                         window",
+                     window",
                 )
                 .fix(if *reads_logs {
                     "leave `for` out"

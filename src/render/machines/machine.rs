@@ -160,7 +160,8 @@ fn collect_certificates(machines: &[InventoryMachine<'_>]) -> BTreeMap<(String, 
                         authority: authority.clone(),
                         sharers,
                         common_name: None,
-                        // Between loopback addresses the kernel speaks as 127.0.0.1, and etcd checks the caller's address.
+                        // Between loopback addresses the kernel speaks as 127.0.0.1, and etcd checks the caller's
+                        // address.
                         names: machine.loopback.then(|| "127.0.0.1".to_owned()).into_iter().collect(),
                         readers: BTreeSet::new(),
                     }

@@ -161,7 +161,7 @@ pub(crate) fn solve_blocks(assessment: &Assessment, summary: summary::Assessment
             "No range is shown, because no target with a known figure depends on a field that hagen can vary."
         } else {
             "Each range assumes that all other fields keep their values, and excludes values that make the \
-                 blueprint invalid."
+             blueprint invalid."
         };
         let rows = narrowest.into_values().map(|(range, by)| {
             let holds = range.holds.clone().unwrap_or_else(|| "not enough alone".to_owned());

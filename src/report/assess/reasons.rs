@@ -169,8 +169,8 @@ pub(super) fn caveat_reasons(figure: &Figure) -> impl Iterator<Item = FigureReas
         .filter_map(|step| {
             let text = match &figure.condition {
                 Some(condition) if step.missing.contains(&condition.field) => format!(
-                    "the target is met only {condition}. The alert {} pages before the lag gets that high, but nothing \
-                 limits the lag. Measure it and write `{}`.",
+                    "the target is met only {condition}. The alert {} pages before the lag gets that high, but \
+                     nothing limits the lag. Measure it and write `{}`.",
                     condition.alert, condition.field
                 ),
                 _ if step.is_vendor_typical => format!(

@@ -186,7 +186,8 @@ fn describe_limits(state: &State) -> Option<String> {
             0 if all == 0 => "Unknown: hagen knows no capacity limits for these platforms.".to_owned(),
             0 => format!("No known limit breaks at {load}."),
             unknown => format!(
-                "It is unknown whether the system can carry {load} the declared load. Unknown limits: {unknown} of {all}."
+                "It is unknown whether the system can carry {load} the declared load. Unknown limits: \
+                 {unknown} of {all}."
             ),
         },
     )

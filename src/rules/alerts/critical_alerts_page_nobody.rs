@@ -117,7 +117,8 @@ fn find_critical_alerts_without_pager_in_files(files: &View<'_>, findings: &mut 
                 );
             found = match pager {
                 Some(pager) => found.also(Place::Span(pager.span), "they do not reach this pager").fix(
-                    "make the pager's route match them and put it first, with `continue: true` if others need them too",
+                    "make the pager's route match them and put it first, with `continue: true` if others need them \
+                     too",
                 ),
                 None => found.fix("route them to a receiver with a pager (pagerduty_configs, opsgenie_configs, …)"),
             };

@@ -131,7 +131,7 @@ fn find_unmonitored_failover_in_files(files: &View<'_>, findings: &mut Vec<Diagn
             .label("no alerting rule among these files monitors it")
             .because(
                 "after the first failure the system still serves requests, but has no redundancy for a second one \
-                     (R-AL-10)",
+                 (R-AL-10)",
             )
             .fix(format!(
                 "add alerts on its leader, its members and its lag, using `{}…`",

@@ -67,11 +67,11 @@ fn find_lag_alerts_on_idle_primaries(files: &View<'_>, findings: &mut Vec<Diagno
             .label(format!("`{}`: the time since the last replay", age.escape_debug()))
             .because(
                 "this value keeps growing while the primary is idle; postgres_exporter 0.14 and later shows 0 \
-                     instead, even for a disconnected standby (R-AL-06)",
+                 instead, even for a disconnected standby (R-AL-06)",
             )
             .fix(
                 "compare positions, such as `pg_replication_slots_pg_wal_lsn_diff` on the primary, or measure the \
-                     age of a heartbeat row",
+                 age of a heartbeat row",
             ),
         );
     }

@@ -62,7 +62,7 @@ fn find_objectives_without_alerts(blueprint: &Blueprint, findings: &mut Vec<Diag
             )
             .because(
                 "each burn rate detects a different problem: the fast one an outage, the slow one a gradual loss \
-                     of the error budget (F-PR-06)",
+                 of the error budget (F-PR-06)",
             )
             .fix("leave `enabled` out"),
         );

@@ -80,7 +80,7 @@ fn find_single_instance_pages(blueprint: &Blueprint, findings: &mut Vec<Diagnost
             .label("pages")
             .because(format!(
                 "{what} can fail without affecting users, and user-visible failures have their own alerts \
-                     (R-AL-02)"
+                 (R-AL-02)"
             ))
             .fix("leave `severity` out, or write `warning`")
             .edit(at, "warning"),

@@ -54,11 +54,11 @@ fn find_alerts_missing_disconnected_standbys(files: &View<'_>, findings: &mut Ve
             .label(format!("`{}` is then 0 or absent", lag.escape_debug()))
             .because(
                 "the standby has replayed all that it received, and the primary has no row for it; measured with \
-                     84 MB missing (R-AL-20)",
+                 84 MB missing (R-AL-20)",
             )
             .fix(
                 "add alerts on `pg_replication_slots_pg_wal_lsn_diff` and on the number of standbys connected to \
-                     the primary",
+                 the primary",
             ),
         );
     }

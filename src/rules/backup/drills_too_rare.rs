@@ -59,7 +59,7 @@ fn find_rare_drills(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             .label(format!("{regions} regions, no drill"))
             .because(
                 "`operations.drills` is empty, so operators would run the procedure for the first time during an \
-                     outage (R-BK-14)",
+                 outage (R-BK-14)",
             )
             .fix("write `operations: {drills: {region-failover: quarterly}}`"),
         );

@@ -69,7 +69,7 @@ fn find_get_all_backups(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             )
             .because(
                 "it leaves out ConfigMaps, Secrets, Ingresses, volumes, roles and custom resources (R-BK-10, \
-                     F-K8-13)",
+                 F-K8-13)",
             )
             .fix("keep the manifests in git, and save what is only in the cluster with Velero"),
         );

@@ -138,9 +138,12 @@ fn age_only_finding(script: &Script<'_>, removal: &Removal<'_>, place: Place, du
     }
     let path = script.expand(removal.path);
     let path = path.trim_end_matches('/').escape_debug();
-    finding.because("if new backups stop arriving, this deletes old ones until none is left (R-BK-05)").fix(format!(
-        "keep the newest ones whatever their age, such as the last 7: `ls -1t {path}/* | tail -n +8 | xargs -r rm --`"
-    ))
+    finding
+        .because("if new backups stop arriving, this deletes old ones until none is left (R-BK-05)")
+        .fix(format!(
+            "keep the newest ones whatever their age, such as the last 7: `ls -1t {path}/* | tail -n +8 | xargs -r \
+             rm --`"
+        ))
 }
 
 /// Whether an earlier command puts a dated entry directly into the directory of a removal, which makes the directory

@@ -55,7 +55,7 @@ fn find_missing_aaaa_records(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 .also(record.kind.place(), "publishes only IPv4 addresses")
                 .because(
                     "there is no AAAA record beside this A; AWS also gives this prefix to load balancers without IPv6 \
-                 (R-DN-11)",
+                     (R-DN-11)",
                 )
                 .fix("if the load balancer has IPv6, add the same record with the type AAAA"),
         );

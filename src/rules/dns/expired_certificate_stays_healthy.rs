@@ -69,7 +69,7 @@ fn find_unmonitored_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagn
                 .rests_on(path!["monitoring"])
                 .because(
                     "Route 53 does not validate certificates; when one expires, every client fails while every region \
-                 counts as healthy (F-DN-02)",
+                     counts as healthy (F-DN-02)",
                 )
                 .fix("write `monitoring.exporters.blackbox`, which adds the alert `CertificateExpiresSoon`"),
         );

@@ -57,7 +57,7 @@ fn find_records_without_failover(blueprint: &Blueprint, findings: &mut Vec<Diagn
             .also(Place::Key(path!["regions", primary]), "the region that it points to")
             .because(
                 "an edit needs an operator, Route 53's control plane in us-east-1, up to 60 s of propagation and 60 s \
-                     of TTL (F-DN-13, X-DN-3)",
+                 of TTL (F-DN-13, X-DN-3)",
             )
             .fix(
                 "write `routing: failover`; `failover: gated` with `gate: {host: gate.example.org, path: /open}` \

@@ -49,7 +49,7 @@ fn find_invalid_balancer_names(files: &View<'_>, findings: &mut Vec<Diagnostic>)
             .label("the name has no region")
             .because(
                 "AWS names application load balancers NAME-HASH.REGION.elb.amazonaws.com and network load balancers \
-             NAME-HASH.elb.REGION.amazonaws.com (R-DN-04)",
+                 NAME-HASH.elb.REGION.amazonaws.com (R-DN-04)",
             )
             .fix("use the DNSName from `aws elbv2 describe-load-balancers`"),
         );

@@ -190,8 +190,8 @@ fn find_overlapping_budgets(
                 .also(first.place(), "the first one")
                 .also(workload.object.place(), "both select its pods")
                 .because(
-                    "the API server refuses to evict a pod with more than one PodDisruptionBudget, so the drain of its \
-                         node never ends (F-K8-08)",
+                    "the API server refuses to evict a pod with more than one PodDisruptionBudget, so the drain of \
+                     its node never ends (F-K8-08)",
                 )
                 .fix("keep one budget, or change the selectors so that they do not overlap");
             let [first_file, other] = [first, second].map(|budget| budget.node.span.file);

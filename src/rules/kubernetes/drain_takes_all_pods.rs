@@ -100,7 +100,7 @@ fn find_unprotected_pods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
             )
             .because(format!(
                 "the budget allows healthy − (pods − maxUnavailable) = {least} − max(0, {least} − {disruption}) = \
-                     {least} evictions at once (X-K8-10)"
+                 {least} evictions at once (X-K8-10)"
             ))
             .fix("write `disruption: 1`")
             .edit(at.key("disruption"), 1),

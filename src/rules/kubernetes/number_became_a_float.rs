@@ -112,7 +112,7 @@ fn check_text(files: &FileSet, object: Object<'_>, node: &Node, text: &str) -> O
         .because("most programs reject an exponent in an integer and fail to start")
         .fix(format!(
             "quote the number in the values, or write `{{{{ int64 … }}}}` in the template: it must come out as \
-                 {number}"
+             {number}"
         )),
     )
 }

@@ -103,7 +103,7 @@ fn find_insufficient_node_capacity(blueprint: &Blueprint, findings: &mut Vec<Dia
                     ))
                     .because(format!(
                         "services at their maximum request {} {unit} and data stores request {}: {} of {} \
-                             (R-K8-14)",
+                         (R-K8-14)",
                         shown(most),
                         shown(stores),
                         shown(most.saturating_add(stores)),
@@ -131,7 +131,7 @@ fn find_insufficient_node_capacity(blueprint: &Blueprint, findings: &mut Vec<Dia
                     )
                     .because(format!(
                         "services at their minimum request {} {unit} and the remaining data stores request {}; \
-                             {}/{zones} of {} is {} (R-K8-14)",
+                         {}/{zones} of {} is {} (R-K8-14)",
                         shown(least),
                         shown(bound),
                         zones - 1,

@@ -97,7 +97,7 @@ fn find_missing_node_spreads_in_files(files: &View<'_>, findings: &mut Vec<Diagn
                 .also(least.place, least.label)
                 .because(
                     "an explicit constraint replaces the default spread over nodes, so all pods may run on one node \
-                 (F-K8-09)",
+                     (F-K8-09)",
                 )
                 .fix(
                     "write a topologySpreadConstraint over kubernetes.io/hostname with maxSkew 1 and ScheduleAnyway, \

@@ -179,12 +179,12 @@ fn find_blocked_dns(
             .label("restricts egress")
             .because(
                 "a pod selected for egress may send only what a NetworkPolicy allows, and none allows UDP port 53 \
-                     to the DNS server (R-K8-39)",
+                 to the DNS server (R-K8-39)",
             )
             .fix(
                 "open UDP and TCP 53 to namespaceSelector kubernetes.io/metadata.name: kube-system with \
-                     podSelector k8s-app: kube-dns; if the node itself serves DNS (EKS Auto Mode, GKE with Cloud \
-                     DNS), open them to its address (F-K8-17)",
+                 podSelector k8s-app: kube-dns; if the node itself serves DNS (EKS Auto Mode, GKE with Cloud \
+                 DNS), open them to its address (F-K8-17)",
             ),
         );
     }

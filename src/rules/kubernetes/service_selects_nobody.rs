@@ -57,7 +57,7 @@ fn find_services_without_pods(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
             )
             .because(format!(
                 "no pod template of namespace `{}` has all labels of the selector: the Service has no endpoints \
-                     (R-K8-37)",
+                 (R-K8-37)",
                 service.namespace().escape_debug()
             ))
         };

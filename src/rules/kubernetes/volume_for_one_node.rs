@@ -171,7 +171,7 @@ fn stuck_rollout_finding(workload: &ManifestWorkload<'_>, single: &SingleNodeCla
     .also(Place::Span(single.mode.span), "only one node can mount it")
     .because(if store {
         "the new pod waits for the volume on another node, or finds the files in use on the same node; the \
-             old pod stays until the new one is ready (F-K8-07)"
+         old pod stays until the new one is ready (F-K8-07)"
     } else {
         "on another node the new pod waits for the volume, and the old one stays until the new one is ready (F-K8-07)"
     })

@@ -64,7 +64,7 @@ fn find_oversized_archive_queues(files: &View<'_>, findings: &mut Vec<Diagnostic
             .also(place, format!("on a volume of {size}"))
             .because(
                 "pgBackRest drops WAL at the limit to protect the disk; with a limit above the disk size, \
-                     PostgreSQL stops first",
+                 PostgreSQL stops first",
             )
             .fix("write a limit well below the free space of the volume"),
         );

@@ -51,7 +51,7 @@ fn find_unset_failsafe_mode(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             .label("no `failsafe_mode`, which is off by default")
             .because(format!(
                 "the primary demotes itself within loop_wait {wait} s + retry_timeout {retry} s = {} s, even if all \
-                     members are healthy (X-PT-5)",
+                 members are healthy (X-PT-5)",
                 wait.saturating_add(retry)
             ))
             .fix("write `failsafe_mode: true`, or `false` if this is intended"),

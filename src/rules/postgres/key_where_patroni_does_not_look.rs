@@ -84,7 +84,7 @@ fn find_misplaced_cluster_settings(files: &View<'_>, findings: &mut Vec<Diagnost
                 ))
                 .fix(format!(
                     "write it in `bootstrap.dcs`; for an existing cluster, run `patronictl edit-config -s \
-                         {name}={}`",
+                     {name}={}`",
                     text.escape_debug()
                 )),
             );

@@ -134,7 +134,7 @@ fn compare_members(first: &PatroniMemberFile<'_>, other: &PatroniMemberFile<'_>)
         .also(key_place(first.tree, &[there]), format!("the {what} of `{known}`"))
         .because(
             "members that do not share scope, namespace and consensus store each elect a leader, and both accept \
-                 writes (R-PG-41)",
+             writes (R-PG-41)",
         )
         .fix(format!("give all members the same {what}")),
     )

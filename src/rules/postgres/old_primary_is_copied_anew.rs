@@ -62,11 +62,11 @@ fn find_disabled_rewind(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             })
             .because(
                 "a member with diverged WAL cannot follow the new primary, and is unavailable until all data is \
-                     copied (F-PT-15)",
+                 copied (F-PT-15)",
             )
             .fix(
                 "write `use_pg_rewind: true` below `bootstrap.dcs.postgresql`; it needs data checksums or \
-                     `wal_log_hints`",
+                 `wal_log_hints`",
             ),
         );
     }

@@ -94,7 +94,7 @@ fn find_unprotected_rest_apis_in_files(files: &View<'_>, findings: &mut Vec<Diag
             .because("its REST API restarts, reinitialises and fails over members without authentication (R-PG-21)")
             .fix(
                 "write `restapi.authentication`, with the password in Patroni's environment, and `certfile` and \
-                     `keyfile`",
+                 `keyfile`",
             )
         } else if !has("certfile") && tree.get("kubernetes").is_none() {
             RULE.finding(

@@ -92,7 +92,7 @@ fn find_mismatched_role_labels(files: &View<'_>, findings: &mut Vec<Diagnostic>)
             )
             .because(
                 "Patroni labels the leader with the configured value; a Service that selects another value has no \
-                     endpoints (R-PG-36)",
+                 endpoints (R-PG-36)",
             )
             .fix(format!(
                 "select `{}: {}`",

@@ -66,7 +66,7 @@ fn find_unpromotable_synchronous_standbys(files: &View<'_>, findings: &mut Vec<D
             .label("the synchronous standby is excluded from failover")
             .because(
                 "in synchronous mode only the synchronous standby is promoted, and no other standby in these \
-                     files is eligible",
+                 files is eligible",
             )
             .fix("add a standby that can be promoted, and write `nosync: true` next to this tag"),
         );

@@ -61,7 +61,7 @@ fn find_shared_slots(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             .also(other.place(), "the first one")
             .because(
                 "a slot serves one receiver at a time: the second standby is refused and replicates nothing \
-                     (F-PG-03)",
+                 (F-PG-03)",
             )
             .fix("give each standby a slot of its own"),
         );

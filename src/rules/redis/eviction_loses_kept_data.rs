@@ -95,7 +95,7 @@ fn find_unsafe_eviction_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic
             .because("when memory is full, Redis evicts keys that exist nowhere else and reports no error (F-RD-16)")
             .fix(
                 "write `maxmemory-policy noeviction` and size `maxmemory` for the peak; for a pure cache, \
-                     `appendonly no`",
+                 `appendonly no`",
             );
         if first_argument(file, "stop-writes-on-bgsave-error").is_some_and(|(_, value)| value == "no") {
             lower(

@@ -52,7 +52,7 @@ fn find_unscheduled_memorystore_backups(blueprint: &Blueprint, findings: &mut Ve
             .also(Place::Value(at.key("platform")), "the provider runs it")
             .because(
                 "Memorystore's own snapshots serve the provider's recovery only, and cannot be restored by its \
-                     users (F-MS-08)",
+                 users (F-MS-08)",
             )
             .fix("export it to a bucket by a job of your own, and leave `backup` out here"),
         );

@@ -70,7 +70,7 @@ fn short_timeout_finding(redis: &Redis) -> Diagnostic {
     .label(format!("a node counts as failed after {timeout:#}"))
     .because(
         "a fork, a slow command or network congestion can take that long, and a failover loses unreplicated \
-             writes (F-RD-03, X-RD-4)",
+         writes (F-RD-03, X-RD-4)",
     )
     .fix("write `nodeTimeout: 2s` or more: a failover then takes about 8 s at most")
 }

@@ -84,7 +84,7 @@ fn majority_finding(redis: &Redis, worst: &ZoneLoss, (region, zones): (&str, usi
     .also(Place::Key(path!["regions", region, "zones"]), format!("{zones} zones"))
     .because(format!(
         "a failover needs the votes of {} of {shards} primaries, including the lost ones in the total; {left} are \
-             left (X-RD-5, F-RD-07)",
+         left (X-RD-5, F-RD-07)",
         worst.majority
     ))
     .fix(suggest_fix(redis, zones))

@@ -130,7 +130,7 @@ fn suggest_fix(missing: &[Safeguard]) -> String {
         Safeguard::Breaker => "write `breaker: {failures: 5, open: 60s}`",
         Safeguard::Fallback => {
             "write a `fallback`, the `availability` that its provider promises, or `critical: false` if the \
-         system works without it"
+             system works without it"
         }
     });
     each.collect::<Vec<_>>().join("; ")

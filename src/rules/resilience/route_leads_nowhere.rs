@@ -57,7 +57,7 @@ fn find_routes_without_destination(files: &View<'_>, findings: &mut Vec<Diagnost
             .because("Istio rejects an HTTP route without a destination (F-IS-05)")
             .fix(format!(
                 "write `route: [{{destination: {{host: {}}}}}]` into this entry, or move its settings to the \
-                     entry that has one",
+                 entry that has one",
                 object.name()
             )),
         );

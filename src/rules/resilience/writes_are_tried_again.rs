@@ -80,11 +80,11 @@ fn find_retried_writes(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             .also(Place::Span(route.span), "accepts writes")
             .because(
                 "the service may have processed the request before the error or reset, and a retry repeats it \
-                     (R-RT-06)",
+                 (R-RT-06)",
             )
             .fix(
                 "write `retryOn: reset-before-request,connect-failure,refused-stream`, or give GET and HEAD a \
-                     route of their own",
+                 route of their own",
             ),
         );
     }

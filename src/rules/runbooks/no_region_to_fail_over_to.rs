@@ -38,13 +38,14 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_missing_failover_region(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let [region] = blueprint.regions.as_slice() else { return };
-    let also =
-        |finding: Diagnostic| {
-            finding.also(Place::Key(path!["regions", region.name]), "the only region").because(
-            "an undeclared region has no files, cluster or capacity; you would have to build it during the outage \
-             (R-RB-08)",
-        )
-        };
+    let also = |finding: Diagnostic| {
+        finding
+            .also(Place::Key(path!["regions", region.name]), "the only region")
+            .because(
+                "an undeclared region has no files, cluster or capacity; you would have to build it during the outage \
+                 (R-RB-08)",
+            )
+    };
     for at in region_loss_targets(blueprint)
         .into_iter()
         .filter(|_| blueprint.spec.reserve_regions.is_empty())

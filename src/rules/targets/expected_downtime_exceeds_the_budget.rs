@@ -90,7 +90,7 @@ fn find_spent_budgets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 ))
                 .fix(
                     "make that failure rarer or shorter, or lower the objective; `hagen assess --explain \
-                         availability` shows the sum",
+                     availability` shows the sum",
                 ),
             );
         }

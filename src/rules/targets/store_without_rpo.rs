@@ -81,7 +81,7 @@ fn find_stores_without_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
             .also(Place::Key(with.clone()), format!("this store has an RPO of {rpo:#}"))
             .because(
                 "the store that loses the most data determines the system's RPO, and this store has no limit \
-                     (X-GEN)",
+                 (X-GEN)",
             )
             .fix("write `objectives: {rpo: …}` here, or set one RPO for all stores"),
         );

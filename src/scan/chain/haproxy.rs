@@ -126,8 +126,8 @@ impl<'a> HaproxySection<'a> {
         lines
             .find(|entry| line_arguments(entry).split_whitespace().any(role))
             .or_else(|| {
-                // Patroni treats the default path `/` as `/primary`. Assume Patroni if a non-HTTP backend is probed on a
-                // separate port.
+                // Patroni treats the default path `/` as `/primary`. Assume Patroni if a non-HTTP backend is probed on
+                // a separate port.
                 let mut words = line_arguments(httpchk).split_whitespace().skip(1).peekable();
                 let root = words.peek().is_none() || words.any(|word| path(word) == "/");
                 let elsewhere = self

@@ -13,7 +13,8 @@ use crate::recover::saved::SavedPlan;
 
 pub(super) fn absent() -> Failure {
     Failure::new("this hagen was built without the feature `live`, so it cannot reach running systems").hint(
-        "use a published binary or `cargo install --path . --features live`; the plan's README.md has the manual steps",
+        "use a published binary or `cargo install --path . --features live`; the plan's README.md has the manual \
+         steps",
     )
 }
 

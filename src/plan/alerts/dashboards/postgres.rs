@@ -131,7 +131,7 @@ fn last_replayed(cluster: &MonitoredPatroni<'_>) -> Panel {
     }
     .description(
         "A promotion loses at most the commits of this time. An idle primary makes it grow too, so it has no \
-             limit. NO DATA: no standby leader has replayed a commit since its start.",
+         limit. NO DATA: no standby leader has replayed a commit since its start.",
     )
 }
 

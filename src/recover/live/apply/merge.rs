@@ -244,10 +244,10 @@ mod tests {
             "[{labels: {a: 1}}, {}, {labels: {a: 1, own: 1}}, {labels: {own: 1}}]",
             "[{env: [{name: a}]}, {}, {env: [{name: a, value: x}, {name: own}]}, {env: [{name: own}]}]",
             "[[{name: a, x: 1, y: 1}], [{name: a, x: 2, y: 1}, {name: b}], [{name: own}, {name: a, x: 1, y: 7}], \
-              [{name: own}, {name: a, x: 2, y: 7}, {name: b}]]",
+             [{name: own}, {name: a, x: 2, y: 7}, {name: b}]]",
             "[[-a, 1, -b, 1], [-a, 1, -b, 2], [-a, 1, -b, 1, -own], [-a, 1, -b, 2, -own]]",
             "[[{port: 1, to: [a]}], [{port: 1, to: [b]}], [{port: 9}, {port: 1, to: [a, own], tcp: true}], \
-              [{port: 9}, {port: 1, to: [b, own], tcp: true}]]",
+             [{port: 9}, {port: 1, to: [b, own], tcp: true}]]",
             "[[a, b], [a, b, c], [b], [b, c]]",
             "[{limits: {cpu: 500m}}, {limits: {cpu: 1000m}}, {limits: {cpu: '1'}}, {limits: {cpu: '1'}}]",
         ] {

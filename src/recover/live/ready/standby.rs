@@ -104,7 +104,7 @@ fn find_leader<'a>(
                 .saturating_sub(members.iter().map(|it| it.position).max().unwrap_or(0));
             format!(
                 "the standby receives nothing from {}, and is {behind} bytes behind; follow its runbook \
-             network-partition.md",
+                 network-partition.md",
                 probe.upstream
             )
         })
