@@ -1,8 +1,8 @@
 //! The steps that let a failover go on without an archive that was lost with the region.
 
+use super::builder::ProcedureBuilder;
 use super::database::SiteDatabase;
 use super::database::archive::SiteArchives;
-use super::script::ProcedureBuilder;
 use super::site::SiteRole;
 use super::step::{RecoveryStep, StepAction};
 use super::step_id::StepKind;
@@ -24,11 +24,11 @@ fn count_lost_archives(here: SiteDatabase<'_>, lost: &str) -> usize {
 
 /// Adds the step after which a standby waits for no archive. Every standby with backups has it, because a bucket
 /// elsewhere may still depend on the lost region, for its credentials or its network.
-pub(super) fn add_replay_step(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>) {
+pub(super) fn add_replay_step(builder: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>) {
     let Some(archives) = SiteArchives::new(here) else {
         return;
     };
-    let Some(lost) = &script.intent.lost else { return };
+    let Some(lost) = &builder.intent.lost else { return };
     let id = here.site.step_id(here.step_id(StepKind::PgReplay));
     let mut step = RecoveryStep::new(
         id,
@@ -49,28 +49,28 @@ pub(super) fn add_replay_step(script: &mut ProcedureBuilder<'_>, here: SiteDatab
     } else {
         step.non_blocking()
     };
-    script.add_step(RecoveryStep {
+    builder.add_step(RecoveryStep {
         undo: Some(archives.undo_command()),
         ..step
     });
 }
 
 /// Adds the steps that take those changes back, as far as the archives answer again.
-pub(super) fn add_resume_steps(script: &mut ProcedureBuilder<'_>) {
-    if script.intent.lost.is_none() {
+pub(super) fn add_resume_steps(builder: &mut ProcedureBuilder<'_>) {
+    if builder.intent.lost.is_none() {
         return;
     }
-    for site in script.sites_with_roles(&[SiteRole::Primary, SiteRole::Living]) {
-        for cluster in script.standby_clusters(&site) {
-            let here = script.database(cluster, &site);
+    for site in builder.sites_with_roles(&[SiteRole::Primary, SiteRole::Living]) {
+        for cluster in builder.standby_clusters(&site) {
+            let here = builder.database(cluster, &site);
             let replay = site.step_id(here.step_id(StepKind::PgReplay));
-            let has_left = script.steps.iter().any(|step| step.id == replay);
+            let has_left = builder.steps.iter().any(|step| step.id == replay);
             let Some(archives) = SiteArchives::new(here).filter(|_| has_left) else {
                 continue;
             };
             let title = format!("Let {} read the reachable WAL archives again", here.title());
             let step = RecoveryStep::new(site.step_id(here.step_id(StepKind::PgFetch)), title).at_site(&site);
-            script.add_step(
+            builder.add_step(
                 step.with_action(StepAction::Warn(archives.resume_command()))
                     .non_blocking(),
             );

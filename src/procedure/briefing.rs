@@ -1,14 +1,14 @@
 //! What people must know at the start of a recovery.
 
-use super::script::ProcedureBuilder;
+use super::builder::ProcedureBuilder;
 use super::step_id::StepKind;
 
 /// The outage has begun long before the decision, so this is the first step. No other step waits for it.
-pub(super) fn add_tell_step(script: &mut ProcedureBuilder<'_>) {
-    let blueprint = script.blueprint;
-    let intent = script.intent;
+pub(super) fn add_tell_step(builder: &mut ProcedureBuilder<'_>) {
+    let blueprint = builder.blueprint;
+    let intent = builder.intent;
     let Some(lost) = &intent.lost else { return };
-    let mut step = script.manual_step(StepKind::Tell, "Announce the incident").note(
+    let mut step = builder.manual_step(StepKind::Tell, "Announce the incident").note(
         "Send the first messages now; the rendered tree has them in runbooks/incident.md. The recovery \
          continues in the meantime.",
     );
@@ -45,20 +45,20 @@ pub(super) fn add_tell_step(script: &mut ProcedureBuilder<'_>) {
         ));
     }
     let jobs: Vec<&str> = blueprint.jobs.iter().map(|job| job.name.as_str()).collect();
-    if !jobs.is_empty() && script.moves_primary() {
+    if !jobs.is_empty() && builder.moves_primary() {
         step = step.note(format!(
             "Tell the owners of these jobs that they move with the primary region: {}. A job that belongs to a \
              release runs again.",
             jobs.join(", ")
         ));
     }
-    script.add_step(step.non_blocking());
+    builder.add_step(step.non_blocking());
 }
 
 /// A new project breaks clients that the blueprint does not list, so no figure shows it.
-pub(super) fn project_warning(script: &ProcedureBuilder<'_>) -> Option<String> {
-    let lost = script.blueprint.region(script.intent.lost.as_deref()?)?;
-    lost.is_called(&script.blueprint.spec.platform.supabase.as_ref()?.region)
+pub(super) fn project_warning(builder: &ProcedureBuilder<'_>) -> Option<String> {
+    let lost = builder.blueprint.region(builder.intent.lost.as_deref()?)?;
+    lost.is_called(&builder.blueprint.spec.platform.supabase.as_ref()?.region)
         .then(|| {
             format!(
                 "The Supabase project is in {}. A new project has another URL and other keys.",

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::script::ProcedureBuilder;
+use super::builder::ProcedureBuilder;
 use super::site::RecoverySite;
 use super::step::Mark;
 use super::step_id::StepKind;
@@ -11,10 +11,10 @@ use crate::assess::constants::{DNS_CHANGE, DNS_TTL};
 use crate::blueprint::raw::OwnPhase;
 
 /// The public names that neither `dns` nor a provider's own edge moves.
-fn unmanaged_names(script: &ProcedureBuilder<'_>) -> Vec<String> {
-    let spec = &script.blueprint.spec;
-    let managed: BTreeSet<String> = script.dns_records().into_iter().map(|record| record.host).collect();
-    let names: BTreeSet<String> = (script.blueprint.services.iter())
+fn unmanaged_names(builder: &ProcedureBuilder<'_>) -> Vec<String> {
+    let spec = &builder.blueprint.spec;
+    let managed: BTreeSet<String> = builder.dns_records().into_iter().map(|record| record.host).collect();
+    let names: BTreeSet<String> = (builder.blueprint.services.iter())
         .filter(|it| it.is_public() && !spec.balances_globally(&it.spec) && !it.spec.is_hosted(&spec.platform))
         .map(|it| {
             it.host
@@ -25,32 +25,32 @@ fn unmanaged_names(script: &ProcedureBuilder<'_>) -> Vec<String> {
     names.difference(&managed).cloned().collect()
 }
 
-pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, to: &RecoverySite) {
-    cloud_run::move_clients(script, &to.region);
-    let names = unmanaged_names(script);
-    if own::has_steps(script, OwnPhase::Dns) || names.is_empty() {
-        return own::add_steps(script, OwnPhase::Dns);
+pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>, to: &RecoverySite) {
+    cloud_run::move_clients(builder, &to.region);
+    let names = unmanaged_names(builder);
+    if own::has_steps(builder, OwnPhase::Dns) || names.is_empty() {
+        return own::add_steps(builder, OwnPhase::Dns);
     }
     let subject = match names.as_slice() {
         [name] => name.clone(),
         _ => format!("{} public names", names.len()),
     };
-    let title = match script.intent.lost.as_ref().filter(|_| !script.moves_primary()) {
+    let title = match builder.intent.lost.as_ref().filter(|_| !builder.moves_primary()) {
         Some(lost) => format!("Remove {lost} from {subject}, if it gets clients"),
         None => format!("Point {subject} at {}", to.region),
     };
-    let balancer = script
+    let balancer = builder
         .blueprint
         .region(&to.region)
         .and_then(|region| region.spec.load_balancer.as_ref());
     let address = balancer
-        .filter(|_| script.intent.to.is_some())
+        .filter(|_| builder.intent.to.is_some())
         .map(|it| format!(", {}", it.dns_name));
-    let public = || script.blueprint.services.iter().filter(|service| service.is_public());
+    let public = || builder.blueprint.services.iter().filter(|service| service.is_public());
     let change = DNS_CHANGE
-        .for_services(script.blueprint, public())
+        .for_services(builder.blueprint, public())
         .with_description("people move the public names");
-    let step = script
+    let step = builder
         .manual_step(StepKind::DnsMove, title)
         .note(format!(
             "hagen does not manage {}, so no other step moves those clients.",
@@ -63,10 +63,10 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, to: &RecoverySite) {
             address.unwrap_or_default()
         ))
         .note("A step of the phase dns in operations.recovery.steps would replace this one.")
-        .with_estimate(change.then(DNS_TTL.for_services(script.blueprint, public())).into());
+        .with_estimate(change.then(DNS_TTL.for_services(builder.blueprint, public())).into());
     // After a planned move, the former region goes on serving unless the strategy stops its services.
-    let is_urgent = script.moves_primary() && (script.intent.lost.is_some() || script.has_cold_standby());
-    script.add_step(if is_urgent {
+    let is_urgent = builder.moves_primary() && (builder.intent.lost.is_some() || builder.has_cold_standby());
+    builder.add_step(if is_urgent {
         step.with_mark(Mark::Serves)
     } else {
         step.non_blocking()
@@ -74,16 +74,16 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, to: &RecoverySite) {
 }
 
 /// Only the team knows whether its DNS sends clients to a secondary region.
-pub(super) fn admit_new_region(script: &mut ProcedureBuilder<'_>, new: &RecoverySite) {
-    let names = unmanaged_names(script);
+pub(super) fn admit_new_region(builder: &mut ProcedureBuilder<'_>, new: &RecoverySite) {
+    let names = unmanaged_names(builder);
     if !names.is_empty() {
         let title = format!("Add {} at your DNS provider", new.region);
         let note = format!(
             "hagen does not manage {}. If only the primary region should get clients, just approve.",
             names.join(", ")
         );
-        script.add_step(
-            script
+        builder.add_step(
+            builder
                 .manual_step(StepKind::DnsMove.qualified(&new.region), title)
                 .note(note)
                 .non_blocking(),

@@ -1,21 +1,21 @@
 //! The steps that only a cluster under the CloudNativePG operator has.
 
+use super::builder::ProcedureBuilder;
 use super::call::Expect;
 use super::database::cnpg::CnpgDatabase;
 use super::intent::RecoveryStage;
-use super::script::ProcedureBuilder;
 use super::step::RecoveryStep;
 use super::step_id::StepKind;
 use crate::assess::region as times;
 
 /// Removes the promotion token, which no tree has. The operator demotes no Cluster that still has one.
 pub(crate) fn release_role_step(
-    script: &ProcedureBuilder<'_>,
+    builder: &ProcedureBuilder<'_>,
     here: CnpgDatabase<'_>,
     stage: RecoveryStage,
 ) -> RecoveryStep {
     let database = here.0;
-    let epoch = script.epoch(stage);
+    let epoch = builder.epoch(stage);
     let applied = here.get(r"jsonpath={.metadata.annotations.hagen\.dev/epoch}");
     let token = here.get("go-template={{if .spec.replica.promotionToken}}token{{end}}");
     let description = "the Cluster has no promotion token, and the command prints nothing";
@@ -70,13 +70,13 @@ pub(crate) fn await_restart_step(here: CnpgDatabase<'_>) -> RecoveryStep {
 
 /// Starts a full backup.
 pub(crate) fn start_backup_step(
-    script: &ProcedureBuilder<'_>,
+    builder: &ProcedureBuilder<'_>,
     here: CnpgDatabase<'_>,
     step: StepKind,
     stage: RecoveryStage,
 ) -> Option<RecoveryStep> {
     let database = here.0;
-    let (backup, create) = here.backup_command(script.epoch(stage))?;
+    let (backup, create) = here.backup_command(builder.epoch(stage))?;
     let exists = database
         .site
         .kubectl(&["get", &backup, "--output=name"])
@@ -96,13 +96,13 @@ pub(crate) fn start_backup_step(
 
 /// Waits for the backup that the step `started` began.
 pub(crate) fn await_backup_step(
-    script: &ProcedureBuilder<'_>,
+    builder: &ProcedureBuilder<'_>,
     here: CnpgDatabase<'_>,
     (started, step): (StepKind, StepKind),
     stage: RecoveryStage,
 ) -> Option<RecoveryStep> {
     let database = here.0;
-    let (backup, _) = here.backup_command(script.epoch(stage))?;
+    let (backup, _) = here.backup_command(builder.epoch(stage))?;
     let get = |template: &str| {
         database
             .site

@@ -1,20 +1,20 @@
 //! Read-only checks that verify each credential before an incident.
 
+use super::builder::ProcedureBuilder;
 use super::call::{CommandCall, Expect, StepCheck};
 use super::database::archive::SiteArchives;
 use super::database::cnpg::CnpgDatabase;
-use super::script::ProcedureBuilder;
 use super::site::SiteRole;
 
-pub(crate) fn credential_checks(script: &ProcedureBuilder<'_>) -> Vec<StepCheck> {
+pub(crate) fn credential_checks(builder: &ProcedureBuilder<'_>) -> Vec<StepCheck> {
     let mut checks = Vec::new();
-    if script.blueprint.is_run_by_providers() {
+    if builder.blueprint.is_run_by_providers() {
         // No stage is applied. The standing checks of the steps try the providers' credentials.
         return checks;
     }
     let mut works =
         |call: CommandCall, description: String| checks.push(call.into_check(Expect::Succeeds, description));
-    for site in script
+    for site in builder
         .kubernetes_sites()
         .iter()
         .filter(|site| matches!(site.part, SiteRole::Primary | SiteRole::Living))
@@ -36,15 +36,15 @@ pub(crate) fn credential_checks(script: &ProcedureBuilder<'_>) -> Vec<StepCheck>
             );
         }
         // The database of a restore may be gone.
-        if script.intent.restore.is_some() {
+        if builder.intent.restore.is_some() {
             continue;
         }
-        for cluster in script
+        for cluster in builder
             .blueprint
             .postgres_on_kubernetes()
-            .filter(|cluster| script.initial_role(cluster, site).is_some())
+            .filter(|cluster| builder.initial_role(cluster, site).is_some())
         {
-            let here = script.database(cluster, site);
+            let here = builder.database(cluster, site);
             works(
                 here.member_status(),
                 format!("{} may run commands in {}", site.context, here.title()),
@@ -61,11 +61,11 @@ pub(crate) fn credential_checks(script: &ProcedureBuilder<'_>) -> Vec<StepCheck>
             }
         }
     }
-    let moves_records = script.intent.restore.is_none() && !script.dns_records().is_empty();
-    if let Some(dns) = script.blueprint.spec.route53().filter(|_| moves_records) {
+    let moves_records = builder.intent.restore.is_none() && !builder.dns_records().is_empty();
+    if let Some(dns) = builder.blueprint.spec.route53().filter(|_| moves_records) {
         // Without a survivor, every stage has a placeholder for its load balancer, which the script refuses.
-        let read = match script.intent.to {
-            Some(_) => ProcedureBuilder::dns_script(script.first_stage(), &["--dry-run"]),
+        let read = match builder.intent.to {
+            Some(_) => ProcedureBuilder::dns_script(builder.first_stage(), &["--dry-run"]),
             None => CommandCall::new(&["aws", "route53", "get-hosted-zone", "--id", &dns.hosted_zone_id]),
         };
         works(
@@ -73,7 +73,7 @@ pub(crate) fn credential_checks(script: &ProcedureBuilder<'_>) -> Vec<StepCheck>
             "Route 53 lets you read the zone (it has no dry run for changes)".into(),
         );
     }
-    let operations = &script.blueprint.spec.operations;
+    let operations = &builder.blueprint.spec.operations;
     if operations.gitops.is_some() {
         works(
             CommandCall::new(&["git", "push", "--dry-run", "origin", "HEAD:refs/heads/hagen/recover"]),
@@ -86,10 +86,10 @@ pub(crate) fn credential_checks(script: &ProcedureBuilder<'_>) -> Vec<StepCheck>
             "the global Prometheus answers".into(),
         );
     }
-    let held = script
+    let held = builder
         .kubernetes_sites()
         .into_iter()
         .filter(|site| site.part != SiteRole::New);
-    checks.extend(held.filter_map(|site| script.gitops_hold(&site)?.check_preserved()));
+    checks.extend(held.filter_map(|site| builder.gitops_hold(&site)?.check_preserved()));
     checks
 }

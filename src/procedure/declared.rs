@@ -1,7 +1,7 @@
 //! The steps for the entries of `stores`. hagen has no commands for them, so people do each one.
 
+use super::builder::ProcedureBuilder;
 use super::intent::Intent;
-use super::script::ProcedureBuilder;
 use super::step::{Mark, RecoveryStep, RepeatPolicy};
 use super::step_id::{StepId, StepKind};
 use crate::assess::Estimate;
@@ -171,51 +171,51 @@ impl StoreMove<'_> {
 }
 
 /// From this step on, a returning region stops nothing.
-pub(super) fn first_succession(script: &ProcedureBuilder<'_>) -> Option<StepId> {
-    list_moves(script.blueprint, script.intent)
+pub(super) fn first_succession(builder: &ProcedureBuilder<'_>) -> Option<StepId> {
+    list_moves(builder.blueprint, builder.intent)
         .iter()
         .find_map(StoreMove::succession)
 }
 
 /// Whether a store takes no writes until people act.
-pub(super) fn awaits_people(script: &ProcedureBuilder<'_>) -> bool {
-    list_moves(script.blueprint, script.intent)
+pub(super) fn awaits_people(builder: &ProcedureBuilder<'_>) -> bool {
+    list_moves(builder.blueprint, builder.intent)
         .iter()
         .any(|it| !matches!(it.method, StoreMethod::Stay))
 }
 
 /// Stops the writes to every store that gets another primary.
-pub(super) fn add_stop(script: &mut ProcedureBuilder<'_>) {
-    let mut moves = list_moves(script.blueprint, script.intent);
+pub(super) fn add_stop(builder: &mut ProcedureBuilder<'_>) {
+    let mut moves = list_moves(builder.blueprint, builder.intent);
     moves.retain(|it| it.succession().is_some());
     let Some(first) = moves.first() else { return };
     let items: Vec<String> = moves.iter().map(|it| it.item().to_string()).collect();
     let title = format!("Stop the writes to {} in {}", items.join(", "), first.from);
-    let step = match script.intent.lost {
-        Some(_) => script
+    let step = match builder.intent.lost {
+        Some(_) => builder
             .manual_step(StepKind::FenceProvided.qualified("stores"), title)
             .note(
                 "Stop each old primary, or cut it off, so that it takes no write if the region returns. hagen does \
                  not watch it, and two stores that both take writes cannot be merged.",
             ),
-        None => script
+        None => builder
             .manual_step(StepKind::StoreDrain, title)
             .note("Make each primary read-only, or stop its callers. Then wait until its standby has every write."),
     };
-    let time = INTERVENTION.for_items(script.blueprint, moves.iter().map(StoreMove::item));
-    script.add_step(step.with_estimate(time.into()).with_mark(Mark::Stops));
+    let time = INTERVENTION.for_items(builder.blueprint, moves.iter().map(StoreMove::item));
+    builder.add_step(step.with_estimate(time.into()).with_mark(Mark::Stops));
 }
 
 /// Brings the stores back. This must precede the start of their callers.
-pub(super) fn add_takeovers(script: &mut ProcedureBuilder<'_>) {
-    for change in list_moves(script.blueprint, script.intent) {
-        if let Some(step) = takeover_step(script, &change) {
-            script.add_step(step);
+pub(super) fn add_takeovers(builder: &mut ProcedureBuilder<'_>) {
+    for change in list_moves(builder.blueprint, builder.intent) {
+        if let Some(step) = takeover_step(builder, &change) {
+            builder.add_step(step);
         }
     }
 }
 
-fn takeover_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Option<RecoveryStep> {
+fn takeover_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Option<RecoveryStep> {
     let item = change.item();
     let StoreMove {
         name,
@@ -225,25 +225,25 @@ fn takeover_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Optio
         method,
         ..
     } = change;
-    let is_planned = script.intent.lost.is_none();
+    let is_planned = builder.intent.lost.is_none();
     let step = match method {
-        StoreMethod::Stay if is_planned && *from == script.blueprint.primary().name => {
-            let step = script.manual_step(StepKind::StoreStay.qualified(name), format!("{item} stays in {from}"));
+        StoreMethod::Stay if is_planned && *from == builder.blueprint.primary().name => {
+            let step = builder.manual_step(StepKind::StoreStay.qualified(name), format!("{item} stays in {from}"));
             let note = "It has no standby in the new primary region. Check that its callers reach it from there.";
             return Some(step.note(note).non_blocking());
         }
         StoreMethod::Stay => return None,
         // Its pods start with those of all services.
         StoreMethod::StartEmpty if !store.services.is_empty() => return None,
-        StoreMethod::GiveUp(need) => return Some(loss_step(script, change, need)),
-        StoreMethod::StartEmpty => script
+        StoreMethod::GiveUp(need) => return Some(loss_step(builder, change, need)),
+        StoreMethod::StartEmpty => builder
             .manual_step(
                 StepKind::StoreEmpty.qualified(name),
                 format!("Create {item} in {to}, empty"),
             )
             .note("It is a cache. Expect more load behind it until it has filled.")
-            .with_estimate(NEW_DATABASE.to_term(script.blueprint, &item.to_string()).into()),
-        StoreMethod::Promote(time) => script
+            .with_estimate(NEW_DATABASE.to_term(builder.blueprint, &item.to_string()).into()),
+        StoreMethod::Promote(time) => builder
             .manual_step(change.succession()?, format!("Promote the standby of {item} in {to}"))
             .note(if is_planned {
                 "Use the store's own tools, and check that it takes a write."
@@ -256,7 +256,7 @@ fn takeover_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Optio
                 .backups
                 .get(backup.as_str())
                 .map(|it| format!(", which is kept {}", it.describe_place()));
-            script
+            builder
                 .manual_step(change.succession()?, format!("Restore {item} in {to}"))
                 .note(format!(
                     "Take the newest copy of the backup {backup}{}.",
@@ -265,7 +265,7 @@ fn takeover_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Optio
                 .note("Check the restored data, and note the time of its last write: later ones are lost.")
                 .with_estimate(time.clone())
         }
-        StoreMethod::Copy => script
+        StoreMethod::Copy => builder
             .manual_step(change.succession()?, format!("Copy {item} from {from} to {to}"))
             .note("It has no standby there, and its volumes do not move. Take a last backup, and restore that."),
     };
@@ -278,10 +278,10 @@ fn takeover_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Optio
 }
 
 /// Holds the run until a person accepts the loss. It has no time, so that other services keep their figures.
-fn loss_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>, need: &Requirement) -> RecoveryStep {
+fn loss_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>, need: &Requirement) -> RecoveryStep {
     let item = change.item();
     let StoreMove { name, from, to, .. } = change;
-    let step = script
+    let step = builder
         .manual_step(
             StepKind::StoreLost.qualified(name),
             format!("Continue without the data of {item}?"),
@@ -299,9 +299,9 @@ fn loss_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>, need: &Requi
 }
 
 /// Gives the stores their backups and standbys again. The way back needs them.
-pub(super) fn add_protection(script: &mut ProcedureBuilder<'_>) {
-    let intent = script.intent;
-    for change in list_moves(script.blueprint, intent) {
+pub(super) fn add_protection(builder: &mut ProcedureBuilder<'_>) {
+    let intent = builder.intent;
+    for change in list_moves(builder.blueprint, intent) {
         let item = change.item();
         let StoreMove {
             name,
@@ -311,7 +311,7 @@ pub(super) fn add_protection(script: &mut ProcedureBuilder<'_>) {
             method,
             ..
         } = &change;
-        let mut step = script.manual_step(
+        let mut step = builder.manual_step(
             StepKind::StoreProtect.qualified(name),
             format!("Set up the backups and standbys of {item} again"),
         );
@@ -345,7 +345,7 @@ pub(super) fn add_protection(script: &mut ProcedureBuilder<'_>) {
             ));
         }
         if !step.notes.is_empty() {
-            script.add_step(step.non_blocking());
+            builder.add_step(step.non_blocking());
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The steps that only a drill has: it announces itself and records its result.
 
+use super::builder::ProcedureBuilder;
 use super::call::CommandCall;
-use super::script::ProcedureBuilder;
 use super::site::SiteRole;
 use super::step::{Mode, RecoveryStep, StepAction};
 use super::step_id::StepKind;
@@ -16,15 +16,19 @@ const UNTIL: &str = "hagen_drill_until_timestamp_seconds";
 
 /// Pushes to the Pushgateway of each of these regions. One inside a cluster is reached through the API server.
 fn push_metrics(
-    script: &ProcedureBuilder<'_>,
+    builder: &ProcedureBuilder<'_>,
     mut step: RecoveryStep,
     parts: &[SiteRole],
     metrics: &str,
 ) -> Option<RecoveryStep> {
-    let address = script.blueprint.spec.prometheus()?.exporters.pushgateway.as_deref()?;
+    let address = builder.blueprint.spec.prometheus()?.exporters.pushgateway.as_deref()?;
     let (host, port) = address.rsplit_once(':')?;
-    let namespace = script.blueprint.namespace.as_str();
-    let name = if script.intent.restore.is_some() { RESTORE } else { NAME };
+    let namespace = builder.blueprint.namespace.as_str();
+    let name = if builder.intent.restore.is_some() {
+        RESTORE
+    } else {
+        NAME
+    };
     let path = format!("metrics/job/hagen_drill/namespace/{namespace}/drill/{name}");
     let service = match host.split('.').collect::<Vec<_>>()[..] {
         [name] if name != "localhost" => Some((name, namespace)),
@@ -32,12 +36,12 @@ fn push_metrics(
         _ => None,
     };
     // The Pushgateway of a system without clusters and hosts outlives its regions.
-    let parts = if script.blueprint.is_run_by_providers() && script.intent.to.is_none() {
+    let parts = if builder.blueprint.is_run_by_providers() && builder.intent.to.is_none() {
         &[SiteRole::Lost]
     } else {
         parts
     };
-    let calls = script
+    let calls = builder
         .sites_with_roles(parts)
         .into_iter()
         .map(|site| match service.filter(|_| site.on_kubernetes) {
@@ -56,35 +60,35 @@ fn push_metrics(
     })
 }
 
-pub(super) fn add_announcement(script: &mut ProcedureBuilder<'_>) {
+pub(super) fn add_announcement(builder: &mut ProcedureBuilder<'_>) {
     let step = RecoveryStep::new(StepKind::DrillAnnounce, "Mark the alerts as part of a drill");
     let by_hand = RecoveryStep {
         mode: Mode::Drill,
-        ..script.manual_step(StepKind::DrillAnnounce, "Tell everybody on call that a drill begins")
+        ..builder.manual_step(StepKind::DrillAnnounce, "Tell everybody on call that a drill begins")
     };
     let parts = [SiteRole::Primary, SiteRole::Living, SiteRole::Lost];
-    script.add_step(push_metrics(script, step, &parts, &format!("{UNTIL} {{later}}\n")).unwrap_or(by_hand));
+    builder.add_step(push_metrics(builder, step, &parts, &format!("{UNTIL} {{later}}\n")).unwrap_or(by_hand));
 }
 
-pub(super) fn add_result(script: &mut ProcedureBuilder<'_>) {
+pub(super) fn add_result(builder: &mut ProcedureBuilder<'_>) {
     let metrics = format!(
         "{} {{now}}\nhagen_drill_duration_seconds {{outage}}\n",
         names::METRIC_DRILL
     );
     let step = RecoveryStep::new(StepKind::DrillRecord, "Record the drill and its outage").non_blocking();
-    if let Some(step) = push_metrics(script, step, &[SiteRole::Primary, SiteRole::Living], &metrics) {
-        script.add_step(step);
+    if let Some(step) = push_metrics(builder, step, &[SiteRole::Primary, SiteRole::Living], &metrics) {
+        builder.add_step(step);
     }
 }
 
-pub(super) fn add_end(script: &mut ProcedureBuilder<'_>) {
+pub(super) fn add_end(builder: &mut ProcedureBuilder<'_>) {
     let step = RecoveryStep::new(StepKind::DrillEnd, "Remove the drill mark from the alerts");
     if let Some(step) = push_metrics(
-        script,
+        builder,
         step,
         &[SiteRole::Primary, SiteRole::Living],
         &format!("{UNTIL} {{now}}\n"),
     ) {
-        script.add_step(step);
+        builder.add_step(step);
     }
 }

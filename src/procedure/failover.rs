@@ -1,8 +1,8 @@
 //! The first phase after a loss: be sure, decide, fence, and let the surviving region take over.
 
+use super::builder::ProcedureBuilder;
 use super::call::{CommandCall, Expect};
 use super::database::SiteDatabase;
-use super::script::ProcedureBuilder;
 use super::site::{RecoverySite, SiteRole};
 use super::step::{Mark, Mode, RecoveryStep, RepeatPolicy, StepAction};
 use super::step_id::{StepId, StepKind};
@@ -11,55 +11,55 @@ use crate::assess::region as times;
 use crate::blueprint::raw::{DnsFailover, OwnPhase};
 use crate::blueprint::{PostgresRole, PostgresRuntime, names};
 
-pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
-    let Some(lost) = script.find_site(SiteRole::Lost) else {
+pub(crate) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
+    let Some(lost) = builder.find_site(SiteRole::Lost) else {
         return;
     };
-    let witnesses = add_witness_step(script, &lost);
-    add_decision(script, &lost, witnesses);
-    gitops::add_suspend_steps(script);
-    own::add_steps(script, OwnPhase::Fence);
-    fencing::add_fencing(script, &lost);
-    declared::add_stop(script);
-    if let Some(site) = script.find_site(SiteRole::Primary) {
-        add_database_steps(script, &lost, &site);
-        restore::in_survivor(script, &lost, &site);
-        declared::add_takeovers(script);
-        volumes::add_steps(script, &site);
-        own::add_promotions(script);
-        takeover::redirect_clients(script, &site);
+    let witnesses = add_witness_step(builder, &lost);
+    add_decision(builder, &lost, witnesses);
+    gitops::add_suspend_steps(builder);
+    own::add_steps(builder, OwnPhase::Fence);
+    fencing::add_fencing(builder, &lost);
+    declared::add_stop(builder);
+    if let Some(site) = builder.find_site(SiteRole::Primary) {
+        add_database_steps(builder, &lost, &site);
+        restore::in_survivor(builder, &lost, &site);
+        declared::add_takeovers(builder);
+        volumes::add_steps(builder, &site);
+        own::add_promotions(builder);
+        takeover::redirect_clients(builder, &site);
         // If health checks have already moved the clients, the smoke tests do not block.
-        let is_held = script
+        let is_held = builder
             .dns_records()
             .iter()
             .any(|record| record.failover != DnsFailover::Automatic)
-            || own::has_steps(script, OwnPhase::Dns);
-        let tests = traffic::smoke_tests(script, &site);
+            || own::has_steps(builder, OwnPhase::Dns);
+        let tests = traffic::smoke_tests(builder, &site);
         tests
             .iter()
             .filter(|_| is_held)
-            .for_each(|test| script.add_step(test.clone()));
-        takeover::public_names(script, &site);
-        clients::add_steps(script, &site);
-        fencing::publish_fence(script, &lost);
-        takeover::start_backups(script, &site);
-        takeover::release_roles(script, &site);
+            .for_each(|test| builder.add_step(test.clone()));
+        takeover::public_names(builder, &site);
+        clients::add_steps(builder, &site);
+        fencing::publish_fence(builder, &lost);
+        takeover::start_backups(builder, &site);
+        takeover::release_roles(builder, &site);
         tests
             .into_iter()
             .filter(|_| !is_held)
-            .for_each(|test| script.add_step(test.non_blocking()));
+            .for_each(|test| builder.add_step(test.non_blocking()));
     }
-    add_bucket_steps(script, &lost);
-    if script.intent.to.is_some() {
-        own::add_steps(script, OwnPhase::Finish);
+    add_bucket_steps(builder, &lost);
+    if builder.intent.to.is_some() {
+        own::add_steps(builder, OwnPhase::Finish);
     }
 }
 
 /// The stage names the replica of each lost bucket. People see that every service gets it, and that nothing overwrites
 /// it.
-fn add_bucket_steps(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
-    let blueprint = script.blueprint;
-    let stage = script.first_stage().name();
+fn add_bucket_steps(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
+    let blueprint = builder.blueprint;
+    let stage = builder.first_stage().name();
     let Some(region) = blueprint.region(&lost.region) else {
         return;
     };
@@ -72,7 +72,7 @@ fn add_bucket_steps(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
         let Some(replica) = &bucket.replica_bucket else {
             continue;
         };
-        let step = script.manual_step(
+        let step = builder.manual_step(
             StepKind::Bucket.qualified(name),
             format!("Switch the services to the bucket {replica}"),
         );
@@ -80,7 +80,7 @@ fn add_bucket_steps(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
             "The services in the plan's {stage}/ use this bucket. Apply them in every region that does not have them \
              yet."
         ));
-        script.add_step(
+        builder.add_step(
             step.note(format!(
                 "End the replication from {}: see runbooks/bucket-{name}.md of the previous tree.",
                 lost.region
@@ -91,18 +91,18 @@ fn add_bucket_steps(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
 }
 
 /// Adds the step that asks the witnesses, and counts them.
-fn add_witness_step(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> usize {
-    let blueprint = script.blueprint;
+fn add_witness_step(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> usize {
+    let blueprint = builder.blueprint;
     let mut checks = Vec::new();
     // Until then, a region that comes back stops the failover.
-    let mut point_of_no_return = StepId::from(if script.intent.to.is_some() {
+    let mut point_of_no_return = StepId::from(if builder.intent.to.is_some() {
         StepKind::PgClients
     } else {
         StepKind::NewBase
     });
-    if script
+    if builder
         .find_site(SiteRole::Primary)
-        .is_some_and(|site| !restore::clusters_to_restore(script, &site).is_empty())
+        .is_some_and(|site| !restore::clusters_to_restore(builder, &site).is_empty())
     {
         point_of_no_return = StepKind::RestoreBase.into();
     }
@@ -121,30 +121,30 @@ fn add_witness_step(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> u
         .region(&lost.region)
         .and_then(|region| region.spec.load_balancer.as_ref());
     if let Some(balancer) = balancer
-        && let Some(record) = script.dns_records().first()
+        && let Some(record) = builder.dns_records().first()
     {
         let description = format!("the load balancer of {} does not serve", lost.region);
         checks.push(
             edge::health_request(record, Some(balancer.dns_name.as_str())).into_check(Expect::Silent, description),
         );
     }
-    if let Some(site) = script.find_site(SiteRole::Primary)
-        && let Some(cluster) = script.standby_clusters(&site).first()
+    if let Some(site) = builder.find_site(SiteRole::Primary)
+        && let Some(cluster) = builder.standby_clusters(&site).first()
     {
-        point_of_no_return = script.database(cluster, &site).step_id(StepKind::PgPromote);
+        point_of_no_return = builder.database(cluster, &site).step_id(StepKind::PgPromote);
     }
-    for site in script.sites_with_roles(&[SiteRole::Primary, SiteRole::Living]) {
-        let clusters = script.standby_clusters(&site).into_iter();
-        for cluster in clusters.filter(|cluster| script.initial_role(cluster, lost) == Some(PostgresRole::Primary)) {
+    for site in builder.sites_with_roles(&[SiteRole::Primary, SiteRole::Living]) {
+        let clusters = builder.standby_clusters(&site).into_iter();
+        for cluster in clusters.filter(|cluster| builder.initial_role(cluster, lost) == Some(PostgresRole::Primary)) {
             checks.push(
-                script
+                builder
                     .database(cluster, &site)
-                    .is_cut_off(script.database(cluster, lost)),
+                    .is_cut_off(builder.database(cluster, lost)),
             );
         }
     }
-    if let Some(first) = super::managed::first_promotion(script)
-        .or_else(|| declared::first_succession(script))
+    if let Some(first) = super::managed::first_promotion(builder)
+        .or_else(|| declared::first_succession(builder))
         .filter(|_| point_of_no_return.kind() == Some(StepKind::PgClients))
     {
         point_of_no_return = first;
@@ -182,7 +182,7 @@ fn add_witness_step(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> u
         };
         let hold = blueprint.spec.operations.recovery.witness.secs();
         let confirm = Some(lost.region.clone());
-        script.add_step(RecoveryStep {
+        builder.add_step(RecoveryStep {
             mode: Mode::Incident,
             hold,
             confirm,
@@ -192,16 +192,16 @@ fn add_witness_step(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> u
     count
 }
 
-fn add_decision(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, witnesses: usize) {
-    let decision = &script.blueprint.spec.operations.decision;
-    let site = script.find_site(SiteRole::Primary);
+fn add_decision(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite, witnesses: usize) {
+    let decision = &builder.blueprint.spec.operations.decision;
+    let site = builder.find_site(SiteRole::Primary);
     let standbys: Vec<_> = site
         .iter()
         .flat_map(|site| {
-            script
+            builder
                 .standby_clusters(site)
                 .into_iter()
-                .map(|p| script.database(p, site))
+                .map(|p| builder.database(p, site))
         })
         .collect();
     for &here in &standbys {
@@ -211,10 +211,10 @@ fn add_decision(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, witnesse
         )
         .at_site(here.site);
         let step = step
-            .after([here.check_follows(script.database(here.cluster, lost))])
+            .after([here.check_follows(builder.database(here.cluster, lost))])
             .superseded_by([here.step_id(StepKind::FenceTry)])
-            .superseded_by(own::fence_ids(script));
-        script.add_step(RecoveryStep {
+            .superseded_by(own::fence_ids(builder));
+        builder.add_step(RecoveryStep {
             mode: Mode::Drill,
             ..step
         });
@@ -223,38 +223,38 @@ fn add_decision(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, witnesse
     if decision.is_automatic() && witnesses >= 2 && !standbys.is_empty() {
         return;
     }
-    let cost = if lost.region == script.blueprint.primary().name {
+    let cost = if lost.region == builder.blueprint.primary().name {
         "Writes that have not left the region are lost. If the region will be back before this recovery ends, \
          waiting loses nothing."
     } else {
         "The primary stops keeping WAL for that region, so the region will need a new copy of the data."
     };
-    let step = script.loss_decision(&lost.region).note(cost);
+    let step = builder.loss_decision(&lost.region).note(cost);
     let progress = standbys.iter().map(|here| here.last_commit()).collect();
-    script.add_step(RecoveryStep { progress, ..step });
+    builder.add_step(RecoveryStep { progress, ..step });
 }
 
-fn add_database_steps(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, site: &RecoverySite) {
-    let blueprint = script.blueprint;
+fn add_database_steps(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite, site: &RecoverySite) {
+    let blueprint = builder.blueprint;
     for cluster in &blueprint.postgres {
-        let here = script.database(cluster, site);
-        let old = script.database(cluster, lost);
+        let here = builder.database(cluster, site);
+        let old = builder.database(cluster, lost);
         let in_pods = cluster.is_self_hosted() && cluster.on_kubernetes();
-        match script.initial_role(cluster, site) {
-            Some(PostgresRole::Primary) => drop_slot(script, here, lost),
+        match builder.initial_role(cluster, site) {
+            Some(PostgresRole::Primary) => drop_slot(builder, here, lost),
             Some(PostgresRole::Standby) if in_pods => {
-                super::archive::add_replay_step(script, here);
-                script.add_step(note_position(here, lost));
-                takeover::keep_wal(script, here);
+                super::archive::add_replay_step(builder, here);
+                builder.add_step(note_position(here, lost));
+                takeover::keep_wal(builder, here);
                 // A slow API server looks silent, too. A primary that still sends WAL is alive for sure.
                 let mut step =
                     takeover::promotion_step(here, here.promote_command(), [old.is_fenced(), here.is_cut_off(old)]);
-                for third in script
+                for third in builder
                     .sites_with_roles(&[SiteRole::Living])
                     .iter()
-                    .filter(|site| script.initial_role(cluster, site).is_some())
+                    .filter(|site| builder.initial_role(cluster, site).is_some())
                 {
-                    let third = script.database(cluster, third);
+                    let third = builder.database(cluster, third);
                     step = step.before([
                         third.check_standby(1).overrulable(),
                         here.has_caught_up(third).overrulable(),
@@ -264,24 +264,24 @@ fn add_database_steps(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, si
                         third.site.region
                     ));
                 }
-                script.add_step(
+                builder.add_step(
                     step.cause("If WAL still arrives, the old primary is still running. Stop it, or cut it off."),
                 );
             }
             None if restore::restores_itself(cluster) => {}
             _ => {
-                if !super::managed::promote_postgres(script, here) {
-                    script.add_step(takeover::promote_by_hand(script, here));
+                if !super::managed::promote_postgres(builder, here) {
+                    builder.add_step(takeover::promote_by_hand(builder, here));
                 }
             }
         }
     }
-    super::managed::promote_other_stores(script, site);
+    super::managed::promote_other_stores(builder, site);
 }
 
 /// The slot of a lost secondary would fill the primary's disk.
-fn drop_slot(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, lost: &RecoverySite) {
-    let slot = match script
+fn drop_slot(builder: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, lost: &RecoverySite) {
+    let slot = match builder
         .initial_role(here.cluster, lost)
         .filter(|_| here.cluster.uses_patroni())
     {
@@ -292,17 +292,17 @@ fn drop_slot(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, lost: &R
     if here.cluster.on_kubernetes() {
         // A region that returns under its name gets the same slot again.
         let step = takeover::drop_slots(here, &[slot]);
-        return script.add_step(if script.intent.rebuilds_in_place() {
+        return builder.add_step(if builder.intent.rebuilds_in_place() {
             step.superseded_by([StepKind::OldOpen])
         } else {
             step
         });
     }
-    let step = script.manual_step(
+    let step = builder.manual_step(
         here.step_id(StepKind::PgRelease),
         format!("Drop the slot of {} in {}", lost.region, here.title()),
     );
-    script.add_step(step.note(format!(
+    builder.add_step(step.note(format!(
         "On a member, run: patronictl edit-config --force --set slots.{slot}=null"
     )));
 }

@@ -1,7 +1,7 @@
 //! Stops what runs in the lost region, as far as it can be reached.
 
+use super::builder::ProcedureBuilder;
 use super::gitops;
-use super::script::ProcedureBuilder;
 use super::site::RecoverySite;
 use super::step::{Mark, RecoveryStep, RepeatPolicy, StepAction};
 use super::step_id::StepKind;
@@ -9,36 +9,36 @@ use super::workloads::SiteWorkloads;
 use crate::assess::region as times;
 use crate::blueprint::{PostgresRole, PostgresRuntime, Region, Service};
 
-pub(super) fn add_fencing(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
-    let mut on_hosts = script
+pub(super) fn add_fencing(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
+    let mut on_hosts = builder
         .blueprint
         .postgres
         .iter()
         .filter(|p| p.uses_patroni() && !p.on_kubernetes());
-    if on_hosts.any(|cluster| script.initial_role(cluster, lost) == Some(PostgresRole::Primary)) {
-        let step = script.manual_step(
+    if on_hosts.any(|cluster| builder.initial_role(cluster, lost) == Some(PostgresRole::Primary)) {
+        let step = builder.manual_step(
             StepKind::FenceHosts,
             format!("Stop the PostgreSQL hosts of {}", lost.region),
         );
-        script.add_step(step.note(
+        builder.add_step(step.note(
             "Power them off, or cut off their network. hagen does not watch them, so make sure that they stay off.",
         ));
     }
-    let clusters: Vec<_> = script
+    let clusters: Vec<_> = builder
         .blueprint
         .postgres_on_kubernetes()
-        .filter(|p| script.initial_role(p, lost).is_some())
+        .filter(|p| builder.initial_role(p, lost).is_some())
         .collect();
-    let returns = script.intent.rebuilds_in_place();
+    let returns = builder.intent.rebuilds_in_place();
     for cluster in clusters {
-        let here = script.database(cluster, lost);
+        let here = builder.database(cluster, lost);
         let mut step = RecoveryStep::new(
             here.step_id(StepKind::FenceTry),
             format!("Stop {}, if it can be reached", here.title()),
         )
         .at_site(lost);
         step.actions
-            .extend(script.suspend_command(lost, true).map(StepAction::Try));
+            .extend(builder.suspend_command(lost, true).map(StepAction::Try));
         let step = step
             .note("If the cluster does not answer, continue. Cut the region off at the provider as soon as you can.")
             .note(
@@ -63,19 +63,19 @@ pub(super) fn add_fencing(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite
                     "Pods on dead nodes stay Terminating. Power those nodes off at the provider, and approve."
                 }
             });
-        script.add_step(RecoveryStep {
+        builder.add_step(RecoveryStep {
             again: RepeatPolicy::Always,
             undo: Some(here.fence_command(false)),
             ..step.with_mark(Mark::Stops)
         });
     }
-    stop_workloads(script, lost);
-    if super::managed::first_promotion(script).is_some() {
-        let step = script.manual_step(
+    stop_workloads(builder, lost);
+    if super::managed::first_promotion(builder).is_some() {
+        let step = builder.manual_step(
             StepKind::FenceProvided,
             format!("Stop the writes to the databases of {}", lost.region),
         );
-        script.add_step(step.note(
+        builder.add_step(step.note(
             "hagen cannot stop a provider's primary. Stop whatever still writes to it, or cut that off, as far as \
              you can reach it.",
         ));
@@ -83,8 +83,8 @@ pub(super) fn add_fencing(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite
 }
 
 /// Jobs must not run in two regions, and services must not write to a provider's old primary.
-fn stop_workloads(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
-    let blueprint = script.blueprint;
+fn stop_workloads(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
+    let blueprint = builder.blueprint;
     let Some(region) = blueprint.region(&lost.region) else {
         return;
     };
@@ -102,14 +102,14 @@ fn stop_workloads(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
         )
         .note("Pods get their grace period to end. Runs of jobs that have not succeeded are deleted.")
         .after([workloads.check_stopped(blueprint.spec.metadata.epoch)])
-        .superseded_by([if script.intent.rebuilds_in_place() {
+        .superseded_by([if builder.intent.rebuilds_in_place() {
             StepKind::NewBase
         } else {
             StepKind::FenceEnd
         }])
         .cause("A GitOps tool or another controller may start them again. Stop that, or cut the region off.");
     step.actions.extend(
-        script
+        builder
             .suspend_command(lost, true)
             .into_iter()
             .chain(commands)
@@ -119,15 +119,15 @@ fn stop_workloads(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
         .start_commands()
         .into_iter()
         .fold(step, RecoveryStep::with_undo);
-    script.add_step(RecoveryStep {
+    builder.add_step(RecoveryStep {
         again: RepeatPolicy::Always,
         ..step.non_blocking()
     });
 }
 
 /// Puts the stopped region into git. That cannot come before the promotion, because the stage also changes the roles.
-pub(super) fn publish_fence(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
-    let Some(tool) = script
+pub(super) fn publish_fence(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
+    let Some(tool) = builder
         .blueprint
         .spec
         .operations
@@ -138,8 +138,8 @@ pub(super) fn publish_fence(script: &mut ProcedureBuilder<'_>, lost: &RecoverySi
         return;
     };
     let region = &lost.region;
-    let stage = script.first_stage();
-    let step = script
+    let stage = builder.first_stage();
+    let step = builder
         .manual_step(
             StepKind::GitFence,
             format!(
@@ -155,25 +155,25 @@ pub(super) fn publish_fence(script: &mut ProcedureBuilder<'_>, lost: &RecoverySi
         .with_action(StepAction::Publish(stage))
         .after(gitops::check_merged(tool, stage))
         .superseded_by([StepKind::OldOpen, StepKind::NewBase, StepKind::GitMerge]);
-    script.add_step(step.non_blocking());
+    builder.add_step(step.non_blocking());
 }
 
 /// Returns the step that waits for the pods of a new region. `apply` is that step, unless the region is rebuilt in
 /// place and has workloads that no apply starts, because their objects do not set what the fence has changed.
 pub(super) fn lift_fence(
-    script: &mut ProcedureBuilder<'_>,
+    builder: &mut ProcedureBuilder<'_>,
     apply: RecoveryStep,
     site: &RecoverySite,
     region: &Region,
 ) -> RecoveryStep {
-    let blueprint = script.inputs.joining.unwrap_or(script.plan).blueprint;
+    let blueprint = builder.inputs.joining.unwrap_or(builder.plan).blueprint;
     let stays_stopped = |service: &Service| service.autoscaled(region) || service.spec.adopted.is_some();
     let workloads = SiteWorkloads::new(blueprint, region, site, stays_stopped);
     let commands = workloads.start_commands();
-    if commands.is_empty() || !script.intent.reuses_name(script.blueprint) {
+    if commands.is_empty() || !builder.intent.reuses_name(builder.blueprint) {
         return apply;
     }
-    script.add_step(apply.with_estimate(times::pod_start_time(1)));
+    builder.add_step(apply.with_estimate(times::pod_start_time(1)));
     let step = RecoveryStep::new(
         StepKind::FenceLift,
         format!("Start the stopped workloads of {} again", site.region),

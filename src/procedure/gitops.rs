@@ -1,32 +1,32 @@
 //! Suspends the GitOps tool at the start of a recovery and resumes it at the end.
 
+use super::builder::ProcedureBuilder;
 use super::call::{CommandCall, Expect, StepCheck};
 use super::intent::RecoveryStage;
-use super::script::ProcedureBuilder;
 use super::site::{RecoverySite, SiteRole};
 use super::step::{RecoveryStep, StepAction};
 use super::step_id::StepKind;
 use crate::blueprint::raw::GitOps;
 
-fn live_clusters(script: &ProcedureBuilder<'_>) -> Vec<RecoverySite> {
-    script
+fn live_clusters(builder: &ProcedureBuilder<'_>) -> Vec<RecoverySite> {
+    builder
         .sites_with_roles(&[SiteRole::Primary, SiteRole::Living])
         .into_iter()
         .filter(|site| site.on_kubernetes)
         .collect()
 }
 
-pub(super) fn add_suspend_steps(script: &mut ProcedureBuilder<'_>) {
-    for site in live_clusters(script) {
+pub(super) fn add_suspend_steps(builder: &mut ProcedureBuilder<'_>) {
+    for site in live_clusters(builder) {
         let step = RecoveryStep::new(
             site.step_id(StepKind::GitopsHold),
             format!("Pause automatic deployments to {}", site.region),
         )
         .at_site(&site)
         .note("A GitOps tool would apply the previous tree again and undo the next steps.");
-        let step = match script.gitops_hold(&site) {
+        let step = match builder.gitops_hold(&site) {
             Some(hold) => {
-                let advice = match script.intent.restore {
+                let advice = match builder.intent.restore {
                     Some(_) => "If the tool's object is gone, create it suspended.",
                     None => "If the tool ran in the lost region, make sure that it stays off, and approve.",
                 };
@@ -34,7 +34,7 @@ pub(super) fn add_suspend_steps(script: &mut ProcedureBuilder<'_>) {
                     .with_command(hold.command(true))
                     .after([hold.check_held()])
                     .cause(advice);
-                if script
+                if builder
                     .find_site(SiteRole::Lost)
                     .is_some_and(|lost| lost.context == hold.hub.context)
                 {
@@ -66,8 +66,8 @@ pub(super) fn add_suspend_steps(script: &mut ProcedureBuilder<'_>) {
             }
         };
         // A failover does not wait for a third region.
-        script.add_step(RecoveryStep {
-            blocks: site.part == SiteRole::Primary || script.intent.lost.is_none(),
+        builder.add_step(RecoveryStep {
+            blocks: site.part == SiteRole::Primary || builder.intent.lost.is_none(),
             ..step
         });
     }
@@ -107,9 +107,9 @@ pub(crate) fn check_merged(gitops: &GitOps, stage: RecoveryStage) -> [StepCheck;
 }
 
 /// Makes the last stage the blueprint of the repository, and resumes the tool.
-pub(super) fn add_resume_steps(script: &mut ProcedureBuilder<'_>, stage: RecoveryStage) {
+pub(super) fn add_resume_steps(builder: &mut ProcedureBuilder<'_>, stage: RecoveryStage) {
     let name = stage.name();
-    let merge = script
+    let merge = builder
         .manual_step(
             StepKind::GitMerge,
             format!("Add overlays/{name}.yaml to your blueprint"),
@@ -119,29 +119,29 @@ pub(super) fn add_resume_steps(script: &mut ProcedureBuilder<'_>, stage: Recover
              blueprint's overlays, render and commit, because the clusters now refuse the previous tree. Then plan \
              again for the loss of each region."
         ));
-    let Some(gitops) = &script.blueprint.spec.operations.gitops else {
-        return script.add_step(merge);
+    let Some(gitops) = &builder.blueprint.spec.operations.gitops else {
+        return builder.add_step(merge);
     };
-    script.add_step(
+    builder.add_step(
         merge
             .with_action(StepAction::Publish(stage))
             .after(check_merged(gitops, stage)),
     );
-    for site in script
+    for site in builder
         .kubernetes_sites()
         .into_iter()
         .filter(|site| site.part != SiteRole::Lost)
     {
-        let Some(hold) = script.gitops_hold(&site) else {
+        let Some(hold) = builder.gitops_hold(&site) else {
             continue;
         };
-        let applied = script.stage_objects(&site, stage, None).check_applied().overrulable();
+        let applied = builder.stage_objects(&site, stage, None).check_applied().overrulable();
         let step = RecoveryStep::new(
             site.step_id(StepKind::GitopsRelease),
             format!("Resume automatic deployments to {}", site.region),
         );
         let step = step.note("The tool will undo what people have changed in the cluster and not in git.");
-        script.add_step(
+        builder.add_step(
             step.at_site(&site)
                 .before([applied])
                 .with_command(hold.command(false))

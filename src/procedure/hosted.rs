@@ -1,8 +1,8 @@
 //! The recovery of a system that has only Supabase and Vercel. People do most of it, because it needs their dashboards
 //! and new secrets. The steps are the sections of `runbooks/supabase-lost.md`, which prints the same commands.
 
+use super::builder::ProcedureBuilder;
 use super::call::{CommandCall, Expect};
-use super::script::ProcedureBuilder;
 use super::site::SiteRole;
 use super::step::{Mark, Mode, RecoveryStep};
 use super::step_id::StepKind;
@@ -82,9 +82,9 @@ fn maintenance_switches(blueprint: &Blueprint) -> Vec<(&Name, &Switch)> {
 }
 
 /// There is no stage that would give the services the replica of a lost bucket.
-fn switch_buckets(script: &mut ProcedureBuilder<'_>) {
-    let blueprint = script.blueprint;
-    let lost = script.blueprint.primary();
+fn switch_buckets(builder: &mut ProcedureBuilder<'_>) {
+    let blueprint = builder.blueprint;
+    let lost = builder.blueprint.primary();
     for (name, bucket) in blueprint
         .spec
         .storage
@@ -94,7 +94,7 @@ fn switch_buckets(script: &mut ProcedureBuilder<'_>) {
         let Some(replica) = &bucket.replica_bucket else {
             continue;
         };
-        let step = script
+        let step = builder
             .manual_step(
                 StepKind::Bucket.qualified(name),
                 format!("Give the services the bucket {replica}"),
@@ -102,7 +102,7 @@ fn switch_buckets(script: &mut ProcedureBuilder<'_>) {
             .note(format!(
                 "Change their variables before you deploy. See runbooks/bucket-{name}.md."
             ));
-        script.add_step(step.non_blocking());
+        builder.add_step(step.non_blocking());
     }
 }
 
@@ -110,56 +110,56 @@ fn section_note(number: u8) -> String {
     format!("Section {number} of runbooks/supabase-lost.md has the details.")
 }
 
-pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>) {
-    let blueprint = script.blueprint;
-    let Some(lost) = script.find_site(SiteRole::Lost) else {
+pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
+    let blueprint = builder.blueprint;
+    let Some(lost) = builder.find_site(SiteRole::Lost) else {
         return;
     };
-    let Some(new) = script.find_site(SiteRole::New) else {
+    let Some(new) = builder.find_site(SiteRole::New) else {
         return;
     };
     // Without a reserve or --as, people choose.
-    let region = if script.intent.rebuilds_in_place() {
+    let region = if builder.intent.rebuilds_in_place() {
         "REGION"
     } else {
         &new.region
     };
-    script.add_step(script.loss_decision(&lost.region).note(
+    builder.add_step(builder.loss_decision(&lost.region).note(
         "hagen cannot check whether the region is down: read the providers' status pages. If the region will be back \
          in time, waiting loses no data.",
     ));
-    turn_switches_on(script);
-    own::add_steps(script, OwnPhase::Fence);
-    declared::add_stop(script);
-    let copy = script.steps.len();
+    turn_switches_on(builder);
+    own::add_steps(builder, OwnPhase::Fence);
+    declared::add_stop(builder);
+    let copy = builder.steps.len();
     if replaces_project(blueprint) {
-        copy_project(script, region);
+        copy_project(builder, region);
     }
-    let copy = copy..script.steps.len();
-    own::add_steps(script, OwnPhase::Rebuild);
-    declared::add_takeovers(script);
-    own::add_promotions(script);
-    switch_buckets(script);
-    script.add_step(repoint_step(script));
-    own::add_steps(script, OwnPhase::Dns);
-    traffic::smoke_tests(script, &new)
+    let copy = copy..builder.steps.len();
+    own::add_steps(builder, OwnPhase::Rebuild);
+    declared::add_takeovers(builder);
+    own::add_promotions(builder);
+    switch_buckets(builder);
+    builder.add_step(repoint_step(builder));
+    own::add_steps(builder, OwnPhase::Dns);
+    traffic::smoke_tests(builder, &new)
         .into_iter()
-        .for_each(|test| script.add_step(test));
-    admit_clients(script);
-    declared::add_protection(script);
-    own::add_steps(script, OwnPhase::Finish);
+        .for_each(|test| builder.add_step(test));
+    admit_clients(builder);
+    declared::add_protection(builder);
+    own::add_steps(builder, OwnPhase::Finish);
     if !replaces_project(blueprint) {
-        return drill::add_result(script);
+        return drill::add_result(builder);
     }
-    let protect = script
+    let protect = builder
         .manual_step(StepKind::ProjectProtect, "Back up and watch the new project")
         .note(
             "Give the new project's secrets to your backup jobs and your monitoring. If the old project returns, keep \
              clients away.",
         );
-    script.add_step(protect.note(section_note(5)).with_mark(Mark::Redundant));
+    builder.add_step(protect.note(section_note(5)).with_mark(Mark::Redundant));
     // Everything but the copy concerns production.
-    for (_, step) in script
+    for (_, step) in builder
         .steps
         .iter_mut()
         .enumerate()
@@ -167,19 +167,19 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     {
         step.mode = Mode::Incident;
     }
-    drill::add_result(script);
-    let delete = script
+    drill::add_result(builder);
+    let delete = builder
         .manual_step(StepKind::ProjectDelete, "Delete the project that this drill created")
         .note("Until you delete it, only read from it, because its webhooks call the real receivers.");
-    script.add_step(RecoveryStep {
+    builder.add_step(RecoveryStep {
         mode: Mode::Drill,
         ..delete
     });
 }
 
-fn turn_switches_on(script: &mut ProcedureBuilder<'_>) {
+fn turn_switches_on(builder: &mut ProcedureBuilder<'_>) {
     let bash = |line: &str| CommandCall::of_user(&["bash", "-c", line]).with_timeout(60);
-    for (name, switch) in maintenance_switches(script.blueprint) {
+    for (name, switch) in maintenance_switches(builder.blueprint) {
         let is_on = bash(&switch.check).into_check(Expect::Passes, "the check of the switch ends with status 0");
         let mut step = RecoveryStep::new(StepKind::SwitchOn.qualified(name), format!("Turn on the switch {name}"))
             .with_command(bash(&switch.on))
@@ -189,29 +189,29 @@ fn turn_switches_on(script: &mut ProcedureBuilder<'_>) {
         if switch.takes.is_some() {
             step = step.with_estimate(Estimate::from_field(switch.takes, &path!["switches", name, "takes"]));
         }
-        script.add_step(RecoveryStep {
+        builder.add_step(RecoveryStep {
             undo: Some(bash(&switch.off)),
             ..step.non_blocking()
         });
     }
 }
 
-fn copy_project(script: &mut ProcedureBuilder<'_>, region: &str) {
-    let blueprint = script.blueprint;
-    let mut all = exports::all_exports(script.blueprint);
+fn copy_project(builder: &mut ProcedureBuilder<'_>, region: &str) {
+    let blueprint = builder.blueprint;
+    let mut all = exports::all_exports(builder.blueprint);
     all.retain(|export| {
         backup_locations(&blueprint.spec, export.to)
             .iter()
             .any(|it| !it.is_in(blueprint.primary()))
     });
-    let create = script
+    let create = builder
         .manual_step(StepKind::ProjectCreate, "Create an empty Supabase project")
         .note("Choose the compute, the disk and the extensions of the old one. Its reference is NEW in later steps.")
         .note(section_note(1))
         .by_hand(vec![creation_line(blueprint, region)]);
-    script.add_step(create.with_estimate(NEW_DATABASE.to_term(blueprint, &database_item(blueprint)).into()));
+    builder.add_step(create.with_estimate(NEW_DATABASE.to_term(blueprint, &database_item(blueprint)).into()));
     if let Some(cluster) = blueprint.supabase_database() {
-        let step = script.manual_step(
+        let step = builder.manual_step(
             StepKind::ProjectLoad,
             format!("Load the data of PostgreSQL {}", cluster.name),
         );
@@ -228,26 +228,26 @@ fn copy_project(script: &mut ProcedureBuilder<'_>, region: &str) {
             None => step.note("None of your own dumps survives the loss. Read the start of runbooks/supabase-lost.md."),
         };
         // A drill ends here, so this is its result.
-        script.add_step(step.with_mark(Mark::Serves));
+        builder.add_step(step.with_mark(Mark::Serves));
     }
     for export in all
         .iter()
         .filter(|export| matches!(export.subject, ExportSubject::Objects(..)))
     {
         let name = &export.item;
-        let step = script
+        let step = builder
             .manual_step(StepKind::Bucket.qualified(name), format!("Load {}", export.title()))
             .note("Export S3 keys of the new project as SUPABASE_S3_ACCESS_KEY and SUPABASE_S3_SECRET_KEY.")
             .by_hand(restore_lines(export, region))
             .with_estimate(BUCKET_RESTORE.to_term(blueprint, &format!("storage.{name}")).into());
-        script.add_step(step.non_blocking());
+        builder.add_step(step.non_blocking());
     }
 }
 
-fn repoint_step(script: &ProcedureBuilder<'_>) -> RecoveryStep {
-    let blueprint = script.blueprint;
+fn repoint_step(builder: &ProcedureBuilder<'_>) -> RecoveryStep {
+    let blueprint = builder.blueprint;
     let step = if replaces_project(blueprint) {
-        let step = script
+        let step = builder
             .manual_step(
                 StepKind::ProjectRepoint,
                 "Redo the settings that no dump holds, and point everything at the new project",
@@ -263,7 +263,7 @@ fn repoint_step(script: &ProcedureBuilder<'_>) -> RecoveryStep {
             Some(_) => "Follow \"Vercel is down\" in runbooks/vercel.md.",
             None => "The Supabase project is in another region. If it fails too, follow runbooks/supabase.md.",
         };
-        let step = script.manual_step(
+        let step = builder.manual_step(
             StepKind::FunctionsMove,
             "Make the functions run outside the lost region",
         );
@@ -272,22 +272,22 @@ fn repoint_step(script: &ProcedureBuilder<'_>) -> RecoveryStep {
     step.with_estimate(REPOINT.to_term(blueprint, &database_item(blueprint)).into())
 }
 
-fn admit_clients(script: &mut ProcedureBuilder<'_>) {
-    let lines: Vec<String> = maintenance_switches(script.blueprint)
+fn admit_clients(builder: &mut ProcedureBuilder<'_>) {
+    let lines: Vec<String> = maintenance_switches(builder.blueprint)
         .iter()
         .map(|(_, it)| it.off.clone())
         .collect();
     if !lines.is_empty() {
         // The check of a switch also fails when it cannot ask, so it does not show that the switch is off.
-        let step = script
+        let step = builder
             .manual_step(StepKind::SwitchOff, "Turn the switches off")
             .by_hand(lines);
-        script.add_step(
-            step.with_estimate(script.constant_time(INTERVENTION))
+        builder.add_step(
+            step.with_estimate(builder.constant_time(INTERVENTION))
                 .with_mark(Mark::Serves),
         );
     }
-    if let Some(url) = health_url(script.blueprint) {
+    if let Some(url) = health_url(builder.blueprint) {
         let request = CommandCall::curl(10, &["--output", "/dev/null", &url]);
         let step = RecoveryStep::new(StepKind::EdgeAnswers, "Check that the site answers")
             .after([request
@@ -295,6 +295,6 @@ fn admit_clients(script: &mut ProcedureBuilder<'_>) {
                 .check_once()
                 .overrulable()])
             .cause("A deployment keeps its old variables and its region until you redeploy: runbooks/vercel.md.");
-        script.add_step(step.with_mark(Mark::Serves));
+        builder.add_step(step.with_mark(Mark::Serves));
     }
 }

@@ -23,6 +23,7 @@ pub(crate) mod watched;
 
 mod archive;
 mod briefing;
+mod builder;
 mod clients;
 mod cnpg;
 mod credentials;
@@ -34,7 +35,6 @@ mod hold;
 mod own;
 mod planned;
 mod rebuild;
-mod script;
 mod serverless;
 mod takeover;
 mod traffic;
@@ -48,10 +48,10 @@ use crate::assess::derivation::Derivation;
 use crate::assess::{self, Estimate};
 use crate::blueprint::raw::GitOps;
 use crate::plan::Plan;
+pub(crate) use builder::Inputs;
+use builder::ProcedureBuilder;
 use call::StepCheck;
 use intent::Intent;
-pub(crate) use script::Inputs;
-use script::ProcedureBuilder;
 use site::RecoverySite;
 use step::{Mark, Mode, RecoveryStep};
 use step_id::StepKind;
@@ -94,10 +94,10 @@ impl Procedure {
     /// Derives the steps from the plan of the system as it runs before the recovery.
     pub(crate) fn new(plan: &Plan<'_>, intent: &Intent, inputs: &Inputs<'_>) -> Self {
         let blueprint = plan.blueprint;
-        let mut script = ProcedureBuilder::new(plan, intent, inputs);
+        let mut builder = ProcedureBuilder::new(plan, intent, inputs);
         match &intent.restore {
-            Some(target) => guided::add_steps(&mut script, target),
-            None => add_region_steps(&mut script),
+            Some(target) => guided::add_steps(&mut builder, target),
+            None => add_region_steps(&mut builder),
         }
         let targets = assess::region::region_loss_targets(blueprint);
         let notice = match &intent.lost {
@@ -113,17 +113,17 @@ impl Procedure {
             rto: targets.rto.map(|time| time.secs()),
             rpo: targets.rpo.map(|time| time.secs()),
             notice,
-            heals_itself: cloud_run::heals_itself(&script) && !declared::awaits_people(&script),
-            missing: briefing::project_warning(&script)
+            heals_itself: cloud_run::heals_itself(&builder) && !declared::awaits_people(&builder),
+            missing: briefing::project_warning(&builder)
                 .into_iter()
-                .chain(guided::context_warning(&script))
+                .chain(guided::context_warning(&builder))
                 .collect(),
             forecast: None,
             gitops: blueprint.spec.operations.gitops.clone(),
-            credentials: [credentials::credential_checks(&script), own::program_checks(&script)].concat(),
-            sites: script.kubernetes_sites(),
-            databases: watched::list_databases(&script),
-            steps: script.steps,
+            credentials: [credentials::credential_checks(&builder), own::program_checks(&builder)].concat(),
+            sites: builder.kubernetes_sites(),
+            databases: watched::list_databases(&builder),
+            steps: builder.steps,
         }
     }
 
@@ -210,22 +210,22 @@ impl Procedure {
     }
 }
 
-fn add_region_steps(script: &mut ProcedureBuilder<'_>) {
-    drill::add_announcement(script);
-    briefing::add_tell_step(script);
-    if script.blueprint.spec.is_serverless() {
-        serverless::add_steps(script);
-    } else if script.blueprint.is_all_hosted() {
-        hosted::add_steps(script);
+fn add_region_steps(builder: &mut ProcedureBuilder<'_>) {
+    drill::add_announcement(builder);
+    briefing::add_tell_step(builder);
+    if builder.blueprint.spec.is_serverless() {
+        serverless::add_steps(builder);
+    } else if builder.blueprint.is_all_hosted() {
+        hosted::add_steps(builder);
     } else {
-        if script.intent.lost.is_some() {
-            failover::add_steps(script);
+        if builder.intent.lost.is_some() {
+            failover::add_steps(builder);
         } else {
-            planned::add_steps(script);
+            planned::add_steps(builder);
         }
-        drill::add_result(script);
-        rebuild::add_steps(script);
-        traffic::add_steps(script);
+        drill::add_result(builder);
+        rebuild::add_steps(builder);
+        traffic::add_steps(builder);
     }
-    drill::add_end(script);
+    drill::add_end(builder);
 }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use super::builder::ProcedureBuilder;
 use super::call::{CommandCall, Expect, StepCheck};
-use super::script::ProcedureBuilder;
 use super::site::{RecoverySite, SiteRole};
 use super::step::{Mark, RecoveryStep, RepeatPolicy, StepAction};
 use super::step_id::{StepId, StepKind};
@@ -24,13 +24,13 @@ struct StepRegions {
 }
 
 impl StepRegions {
-    fn find(script: &ProcedureBuilder<'_>) -> Option<Self> {
+    fn find(builder: &ProcedureBuilder<'_>) -> Option<Self> {
         // In a planned move, the former primary region is the first of the living ones.
-        let from = script
+        let from = builder
             .find_site(SiteRole::Lost)
-            .or_else(|| script.find_site(SiteRole::Living))?;
-        let new = script.find_site(SiteRole::New);
-        let to = script.find_site(SiteRole::Primary).or_else(|| new.clone())?;
+            .or_else(|| builder.find_site(SiteRole::Living))?;
+        let new = builder.find_site(SiteRole::New);
+        let to = builder.find_site(SiteRole::Primary).or_else(|| new.clone())?;
         Some(Self {
             from,
             new: new.unwrap_or_else(|| to.clone()),
@@ -39,12 +39,12 @@ impl StepRegions {
     }
 
     /// One for each time that a step runs. A move to a reserve on Cloud Run leaves every running region.
-    fn list(script: &ProcedureBuilder<'_>, phase: OwnPhase) -> Vec<Self> {
-        let blueprint = script.blueprint;
-        let Some(regions) = Self::find(script) else {
+    fn list(builder: &ProcedureBuilder<'_>, phase: OwnPhase) -> Vec<Self> {
+        let blueprint = builder.blueprint;
+        let Some(regions) = Self::find(builder) else {
             return Vec::new();
         };
-        if !blueprint.spec.is_serverless() || script.intent.to.is_some() {
+        if !blueprint.spec.is_serverless() || builder.intent.to.is_some() {
             return vec![regions];
         }
         let is_left = |region: &&Region| region.is_primary() || matches!(phase, OwnPhase::Fence | OwnPhase::Dns);
@@ -90,8 +90,8 @@ impl StepRegions {
     }
 }
 
-pub(super) fn has_steps(script: &ProcedureBuilder<'_>, phase: OwnPhase) -> bool {
-    script
+pub(super) fn has_steps(builder: &ProcedureBuilder<'_>, phase: OwnPhase) -> bool {
+    builder
         .blueprint
         .spec
         .operations
@@ -101,8 +101,8 @@ pub(super) fn has_steps(script: &ProcedureBuilder<'_>, phase: OwnPhase) -> bool 
         .any(|step| step.phase == phase)
 }
 
-pub(super) fn fence_ids(script: &ProcedureBuilder<'_>) -> Vec<StepId> {
-    let fences = script
+pub(super) fn fence_ids(builder: &ProcedureBuilder<'_>) -> Vec<StepId> {
+    let fences = builder
         .blueprint
         .spec
         .operations
@@ -114,9 +114,9 @@ pub(super) fn fence_ids(script: &ProcedureBuilder<'_>) -> Vec<StepId> {
 }
 
 /// Adds the steps of one phase, in the order of the blueprint.
-pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, phase: OwnPhase) {
-    let blueprint = script.blueprint;
-    let all = StepRegions::list(script, phase);
+pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>, phase: OwnPhase) {
+    let blueprint = builder.blueprint;
+    let all = StepRegions::list(builder, phase);
     for (index, own) in blueprint
         .spec
         .operations
@@ -133,10 +133,10 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, phase: OwnPhase) {
             } else {
                 own.name.to_string()
             };
-            let step = own_step(script, own, &name, regions);
-            script.add_step(step.with_estimate(Estimate::from_field(Some(own.timeout), &field)));
+            let step = own_step(builder, own, &name, regions);
+            builder.add_step(step.with_estimate(Estimate::from_field(Some(own.timeout), &field)));
             // Other steps get twice their expected time. This limit is the user's.
-            if let Some(step) = script.steps.last_mut() {
+            if let Some(step) = builder.steps.last_mut() {
                 step.limit = own.timeout.secs();
             }
         }
@@ -144,20 +144,20 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, phase: OwnPhase) {
 }
 
 /// Adds the promotions if another region becomes primary. Unless a step has stopped the former writers, people do.
-pub(super) fn add_promotions(script: &mut ProcedureBuilder<'_>) {
-    if !script.moves_primary() || !has_steps(script, OwnPhase::Promote) {
+pub(super) fn add_promotions(builder: &mut ProcedureBuilder<'_>) {
+    if !builder.moves_primary() || !has_steps(builder, OwnPhase::Promote) {
         return;
     }
-    let (stop, name) = match script.intent.lost {
+    let (stop, name) = match builder.intent.lost {
         Some(_) => (OwnPhase::Fence, "fence"),
         None => (OwnPhase::Demote, "demote"),
     };
-    if !has_steps(script, stop) {
+    if !has_steps(builder, stop) {
         let title = format!(
             "Stop the writes to your own stores in {}",
-            script.blueprint.primary().name
+            builder.blueprint.primary().name
         );
-        let step = script
+        let step = builder
             .manual_step(StepKind::StoresStop, title)
             .note(
                 "Your steps of the phase promote come next and promote the copies of these stores, and two stores \
@@ -166,12 +166,12 @@ pub(super) fn add_promotions(script: &mut ProcedureBuilder<'_>) {
             .note(format!(
                 "A step of the phase {name} in operations.recovery.steps would replace this one."
             ));
-        script.add_step(step.with_estimate(script.constant_time(constants::INTERVENTION)));
+        builder.add_step(step.with_estimate(builder.constant_time(constants::INTERVENTION)));
     }
-    add_steps(script, OwnPhase::Promote);
+    add_steps(builder, OwnPhase::Promote);
 }
 
-fn own_step(script: &ProcedureBuilder<'_>, own: &OwnStep, name: &str, regions: &StepRegions) -> RecoveryStep {
+fn own_step(builder: &ProcedureBuilder<'_>, own: &OwnStep, name: &str, regions: &StepRegions) -> RecoveryStep {
     let from = &regions.from.region;
     let to = &regions.to.region;
     let seconds = own.timeout.secs();
@@ -197,7 +197,7 @@ fn own_step(script: &ProcedureBuilder<'_>, own: &OwnStep, name: &str, regions: &
                 call,
             )
             .cause("If you do this step in another way, use hagen recover skip. You may then overrule the check."),
-        None => script
+        None => builder
             .manual_step(id, title)
             .note("This step has no command, so do it by hand. hagen waits until its check passes."),
     };
@@ -258,8 +258,8 @@ fn started_programs(call: &CommandCall) -> impl Iterator<Item = &str> {
 }
 
 /// A dry run cannot try the team's commands, so it makes sure that their programs exist.
-pub(super) fn program_checks(script: &ProcedureBuilder<'_>) -> Vec<StepCheck> {
-    let calls = script
+pub(super) fn program_checks(builder: &ProcedureBuilder<'_>) -> Vec<StepCheck> {
+    let calls = builder
         .steps
         .iter()
         .flat_map(RecoveryStep::calls)

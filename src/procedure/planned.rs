@@ -1,10 +1,10 @@
 //! A planned move of the primary. The old one becomes a standby first, so no row is lost and nothing is copied again.
 
+use super::builder::ProcedureBuilder;
 use super::call::Expect;
 use super::database::SiteDatabase;
 use super::database::cnpg::CnpgDatabase;
 use super::intent::RecoveryStage;
-use super::script::ProcedureBuilder;
 use super::site::{RecoverySite, SiteRole};
 use super::step::{Mark, RecoveryStep, RepeatPolicy, StepAction};
 use super::step_id::StepKind;
@@ -13,19 +13,19 @@ use crate::assess::region as times;
 use crate::blueprint::raw::OwnPhase;
 use crate::blueprint::{PostgresRuntime, names};
 
-pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
-    let blueprint = script.blueprint;
+pub(crate) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
+    let blueprint = builder.blueprint;
     // The primary region is the first of the live ones.
-    let Some(site) = script.find_site(SiteRole::Primary) else {
+    let Some(site) = builder.find_site(SiteRole::Primary) else {
         return;
     };
-    let Some(home) = script.find_site(SiteRole::Living) else {
+    let Some(home) = builder.find_site(SiteRole::Living) else {
         return;
     };
-    let clusters = script.standby_clusters(&site);
+    let clusters = builder.standby_clusters(&site);
     let pairs: Vec<_> = clusters
         .iter()
-        .map(|c| (script.database(c, &home), script.database(c, &site)))
+        .map(|c| (builder.database(c, &home), builder.database(c, &site)))
         .collect();
     for &(old, new) in &pairs {
         let step = RecoveryStep::new(
@@ -34,28 +34,28 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
         )
         .at_site(&site);
         let step = step.after([old.check_writer(), new.check_follows(old), new.has_caught_up(old)]);
-        script.add_step(
+        builder.add_step(
             step.superseded_by([new.step_id(StepKind::PgDemote)])
                 .cause_with_command("Repair the replication first.", new.logs_command()),
         );
     }
-    let decide = script.manual_step(StepKind::DecideMove, format!("Move the primary to {}?", site.region));
+    let decide = builder.manual_step(StepKind::DecideMove, format!("Move the primary to {}?", site.region));
     let decide = decide
         .note("Writes fail from the step pg.demote until the pools connect to the new primary. Clients must retry.")
         .note("Tell people about that pause before you approve.");
-    script.add_step(RecoveryStep {
+    builder.add_step(RecoveryStep {
         confirm: Some(site.region.clone()),
         ..decide
     });
-    gitops::add_suspend_steps(script);
+    gitops::add_suspend_steps(builder);
     for &(old, new) in &pairs {
-        takeover::keep_wal(script, new);
+        takeover::keep_wal(builder, new);
         if old.cluster.has_router() {
-            script.add_step(router_step(script, old, new));
+            builder.add_step(router_step(builder, old, new));
         }
     }
-    own::add_steps(script, OwnPhase::Demote);
-    declared::add_stop(script);
+    own::add_steps(builder, OwnPhase::Demote);
+    declared::add_stop(builder);
     for &(old, new) in &pairs {
         let step = RecoveryStep::new(
             old.step_id(StepKind::PgDemote),
@@ -81,7 +81,7 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
             ),
         };
         let undo = Some(old.promote_command());
-        script.add_step(RecoveryStep {
+        builder.add_step(RecoveryStep {
             again: RepeatPolicy::Once,
             undo: undo.clone(),
             ..step.with_mark(Mark::Stops)
@@ -96,7 +96,7 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
             PostgresRuntime::Patroni | PostgresRuntime::External => times::restart_time(old.cluster),
         };
         let step = step.after([new.has_caught_up(old)]).with_estimate(wait);
-        script.add_step(RecoveryStep {
+        builder.add_step(RecoveryStep {
             undo,
             ..step.superseded_by([new.step_id(StepKind::PgPromote)])
         });
@@ -107,7 +107,7 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
             .as_cnpg()
             .map_or_else(|| new.promote_command(), |own| own.promotion_after(CnpgDatabase(old)));
         let guards = [old.check_standby(old.member_count()), new.has_caught_up(old)];
-        script.add_step(takeover::promotion_step(
+        builder.add_step(takeover::promotion_step(
             new,
             promotion,
             guards.into_iter().chain(old.as_cnpg().map(CnpgDatabase::has_token)),
@@ -118,54 +118,54 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
         .iter()
         .filter(|cluster| clusters.iter().all(|moved| moved.name != cluster.name))
     {
-        if super::managed::promote_postgres(script, script.database(cluster, &site)) {
+        if super::managed::promote_postgres(builder, builder.database(cluster, &site)) {
             continue;
         }
-        let step = takeover::promote_by_hand(script, script.database(cluster, &site));
-        script.add_step(
+        let step = takeover::promote_by_hand(builder, builder.database(cluster, &site));
+        builder.add_step(
             step.note("To lose nothing, stop the old primary cleanly and wait until this region has all its writes."),
         );
     }
-    super::managed::promote_other_stores(script, &site);
-    declared::add_takeovers(script);
-    volumes::add_steps(script, &site);
-    own::add_promotions(script);
-    takeover::redirect_clients(script, &site);
+    super::managed::promote_other_stores(builder, &site);
+    declared::add_takeovers(builder);
+    volumes::add_steps(builder, &site);
+    own::add_promotions(builder);
+    takeover::redirect_clients(builder, &site);
     for &(old, _) in pairs.iter().filter(|(old, _)| !old.cluster.uses_cnpg()) {
         let readers = old.cluster.spec.cross_region.iter().flat_map(|cross| &cross.to);
-        script.add_step(takeover::drop_slots(
+        builder.add_step(takeover::drop_slots(
             old,
             &readers.map(|region| names::standby_slot(region)).collect::<Vec<_>>(),
         ));
     }
-    finish_move(script, &site, &home);
+    finish_move(builder, &site, &home);
 }
 
 /// Moves the public names, and leaves both regions to the tree again.
-fn finish_move(script: &mut ProcedureBuilder<'_>, site: &RecoverySite, home: &RecoverySite) {
-    takeover::start_backups(script, site);
-    traffic::smoke_tests(script, site)
+fn finish_move(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite, home: &RecoverySite) {
+    takeover::start_backups(builder, site);
+    traffic::smoke_tests(builder, site)
         .into_iter()
-        .for_each(|test| script.add_step(test));
-    takeover::public_names(script, site);
-    clients::add_steps(script, site);
-    if takeover::stops_services_last(script) {
-        takeover::repoint_other_regions(script, site);
+        .for_each(|test| builder.add_step(test));
+    takeover::public_names(builder, site);
+    clients::add_steps(builder, site);
+    if takeover::stops_services_last(builder) {
+        takeover::repoint_other_regions(builder, site);
     }
-    takeover::release_roles(script, site);
-    takeover::release_roles(script, home);
-    own::add_steps(script, OwnPhase::Finish);
+    takeover::release_roles(builder, site);
+    takeover::release_roles(builder, home);
+    own::add_steps(builder, OwnPhase::Finish);
 }
 
 /// A primary's router drops a leader that stops writing, and with it the last WAL. A standby's router does not.
-fn router_step(script: &ProcedureBuilder<'_>, old: SiteDatabase<'_>, new: SiteDatabase<'_>) -> RecoveryStep {
+fn router_step(builder: &ProcedureBuilder<'_>, old: SiteDatabase<'_>, new: SiteDatabase<'_>) -> RecoveryStep {
     let labels = format!(
         "{}={},{}=router",
         names::INSTANCE,
         old.cluster.object(),
         names::COMPONENT
     );
-    let router = script.stage_objects(old.site, RecoveryStage::Moved, Some(&labels));
+    let router = builder.stage_objects(old.site, RecoveryStage::Moved, Some(&labels));
     // With a later epoch, the router would refuse the deployed tree after an abort.
     let applied = router.change_command(&["--keep-epoch", "--check"]);
     let applied = applied

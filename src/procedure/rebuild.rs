@@ -1,11 +1,11 @@
 //! The second phase: people provide a cluster, and the machine builds the region in it, wave by wave.
 
+use super::builder::ProcedureBuilder;
 use super::call::{Expect, StepCheck};
 use super::cnpg;
 use super::database::SiteDatabase;
 use super::database::cnpg::CnpgDatabase;
 use super::intent::RecoveryStage;
-use super::script::ProcedureBuilder;
 use super::site::{RecoverySite, SiteRole, jsonpath_per_item};
 use super::step::{Mark, Phase, RecoveryStep};
 use super::step_id::StepKind;
@@ -18,14 +18,14 @@ use crate::blueprint::{Postgres, names};
 use crate::path;
 use crate::plan::{Kind, Layer, Maker, RegionPlan};
 
-pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
-    script.phase = Phase::Rebuild;
-    let Some(site) = script.find_site(SiteRole::New) else {
+pub(crate) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
+    builder.phase = Phase::Rebuild;
+    let Some(site) = builder.find_site(SiteRole::New) else {
         return;
     };
-    let Some(model) = script.new_region() else { return };
-    let blueprint = script.blueprint;
-    let primary = script.find_site(SiteRole::Primary);
+    let Some(model) = builder.new_region() else { return };
+    let blueprint = builder.blueprint;
+    let primary = builder.find_site(SiteRole::Primary);
     let clusters: Vec<&Postgres> = blueprint
         .postgres
         .iter()
@@ -38,24 +38,24 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     let (streamed, others): (Vec<&Postgres>, Vec<&Postgres>) = clusters.into_iter().partition(streams);
     let pair = |cluster| {
         Some((
-            script.database(cluster, &site),
-            script.database(cluster, primary.as_ref()?),
+            builder.database(cluster, &site),
+            builder.database(cluster, primary.as_ref()?),
         ))
     };
     let pairs: Vec<_> = streamed.into_iter().filter_map(pair).collect();
-    add_prerequisite_steps(script, &site, model);
+    add_prerequisite_steps(builder, &site, model);
     for &(_, source) in pairs.iter().filter(|(here, _)| !here.cluster.uses_cnpg()) {
-        script.add_step(
+        builder.add_step(
             takeover::create_slots(StepKind::PgSlot, source, &[&site.region]).before([source.check_writer()]),
         );
     }
-    admit_new_region(script, &site);
+    admit_new_region(builder, &site);
     for source in pairs.iter().filter_map(|(_, source)| source.as_cnpg()) {
-        new_archive(script, source);
+        new_archive(builder, source);
     }
     if site.on_kubernetes {
-        script.add_step(waves::base_wave(
-            script,
+        builder.add_step(waves::base_wave(
+            builder,
             StepKind::NewBase,
             &site,
             model,
@@ -63,20 +63,20 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
         ));
     }
     for &(here, source) in &pairs {
-        add_seed_steps(script, here, source);
+        add_seed_steps(builder, here, source);
     }
     // Without a running member, the last wave would start an empty primary.
     let filled = others
         .iter()
         .filter(|p| p.on_kubernetes() && (primary.is_some() || p.spec.backup.is_some()));
     let filled: Vec<StepCheck> = filled
-        .map(|cluster| script.database(cluster, &site).check_writer())
+        .map(|cluster| builder.database(cluster, &site).check_writer())
         .collect();
     for cluster in others {
-        let here = script.database(cluster, &site);
+        let here = builder.database(cluster, &site);
         if primary.is_none() && restore::restores_itself(cluster) {
-            restore::add_source_step(script, here);
-            script.add_step(restore::restore_step(script, here).with_mark(Mark::Redundant));
+            restore::add_source_step(builder, here);
+            builder.add_step(restore::restore_step(builder, here).with_mark(Mark::Redundant));
             continue;
         }
         let region = &site.region;
@@ -92,14 +92,14 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
                 "It has no backup and no other region, so ALL ITS DATA IS LOST. Approve to start it empty.".to_owned()
             }
         };
-        let step = script
+        let step = builder
             .manual_step(
                 here.step_id(StepKind::PgSeed),
                 format!("Load the data into {}", here.title()),
             )
             .with_mark(Mark::Redundant);
-        let step = script.with_restore_time(step, here.cluster);
-        script.add_step(
+        let step = builder.with_restore_time(step, here.cluster);
+        builder.add_step(
             step.note(what)
                 .note("Send no clients there before that, or they write into an empty database."),
         );
@@ -109,21 +109,21 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
         .iter()
         .filter(|p| primary.is_none() && !runs_store(model, "postgres", &p.name))
     {
-        script.add_step(takeover::promote_by_hand(script, script.database(cluster, &site)));
+        builder.add_step(takeover::promote_by_hand(builder, builder.database(cluster, &site)));
     }
-    super::managed::in_new_region(script, &site);
-    own::add_steps(script, OwnPhase::Rebuild);
+    super::managed::in_new_region(builder, &site);
+    own::add_steps(builder, OwnPhase::Rebuild);
     if primary.is_none() {
-        declared::add_takeovers(script);
-        volumes::add_steps(script, &site);
-        own::add_promotions(script);
+        declared::add_takeovers(builder);
+        volumes::add_steps(builder, &site);
+        own::add_promotions(builder);
     }
     for store in blueprint
         .redis
         .iter()
         .filter(|store| runs_store(model, "redis", &store.name))
     {
-        waves::add_redis_steps(script, &site, store, RecoveryStage::Joining);
+        waves::add_redis_steps(builder, &site, store, RecoveryStage::Joining);
     }
     if site.on_kubernetes {
         let step = RecoveryStep::new(
@@ -139,21 +139,21 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
             .collect();
         let pools: Vec<StepCheck> = cnpg
             .iter()
-            .filter_map(|p| script.database(p, &site).pool_is_available())
+            .filter_map(|p| builder.database(p, &site).pool_is_available())
             .collect();
         let deployed = model
             .components
             .iter()
             .filter(|part| matches!(part.id.kind, Kind::Service | Kind::Pool | Kind::Router));
         let runs = deployed.count() > pools.len();
-        let step = script.with_apply(step, &site, RecoveryStage::Joining, None);
-        let step = fencing::lift_fence(script, step, &site, model.region);
+        let step = builder.with_apply(step, &site, RecoveryStage::Joining, None);
+        let step = fencing::lift_fence(builder, step, &site, model.region);
         let step =
             step.after(runs.then(|| site.check_available("router,pool,service", "every router, pool and service has")));
         let pooled = pairs
             .iter()
             .filter(|(here, _)| here.cluster.has_pool() || here.cluster.uses_cnpg());
-        script.add_step(
+        builder.add_step(
             step.after(pools)
                 .after(pooled.map(|(here, source)| here.accepts_clients(&source.site.region)))
                 .with_estimate(times::pod_start_time(1).then(times::scale_up_time(blueprint, &site.region)))
@@ -164,7 +164,7 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
                 }),
         );
     }
-    takeover::start_backups(script, &site);
+    takeover::start_backups(builder, &site);
 }
 
 /// Whether the tree makes anything of a data store in a region.
@@ -175,8 +175,8 @@ fn runs_store(model: &RegionPlan<'_>, section: &str, name: &str) -> bool {
 }
 
 /// Adds the manual provisioning steps. They do not block each other, so one run reports everything that is missing.
-fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite, model: &RegionPlan<'_>) {
-    let mut name = script.clerical_step(
+fn add_prerequisite_steps(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite, model: &RegionPlan<'_>) {
+    let mut name = builder.clerical_step(
         StepKind::NewName,
         format!("Review the blueprint of {}", site.region),
         BLUEPRINT_REVIEW,
@@ -185,19 +185,19 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
         "Read overlays/joining.yaml. To correct a value, write it into an overlay and plan again with --with FILE.",
     );
     name.notes
-        .extend(script.inputs.guessed.iter().map(|guess| format!("Guessed: {guess}")));
-    script.add_step(name);
-    let infra = script
+        .extend(builder.inputs.guessed.iter().map(|guess| format!("Guessed: {guess}")));
+    builder.add_step(name);
+    let infra = builder
         .manual_step(
             StepKind::NewInfra,
             format!("Provide the machines and the network of {}", site.region),
         )
         .at_site(site);
     if !site.on_kubernetes {
-        return script.add_step(infra.note("joining/README.md lists the hosts and what they need."));
+        return builder.add_step(infra.note("joining/README.md lists the hosts and what they need."));
     }
     let listed = |mut step: RecoveryStep, layer: Layer| {
-        match script.inputs.joining {
+        match builder.inputs.joining {
             Some(plan) => step.notes.extend(
                 plan.prerequisites
                     .iter()
@@ -214,7 +214,7 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
         "Provide a Kubernetes cluster with the context {}.",
         site.context
     ));
-    let is_replicated = script
+    let is_replicated = builder
         .blueprint
         .spec
         .backup
@@ -226,7 +226,7 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
         infra
     };
     let infra = listed(infra, Layer::Infrastructure).after([site.has_nodes()]);
-    let is_autoscaled = script
+    let is_autoscaled = builder
         .blueprint
         .services
         .iter()
@@ -235,7 +235,7 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
         .kubectl(&["get", "--raw=/apis/metrics.k8s.io/v1beta1"])
         .into_check(Expect::Succeeds, "metrics-server answers");
     let operators = listed(
-        script.clerical_step(
+        builder.clerical_step(
             StepKind::NewOperators,
             format!("Install the operators in {}", site.region),
             OPERATOR_INSTALL,
@@ -243,9 +243,9 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
         Layer::Cluster,
     )
     .after([waves::check_apis(site, RecoveryStage::Joining)])
-    .after(storage_classes(script, site))
+    .after(storage_classes(builder, site))
     .after(is_autoscaled.then(|| metrics.check_once().overrulable()));
-    let operators = match script.suspend_command(site, true) {
+    let operators = match builder.suspend_command(site, true) {
         Some(_) => operators.note(
             "Suspend the GitOps object of this region, or create it suspended. hagen resumes it once the data is \
              there.",
@@ -253,12 +253,12 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
         None => operators,
     };
     let made = check_secrets(site, model, Maker::People).map(|check| {
-        let step = script.clerical_step(
+        let step = builder.clerical_step(
             StepKind::NewSecrets,
             format!("Create the Secrets in {}", site.region),
             SECRET_CREATION,
         );
-        let values = match script.blueprint.supabase_database() {
+        let values = match builder.blueprint.supabase_database() {
             Some(_) => "Use the password and the keys of the Supabase project that the blueprint names now.",
             None => "Passwords must equal those of the other regions.",
         };
@@ -277,30 +277,30 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
     .after([waves::has_no_volumes(site, &claims)])
     .superseded_by([StepKind::NewBase])
     .cause(
-        if script.blueprint.postgres_in_pods().next().is_none() && script.blueprint.cnpg_clusters().next().is_some() {
+        if builder.blueprint.postgres_in_pods().next().is_none() && builder.blueprint.cnpg_clusters().next().is_some() {
             "Old data, or a tree with a renamed region, starts a second primary. Send no clients there."
         } else {
             "Old data, or a tree with a renamed region, starts a second primary. Send no clients there. Follow \
              \"Start over, with the old volumes kept\" on the cluster's page in joining/."
         },
     );
-    let blueprint = script.blueprint;
+    let blueprint = builder.blueprint;
     for (advice, delete) in blueprint
         .cnpg_clusters()
-        .map(|p| CnpgDatabase(script.database(p, site)).start_over())
+        .map(|p| CnpgDatabase(builder.database(p, site)).start_over())
     {
         ready = ready.cause_with_command(advice, delete);
     }
     for step in [infra, operators].into_iter().chain(made) {
         ready.needs.push(step.id.clone());
-        script.add_step(step.non_blocking());
+        builder.add_step(step.non_blocking());
     }
-    script.add_step(RecoveryStep { strict: true, ..ready });
+    builder.add_step(RecoveryStep { strict: true, ..ready });
 }
 
 /// Lets the living regions know the new one.
-fn admit_new_region(script: &mut ProcedureBuilder<'_>, new: &RecoverySite) {
-    for site in script
+fn admit_new_region(builder: &mut ProcedureBuilder<'_>, new: &RecoverySite) {
+    for site in builder
         .sites_with_roles(&[SiteRole::Primary, SiteRole::Living])
         .iter()
         .filter(|site| site.on_kubernetes)
@@ -311,18 +311,18 @@ fn admit_new_region(script: &mut ProcedureBuilder<'_>, new: &RecoverySite) {
         );
         if site.part == SiteRole::Primary {
             step = step.before(
-                script
+                builder
                     .blueprint
                     .postgres_on_kubernetes()
-                    .map(|p| script.database(p, site).check_writer()),
+                    .map(|p| builder.database(p, site).check_writer()),
             );
         } else {
             step.needs.push(StepKind::PgFollow.qualified(&site.region));
         }
-        let step = script
+        let step = builder
             .with_apply(step, site, RecoveryStage::Joining, None)
             .with_estimate(times::pod_start_time(1));
-        script.add_step(RecoveryStep {
+        builder.add_step(RecoveryStep {
             blocks: site.part == SiteRole::Primary,
             ..step
         });
@@ -330,22 +330,22 @@ fn admit_new_region(script: &mut ProcedureBuilder<'_>, new: &RecoverySite) {
 }
 
 /// A region that had its name before cannot archive into its old directory, so all regions begin the next generation.
-fn new_archive(script: &mut ProcedureBuilder<'_>, source: CnpgDatabase<'_>) {
-    if !script.intent.reuses_name(script.blueprint) {
+fn new_archive(builder: &mut ProcedureBuilder<'_>, source: CnpgDatabase<'_>) {
+    if !builder.intent.reuses_name(builder.blueprint) {
         return;
     }
     let ids = (StepKind::PgRebase, StepKind::PgRebased);
-    if let Some(step) = cnpg::start_backup_step(script, source, ids.0, RecoveryStage::Joining) {
+    if let Some(step) = cnpg::start_backup_step(builder, source, ids.0, RecoveryStage::Joining) {
         let why = "From the stage \"joining\" on, WAL is archived to a new path. Until this backup ends, you can \
                    restore only from the previous path.";
-        script.add_step(step.note(why).superseded_by([source.0.step_id(ids.1)]));
+        builder.add_step(step.note(why).superseded_by([source.0.step_id(ids.1)]));
     }
-    if let Some(step) = cnpg::await_backup_step(script, source, ids, RecoveryStage::Joining) {
-        script.add_step(step);
+    if let Some(step) = cnpg::await_backup_step(builder, source, ids, RecoveryStage::Joining) {
+        builder.add_step(step);
     }
 }
 
-fn add_seed_steps(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, source: SiteDatabase<'_>) {
+fn add_seed_steps(builder: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, source: SiteDatabase<'_>) {
     let site = here.site;
     let cluster = here.cluster;
     let labels = waves::database_selector(cluster);
@@ -366,11 +366,11 @@ fn add_seed_steps(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, sou
         ),
         here.logs_command(),
     );
-    let mut step = script
+    let mut step = builder
         .with_apply(step, site, RecoveryStage::Joining, Some(&labels))
         .after([here.check_follows(source)]);
     step.progress.insert(0, source.copy_progress());
-    script.add_step(step);
+    builder.add_step(step);
     let zones = here.member_count().min(site.zones.len());
     let spread = site.kubectl(&["get", "pods", &here.selector(), &jsonpath_per_item("{.spec.nodeName}")]);
     let spread = spread
@@ -405,7 +405,7 @@ fn add_seed_steps(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, sou
             ),
         None => step,
     };
-    script.add_step(RecoveryStep {
+    builder.add_step(RecoveryStep {
         progress: [vec![here.copy_progress()], site.diagnostic_commands()].concat(),
         ..step
     });

@@ -1,9 +1,9 @@
 //! The steps that bring data stores into a region from their backups alone.
 
+use super::builder::ProcedureBuilder;
 use super::call::{CommandCall, Expect, StepCheck};
 use super::database::SiteDatabase;
 use super::intent::{Intent, RecoveryStage};
-use super::script::ProcedureBuilder;
 use super::site::{RecoverySite, SiteRole};
 use super::step::{RecoveryStep, RepeatPolicy};
 use super::step_id::StepKind;
@@ -18,12 +18,12 @@ pub(crate) fn restores_itself(cluster: &Postgres) -> bool {
 }
 
 /// The clusters that do so at a site.
-pub(super) fn clusters_to_restore<'a>(script: &ProcedureBuilder<'a>, site: &RecoverySite) -> Vec<&'a Postgres> {
+pub(super) fn clusters_to_restore<'a>(builder: &ProcedureBuilder<'a>, site: &RecoverySite) -> Vec<&'a Postgres> {
     let has_no_copy = |cluster: &Postgres| match site.part {
-        SiteRole::New => script.intent.to.is_none(),
-        _ => script.initial_role(cluster, site).is_none(),
+        SiteRole::New => builder.intent.to.is_none(),
+        _ => builder.initial_role(cluster, site).is_none(),
     };
-    script
+    builder
         .blueprint
         .postgres
         .iter()
@@ -32,10 +32,10 @@ pub(super) fn clusters_to_restore<'a>(script: &ProcedureBuilder<'a>, site: &Reco
 }
 
 /// Builds the stores that the surviving region lacks. The lost region is the model for what they need.
-pub(super) fn in_survivor(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, site: &RecoverySite) {
-    let blueprint = script.blueprint;
-    let clusters = clusters_to_restore(script, site);
-    let Some(model) = script
+pub(super) fn in_survivor(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite, site: &RecoverySite) {
+    let blueprint = builder.blueprint;
+    let clusters = clusters_to_restore(builder, site);
+    let Some(model) = builder
         .plan
         .regions
         .first()
@@ -54,7 +54,7 @@ pub(super) fn in_survivor(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite
     }
     let empty = clusters
         .iter()
-        .map(|cluster| waves::has_no_volumes(site, &script.database(cluster, site).volume_selector()));
+        .map(|cluster| waves::has_no_volumes(site, &builder.database(cluster, site).volume_selector()));
     let ready = RecoveryStep::new(
         StepKind::RestoreReady,
         format!("Check that {} can take the restored data", site.region),
@@ -65,25 +65,25 @@ pub(super) fn in_survivor(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite
             .chain(waves::check_secrets(site, model, Maker::People))
             .map(|check| check.required_in_dry_run()),
     )
-    .after(waves::storage_classes(script, site))
+    .after(waves::storage_classes(builder, site))
     .superseded_by([StepKind::RestoreBase])
     .cause("Create the Secrets that alone/README.md lists, with the passwords of the lost region.")
     .cause(
         "Old volumes would start with old data. Follow \"Start over, with the old volumes kept\" on the cluster's \
          page in alone/.",
     );
-    script.add_step(RecoveryStep { strict: true, ..ready });
-    script.add_step(
-        waves::base_wave(script, StepKind::RestoreBase, site, model, RecoveryStage::Alone)
+    builder.add_step(RecoveryStep { strict: true, ..ready });
+    builder.add_step(
+        waves::base_wave(builder, StepKind::RestoreBase, site, model, RecoveryStage::Alone)
             .superseded_by([StepKind::PgClients]),
     );
     for cluster in clusters {
-        let here = script.database(cluster, site);
-        add_source_step(script, here);
-        script.add_step(restore_step(script, here).superseded_by([StepKind::PgClients]));
+        let here = builder.database(cluster, site);
+        add_source_step(builder, here);
+        builder.add_step(restore_step(builder, here).superseded_by([StepKind::PgClients]));
     }
     for store in stores {
-        waves::add_redis_steps(script, site, store, RecoveryStage::Alone);
+        waves::add_redis_steps(builder, site, store, RecoveryStage::Alone);
     }
 }
 
@@ -106,7 +106,7 @@ pub(crate) fn successor_script(cluster: &Postgres) -> String {
 /// The epoch cannot show that: a new region has none, and a surviving region may not have got the last overlay. Under
 /// Patroni no step is needed, because all regions share one path for each generation, and a member refuses to restore
 /// into a path that has data.
-pub(super) fn add_source_step(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>) {
+pub(super) fn add_source_step(builder: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>) {
     let cluster = here.cluster;
     if !cluster.uses_cnpg() {
         return;
@@ -116,7 +116,7 @@ pub(super) fn add_source_step(script: &mut ProcedureBuilder<'_>, here: SiteDatab
 
     // The script reads the ObjectStore. The Cluster must not exist yet, or the operator would begin the restore.
     let labels = waves::database_selector(cluster);
-    let objects = script.stage_objects(here.site, stage, Some(&labels));
+    let objects = builder.stage_objects(here.site, stage, Some(&labels));
     let create_store = objects
         .creation_command(&stage.name())
         .with_args(&[waves::WITHOUT_PODS]);
@@ -147,16 +147,16 @@ pub(super) fn add_source_step(script: &mut ProcedureBuilder<'_>, here: SiteDatab
              lacks every write since then. Plan again into a new directory, with the overlay of that recovery. \
              Overrule this check only if the printed archive is left from a rehearsal."
         ));
-    script.add_step(RecoveryStep { strict: true, ..step });
+    builder.add_step(RecoveryStep { strict: true, ..step });
 }
 
 /// Starts the members of a cluster, which restore the newest backup and replay the whole archive.
-pub(super) fn restore_step(script: &ProcedureBuilder<'_>, here: SiteDatabase<'_>) -> RecoveryStep {
+pub(super) fn restore_step(builder: &ProcedureBuilder<'_>, here: SiteDatabase<'_>) -> RecoveryStep {
     let stage = restoring_stage(here.site);
-    let lost = script
+    let lost = builder
         .find_site(SiteRole::Lost)
-        .filter(|_| !script.intent.rebuilds_in_place() || stage == RecoveryStage::Alone);
-    let data = restore::data_restore_time(script.blueprint, here.cluster, false).unwrap_or_default();
+        .filter(|_| !builder.intent.rebuilds_in_place() || stage == RecoveryStage::Alone);
+    let data = restore::data_restore_time(builder.blueprint, here.cluster, false).unwrap_or_default();
     let step = RecoveryStep::new(
         here.step_id(StepKind::PgRestore),
         format!("Restore {} from its backups", here.title()),
@@ -165,7 +165,7 @@ pub(super) fn restore_step(script: &ProcedureBuilder<'_>, here: SiteDatabase<'_>
         "Writes that the archive lacks are lost. Without a readable backup the cluster does not start; it \
          never starts empty.",
     )
-    .before(lost.iter().map(|lost| script.database(here.cluster, lost).is_fenced()))
+    .before(lost.iter().map(|lost| builder.database(here.cluster, lost).is_fenced()))
     .with_estimate(
         times::pod_start_time(2)
             .then(Estimate::from(data))
@@ -178,7 +178,7 @@ pub(super) fn restore_step(script: &ProcedureBuilder<'_>, here: SiteDatabase<'_>
         "The members must reach the backups, with their keys and passphrase.",
         here.logs_command(),
     );
-    let step = script
+    let step = builder
         .with_apply(step, here.site, stage, Some(&waves::database_selector(here.cluster)))
         .after([here.check_writer()]);
     RecoveryStep {
@@ -209,16 +209,16 @@ pub(crate) fn last_stage(blueprint: &Blueprint, intent: &Intent) -> RecoveryStag
 }
 
 /// Takes the former archive out of each restored cluster, once it has a backup of its own.
-pub(super) fn forget_archives(script: &mut ProcedureBuilder<'_>, site: &RecoverySite, last: RecoveryStage) {
+pub(super) fn forget_archives(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite, last: RecoveryStage) {
     let before = if last == RecoveryStage::Serving {
         RecoveryStage::Joining
     } else {
         RecoveryStage::Alone
     };
-    for cluster in restored_clusters(script.blueprint, script.intent) {
-        let here = script.database(cluster, site);
+    for cluster in restored_clusters(builder.blueprint, builder.intent) {
+        let here = builder.database(cluster, site);
         let labels = waves::database_selector(cluster);
-        let change = script.stage_objects(site, last, Some(&labels)).change_since(before);
+        let change = builder.stage_objects(site, last, Some(&labels)).change_since(before);
         let applied = change
             .clone()
             .with_args(&["--check"])
@@ -231,7 +231,7 @@ pub(super) fn forget_archives(script: &mut ProcedureBuilder<'_>, site: &Recovery
             .after([applied.check_once().overrulable()]);
         let saved = here.step_id(StepKind::PgSaved);
         step.needs
-            .extend(script.steps.iter().any(|earlier| earlier.id == saved).then_some(saved));
-        script.add_step(step);
+            .extend(builder.steps.iter().any(|earlier| earlier.id == saved).then_some(saved));
+        builder.add_step(step);
     }
 }

@@ -1,8 +1,8 @@
 //! The steps by which a living region takes over. A failover and a planned move share them.
 
+use super::builder::ProcedureBuilder;
 use super::call::{CommandCall, Expect, StepCheck};
 use super::database::SiteDatabase;
-use super::script::ProcedureBuilder;
 use super::site::{RecoverySite, SiteRole};
 use super::step::{Mark, RecoveryStep, RepeatPolicy, StepAction};
 use super::step_id::StepKind;
@@ -64,8 +64,8 @@ pub(crate) fn promotion_step(
 }
 
 /// The promotion of a cluster that hagen has no commands for.
-pub(crate) fn promote_by_hand(script: &ProcedureBuilder<'_>, here: SiteDatabase<'_>) -> RecoveryStep {
-    if let Some(step) = super::managed::restore_backup_replica(script, here) {
+pub(crate) fn promote_by_hand(builder: &ProcedureBuilder<'_>, here: SiteDatabase<'_>) -> RecoveryStep {
+    if let Some(step) = super::managed::restore_backup_replica(builder, here) {
         return step;
     }
     let page = match here.cluster.runtime() {
@@ -75,12 +75,12 @@ pub(crate) fn promote_by_hand(script: &ProcedureBuilder<'_>, here: SiteDatabase<
         }
     };
     // A region that is built again under its name has lost its copy.
-    let role = script
+    let role = builder
         .initial_role(here.cluster, here.site)
         .filter(|_| here.site.part != SiteRole::New);
     let how = match (here.cluster.is_self_hosted(), role) {
         (false, _)
-            if script
+            if builder
                 .blueprint
                 .supabase_database()
                 .is_some_and(|database| database.name == here.cluster.name) =>
@@ -114,20 +114,20 @@ pub(crate) fn promote_by_hand(script: &ProcedureBuilder<'_>, here: SiteDatabase<
         (true, None) if here.cluster.spec.backup.is_none() => {
             format!(
                 "It has no copy here and no backup, so ALL ITS DATA IS LOST. Start it empty: {}/{page}.",
-                script.first_stage().name()
+                builder.first_stage().name()
             )
         }
         (true, None) => format!(
             "This region has no copy. Restore the newest backup here before any service starts: {}/{page}.",
-            script.first_stage().name()
+            builder.first_stage().name()
         ),
     };
     // A project has no copy to promote, so there is no old primary to fence either.
-    let is_project = script
+    let is_project = builder
         .blueprint
         .supabase_database()
         .is_some_and(|database| database.name == here.cluster.name);
-    let kind = if is_project && script.intent.to.is_none() {
+    let kind = if is_project && builder.intent.to.is_none() {
         StepKind::PgReplace
     } else {
         StepKind::PgPromote
@@ -136,9 +136,9 @@ pub(crate) fn promote_by_hand(script: &ProcedureBuilder<'_>, here: SiteDatabase<
         Some(_) => format!("Make {} the primary", here.title()),
         None => format!("Bring back {}, which has no copy there", here.title()),
     };
-    let step = script.manual_step(here.step_id(kind), title).note(how);
+    let step = builder.manual_step(here.step_id(kind), title).note(how);
     let step = if role.is_none() {
-        script.with_restore_time(step, here.cluster)
+        builder.with_restore_time(step, here.cluster)
     } else {
         step
     };
@@ -197,14 +197,14 @@ pub(crate) fn drop_slots(here: SiteDatabase<'_>, slots: &[String]) -> RecoverySt
 }
 
 /// Creates the slots of the living regions that will follow this one. Under the operator they stream without one.
-pub(crate) fn keep_wal(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>) {
-    let others = script.sites_with_roles(&[SiteRole::Living]);
+pub(crate) fn keep_wal(builder: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>) {
+    let others = builder.sites_with_roles(&[SiteRole::Living]);
     let others = others
         .iter()
-        .filter(|site| script.initial_role(here.cluster, site).is_some());
+        .filter(|site| builder.initial_role(here.cluster, site).is_some());
     let regions: Vec<&str> = others.map(|site| site.region.as_str()).collect();
     if !regions.is_empty() && !here.cluster.uses_cnpg() {
-        script.add_step(create_slots(StepKind::PgKeep, here, &regions));
+        builder.add_step(create_slots(StepKind::PgKeep, here, &regions));
     }
 }
 
@@ -217,19 +217,19 @@ pub(crate) fn clients_write(here: SiteDatabase<'_>, primary: &RecoverySite) -> V
 }
 
 /// Applies the stage in the new primary region and the other living ones, and waits for the services.
-pub(crate) fn redirect_clients(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
-    let blueprint = script.blueprint;
-    let stage = script.first_stage();
+pub(crate) fn redirect_clients(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
+    let blueprint = builder.blueprint;
+    let stage = builder.first_stage();
     if blueprint
         .postgres
         .iter()
         .any(|cluster| cluster.uses_patroni() && !cluster.on_kubernetes())
     {
-        let step = script.manual_step(
+        let step = builder.manual_step(
             StepKind::HostsFiles,
             format!("Install the files of {}/ on the hosts", stage.name()),
         );
-        script.add_step(
+        builder.add_step(
             step.note(format!(
                 "{}/README.md lists the files. The pools then connect to the new primary.",
                 stage.name()
@@ -242,7 +242,7 @@ pub(crate) fn redirect_clients(script: &mut ProcedureBuilder<'_>, site: &Recover
     }
     let databases: Vec<_> = blueprint
         .postgres_on_kubernetes()
-        .map(|cluster| script.database(cluster, site))
+        .map(|cluster| builder.database(cluster, site))
         .collect();
     let pools = databases
         .iter()
@@ -261,18 +261,18 @@ pub(crate) fn redirect_clients(script: &mut ProcedureBuilder<'_>, site: &Recover
     )
     .note(note)
     .before(databases.iter().map(|db| db.check_writer()));
-    let step = script
+    let step = builder
         .with_apply(step, site, stage, None)
         .after(databases.iter().flat_map(|db| clients_write(*db, site)));
-    script.add_step(
+    builder.add_step(
         step.with_estimate(times::pod_start_time(pools.max().unwrap_or(1)))
             .superseded_by([StepKind::OldOpen])
             .with_mark(Mark::Writes),
     );
-    if !stops_services_last(script) {
-        repoint_other_regions(script, site);
+    if !stops_services_last(builder) {
+        repoint_other_regions(builder, site);
     }
-    if script.has_component(Kind::Service) {
+    if builder.has_component(Kind::Service) {
         let step = RecoveryStep::new(
             StepKind::SvcSize,
             format!("Wait for the services of {} to scale up", site.region),
@@ -281,7 +281,7 @@ pub(crate) fn redirect_clients(script: &mut ProcedureBuilder<'_>, site: &Recover
         .after([site.check_available("service", "every service has")])
         .with_estimate(times::scale_up_time(blueprint, &site.region))
         .cause("Pending pods need more nodes or quota. Images may be in a registry of the lost region.");
-        script.add_step(RecoveryStep {
+        builder.add_step(RecoveryStep {
             progress: site.diagnostic_commands(),
             ..step.with_mark(Mark::Serves)
         });
@@ -289,15 +289,15 @@ pub(crate) fn redirect_clients(script: &mut ProcedureBuilder<'_>, site: &Recover
 }
 
 /// Whether the old primary region loses its services, which must wait until DNS has moved their clients.
-pub(crate) fn stops_services_last(script: &ProcedureBuilder<'_>) -> bool {
-    script.intent.lost.is_none() && script.has_cold_standby()
+pub(crate) fn stops_services_last(builder: &ProcedureBuilder<'_>) -> bool {
+    builder.intent.lost.is_none() && builder.has_cold_standby()
 }
 
 /// Leads the other living regions to the primary region.
-pub(crate) fn repoint_other_regions(script: &mut ProcedureBuilder<'_>, primary: &RecoverySite) {
-    let blueprint = script.blueprint;
-    let stage = script.first_stage();
-    for site in script
+pub(crate) fn repoint_other_regions(builder: &mut ProcedureBuilder<'_>, primary: &RecoverySite) {
+    let blueprint = builder.blueprint;
+    let stage = builder.first_stage();
+    for site in builder
         .sites_with_roles(&[SiteRole::Living])
         .iter()
         .filter(|site| site.on_kubernetes)
@@ -306,12 +306,12 @@ pub(crate) fn repoint_other_regions(script: &mut ProcedureBuilder<'_>, primary: 
         let mut step = RecoveryStep::new(StepKind::PgFollow.qualified(&site.region), title);
         step.needs.push(site.step_id(StepKind::GitopsHold));
         let mut streams = Vec::new();
-        let mut clusters = script.standby_clusters(primary);
-        clusters.retain(|cluster| script.initial_role(cluster, site).is_some());
+        let mut clusters = builder.standby_clusters(primary);
+        clusters.retain(|cluster| builder.initial_role(cluster, site).is_some());
         for cluster in clusters {
-            let here = script.database(cluster, site);
-            let there = script.database(cluster, primary);
-            super::archive::add_replay_step(script, here);
+            let here = builder.database(cluster, site);
+            let there = builder.database(cluster, primary);
+            super::archive::add_replay_step(builder, here);
             step = step.before([there.check_writer(), here.check_no_divergence(there)]);
             // Under the operator, the stage itself names the source.
             step.actions
@@ -326,15 +326,15 @@ pub(crate) fn repoint_other_regions(script: &mut ProcedureBuilder<'_>, primary: 
                     .chain(clients_write(here, primary)),
             );
         }
-        let step = script
+        let step = builder
             .with_apply(step, site, stage, None)
             .after(streams)
             .with_estimate(times::pod_start_time(3));
         let step = step.superseded_by([StepKind::OldOpen.qualified(&site.region)]);
         // A planned move is not over until the old primary follows. A failover does not wait for a third region.
-        script.add_step(if site.region != blueprint.primary().name {
+        builder.add_step(if site.region != blueprint.primary().name {
             step.non_blocking()
-        } else if stops_services_last(script) {
+        } else if stops_services_last(builder) {
             step.note("The strategy scales this region's services to zero.")
         } else {
             step.with_mark(Mark::Serves)
@@ -343,48 +343,48 @@ pub(crate) fn repoint_other_regions(script: &mut ProcedureBuilder<'_>, primary: 
 }
 
 /// Ends what steps have set by themselves in the Clusters of the operator.
-pub(crate) fn release_roles(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
-    let Some(primary) = script.find_site(SiteRole::Primary) else {
+pub(crate) fn release_roles(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
+    let Some(primary) = builder.find_site(SiteRole::Primary) else {
         return;
     };
-    for cluster in script.standby_clusters(&primary) {
-        if let Some(here) = script.database(cluster, site).as_cnpg() {
-            script.add_step(cnpg::release_role_step(script, here, script.first_stage()));
+    for cluster in builder.standby_clusters(&primary) {
+        if let Some(here) = builder.database(cluster, site).as_cnpg() {
+            builder.add_step(cnpg::release_role_step(builder, here, builder.first_stage()));
         }
     }
 }
 
 /// Waits until the public names answer from the living regions, and makes the records say so.
-pub(crate) fn public_names(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
-    let records = script.dns_records();
-    let is_lost = script.intent.lost.is_some();
+pub(crate) fn public_names(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
+    let records = builder.dns_records();
+    let is_lost = builder.intent.lost.is_some();
     if records.is_empty() {
         return;
     }
-    let was_secondary = site.region != script.blueprint.primary().name;
+    let was_secondary = site.region != builder.blueprint.primary().name;
     let gated = records
         .iter()
         .filter(|record| is_lost && was_secondary && record.failover == DnsFailover::Gated);
-    let former = &script.blueprint.primary().name;
+    let former = &builder.blueprint.primary().name;
     let (gates, shut_outs): (Vec<String>, Vec<String>) = gated
         .filter_map(|record| record.spec.gate.as_ref())
         .map(|gate| (format!("https://{}{}", gate.host, gate.path), gate.shut_out_url(former)))
         .unzip();
     if !gates.is_empty() {
-        let step = script.manual_step(StepKind::DecideGate, format!("Let DNS send clients to {}", site.region));
-        script.add_step(step.note(format!("Delete {}.", gates.join(" and "))).note(format!(
+        let step = builder.manual_step(StepKind::DecideGate, format!("Let DNS send clients to {}", site.region));
+        builder.add_step(step.note(format!("Delete {}.", gates.join(" and "))).note(format!(
             "Create {}, readable by anybody. This keeps clients away from {former} if it comes back.",
             shut_outs.join(" and ")
         )));
     }
-    let change = script
+    let change = builder
         .dns_step(
             StepKind::DnsOut,
             "Update the DNS records for the new roles",
-            script.first_stage(),
+            builder.first_stage(),
         )
         .superseded_by([StepKind::DnsName]);
-    let balancer = script
+    let balancer = builder
         .blueprint
         .region(&site.region)
         .and_then(|region| region.spec.load_balancer.as_ref());
@@ -395,14 +395,14 @@ pub(crate) fn public_names(script: &mut ProcedureBuilder<'_>, site: &RecoverySit
             .chain([None])
     };
     // Health checks work from the moment of the loss, beside the steps before this one.
-    let mut wait = times::dns_failover(script.blueprint);
+    let mut wait = times::dns_failover(builder.blueprint);
     let needs_edit = records
         .iter()
-        .any(|record| record.needs_edit(|it| script.intent.lost.as_ref() == Some(&it.name)));
+        .any(|record| record.needs_edit(|it| builder.intent.lost.as_ref() == Some(&it.name)));
     let is_automatic = is_lost && !needs_edit && records.iter().all(|record| record.failover == DnsFailover::Automatic);
     if is_automatic
-        && !script.has_cold_standby()
-        && wait.seconds <= Some(script.blueprint.spec.operations.recovery.witness.secs())
+        && !builder.has_cold_standby()
+        && wait.seconds <= Some(builder.blueprint.spec.operations.recovery.witness.secs())
     {
         wait = Estimate::up_to(0, "DNS has moved while hagen confirmed the loss (X-DN-2)");
     }
@@ -415,48 +415,48 @@ pub(crate) fn public_names(script: &mut ProcedureBuilder<'_>, site: &RecoverySit
         .with_estimate(wait)
         .cause_with_command(
             "If the load balancer answers and the public name does not, DNS has not moved. Move it.",
-            script
-                .dns_change(script.first_stage())
-                .unwrap_or_else(|| ProcedureBuilder::dns_script(script.first_stage(), &["--check"])),
+            builder
+                .dns_change(builder.first_stage())
+                .unwrap_or_else(|| ProcedureBuilder::dns_script(builder.first_stage(), &["--check"])),
         );
     // A drill has no witnesses, so the limit leaves time for DNS in any case.
     let answers = RecoveryStep {
-        limit: 2 * times::dns_failover(script.blueprint).seconds.unwrap_or_default(),
+        limit: 2 * times::dns_failover(builder.blueprint).seconds.unwrap_or_default(),
         ..answers
     };
     if !is_lost {
-        script.add_step(change);
-        script.add_step(if script.has_cold_standby() {
+        builder.add_step(change);
+        builder.add_step(if builder.has_cold_standby() {
             answers.with_mark(Mark::Serves)
         } else {
             answers
         });
     } else if needs_edit {
-        script.add_step(change.note("A record without failover moves only by this change."));
-        script.add_step(answers.with_mark(Mark::Serves));
+        builder.add_step(change.note("A record without failover moves only by this change."));
+        builder.add_step(answers.with_mark(Mark::Serves));
     } else {
-        script.add_step(answers.with_mark(Mark::Serves));
-        script.add_step(
+        builder.add_step(answers.with_mark(Mark::Serves));
+        builder.add_step(
             change
                 .note("This keeps clients away from the lost region if it comes back by itself.")
                 .non_blocking(),
         );
     }
     if !gates.is_empty() {
-        let step = script
+        let step = builder
             .manual_step(StepKind::GateClose, "Close the DNS gate again")
             .note(format!("Create {}.", gates.join(" and ")))
             .note(format!("Delete {}.", shut_outs.join(" and ")));
-        script.add_step(RecoveryStep {
+        builder.add_step(RecoveryStep {
             needs: vec![StepKind::DnsOut.into()],
             ..step.non_blocking()
         });
     }
 }
 
-fn backup_job(script: &ProcedureBuilder<'_>, here: SiteDatabase<'_>) -> Option<(String, String)> {
+fn backup_job(builder: &ProcedureBuilder<'_>, here: SiteDatabase<'_>) -> Option<(String, String)> {
     let schedule = names::postgres_backup(&here.cluster.name, "full");
-    let job = format!("{schedule}-e{}", script.epoch(script.first_stage()));
+    let job = format!("{schedule}-e{}", builder.epoch(builder.first_stage()));
     here.cluster
         .backup_jobs()
         .contains(&schedule)
@@ -464,40 +464,40 @@ fn backup_job(script: &ProcedureBuilder<'_>, here: SiteDatabase<'_>) -> Option<(
 }
 
 /// The clusters that were promoted or restored at a site.
-fn new_writers<'a>(script: &ProcedureBuilder<'a>, site: &RecoverySite) -> Vec<&'a Postgres> {
-    let promoted = script
+fn new_writers<'a>(builder: &ProcedureBuilder<'a>, site: &RecoverySite) -> Vec<&'a Postgres> {
+    let promoted = builder
         .standby_clusters(site)
         .into_iter()
         .filter(|_| site.part == SiteRole::Primary);
-    promoted.chain(restore::clusters_to_restore(script, site)).collect()
+    promoted.chain(restore::clusters_to_restore(builder, site)).collect()
 }
 
 /// Starts their first backups.
-pub(crate) fn start_backups(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
-    for cluster in new_writers(script, site) {
-        let here = script.database(cluster, site);
-        let was_standby = script.initial_role(cluster, site) == Some(PostgresRole::Standby);
+pub(crate) fn start_backups(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
+    for cluster in new_writers(builder, site) {
+        let here = builder.database(cluster, site);
+        let was_standby = builder.initial_role(cluster, site) == Some(PostgresRole::Standby);
         let settles = here.as_cnpg().filter(|_| was_standby).map(cnpg::await_restart_step);
         if let Some(step) = here
             .as_cnpg()
-            .and_then(|cnpg| cnpg::start_backup_step(script, cnpg, StepKind::PgBackup, script.first_stage()))
+            .and_then(|cnpg| cnpg::start_backup_step(builder, cnpg, StepKind::PgBackup, builder.first_stage()))
         {
             // The restart would end the backup.
             let needs = Vec::from_iter(settles.as_ref().map(|settle| settle.id.clone()));
-            settles.into_iter().for_each(|settle| script.add_step(settle));
-            script.add_step(RecoveryStep {
+            settles.into_iter().for_each(|settle| builder.add_step(settle));
+            builder.add_step(RecoveryStep {
                 needs,
                 ..step.superseded_by([here.step_id(StepKind::PgSaved)])
             });
             continue;
         }
-        settles.into_iter().for_each(|settle| script.add_step(settle));
-        let Some((schedule, job)) = backup_job(script, here) else {
+        settles.into_iter().for_each(|settle| builder.add_step(settle));
+        let Some((schedule, job)) = backup_job(builder, here) else {
             continue;
         };
         if let Some(has_left) = here
             .has_left_archive()
-            .filter(|_| script.intent.lost.is_some() && was_standby)
+            .filter(|_| builder.intent.lost.is_some() && was_standby)
         {
             let step = RecoveryStep::new(
                 here.step_id(StepKind::PgArchive),
@@ -508,7 +508,7 @@ pub(crate) fn start_backups(script: &mut ProcedureBuilder<'_>, site: &RecoverySi
                 step.note("The lost primary may return and write into the old archive. Its backups stay there.");
             // This waits for a lost bucket, so it comes after the clients. The backup job tries again.
             step.actions.extend(here.prepare_archive().map(StepAction::Try));
-            script.add_step(step.after([has_left]).with_estimate(times::mounted_file()));
+            builder.add_step(step.after([has_left]).with_estimate(times::mounted_file()));
         }
         let exists = site
             .kubectl(&["get", "job", &job, "--output=name"])
@@ -519,7 +519,7 @@ pub(crate) fn start_backups(script: &mut ProcedureBuilder<'_>, site: &RecoverySi
         )
         .at_site(site);
         let create = site.kubectl(&["create", "job", &job, &format!("--from=cronjob/{schedule}")]);
-        script.add_step(
+        builder.add_step(
             step.before([here.check_writer()])
                 .with_command(create)
                 .after([exists])
@@ -530,19 +530,19 @@ pub(crate) fn start_backups(script: &mut ProcedureBuilder<'_>, site: &RecoverySi
 }
 
 /// Waits for those backups.
-pub(crate) fn await_backups(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
-    for cluster in new_writers(script, site) {
-        let here = script.database(cluster, site);
+pub(crate) fn await_backups(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
+    for cluster in new_writers(builder, site) {
+        let here = builder.database(cluster, site);
         let ids = (StepKind::PgBackup, StepKind::PgSaved);
-        let stage = script.first_stage();
+        let stage = builder.first_stage();
         if let Some(step) = here
             .as_cnpg()
-            .and_then(|cnpg| cnpg::await_backup_step(script, cnpg, ids, stage))
+            .and_then(|cnpg| cnpg::await_backup_step(builder, cnpg, ids, stage))
         {
-            script.add_step(step);
+            builder.add_step(step);
             continue;
         }
-        let Some((_, job)) = backup_job(script, here) else {
+        let Some((_, job)) = backup_job(builder, here) else {
             continue;
         };
         let state = site.kubectl(&["get", "job", &job, "--output=jsonpath={.status.conditions[*].type}"]);
@@ -556,7 +556,7 @@ pub(crate) fn await_backups(script: &mut ProcedureBuilder<'_>, site: &RecoverySi
         .with_estimate(times::copy_time(cluster).then(times::pod_start_time(1)))
         .cause_with_command("Read the log.", site.kubectl(&["logs", &format!("job/{job}")]))
         .cause(format!("To try again, delete the job {job} and run again."));
-        script.add_step(RecoveryStep {
+        builder.add_step(RecoveryStep {
             progress: site.diagnostic_commands(),
             needs: vec![here.step_id(StepKind::PgBackup)],
             strict: true,

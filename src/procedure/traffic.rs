@@ -1,8 +1,8 @@
 //! The last phase: clients move to the new region in steps, and the recovery is closed.
 
+use super::builder::ProcedureBuilder;
 use super::call::{CommandCall, Expect, StepCheck};
 use super::intent::{RecoveryStage, SHARES, shares_traffic};
-use super::script::ProcedureBuilder;
 use super::site::{RecoverySite, SiteRole};
 use super::step::{Mark, Phase, RecoveryStep, StepAction};
 use super::step_id::{StepId, StepKind};
@@ -15,52 +15,52 @@ use crate::plan::edge::effective_ingress;
 /// The burn rate that spends 2 % of a 30-day budget in one hour. The fastest alert pages at the same rate.
 const BURN: f64 = 14.4;
 
-pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
-    script.phase = Phase::Traffic;
-    let new = script.find_site(SiteRole::New);
-    let primary = script.find_site(SiteRole::Primary);
+pub(crate) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
+    builder.phase = Phase::Traffic;
+    let new = builder.find_site(SiteRole::New);
+    let primary = builder.find_site(SiteRole::Primary);
     if let Some(site) = &new {
-        let has_records = !script.dns_records().is_empty();
+        let has_records = !builder.dns_records().is_empty();
         if has_records {
-            add_balancer_steps(script, site);
+            add_balancer_steps(builder, site);
         }
         if primary.is_none() {
             // No other region serves, and a smoke test may ask for the public name.
-            clients::add_steps(script, site);
+            clients::add_steps(builder, site);
         }
-        if will_serve(script) {
-            smoke_tests(script, site)
+        if will_serve(builder) {
+            smoke_tests(builder, site)
                 .into_iter()
-                .for_each(|test| script.add_step(test));
+                .for_each(|test| builder.add_step(test));
         }
-        if script.blueprint.spec.prometheus().is_some() {
-            add_monitoring_step(script, site);
+        if builder.blueprint.spec.prometheus().is_some() {
+            add_monitoring_step(builder, site);
         }
         if has_records {
-            shift_traffic(script, site);
+            shift_traffic(builder, site);
         }
         if primary.is_none() {
-            own::add_steps(script, OwnPhase::Finish);
-        } else if will_serve(script) {
-            clients::admit_new_region(script, site);
+            own::add_steps(builder, OwnPhase::Finish);
+        } else if will_serve(builder) {
+            clients::admit_new_region(builder, site);
         }
     }
     if let Some(site) = primary.as_ref().or(new.as_ref()) {
-        takeover::await_backups(script, site);
+        takeover::await_backups(builder, site);
     }
-    declared::add_protection(script);
-    super::archive::add_resume_steps(script);
-    let last = restore::last_stage(script.blueprint, script.intent);
-    retire_lost_region(script, last);
+    declared::add_protection(builder);
+    super::archive::add_resume_steps(builder);
+    let last = restore::last_stage(builder.blueprint, builder.intent);
+    retire_lost_region(builder, last);
     if let Some(site) = primary.as_ref().or(new.as_ref()) {
-        restore::forget_archives(script, site, last);
+        restore::forget_archives(builder, site, last);
     }
-    gitops::add_resume_steps(script, last);
+    gitops::add_resume_steps(builder, last);
     if let Some(new) = new
         && let Some(primary) = primary
     {
-        let step = script.manual_step(StepKind::DecideHome, format!("Keep the primary in {}?", primary.region));
-        script.add_step(step.note(format!(
+        let step = builder.manual_step(StepKind::DecideHome, format!("Keep the primary in {}?", primary.region));
+        builder.add_step(step.note(format!(
             "To move it later without loss, plan with --planned --to {}.",
             new.region
         )));
@@ -68,21 +68,21 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
 }
 
 /// Whether the new region will answer clients. A cold standby has no pod that could.
-fn will_serve(script: &ProcedureBuilder<'_>) -> bool {
-    script.intent.to.is_none() || !script.has_cold_standby()
+fn will_serve(builder: &ProcedureBuilder<'_>) -> bool {
+    builder.intent.to.is_none() || !builder.has_cold_standby()
 }
 
-fn add_balancer_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
-    let known = script.intent.new.as_ref().and_then(|new| new.balancer.as_deref());
+fn add_balancer_steps(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
+    let known = builder.intent.new.as_ref().and_then(|new| new.balancer.as_deref());
     let gateway = format!(
         "gateways.gateway.networking.k8s.io/{}",
-        script.blueprint.spec.edge.gateway.name
+        builder.blueprint.spec.edge.gateway.name
     );
     let mut owner = site.clone();
-    if let Some(namespace) = &script.blueprint.extensions().edge.gateway.namespace {
+    if let Some(namespace) = &builder.blueprint.extensions().edge.gateway.namespace {
         owner.namespace = namespace.to_string();
     }
-    let address = match effective_ingress(script.blueprint) {
+    let address = match effective_ingress(builder.blueprint) {
         Ingress::GatewayApi => {
             Some(owner.kubectl(&["get", &gateway, "--output=jsonpath={.status.addresses[0].value}"]))
         }
@@ -108,16 +108,16 @@ fn add_balancer_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
                 .with_estimate(times::pod_start_time(6));
             step.actions
                 .extend(known.is_none().then_some(StepAction::NameBalancer(command)));
-            script.add_step(RecoveryStep {
+            builder.add_step(RecoveryStep {
                 progress: site.diagnostic_commands(),
                 strict: known.is_some(),
                 ..step.cause(by_hand)
             });
         }
-        None if known.is_none() => script.add_step(script.manual_step(StepKind::EdgeName, title).note(by_hand)),
+        None if known.is_none() => builder.add_step(builder.manual_step(StepKind::EdgeName, title).note(by_hand)),
         None => {}
     }
-    if !will_serve(script) {
+    if !will_serve(builder) {
         return;
     }
     let step = RecoveryStep::new(
@@ -126,25 +126,25 @@ fn add_balancer_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     );
     // With the name, the stage has gained the probe of the region.
     let step = if site.on_kubernetes {
-        script.with_apply(step, site, RecoveryStage::Joining, None)
+        builder.with_apply(step, site, RecoveryStage::Joining, None)
     } else {
         step
     }
     .after(
-        script
+        builder
             .dns_records()
             .iter()
             .map(|record| edge::check_health(record, Some(name))),
     )
     .with_estimate(times::dns_change())
     .cause("The certificate may not be issued yet, or the load balancer has no healthy target.");
-    script.add_step(step);
+    builder.add_step(step);
 }
 
 /// The user's smoke tests of a region.
-pub(crate) fn smoke_tests(script: &ProcedureBuilder<'_>, site: &RecoverySite) -> Vec<RecoveryStep> {
+pub(crate) fn smoke_tests(builder: &ProcedureBuilder<'_>, site: &RecoverySite) -> Vec<RecoveryStep> {
     let mut steps = Vec::new();
-    for (name, test) in &script.blueprint.spec.operations.checks {
+    for (name, test) in &builder.blueprint.spec.operations.checks {
         let words = test.command_line(&site.region, &site.context, &site.namespace);
         let call = CommandCall::of_user(&words).with_timeout(test.timeout.secs());
         let passes = call
@@ -165,8 +165,8 @@ pub(crate) fn smoke_tests(script: &ProcedureBuilder<'_>, site: &RecoverySite) ->
     steps
 }
 
-fn shift_traffic(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
-    let step = script.dns_step(
+fn shift_traffic(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
+    let step = builder.dns_step(
         StepKind::DnsName,
         format!("Create the DNS name and health check of {}", site.region),
         RecoveryStage::Joining,
@@ -176,23 +176,23 @@ fn shift_traffic(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
         .map(|percent| StepKind::DnsShare.qualified(percent))
         .chain([StepKind::DnsApply.into()])
         .collect();
-    let survives = script.intent.to.is_some();
-    let shares = shares_traffic(script.blueprint, script.intent);
+    let survives = builder.intent.to.is_some();
+    let shares = shares_traffic(builder.blueprint, builder.intent);
     if survives {
-        let earlier = script.steps.iter().map(|step| step.id.clone());
+        let earlier = builder.steps.iter().map(|step| step.id.clone());
         let needs = earlier
             .filter(|id| matches!(id.kind(), Some(StepKind::DnsOut | StepKind::GateClose)))
             .collect();
-        script.add_step(RecoveryStep {
+        builder.add_step(RecoveryStep {
             needs,
             ..step.superseded_by(&ids)
         });
     }
-    script.add_step(script.manual_step(
+    builder.add_step(builder.manual_step(
         StepKind::DecideTraffic,
         format!("Let DNS send clients to {}?", site.region),
     ));
-    let back = script.dns_change(RecoveryStage::Joining).filter(|_| survives);
+    let back = builder.dns_change(RecoveryStage::Joining).filter(|_| survives);
     let healthy = ProcedureBuilder::dns_script(RecoveryStage::Joining, &["--healthy", &site.region]);
     let healthy = healthy
         .into_check(Expect::Succeeds, format!("Route 53 finds {} healthy", site.region))
@@ -208,24 +208,24 @@ fn shift_traffic(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
         )
     };
     for (at, percent) in SHARES.into_iter().enumerate().filter(|_| shares) {
-        let step = script.dns_step(
+        let step = builder.dns_step(
             &ids[at],
             format!("Give {} {percent}% of its clients", site.region),
             RecoveryStage::Share(percent),
         );
-        script.add_step(RecoveryStep {
+        builder.add_step(RecoveryStep {
             undo: back.clone(),
             ..step
                 .before([healthy.clone()])
                 .before(still(at))
                 .superseded_by(&ids[at + 1..])
         });
-        script.add_step(RecoveryStep {
+        builder.add_step(RecoveryStep {
             undo: back.clone(),
-            ..budget_watch_step(script, StepKind::Watch.qualified(percent), site).superseded_by(&ids[at + 1..])
+            ..budget_watch_step(builder, StepKind::Watch.qualified(percent), site).superseded_by(&ids[at + 1..])
         });
     }
-    let step = script.dns_step(
+    let step = builder.dns_step(
         StepKind::DnsApply,
         format!("Give {} its full share in DNS", site.region),
         RecoveryStage::Serving,
@@ -234,21 +234,21 @@ fn shift_traffic(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
         .before(shares.then_some(healthy))
         .before(still(SHARES.len()))
         .with_mark(if survives { Mark::Redundant } else { Mark::Serves });
-    script.add_step(RecoveryStep {
+    builder.add_step(RecoveryStep {
         undo: back.clone(),
         ..step
     });
     if shares {
-        script.add_step(RecoveryStep {
+        builder.add_step(RecoveryStep {
             undo: back,
-            ..budget_watch_step(script, StepKind::Watch.into(), site)
+            ..budget_watch_step(builder, StepKind::Watch.into(), site)
         });
     }
 }
 
 /// Watches the error budget. The step is manual if no Prometheus is known.
-fn budget_watch_step(script: &ProcedureBuilder<'_>, id: StepId, site: &RecoverySite) -> RecoveryStep {
-    let blueprint = script.inputs.joining.unwrap_or(script.plan).blueprint;
+fn budget_watch_step(builder: &ProcedureBuilder<'_>, id: StepId, site: &RecoverySite) -> RecoveryStep {
+    let blueprint = builder.inputs.joining.unwrap_or(builder.plan).blueprint;
     let recovery = &blueprint.spec.operations.recovery;
     let time = Estimate::from_field(Some(recovery.watch), &path!["operations", "recovery", "watch"]);
     let regional = blueprint
@@ -262,7 +262,7 @@ fn budget_watch_step(script: &ProcedureBuilder<'_>, id: StepId, site: &RecoveryS
         .or(regional.map(|host| format!("http://{host}")));
     let title = format!("Watch the error budget of {} for {:#}", site.region, recovery.watch);
     let Some(address) = address else {
-        return script
+        return builder
             .manual_step(id, title)
             .note(format!(
                 "Watch the error rate. Go back if the budget burns {BURN} times too fast."
@@ -289,18 +289,18 @@ fn budget_watch_step(script: &ProcedureBuilder<'_>, id: StepId, site: &RecoveryS
     }
 }
 
-fn add_monitoring_step(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
+fn add_monitoring_step(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     let query = format!("1 - max(ALERTS{{alertname=\"Watchdog\",region=\"{}\"}})", site.region);
-    let address = script.blueprint.spec.operations.recovery.prometheus.as_ref();
+    let address = builder.blueprint.spec.operations.recovery.prometheus.as_ref();
     let arrives = address.map(|url| {
         CommandCall::prometheus_query(url.as_str(), &query)
             .into_check(Expect::Below(1.0), "the region's Watchdog arrives")
     });
-    let step = script.manual_step(
+    let step = builder.manual_step(
         StepKind::MonGlobal,
         format!("Add {} to the global monitoring", site.region),
     );
-    script.add_step(
+    builder.add_step(
         step.note("Deploy serving/global/alerts.")
             .after(arrives.map(StepCheck::overrulable))
             .non_blocking(),
@@ -308,18 +308,18 @@ fn add_monitoring_step(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
 }
 
 /// Ends the watch over the lost region, and removes its records.
-fn retire_lost_region(script: &mut ProcedureBuilder<'_>, stage: RecoveryStage) {
-    let Some(lost) = script.intent.lost.as_ref() else {
+fn retire_lost_region(builder: &mut ProcedureBuilder<'_>, stage: RecoveryStage) {
+    let Some(lost) = builder.intent.lost.as_ref() else {
         return;
     };
-    if script.intent.rebuilds_in_place() {
+    if builder.intent.rebuilds_in_place() {
         return;
     }
-    let step = script.manual_step(StepKind::FenceEnd, format!("Make sure that {lost} cannot start again"));
+    let step = builder.manual_step(StepKind::FenceEnd, format!("Make sure that {lost} cannot start again"));
     let step = step.note(
         "Delete its cluster or cut it off. Keep any database volumes there: they hold the writes that never left it.",
     );
-    script.add_step(
+    builder.add_step(
         step.note(
             "Remove the replication rules of its buckets. Backups from before the failover no longer expire; delete \
              them after their retention.",
@@ -327,7 +327,7 @@ fn retire_lost_region(script: &mut ProcedureBuilder<'_>, stage: RecoveryStage) {
         .non_blocking(),
     );
     // Terraform has deleted them with the first stage.
-    if !script.dns_records().is_empty() && script.dns_change(stage).is_some() {
+    if !builder.dns_records().is_empty() && builder.dns_change(stage).is_some() {
         let prune = ProcedureBuilder::dns_script(stage, &["--prune", lost]).with_timeout(600);
         let gone = prune
             .clone()
@@ -345,7 +345,7 @@ fn retire_lost_region(script: &mut ProcedureBuilder<'_>, stage: RecoveryStage) {
         .with_command(prune)
         .after([gone])
         .with_estimate(times::dns_change());
-        script.add_step(RecoveryStep {
+        builder.add_step(RecoveryStep {
             needs: vec![StepKind::FenceEnd.into()],
             ..step.non_blocking()
         });

@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
+use super::builder::ProcedureBuilder;
 use super::declared::{StoreMethod, list_moves};
-use super::script::ProcedureBuilder;
 use super::site::RecoverySite;
 use super::step::{RecoveryStep, RepeatPolicy};
 use super::step_id::StepKind;
@@ -23,26 +23,26 @@ struct MovedVolume<'a> {
     workloads: Vec<&'a Service>,
 }
 
-pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
-    if !script.moves_primary() {
+pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
+    if !builder.moves_primary() {
         return;
     }
-    for moved in list_volumes(script) {
-        script.add_step(volume_step(script, &moved, &site.region));
+    for moved in list_volumes(builder) {
+        builder.add_step(volume_step(builder, &moved, &site.region));
     }
 }
 
-fn is_primary_lost(script: &ProcedureBuilder<'_>) -> bool {
-    script.intent.lost.as_ref() == Some(&script.blueprint.primary().name)
+fn is_primary_lost(builder: &ProcedureBuilder<'_>) -> bool {
+    builder.intent.lost.as_ref() == Some(&builder.blueprint.primary().name)
 }
 
 /// After a loss, the volumes that `assess` expects to be restored. In a planned move, all that would stay behind.
-fn list_volumes<'a>(script: &ProcedureBuilder<'a>) -> Vec<MovedVolume<'a>> {
-    let blueprint = script.blueprint;
+fn list_volumes<'a>(builder: &ProcedureBuilder<'a>) -> Vec<MovedVolume<'a>> {
+    let blueprint = builder.blueprint;
     let left_regions = [blueprint.primary()];
     let fault = VolumeFault::Regions(LostRegions::new(blueprint, &left_regions));
     let is_moved = |service: &Service, volume: &PodVolume| {
-        if is_primary_lost(script) {
+        if is_primary_lost(builder) {
             return is_restored(volume, fault);
         }
         // An active-active service has a volume of its own in each region, and goes on using both.
@@ -51,7 +51,7 @@ fn list_volumes<'a>(script: &ProcedureBuilder<'a>) -> Vec<MovedVolume<'a>> {
     };
 
     // The steps of a declared store cover the volumes of its pods.
-    let store_moves = list_moves(blueprint, script.intent);
+    let store_moves = list_moves(blueprint, builder.intent);
     let moved_stores = store_moves
         .iter()
         .filter(|change| !matches!(change.method, StoreMethod::Stay));
@@ -77,7 +77,7 @@ fn list_volumes<'a>(script: &ProcedureBuilder<'a>) -> Vec<MovedVolume<'a>> {
     by_name.into_values().collect()
 }
 
-fn volume_step(script: &ProcedureBuilder<'_>, moved: &MovedVolume<'_>, to: &str) -> RecoveryStep {
+fn volume_step(builder: &ProcedureBuilder<'_>, moved: &MovedVolume<'_>, to: &str) -> RecoveryStep {
     let volume = &moved.volume;
     let name = &volume.name;
     let subject = match volume.origin {
@@ -93,21 +93,21 @@ fn volume_step(script: &ProcedureBuilder<'_>, moved: &MovedVolume<'_>, to: &str)
         .join(", ");
     let id = StepKind::VolumeRestore.qualified(name);
 
-    let step = if is_primary_lost(script) {
+    let step = if is_primary_lost(builder) {
         let place = volume
             .claim
             .backup
             .as_ref()
             .and_then(|backup| backup.region.as_deref())
             .unwrap_or(to);
-        script
+        builder
             .manual_step(id, format!("Restore {subject} in {to}"))
             .note(format!(
                 "Use the newest backup, which is kept in {place}. Writes after that backup are lost."
             ))
     } else {
-        let from = &script.blueprint.primary().name;
-        script
+        let from = &builder.blueprint.primary().name;
+        builder
             .manual_step(id, format!("Copy {subject} from {from} to {to}"))
             .note(format!(
                 "A volume does not move with its pods. Stop {workloads} in {from}, and then copy the data."
@@ -120,7 +120,7 @@ fn volume_step(script: &ProcedureBuilder<'_>, moved: &MovedVolume<'_>, to: &str)
         .note("Approve when the data is there. Without it, the pods would work on an empty or stale volume.")
         .with_estimate(
             VOLUME_RESTORE
-                .for_services(script.blueprint, moved.workloads.iter().copied())
+                .for_services(builder.blueprint, moved.workloads.iter().copied())
                 .into(),
         );
     RecoveryStep {

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::Procedure;
+use super::builder::ProcedureBuilder;
 use super::call::{CommandCall, Expect, Members, StepCheck};
-use super::script::ProcedureBuilder;
 use super::site::{RecoverySite, SiteRole};
 use super::step::{Mark, RecoveryStep, StepAction};
 use super::step_id::{StepId, StepKind};
@@ -66,30 +66,30 @@ impl Procedure {
     }
 }
 
-pub(super) fn list_databases(script: &ProcedureBuilder<'_>) -> Vec<WatchedDatabase> {
-    let Some(lost) = script.find_site(SiteRole::Lost) else {
+pub(super) fn list_databases(builder: &ProcedureBuilder<'_>) -> Vec<WatchedDatabase> {
+    let Some(lost) = builder.find_site(SiteRole::Lost) else {
         return Vec::new();
     };
-    let blueprint = script.blueprint;
-    let living = script.sites_with_roles(&[SiteRole::Primary, SiteRole::Living]);
+    let blueprint = builder.blueprint;
+    let living = builder.sites_with_roles(&[SiteRole::Primary, SiteRole::Living]);
     let scenario = Some(Scenario::RegionLoss);
     let watch = |cluster: &Postgres| {
-        let was_primary = script.initial_role(cluster, &lost)? == PostgresRole::Primary;
+        let was_primary = builder.initial_role(cluster, &lost)? == PostgresRole::Primary;
         let copies = |role| {
             let sites = living
                 .iter()
-                .filter(|site| script.initial_role(cluster, site) == Some(role));
+                .filter(|site| builder.initial_role(cluster, site) == Some(role));
             let copy = |site: &RecoverySite| DatabaseCopy {
                 region: site.region.clone(),
-                members: script.database(cluster, site).member_status(),
+                members: builder.database(cluster, site).member_status(),
             };
             sites.map(copy).collect::<Vec<_>>()
         };
-        let old = script.database(cluster, &lost);
+        let old = builder.database(cluster, &lost);
         let spec = &cluster.spec;
         let rpo = blueprint.targets(&spec.objectives, spec.tier.as_ref(), scenario).rpo;
         // A logical subscriber takes writes in normal operation, so its members tell nothing.
-        let is_physical = script.initial_role(cluster, &lost) != Some(PostgresRole::Subscriber);
+        let is_physical = builder.initial_role(cluster, &lost) != Some(PostgresRole::Subscriber);
         Some(WatchedDatabase {
             name: format!("PostgreSQL {}", cluster.name),
             fence: old.step_id(StepKind::FenceTry),

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use super::builder::ProcedureBuilder;
 use super::call::{CommandCall, Expect, StepCheck};
 use super::intent::RecoveryStage;
-use super::script::ProcedureBuilder;
 use super::site::{RecoverySite, SiteRole, jsonpath_per_item};
 use super::step::{RecoveryStep, RepeatPolicy};
 use super::step_id::StepKind;
@@ -51,8 +51,8 @@ pub(crate) fn check_secrets(site: &RecoverySite, model: &RegionPlan<'_>, maker: 
     })
 }
 
-pub(crate) fn storage_classes(script: &ProcedureBuilder<'_>, site: &RecoverySite) -> Option<StepCheck> {
-    let blueprint = script.inputs.joining.unwrap_or(script.plan).blueprint;
+pub(crate) fn storage_classes(builder: &ProcedureBuilder<'_>, site: &RecoverySite) -> Option<StepCheck> {
+    let blueprint = builder.inputs.joining.unwrap_or(builder.plan).blueprint;
     let classes: BTreeSet<Option<&str>> = platform::storage_classes(blueprint);
     let line = |class: &Option<&str>| format!("{} WaitForFirstConsumer", class.unwrap_or("default=true"));
     let default = r"default={.metadata.annotations.storageclass\.kubernetes\.io/is-default-class}";
@@ -71,12 +71,12 @@ pub(crate) fn storage_classes(script: &ProcedureBuilder<'_>, site: &RecoverySite
 }
 
 pub(crate) fn add_redis_steps(
-    script: &mut ProcedureBuilder<'_>,
+    builder: &mut ProcedureBuilder<'_>,
     site: &RecoverySite,
     store: &Redis,
     stage: RecoveryStage,
 ) {
-    let several = script.blueprint.redis.len() > 1;
+    let several = builder.blueprint.redis.len() > 1;
     let id = |kind: StepKind| {
         if several {
             kind.qualified(&store.name)
@@ -95,38 +95,38 @@ pub(crate) fn add_redis_steps(
             Expect::Lists(vec!["succeeded=1".to_owned()]),
             "the job that forms the store has succeeded",
         );
-        let step = script.with_apply(
+        let step = builder.with_apply(
             RecoveryStep::new(id(StepKind::RedisForm), title),
             site,
             stage,
             Some(&labels),
         );
-        script.add_step(
+        builder.add_step(
             step.after([formed.check_once()])
                 .with_estimate(times::pod_start_time(2))
                 .cause(format!("See {page}.")),
         );
     } else {
-        script.add_step(
-            script
+        builder.add_step(
+            builder
                 .manual_step(id(StepKind::RedisForm), title)
                 .note(format!("Follow {page}.")),
         );
     }
-    let lost = script
+    let lost = builder
         .intent
         .lost
         .as_deref()
-        .and_then(|name| script.blueprint.region(name));
+        .and_then(|name| builder.blueprint.region(name));
     if let Some(backup) = store.spec.backup.as_ref()
         && let Some(lost) = lost
     {
-        let mut step = script.manual_step(id(StepKind::RedisData), format!("Start Redis {} empty?", store.name));
+        let mut step = builder.manual_step(id(StepKind::RedisData), format!("Start Redis {} empty?", store.name));
         step = step.note(format!(
             "Approve to start it empty. Otherwise restore a snapshot first: {page}."
         ));
         for name in backup.to.iter().map(|to| to.parts().1) {
-            let path = script
+            let path = builder
                 .blueprint
                 .spec
                 .backup
@@ -136,14 +136,14 @@ pub(crate) fn add_redis_steps(
                 path.map(|path| format!("The snapshots are in the store {name} or its replica, under {path}.")),
             );
         }
-        if script.intent.to.is_none() || site.part == SiteRole::Primary {
+        if builder.intent.to.is_none() || site.part == SiteRole::Primary {
             step = step.with_estimate(
                 REDIS_RESTORE
-                    .to_term(script.blueprint, &ItemRef::Redis(&store.name).to_string())
+                    .to_term(builder.blueprint, &ItemRef::Redis(&store.name).to_string())
                     .into(),
             );
         }
-        script.add_step(RecoveryStep {
+        builder.add_step(RecoveryStep {
             again: RepeatPolicy::Once,
             ..step
         });
@@ -152,7 +152,7 @@ pub(crate) fn add_redis_steps(
 
 /// The first wave: everything that starts no pod of a store or service.
 pub(crate) fn base_wave(
-    script: &ProcedureBuilder<'_>,
+    builder: &ProcedureBuilder<'_>,
     kind: StepKind,
     site: &RecoverySite,
     model: &RegionPlan<'_>,
@@ -163,10 +163,9 @@ pub(crate) fn base_wave(
         format!("Create the namespace, policies and Secrets in {}", site.region),
     );
     let labels = base_selector();
-    let step =
-        script
-            .with_apply(step, site, stage, Some(&labels))
-            .after(check_secrets(site, model, Maker::ExternalSecrets));
+    let step = builder
+        .with_apply(step, site, stage, Some(&labels))
+        .after(check_secrets(site, model, Maker::ExternalSecrets));
     step.with_estimate(times::pod_start_time(1))
         .cause("The secret store of the region may lack an entry.")
 }

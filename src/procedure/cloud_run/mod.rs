@@ -2,8 +2,8 @@
 
 pub(crate) mod commands;
 
+use super::builder::ProcedureBuilder;
 use super::call::{Expect, StepCheck};
-use super::script::ProcedureBuilder;
 use super::step::{Mark, RecoveryStep, StepAction};
 use super::step_id::{StepId, StepKind};
 use crate::assess::Estimate;
@@ -13,9 +13,9 @@ use crate::blueprint::{ItemRef, Redis, Service};
 use crate::plan::google::buckets;
 use commands::ClientMove;
 
-fn client_move<'a>(script: &ProcedureBuilder<'a>, to: &'a str) -> ClientMove<'a> {
-    let blueprint = script.blueprint;
-    let intent = script.intent;
+fn client_move<'a>(builder: &ProcedureBuilder<'a>, to: &'a str) -> ClientMove<'a> {
+    let blueprint = builder.blueprint;
+    let intent = builder.intent;
     let mut change = ClientMove::to_reserve(blueprint, to);
     if intent.to.is_some() {
         change.from = vec![intent.lost.as_deref().unwrap_or(&blueprint.primary().name)];
@@ -25,48 +25,48 @@ fn client_move<'a>(script: &ProcedureBuilder<'a>, to: &'a str) -> ClientMove<'a>
 }
 
 /// Whether the clients of a system on Cloud Run alone are expected to need none of the steps.
-pub(super) fn heals_itself(script: &ProcedureBuilder<'_>) -> bool {
-    let to = script.intent.to.as_deref().filter(|_| script.intent.lost.is_some());
+pub(super) fn heals_itself(builder: &ProcedureBuilder<'_>) -> bool {
+    let to = builder.intent.to.as_deref().filter(|_| builder.intent.lost.is_some());
     let change = to
-        .filter(|_| script.blueprint.spec.is_serverless())
-        .map(|to| client_move(script, to));
+        .filter(|_| builder.blueprint.spec.is_serverless())
+        .map(|to| client_move(builder, to));
     change.is_some_and(|change| change.is_automatic() || !change.has_clients())
 }
 
 /// A planned move stops nothing until its target is ready.
-pub(super) fn prepare_target(script: &mut ProcedureBuilder<'_>, to: &str) {
-    if script.blueprint.cloud_run().next().is_some() {
-        creation_steps(script, &client_move(script, to), StepId::from)
+pub(super) fn prepare_target(builder: &mut ProcedureBuilder<'_>, to: &str) {
+    if builder.blueprint.cloud_run().next().is_some() {
+        creation_steps(builder, &client_move(builder, to), StepId::from)
             .into_iter()
-            .for_each(|it| script.add_step(it));
+            .for_each(|it| builder.add_step(it));
     }
 }
 
-pub(super) fn move_clients(script: &mut ProcedureBuilder<'_>, to: &str) {
-    let blueprint = script.blueprint;
-    let change = client_move(script, to);
+pub(super) fn move_clients(builder: &mut ProcedureBuilder<'_>, to: &str) {
+    let blueprint = builder.blueprint;
+    let change = client_move(builder, to);
     if blueprint.cloud_run().next().is_none() {
         return;
     }
     let has_module = blueprint.region(to).is_some() || blueprint.spec.reserve_regions.contains_key(to);
     if !has_module && !blueprint.spec.is_serverless() {
-        let step = script
+        let step = builder
             .manual_step(StepKind::RunCreate, format!("Create the services on Cloud Run in {to}"))
             .note(
                 "Copy the Terraform files from the plan's serving/ into your tree. Apply the region's root module, \
                  then the global one.",
             )
             .with_estimate(
-                script
+                builder
                     .constant_time(REGION_APPLY)
-                    .then(script.constant_time(BALANCER_CHANGE)),
+                    .then(builder.constant_time(BALANCER_CHANGE)),
             );
-        return script.add_step(step.with_mark(Mark::Serves));
+        return builder.add_step(step.with_mark(Mark::Serves));
     }
     let is_manual = change.has_clients() && !change.is_automatic();
-    let ends_outage = script.intent.lost.is_some() && (is_manual || blueprint.spec.is_serverless());
-    let mut steps = creation_steps(script, &change, StepId::from);
-    steps.retain(|step| script.steps.iter().all(|earlier| earlier.id != step.id));
+    let ends_outage = builder.intent.lost.is_some() && (is_manual || blueprint.spec.is_serverless());
+    let mut steps = creation_steps(builder, &change, StepId::from);
+    steps.retain(|step| builder.steps.iter().all(|earlier| earlier.id != step.id));
     if change.has_clients() {
         steps.extend(capacity_steps(&change));
         steps.extend(joining_steps(&change));
@@ -77,7 +77,7 @@ pub(super) fn move_clients(script: &mut ProcedureBuilder<'_>, to: &str) {
         let step = RecoveryStep::new(StepKind::RunAnswers, "Check that the public names of Cloud Run answer")
             .note("A request reaches only the region nearest to you, so ask somebody elsewhere to try too.")
             .after(answers.into_iter().map(|check| check.check_once().overrulable()))
-            .with_estimate(script.constant_time(BALANCER_CHANGE))
+            .with_estimate(builder.constant_time(BALANCER_CHANGE))
             .cause("The change takes minutes to reach all of Google's proxies. See runbooks/google-balancer.md.");
         steps.push(step);
     }
@@ -85,7 +85,7 @@ pub(super) fn move_clients(script: &mut ProcedureBuilder<'_>, to: &str) {
         last.mark = Some(Mark::Serves);
     }
     if change.affected_services().next().is_some() {
-        let step = script
+        let step = builder
             .manual_step(StepKind::BalancerKeep, "Write the move into Terraform")
             .note(
                 "Until you do, an apply of the global root module undoes the move. If incident.auto.tfvars exists, \
@@ -94,24 +94,24 @@ pub(super) fn move_clients(script: &mut ProcedureBuilder<'_>, to: &str) {
             .note("Expect a plan that changes only backend services. Commit the file.");
         steps.push(step.by_hand(change.drain_lines()).non_blocking());
     }
-    steps.into_iter().for_each(|step| script.add_step(step));
+    steps.into_iter().for_each(|step| builder.add_step(step));
 }
 
 /// Builds a reserve beside the survivor.
-pub(super) fn add_reserve(script: &mut ProcedureBuilder<'_>, new: &str) {
-    let change = client_move(script, new);
-    let steps = creation_steps(script, &change, |kind| kind.qualified(new));
-    let join = script
+pub(super) fn add_reserve(builder: &mut ProcedureBuilder<'_>, new: &str) {
+    let change = client_move(builder, new);
+    let steps = creation_steps(builder, &change, |kind| kind.qualified(new));
+    let join = builder
         .manual_step(StepKind::RunJoin, format!("Add {new} to the load balancer"))
         .note("In the blueprint, give it the role secondary. Render, and apply its root module and the global one.")
-        .with_estimate(script.constant_time(BALANCER_CHANGE))
+        .with_estimate(builder.constant_time(BALANCER_CHANGE))
         .with_mark(Mark::Redundant);
-    steps.into_iter().chain([join]).for_each(|step| script.add_step(step));
+    steps.into_iter().chain([join]).for_each(|step| builder.add_step(step));
 }
 
 /// Makes sure that every service runs in the target.
 fn creation_steps(
-    script: &ProcedureBuilder<'_>,
+    builder: &ProcedureBuilder<'_>,
     change: &ClientMove<'_>,
     id: impl Fn(StepKind) -> StepId,
 ) -> Vec<RecoveryStep> {
@@ -133,9 +133,9 @@ fn creation_steps(
     }
     let is_new = |store: &&Redis| blueprint.region(to).is_none_or(|region| !store.in_region(region));
     let stores: Vec<&Redis> = blueprint.memorystore_instances().filter(is_new).collect();
-    let apply = script.constant_time(REGION_APPLY);
+    let apply = builder.constant_time(REGION_APPLY);
     let create = MEMORYSTORE_CREATE.for_items(blueprint, stores.iter().map(|store| ItemRef::Redis(&store.name)));
-    let mut step = script
+    let mut step = builder
         .manual_step(
             id(StepKind::RunCreate),
             format!("Create the services on Cloud Run in {to}"),

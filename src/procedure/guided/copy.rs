@@ -1,7 +1,7 @@
 //! The first phase of a restore: a copy beside production, and the decision.
 
-use super::builder::{RestoreSteps, SCRIPT, has_fact, is_database_gone, lacks_fact, script_command};
 use super::callers::DatabaseCallers;
+use super::steps::{RestoreSteps, SCRIPT, has_fact, is_database_gone, lacks_fact, script_command};
 use crate::assess::Estimate;
 use crate::assess::guided::RestoreWork;
 use crate::assess::region::pod_start_time;
@@ -16,7 +16,7 @@ use crate::procedure::step_id::StepKind;
 use crate::procedure::{drill, waves};
 
 pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
-    steps.script.phase = Phase::Copy;
+    steps.builder.phase = Phase::Copy;
     hold_empty_cluster(steps);
     prepare_namespace(steps);
     let look = steps
@@ -43,7 +43,7 @@ pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
         "Remove the copy, and resume the scheduled backups",
     );
     let mode = if steps.replaces { Mode::Drill } else { Mode::Always };
-    steps.script.add_step(RecoveryStep {
+    steps.builder.add_step(RecoveryStep {
         mode,
         ..end.with_estimate(pod_start_time(1))
     });
@@ -52,20 +52,20 @@ pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
 /// A drill whose data checks were overruled does not count.
 fn record_drill(steps: &mut RestoreSteps<'_, '_>) {
     let has_checks = steps
-        .script
+        .builder
         .steps
         .iter()
         .any(|step| step.id.kind() == Some(StepKind::RestoreCheck));
-    let first = steps.script.steps.len();
-    drill::add_result(steps.script);
-    if let Some(step) = steps.script.steps.get_mut(first).filter(|_| has_checks) {
+    let first = steps.builder.steps.len();
+    drill::add_result(steps.builder);
+    if let Some(step) = steps.builder.steps.get_mut(first).filter(|_| has_checks) {
         step.unless = Some(Box::new(lacks_fact("copyChecked", "a data check has failed")));
     }
 }
 
 fn hold_empty_cluster(steps: &mut RestoreSteps<'_, '_>) {
     let site = steps.here.site;
-    let Some(hold) = steps.script.gitops_hold(site).filter(|_| steps.replaces) else {
+    let Some(hold) = steps.builder.gitops_hold(site).filter(|_| steps.replaces) else {
         return;
     };
     let claims = site.kubectl(&[
@@ -83,7 +83,7 @@ fn hold_empty_cluster(steps: &mut RestoreSteps<'_, '_>) {
     .with_command(hold.command(true))
     .after([hold.check_held()])
     .cause("If the tool's object is gone too, create it suspended.");
-    steps.script.add_step(RecoveryStep {
+    steps.builder.add_step(RecoveryStep {
         mode: Mode::Incident,
         ..step
     });
@@ -92,26 +92,26 @@ fn hold_empty_cluster(steps: &mut RestoreSteps<'_, '_>) {
 /// Adds the steps that a restore needs if the namespace or the whole Kubernetes cluster is new.
 fn prepare_namespace(steps: &mut RestoreSteps<'_, '_>) {
     let site = steps.here.site;
-    let Some(model) = steps.script.plan.regions.iter().find(|here| here.region.is_primary()) else {
+    let Some(model) = steps.builder.plan.regions.iter().find(|here| here.region.is_primary()) else {
         return;
     };
     let usual = Estimate::up_to(0, "nothing to do, unless they were deleted");
     let operators = steps
-        .script
+        .builder
         .manual_step(StepKind::NewOperators, "Have the operators installed")
         .note("See \"Prerequisites\" in settled/README.md.")
         .after([waves::check_apis(site, RecoveryStage::Settled).overrulable()]);
     steps
-        .script
+        .builder
         .add_step(operators.at_site(site).with_estimate(usual.clone()));
     if let Some(check) = waves::check_secrets(site, model, Maker::People) {
         let secrets = steps
-            .script
+            .builder
             .manual_step(StepKind::NewSecrets, "Have the Secrets in place")
             .note("Create the namespace first. The archive's keys and passphrase must open the existing backups.")
             .after([check.overrulable()]);
         steps
-            .script
+            .builder
             .add_step(secrets.at_site(site).with_estimate(usual.clone()));
     }
     let cluster = steps.here.cluster;
@@ -133,7 +133,7 @@ fn prepare_namespace(steps: &mut RestoreSteps<'_, '_>) {
             .create_missing(FORMER, Some(&steps.own_label()))
             .with_args(&[waves::WITHOUT_PODS]),
     );
-    steps.script.add_step(base.with_estimate(usual));
+    steps.builder.add_step(base.with_estimate(usual));
 }
 
 fn add_copy(steps: &mut RestoreSteps<'_, '_>) {
@@ -166,7 +166,7 @@ fn add_copy(steps: &mut RestoreSteps<'_, '_>) {
         steps.add_timed(RestoreWork::Copy, copy);
     }
     if let Some(step) = steps.data_checks(StepKind::RestoreCheck, "check-copy", "copyChecked") {
-        steps.script.add_step(
+        steps.builder.add_step(
             step.unless(lacks_fact("copied", "there is no copy"))
                 .with_undo(script_command(&["end"])),
         );
@@ -178,7 +178,7 @@ fn add_decision(steps: &mut RestoreSteps<'_, '_>) {
     let name = &steps.here.cluster.name;
     let mut step = if steps.replaces {
         let step = steps
-            .script
+            .builder
             .manual_step(StepKind::DecideReplace, format!("Replace PostgreSQL {name}?"));
         RecoveryStep {
             confirm: Some(name.clone()),
@@ -187,7 +187,7 @@ fn add_decision(steps: &mut RestoreSteps<'_, '_>) {
         .note("To finish without replacing it, run this plan again with --drill.")
     } else {
         steps
-            .script
+            .builder
             .manual_step(StepKind::RestoreRead, "Take what you need from the copy")
             .note("Approve to remove it.")
     };
@@ -204,7 +204,7 @@ fn add_decision(steps: &mut RestoreSteps<'_, '_>) {
     }
     let time = blueprint.spec.operations.decision.restore;
     let step = step.with_estimate(Estimate::from_field(time, &path!["operations", "decision", "restore"]));
-    steps.script.add_step(RecoveryStep {
+    steps.builder.add_step(RecoveryStep {
         mode: Mode::Incident,
         ..step
     });

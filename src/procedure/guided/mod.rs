@@ -5,30 +5,30 @@
 
 pub(crate) mod callers;
 
-mod builder;
 mod copy;
 mod replace;
+mod steps;
 
+use super::builder::ProcedureBuilder;
 use super::intent::RestoreTarget;
-use super::script::ProcedureBuilder;
 use super::site::SiteRole;
 use crate::assess::guided::is_replaceable;
-use builder::RestoreSteps;
-pub(crate) use builder::SCRIPT;
+use steps::RestoreSteps;
+pub(crate) use steps::SCRIPT;
 #[cfg(feature = "live")]
-pub(crate) use builder::script_command;
+pub(crate) use steps::script_command;
 
-pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, target: &RestoreTarget) {
-    let Some(cluster) = script.blueprint.postgres(&target.cluster) else {
+pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>, target: &RestoreTarget) {
+    let Some(cluster) = builder.blueprint.postgres(&target.cluster) else {
         return;
     };
-    let Some(site) = script.find_site(SiteRole::Primary) else {
+    let Some(site) = builder.find_site(SiteRole::Primary) else {
         return;
     };
-    let replaces = is_replaceable(script.blueprint, cluster);
+    let replaces = is_replaceable(builder.blueprint, cluster);
     let mut steps = RestoreSteps {
-        here: script.database(cluster, &site),
-        script,
+        here: builder.database(cluster, &site),
+        builder,
         replaces,
     };
     copy::add_steps(&mut steps);
@@ -38,10 +38,10 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, target: &RestoreTarge
 }
 
 /// A blueprint with one region rarely names its context, and a run never trusts the current one.
-pub(super) fn context_warning(script: &ProcedureBuilder<'_>) -> Option<String> {
-    let region = script.blueprint.primary();
+pub(super) fn context_warning(builder: &ProcedureBuilder<'_>) -> Option<String> {
+    let region = builder.blueprint.primary();
     let name = &region.name;
-    (script.intent.restore.is_some() && region.spec.kube_context.is_none()).then(|| {
+    (builder.intent.restore.is_some() && region.spec.kube_context.is_none()).then(|| {
         format!(
             "The run uses the kubeconfig context {name}. If yours has another name, set `regions.{name}.kubeContext`."
         )

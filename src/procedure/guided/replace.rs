@@ -1,7 +1,7 @@
 //! The later phases of a restore: the writes stop, and the database is replaced under its own name.
 
-use super::builder::{RestoreSteps, has_fact, is_database_gone, script_command};
 use super::callers::dependent_workloads;
+use super::steps::{RestoreSteps, has_fact, is_database_gone, script_command};
 use crate::assess::Estimate;
 use crate::assess::guided::{RestoreWork, needs_standby};
 use crate::blueprint::{Postgres, names};
@@ -16,11 +16,11 @@ use crate::procedure::{gitops, waves};
 const POD_LIMIT: u64 = 600;
 
 pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
-    let first = steps.script.steps.len();
-    steps.script.phase = Phase::Stop;
-    gitops::add_suspend_steps(steps.script);
+    let first = steps.builder.steps.len();
+    steps.builder.phase = Phase::Stop;
+    gitops::add_suspend_steps(steps.builder);
     stop_writes(steps);
-    steps.script.phase = Phase::Replace;
+    steps.builder.phase = Phase::Replace;
     // A tree from before the restore would make the new database write into the former archive. The services get
     // their epoch last, because it also refuses `kubectl rollout undo`.
     let guard = epoch_step(
@@ -29,7 +29,7 @@ pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
         "Raise the epoch of the namespace",
         Some(&waves::base_selector()),
     );
-    steps.script.add_step(guard.non_blocking());
+    steps.builder.add_step(guard.non_blocking());
     replace_database(steps);
     if needs_standby(steps.here.cluster) {
         await_backup(steps);
@@ -40,17 +40,17 @@ pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
     }
     let title = "Make the cluster refuse the tree from before the restore";
     steps
-        .script
+        .builder
         .add_step(epoch_step(steps, StepKind::RestoreEpoch, title, None));
-    gitops::add_resume_steps(steps.script, RecoveryStage::Settled);
-    for step in &mut steps.script.steps[first..] {
+    gitops::add_resume_steps(steps.builder, RecoveryStage::Settled);
+    for step in &mut steps.builder.steps[first..] {
         step.mode = Mode::Incident;
     }
 }
 
 fn epoch_step(steps: &RestoreSteps<'_, '_>, kind: StepKind, title: &str, labels: Option<&str>) -> RecoveryStep {
     let objects = steps
-        .script
+        .builder
         .stage_objects(steps.here.site, RecoveryStage::Settled, labels);
     steps
         .step(kind, title)
@@ -128,7 +128,7 @@ fn replace_database(steps: &mut RestoreSteps<'_, '_>) {
             "replace",
             "Remove the database, and restore it under its name",
         )
-        .before(steps.script.gitops_hold(steps.here.site).map(|hold| hold.check_held()))
+        .before(steps.builder.gitops_hold(steps.here.site).map(|hold| hold.check_held()))
         .after([has_fact(
             "replaced",
             "the restored database runs, with the archive's system identifier",
@@ -138,25 +138,25 @@ fn replace_database(steps: &mut RestoreSteps<'_, '_>) {
     if steps.here.cluster.uses_cnpg() {
         steps.add_timed(RestoreWork::Replace, replace);
         steps
-            .script
+            .builder
             .add_step(objects.before([has_fact("replaced", "the database is restored")]));
     } else {
-        steps.script.add_step(objects);
+        steps.builder.add_step(objects);
         steps.add_timed(RestoreWork::Replace, replace);
     }
     if let Some(step) = steps.data_checks(StepKind::RestoreVerify, "check", "checked") {
-        steps.script.add_step(step);
+        steps.builder.add_step(step);
     }
 }
 
 fn admit_clients(steps: &mut RestoreSteps<'_, '_>) {
     let here = steps.here;
     // The database stays closed until the decision, so the login can be tested only after it.
-    steps.script.add_step(opening_decision(steps));
+    steps.builder.add_step(opening_decision(steps));
 
     // The test comes from a member, which the NetworkPolicies admit only after a recovery.
     let policies = steps
-        .script
+        .builder
         .stage_objects(here.site, RecoveryStage::Settled, Some(&steps.own_label()))
         .change_command(&["--skip-kind=Cluster"]);
     let mut pool = steps
@@ -178,7 +178,7 @@ fn admit_clients(steps: &mut RestoreSteps<'_, '_>) {
     let others: Vec<String> = other_databases(steps).map(Postgres::object).collect();
     let labels = (!others.is_empty()).then(|| format!("{} notin ({})", names::INSTANCE, others.join(",")));
     steps
-        .script
+        .builder
         .add_step(creation_step(steps, StepKind::SvcStart, title, labels.as_deref()));
 
     let open = steps
@@ -233,7 +233,7 @@ fn other_databases<'s>(steps: &RestoreSteps<'s, '_>) -> impl Iterator<Item = &'s
 fn opening_decision(steps: &RestoreSteps<'_, '_>) -> RecoveryStep {
     let blueprint = steps.here.blueprint;
     let mut step = steps
-        .script
+        .builder
         .manual_step(StepKind::DecideOpen, "Is the cause of the damage gone?")
         .note("The database is closed to all clients until you approve.")
         .note("A bad release would repeat the damage. Undo it with kubectl rollout undo or set image; apply no tree.")

@@ -2,8 +2,8 @@
 
 pub(crate) mod commands;
 
+use super::builder::ProcedureBuilder;
 use super::database::SiteDatabase;
-use super::script::ProcedureBuilder;
 use super::site::{RecoverySite, SiteRole};
 use super::step::{Mark, RecoveryStep, RepeatPolicy};
 use super::step_id::{StepId, StepKind};
@@ -29,16 +29,16 @@ fn runbook_hint(store: &ManagedStore<'_>) -> String {
 }
 
 /// Adds the promotion of a PostgreSQL cluster, if the region has a copy and hagen a page for its provider.
-pub(super) fn promote_postgres(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>) -> bool {
-    if script.initial_role(here.cluster, here.site).is_none() {
+pub(super) fn promote_postgres(builder: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>) -> bool {
+    if builder.initial_role(here.cluster, here.site).is_none() {
         return false;
     }
     let store =
-        ManagedStore::find_postgres(&script.blueprint.spec, &here.cluster.name).filter(|it| it.vendor.has_commands());
+        ManagedStore::find_postgres(&builder.blueprint.spec, &here.cluster.name).filter(|it| it.vendor.has_commands());
     store
         .inspect(|store| {
             add_promotion(
-                script,
+                builder,
                 store,
                 here.site,
                 here.step_id(StepKind::PgDrain),
@@ -50,19 +50,19 @@ pub(super) fn promote_postgres(script: &mut ProcedureBuilder<'_>, here: SiteData
 
 /// The restore of a database from its replicated backups, for a region without an instance. People run it, because
 /// only they know the network there.
-pub(super) fn restore_backup_replica(script: &ProcedureBuilder<'_>, here: SiteDatabase<'_>) -> Option<RecoveryStep> {
-    let blueprint = script.blueprint;
+pub(super) fn restore_backup_replica(builder: &ProcedureBuilder<'_>, here: SiteDatabase<'_>) -> Option<RecoveryStep> {
+    let blueprint = builder.blueprint;
     let item = ItemRef::Postgres(&here.cluster.name).to_string();
     let replica = BackupReplica::find(blueprint, &item)?;
     let store = &replica.store;
     let region = &replica.region.name;
-    if script.intent.to.is_some() && script.initial_role(here.cluster, here.site).is_some() {
+    if builder.intent.to.is_some() && builder.initial_role(here.cluster, here.site).is_some() {
         return None;
     }
     let title = format!("Restore {} from its replicated backups", store_title(store, here.site));
     let lines = commands::replica_restore(blueprint, &replica).into_iter();
     let lines = lines.flat_map(|(what, command)| [format!("# {what}"), command]);
-    let mut step = script
+    let mut step = builder
         .manual_step(here.step_id(StepKind::PgPromote), title)
         .by_hand(lines.collect());
     if *region == here.site.region {
@@ -90,41 +90,41 @@ pub(super) fn restore_backup_replica(script: &ProcedureBuilder<'_>, here: SiteDa
 
 /// The step of a failover that promotes the first database at a provider. From there on, a returning region stops
 /// nothing.
-pub(super) fn first_promotion(script: &ProcedureBuilder<'_>) -> Option<StepId> {
-    let blueprint = script.blueprint;
-    let site = script.find_site(SiteRole::Primary)?;
+pub(super) fn first_promotion(builder: &ProcedureBuilder<'_>) -> Option<StepId> {
+    let blueprint = builder.blueprint;
+    let site = builder.find_site(SiteRole::Primary)?;
     let is_copy = |cluster: &&Postgres| {
         Vendor::for_postgres(&cluster.spec).is_some_and(Vendor::has_commands)
-            && script.initial_role(cluster, &site) == Some(PostgresRole::Standby)
+            && builder.initial_role(cluster, &site) == Some(PostgresRole::Standby)
     };
     blueprint
         .postgres
         .iter()
         .find(is_copy)
-        .map(|cluster| script.database(cluster, &site).step_id(StepKind::PgPromote))
+        .map(|cluster| builder.database(cluster, &site).step_id(StepKind::PgPromote))
 }
 
 fn add_promotion(
-    script: &mut ProcedureBuilder<'_>,
+    builder: &mut ProcedureBuilder<'_>,
     store: &ManagedStore<'_>,
     site: &RecoverySite,
     drain: StepId,
     id: StepId,
 ) {
-    let blueprint = script.blueprint;
-    let is_planned = script.intent.lost.is_none();
+    let blueprint = builder.blueprint;
+    let is_planned = builder.intent.lost.is_none();
     let region = blueprint.region(&site.region).filter(|region| store.in_region(region));
     // Without `instance`, the identifier is only hagen's guess.
     let known = region.filter(|_| store.instance().is_some());
     let promotion = known.and_then(|region| commands::plan_promotion(blueprint, store, region, is_planned));
     // The outage begins with the first promotion, because the services keep the former address until they are moved.
-    let has_stopped = script.steps.iter().any(|step| step.mark == Some(Mark::Stops));
+    let has_stopped = builder.steps.iter().any(|step| step.mark == Some(Mark::Stops));
     if is_planned && region.is_some() && (!has_stopped || promotion.as_ref().is_some_and(|it| !it.reverses_replication))
     {
-        let step = script.manual_step(drain, format!("Stop the writes to {}", store.item_ref()));
+        let step = builder.manual_step(drain, format!("Stop the writes to {}", store.item_ref()));
         let step = step
             .note("Stop the services that write, in every region. Then wait until the copy has replayed everything.");
-        script.add_step(step.note(runbook_hint(store)).with_mark(Mark::Stops));
+        builder.add_step(step.note(runbook_hint(store)).with_mark(Mark::Stops));
     }
     let Some(promotion) = promotion else {
         let what = match region {
@@ -135,11 +135,11 @@ fn add_promotion(
                  the new address into the blueprint."
             }
         };
-        let step = script
+        let step = builder
             .manual_step(id, format!("Make {} the primary", store_title(store, site)))
             .note(what)
             .note(runbook_hint(store));
-        return script.add_step(RecoveryStep {
+        return builder.add_step(RecoveryStep {
             again: RepeatPolicy::Once,
             irreversible: true,
             ..step.with_mark(Mark::Writes)
@@ -165,19 +165,19 @@ fn add_promotion(
         store.item_ref(),
         runbook_hint(store)
     ));
-    script.add_step(RecoveryStep {
+    builder.add_step(RecoveryStep {
         again: RepeatPolicy::Once,
         irreversible: true,
         ..step.with_mark(Mark::Writes)
     });
     if let Some(call) = promotion.follow_up {
-        let step = script.manual_step(
+        let step = builder.manual_step(
             StepKind::Complete.qualified(store.object_name()),
             format!("Turn on backups and a standby for {}", store_title(store, site)),
         );
         let why =
             "A promoted replica has no backups and no standby. Turning them on restarts it, so choose the moment.";
-        script.add_step(
+        builder.add_step(
             step.note(why)
                 .note(format!("Run: {}", commands::display_command(&call)))
                 .non_blocking(),
@@ -185,11 +185,11 @@ fn add_promotion(
     }
     if is_planned && !promotion.reverses_replication {
         let home = &blueprint.primary().name;
-        let step = script.manual_step(
+        let step = builder.manual_step(
             StepKind::Copy.qualified(store.object_name()),
             format!("Make {} in {home} a replica", store.item_ref()),
         );
-        script.add_step(
+        builder.add_step(
             step.note("The old primary still takes writes, and does not replicate from the new one.")
                 .note(runbook_hint(store))
                 .non_blocking(),
@@ -198,8 +198,8 @@ fn add_promotion(
 }
 
 /// Adds what Redis and the brokers need when a secondary region becomes the primary one.
-pub(super) fn promote_other_stores(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
-    let blueprint = script.blueprint;
+pub(super) fn promote_other_stores(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
+    let blueprint = builder.blueprint;
     let home = &blueprint.primary().name;
     if site.region == *home {
         return;
@@ -212,7 +212,7 @@ pub(super) fn promote_other_stores(script: &mut ProcedureBuilder<'_>, site: &Rec
     for store in vendor::managed_stores(&blueprint.spec).filter(is_promoted) {
         let id = |kind: StepKind| kind.qualified(store.name);
         add_promotion(
-            script,
+            builder,
             &store,
             site,
             id(StepKind::RedisDrain),
@@ -224,35 +224,35 @@ pub(super) fn promote_other_stores(script: &mut ProcedureBuilder<'_>, site: &Rec
         let region = &site.region;
         let step = match (broker.endpoints.contains_key(region), &broker.mirror) {
             (false, _) if broker.endpoints.contains_key(home) => {
-                let step = script.manual_step(id, format!("Provide the broker {name} in {region}"));
+                let step = builder.manual_step(id, format!("Provide the broker {name} in {region}"));
                 step.note("It starts without the queued messages. Check its address in the plan's overlays/.")
             }
             (true, Some(_)) => {
-                let step = script.manual_step(id, format!("Make the broker {name} in {region} the active one"));
+                let step = builder.manual_step(id, format!("Make the broker {name} in {region} the active one"));
                 step.note("Stop the mirror, and set where the consumers continue.")
             }
             _ => continue,
         };
-        script.add_step(
+        builder.add_step(
             step.note(format!("Follow runbooks/broker-{name}.md."))
                 .with_mark(Mark::Writes),
         );
     }
-    cloud_run_clients(script, site);
+    cloud_run_clients(builder, site);
 }
 
 /// Services on Cloud Run get their addresses from Terraform, so they reach a promoted store only after an apply.
-fn cloud_run_clients(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
+fn cloud_run_clients(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     let moves = |need: &Need| matches!(need.target, NeedTarget::Postgres | NeedTarget::Broker);
-    if !script
+    if !builder
         .blueprint
         .cloud_run()
         .any(|service| service.needs.iter().any(moves))
     {
         return;
     }
-    let stage = script.first_stage().name();
-    let step = script.manual_step(
+    let stage = builder.first_stage().name();
+    let step = builder.manual_step(
         StepKind::RunClients,
         format!("Point the services on Cloud Run to the stores of {}", site.region),
     );
@@ -261,25 +261,25 @@ fn cloud_run_clients(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
          every other region that serves. Until then the services use the old addresses.",
         site.region
     ));
-    script.add_step(step.with_mark(Mark::Writes));
+    builder.add_step(step.with_mark(Mark::Writes));
 }
 
 /// Adds the steps that give a new region the stores and brokers of the lost one.
-pub(super) fn in_new_region(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
-    let blueprint = script.blueprint;
-    let lost = script.intent.lost.as_ref().and_then(|name| blueprint.region(name));
-    let Some(lost) = lost.filter(|_| script.find_site(SiteRole::Primary).is_some()) else {
+pub(super) fn in_new_region(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
+    let blueprint = builder.blueprint;
+    let lost = builder.intent.lost.as_ref().and_then(|name| blueprint.region(name));
+    let Some(lost) = lost.filter(|_| builder.find_site(SiteRole::Primary).is_some()) else {
         return;
     };
     let is_copied = |store: &ManagedStore<'_>| store.is_replicated() && store.in_region(lost);
     for store in vendor::managed_stores(&blueprint.spec).filter(is_copied) {
-        let step = script.manual_step(
+        let step = builder.manual_step(
             StepKind::Copy.qualified(store.object_name()),
             format!("Create {} as a replica", store_title(&store, site)),
         );
         let step = step
             .note("Never reuse the old primary: its data has diverged. Check the new address in the plan's overlays/.");
-        script.add_step(step.note(runbook_hint(&store)).with_mark(Mark::Redundant));
+        builder.add_step(step.note(runbook_hint(&store)).with_mark(Mark::Redundant));
     }
     for (name, _) in blueprint
         .spec
@@ -287,11 +287,11 @@ pub(super) fn in_new_region(script: &mut ProcedureBuilder<'_>, site: &RecoverySi
         .iter()
         .filter(|(_, broker)| broker.endpoints.len() > 1 && broker.endpoints.contains_key(&lost.name))
     {
-        let step = script.manual_step(
+        let step = builder.manual_step(
             StepKind::Copy.qualified(format_args!("broker-{name}")),
             format!("Provide the broker {name} in {}", site.region),
         );
-        script.add_step(
+        builder.add_step(
             step.note(format!("Follow \"The way back\" in runbooks/broker-{name}.md."))
                 .with_mark(Mark::Redundant),
         );

@@ -2,10 +2,10 @@
 
 use crate::assess::guided::{RestoreWork, work_time};
 use crate::blueprint::names;
+use crate::procedure::builder::ProcedureBuilder;
 use crate::procedure::call::{CommandCall, Expect, StepCheck};
 use crate::procedure::database::SiteDatabase;
 use crate::procedure::intent::RecoveryStage;
-use crate::procedure::script::ProcedureBuilder;
 use crate::procedure::step::{RecoveryStep, StepAction};
 use crate::procedure::step_id::StepKind;
 
@@ -36,7 +36,7 @@ pub(super) fn is_database_gone() -> StepCheck {
 }
 
 pub(super) struct RestoreSteps<'s, 'a> {
-    pub script: &'s mut ProcedureBuilder<'a>,
+    pub builder: &'s mut ProcedureBuilder<'a>,
     pub here: SiteDatabase<'s>,
     /// Whether the plan goes on after the copy.
     pub replaces: bool,
@@ -55,8 +55,8 @@ impl RestoreSteps<'_, '_> {
     /// Adds a step with the time that the assessment has for it.
     pub(super) fn add_timed(&mut self, work: RestoreWork, step: RecoveryStep) {
         let time = work_time(self.here.blueprint, self.here.cluster, work, false);
-        self.script.add_step(step.with_estimate(time.clone().into()));
-        if let Some(added) = self.script.steps.last_mut() {
+        self.builder.add_step(step.with_estimate(time.clone().into()));
+        if let Some(added) = self.builder.steps.last_mut() {
             added.expected = time.into();
         }
     }
@@ -82,7 +82,7 @@ impl RestoreSteps<'_, '_> {
     }
 
     pub(super) fn create_missing(&self, tree: &str, labels: Option<&str>) -> CommandCall {
-        self.script
+        self.builder
             .stage_objects(self.here.site, RecoveryStage::Settled, labels)
             .creation_command(tree)
     }

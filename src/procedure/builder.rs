@@ -72,7 +72,7 @@ impl<'a> ProcedureBuilder<'a> {
             .filter(is_concerned)
             .map(|here| site(here, part(&here.region.name)))
             .collect();
-        let mut script = Self {
+        let mut builder = Self {
             plan,
             blueprint,
             intent,
@@ -82,7 +82,7 @@ impl<'a> ProcedureBuilder<'a> {
             regions,
         };
         if let Some(new) = &intent.new
-            && let Some(model) = script.new_region()
+            && let Some(model) = builder.new_region()
         {
             let mut new_site = RecoverySite {
                 region: new.name.clone(),
@@ -108,9 +108,9 @@ impl<'a> ProcedureBuilder<'a> {
                     }
                 });
             }
-            script.regions.push(new_site);
+            builder.regions.push(new_site);
         }
-        script
+        builder
     }
 
     /// The plan of the new region, or of the region that it is modelled on.
