@@ -53,7 +53,7 @@ pub(crate) fn run(
     print: &(dyn Fn(&str) + Sync),
 ) -> anyhow::Result<RecoveryOutcome> {
     let stepper = Stepper {
-        book: store,
+        store,
         display_path: options.display_path,
         by_git: options.by_git,
         print,
@@ -86,7 +86,7 @@ pub(crate) fn run(
 
 /// The guards of the whole run: the right cluster, a current plan, nobody else at work.
 fn check_and_lock(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<(), Halt> {
-    let store = stepper.book;
+    let store = stepper.store;
     store.lease_site().map_or(Ok(()), |site| stepper.identify_once(site))?;
     match identity::check_epoch(store) {
         CheckResult::Yes => {}
@@ -105,7 +105,7 @@ fn check_and_lock(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Re
 }
 
 fn start_attempt(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<(), Halt> {
-    let store = stepper.book;
+    let store = stepper.store;
     store.pull()?;
     let journal = store.read_journal();
     if !journal.has_event("", JournalEvent::Started) {
@@ -139,7 +139,7 @@ fn start_attempt(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Res
 }
 
 fn run_with_watchers(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<RecoveryOutcome, Halt> {
-    if stepper.book.read_journal().has_event("", JournalEvent::Finished) {
+    if stepper.store.read_journal().has_event("", JournalEvent::Finished) {
         (stepper.print)(
             "The journal shows that this recovery is finished. To start another one, plan into a new directory from \
              the blueprint that is deployed.",
@@ -149,7 +149,7 @@ fn run_with_watchers(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) ->
     let mut outcome = Ok(RecoveryOutcome::Open);
     let watchers: [&(dyn Fn() + Sync); 2] = [&|| send_heartbeat(stepper), &|| keep_fenced(stepper)];
     stepper
-        .book
+        .store
         .host()
         .run_with_watchers(BEAT, &watchers, &mut || outcome = run_steps(stepper, options));
     outcome
@@ -157,15 +157,15 @@ fn run_with_watchers(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) ->
 
 fn send_heartbeat(stepper: &Stepper<'_>) {
     let seen = stepper.lock_state().seen.clone();
-    if let Err(Denied::Held(why)) = lease::renew_lease(stepper.book, &seen) {
-        stepper.lock_state().ousted = Some(why);
+    if let Err(Denied::Held(why)) = lease::renew_lease(stepper.store, &seen) {
+        stepper.lock_state().lease_loss = Some(why);
     }
     // The end of the run reports a copy that could not be made.
-    let _ = stepper.book.sync();
+    let _ = stepper.store.sync();
 }
 
 fn run_steps(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<RecoveryOutcome, Halt> {
-    let store = stepper.book;
+    let store = stepper.store;
     let all: Vec<&RecoveryStep> = store.saved.procedure.steps_of(options.is_drill).collect();
     let end = all
         .iter()
@@ -228,7 +228,7 @@ fn run_steps(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<
         }
         let began = store.host().monotonic_time();
         while store.host().elapsed(began) < ROUND && approvals(None) == answered {
-            stepper.check_not_ousted()?;
+            stepper.check_lease_held()?;
             if is_replanned(store) {
                 return Err(Halt::Replanned);
             }

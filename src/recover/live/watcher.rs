@@ -1,7 +1,7 @@
 //! Watches the lost region beside the steps, and fences it when it returns and the decision allows that.
 
-use super::decision::evidence::{OldState, Reach, WitnessLook};
-use super::decision::{Proposal, Ruling};
+use super::decision::evidence::{LostRegionState, Reach, WitnessPoll};
+use super::decision::{Decision, Proposal};
 use super::executor::CheckResult;
 use super::identity;
 use super::journal_store::JournalStore;
@@ -32,48 +32,48 @@ pub(super) fn active_fences<'a>(store: &JournalStore<'a>) -> Vec<&'a RecoverySte
 }
 
 pub(super) fn keep_fenced(stepper: &Stepper<'_>) {
-    let fences = active_fences(stepper.book);
+    let fences = active_fences(stepper.store);
     let Some(first) = fences.first() else { return };
-    let look = match stepper.take_look(PATIENCE) {
-        Ok(look) => look,
+    let poll = match stepper.poll_witnesses(PATIENCE) {
+        Ok(poll) => poll,
         Err(why) => return stepper.print_danger(first, &format!("hagen cannot watch the lost region: {why}")),
     };
     for step in fences {
-        if let Err(why) = keep_fence(stepper, step, &look) {
+        if let Err(why) = keep_fence(stepper, step, &poll) {
             stepper.print_danger(step, &why);
         }
     }
 }
 
 /// Fails with what people must know.
-fn keep_fence(stepper: &Stepper<'_>, step: &RecoveryStep, look: &WitnessLook<'_>) -> Result<(), String> {
-    let store = stepper.book;
+fn keep_fence(stepper: &Stepper<'_>, step: &RecoveryStep, poll: &WitnessPoll<'_>) -> Result<(), String> {
+    let store = stepper.store;
     let Some(proposal @ Proposal::Fence(index)) = stepper.proposal(step) else {
         return Ok(());
     };
-    let answers = look.probes.iter().any(|(_, reach)| *reach == Reach::Answers);
+    let answers = poll.probes.iter().any(|(_, reach)| *reach == Reach::Answers);
     match index.map_or_else(
-        || workload_state(store, step, look),
-        |index| look.databases[index].old.clone(),
+        || workload_state(store, step, poll),
+        |index| poll.databases[index].old.clone(),
     ) {
-        OldState::Unreachable if answers => {
+        LostRegionState::Unreachable if answers => {
             return Err(
                 "the lost region answers requests, but hagen cannot reach it to stop it; fence it at the provider"
                     .to_owned(),
             );
         }
-        OldState::Unknown(why) => {
+        LostRegionState::Unknown(why) => {
             return Err(format!(
                 "hagen cannot read the state of the lost region, so it cannot fence it: {why}"
             ));
         }
-        OldState::Unreachable | OldState::Stopped => {
+        LostRegionState::Unreachable | LostRegionState::Stopped => {
             stepper.withdraw_danger(step);
             return Ok(());
         }
-        OldState::Runs | OldState::Writes | OldState::Rival => {}
+        LostRegionState::Runs | LostRegionState::Writes | LostRegionState::Rival => {}
     }
-    if let Ruling::Wait(mut objections) | Ruling::Stop(mut objections) = stepper.rule(proposal, look) {
+    if let Decision::Wait(mut objections) | Decision::Stop(mut objections) = stepper.decide_on(proposal, poll) {
         // The step shows the rest. A growing lag would repeat this line with every look.
         objections.truncate(1);
         return Err(format!(
@@ -81,7 +81,7 @@ fn keep_fence(stepper: &Stepper<'_>, step: &RecoveryStep, look: &WitnessLook<'_>
             describe_objections(&objections)
         ));
     }
-    if stepper.lock_state().ousted.is_some() {
+    if stepper.lock_state().lease_loss.is_some() {
         return Ok(());
     }
     // Somebody on the other side may have given this side up. A lease that cannot be read does not delay a fence.
@@ -117,13 +117,13 @@ fn keep_fence(stepper: &Stepper<'_>, step: &RecoveryStep, look: &WitnessLook<'_>
 }
 
 /// The state of what a fence stops, where that is no database.
-fn workload_state(store: &JournalStore<'_>, step: &RecoveryStep, look: &WitnessLook<'_>) -> OldState {
-    if look.probes.iter().all(|(_, reach)| *reach != Reach::Answers) {
-        let doubt = look.probes.iter().find_map(|(_, reach)| match reach {
+fn workload_state(store: &JournalStore<'_>, step: &RecoveryStep, poll: &WitnessPoll<'_>) -> LostRegionState {
+    if poll.probes.iter().all(|(_, reach)| *reach != Reach::Answers) {
+        let doubt = poll.probes.iter().find_map(|(_, reach)| match reach {
             Reach::Unknown(why) => Some(why.clone()),
             Reach::Silent | Reach::Answers => None,
         });
-        return doubt.map_or(OldState::Unreachable, OldState::Unknown);
+        return doubt.map_or(LostRegionState::Unreachable, LostRegionState::Unknown);
     }
     let site = store
         .saved
@@ -132,7 +132,7 @@ fn workload_state(store: &JournalStore<'_>, step: &RecoveryStep, look: &WitnessL
         .iter()
         .find(|site| Some(site.key()) == step.site);
     if let Some(Err(seen)) = site.map(|site| identity::identify_cluster(store, site)) {
-        return OldState::Unknown(seen.failure_message().unwrap_or_default().to_owned());
+        return LostRegionState::Unknown(seen.failure_message().unwrap_or_default().to_owned());
     }
     match step
         .after
@@ -140,8 +140,8 @@ fn workload_state(store: &JournalStore<'_>, step: &RecoveryStep, look: &WitnessL
         .map(|check| store.executor.run_check(check))
         .find(|seen| *seen != CheckResult::Yes)
     {
-        None | Some(CheckResult::Yes) => OldState::Stopped,
-        Some(CheckResult::No(_)) => OldState::Runs,
-        Some(CheckResult::Unknown(why)) => OldState::Unknown(why),
+        None | Some(CheckResult::Yes) => LostRegionState::Stopped,
+        Some(CheckResult::No(_)) => LostRegionState::Runs,
+        Some(CheckResult::Unknown(why)) => LostRegionState::Unknown(why),
     }
 }

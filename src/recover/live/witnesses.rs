@@ -1,6 +1,6 @@
 //! Asks every witness of the lost region, and turns the answers into evidence.
 
-use super::decision::evidence::{CopyLook, DatabaseLook, OldState, Reach, Succession, WitnessLook};
+use super::decision::evidence::{DatabasePoll, LostRegionState, PromotionProgress, Reach, ReplicaPoll, WitnessPoll};
 use super::executor::{CheckResult, CommandExecutor};
 use super::identity;
 use super::journal_store::JournalStore;
@@ -32,7 +32,7 @@ enum Reply {
 }
 
 /// The step that gives a database its new primary.
-pub(super) fn succession_step<'a>(procedure: &'a Procedure, database: &WatchedDatabase) -> Option<&'a RecoveryStep> {
+pub(super) fn promotion_step<'a>(procedure: &'a Procedure, database: &WatchedDatabase) -> Option<&'a RecoveryStep> {
     database
         .step(procedure, StepKind::PgPromote)
         .or_else(|| database.step(procedure, StepKind::PgRestore))
@@ -45,18 +45,22 @@ pub(super) fn is_past(step: &RecoveryStep, journal: &RecoveryJournal) -> bool {
         .any(|id| journal.has_event(id, JournalEvent::Acts) || journal.completion_entry(id).is_some())
 }
 
-fn succession(procedure: &Procedure, database: &WatchedDatabase, journal: &RecoveryJournal) -> Succession {
-    match succession_step(procedure, database) {
-        Some(step) if journal.completion_entry(&step.id).is_some() => Succession::Done,
-        Some(step) if journal.has_event(&step.id, JournalEvent::Acts) => Succession::Begun,
+fn promotion_progress(
+    procedure: &Procedure,
+    database: &WatchedDatabase,
+    journal: &RecoveryJournal,
+) -> PromotionProgress {
+    match promotion_step(procedure, database) {
+        Some(step) if journal.completion_entry(&step.id).is_some() => PromotionProgress::Done,
+        Some(step) if journal.has_event(&step.id, JournalEvent::Acts) => PromotionProgress::Begun,
         // The primary stays where it is, and the others have let the lost standby go.
-        None if procedure.witness_step().is_some_and(|step| is_past(step, journal)) => Succession::Done,
-        _ => Succession::Open,
+        None if procedure.witness_step().is_some_and(|step| is_past(step, journal)) => PromotionProgress::Done,
+        _ => PromotionProgress::Open,
     }
 }
 
 /// Asks the lost region first, because silence takes time. So the standbys' answers are the newest.
-pub(super) fn ask_witnesses<'a>(store: &JournalStore<'a>, least_seconds: u64) -> WitnessLook<'a> {
+pub(super) fn ask_witnesses<'a>(store: &JournalStore<'a>, least_seconds: u64) -> WitnessPoll<'a> {
     let procedure: &'a Procedure = &store.saved.procedure;
     let executor = &store.executor;
     let checks = procedure.witness_step().into_iter().flat_map(|step| &step.after);
@@ -99,12 +103,12 @@ pub(super) fn ask_witnesses<'a>(store: &JournalStore<'a>, least_seconds: u64) ->
     let probes = probes.collect();
     let mut databases = executor.parallel_map(&fences, |(database, reply)| ask_about_old(store, database, reply));
     let at = store.host().now_millis();
-    let copies = executor.parallel_map(&databases, |look| ask_copies(store, look));
+    let copies = executor.parallel_map(&databases, |poll| ask_copies(store, poll));
     databases
         .iter_mut()
         .zip(copies)
-        .for_each(|(look, copies)| look.copies = copies);
-    WitnessLook { at, probes, databases }
+        .for_each(|(poll, copies)| poll.copies = copies);
+    WitnessPoll { at, probes, databases }
 }
 
 /// Makes the standbys read their archive. Where packets are dropped, one attempt to connect keeps a standby from that
@@ -161,28 +165,28 @@ fn doubt_silence(store: &JournalStore<'_>, replies: &mut [Reply]) {
     }
 }
 
-fn ask_about_old<'a>(store: &JournalStore<'_>, database: &'a WatchedDatabase, reply: &Reply) -> DatabaseLook<'a> {
+fn ask_about_old<'a>(store: &JournalStore<'_>, database: &'a WatchedDatabase, reply: &Reply) -> DatabasePoll<'a> {
     let procedure = &store.saved.procedure;
     let executor = &store.executor;
-    let succession = succession(procedure, database, &store.read_journal());
+    let promotion = promotion_progress(procedure, database, &store.read_journal());
     let old = match reply {
-        Reply::Silence(_) => OldState::Unreachable,
-        Reply::Obstacle(why) => OldState::Unknown(why.clone()),
-        Reply::Output(ran) if !ran.is_ok() => OldState::Unknown(judge::failure_reason(ran)),
+        Reply::Silence(_) => LostRegionState::Unreachable,
+        Reply::Obstacle(why) => LostRegionState::Unknown(why.clone()),
+        Reply::Output(ran) if !ran.is_ok() => LostRegionState::Unknown(judge::failure_reason(ran)),
         Reply::Output(ran) => old_state(store, database, judge::read_fence(ran.stdout.trim(), procedure.epoch)),
     };
     let sample = |name: &str| {
         let call = database
             .noted_call(procedure, name)
-            .filter(|_| succession != Succession::Done)?;
+            .filter(|_| promotion != PromotionProgress::Done)?;
         answers::parse_instant_value(&executor.output(call).ok()?)
     };
     let samples = executor.parallel_map(&["written", "seen"], |name| sample(name));
     let written = samples[0].map(|bytes| bytes as u64);
     let scraped = samples[1].map(to_millis);
-    DatabaseLook {
+    DatabasePoll {
         database,
-        succession,
+        promotion,
         old,
         copies: Vec::new(),
         written,
@@ -190,7 +194,7 @@ fn ask_about_old<'a>(store: &JournalStore<'_>, database: &'a WatchedDatabase, re
     }
 }
 
-fn old_state(store: &JournalStore<'_>, database: &WatchedDatabase, reading: FenceReading) -> OldState {
+fn old_state(store: &JournalStore<'_>, database: &WatchedDatabase, reading: FenceReading) -> LostRegionState {
     // In the wrong cluster, a database is missing or somebody else's.
     let lost = store
         .saved
@@ -201,7 +205,7 @@ fn old_state(store: &JournalStore<'_>, database: &WatchedDatabase, reading: Fenc
     if let Some(Err(CheckResult::No(why) | CheckResult::Unknown(why))) =
         lost.map(|site| identity::identify_cluster(store, site))
     {
-        return OldState::Unknown(why);
+        return LostRegionState::Unknown(why);
     }
     let members = database
         .old_members
@@ -212,21 +216,22 @@ fn old_state(store: &JournalStore<'_>, database: &WatchedDatabase, reading: Fenc
         .iter()
         .any(|member| member.writes);
     match (reading, writes) {
-        (FenceReading::Stopped, _) => OldState::Stopped,
-        (FenceReading::Runs, false) => OldState::Runs,
-        (FenceReading::Runs, true) if database.primary.is_none() => OldState::Writes,
-        (FenceReading::Runs | FenceReading::LaterEpoch, true) => OldState::Rival,
-        (FenceReading::LaterEpoch, false) => OldState::Unknown(judge::ANOTHER_RECOVERY.to_owned()),
+        (FenceReading::Stopped, _) => LostRegionState::Stopped,
+        (FenceReading::Runs, false) => LostRegionState::Runs,
+        (FenceReading::Runs, true) if database.primary.is_none() => LostRegionState::Writes,
+        (FenceReading::Runs | FenceReading::LaterEpoch, true) => LostRegionState::Rival,
+        (FenceReading::LaterEpoch, false) => LostRegionState::Unknown(judge::ANOTHER_RECOVERY.to_owned()),
     }
 }
 
-fn ask_copies<'a>(store: &JournalStore<'_>, look: &DatabaseLook<'a>) -> Vec<CopyLook<'a>> {
-    let database = look.database;
+fn ask_copies<'a>(store: &JournalStore<'_>, poll: &DatabasePoll<'a>) -> Vec<ReplicaPoll<'a>> {
+    let database = poll.database;
     let executor = &store.executor;
     let is_successor = |copy: &DatabaseCopy| store.saved.procedure.intent.to.as_ref() == Some(&copy.region);
     // After the promotion, only a fence needs an answer, and it must not wait for a third region.
-    let needs_fence = matches!(look.old, OldState::Runs | OldState::Writes);
-    let is_asked = |copy: &&DatabaseCopy| look.succession != Succession::Done || needs_fence && is_successor(copy);
+    let needs_fence = matches!(poll.old, LostRegionState::Runs | LostRegionState::Writes);
+    let is_asked =
+        |copy: &&DatabaseCopy| poll.promotion != PromotionProgress::Done || needs_fence && is_successor(copy);
     let copies: Vec<&'a DatabaseCopy> = database
         .primary
         .iter()
@@ -235,7 +240,7 @@ fn ask_copies<'a>(store: &JournalStore<'_>, look: &DatabaseLook<'a>) -> Vec<Copy
         .collect();
     executor.parallel_map(&copies, |&copy| {
         let answer = executor.output(&copy.members.clone().with_timeout(PATIENCE));
-        CopyLook {
+        ReplicaPoll {
             region: &copy.region,
             is_successor: is_successor(copy),
             members: answer.as_deref().map(answers::parse_members).unwrap_or_default(),

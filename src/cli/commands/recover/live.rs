@@ -96,9 +96,9 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
         if let Some(why) = refusal_reason(args, &root, &saved) {
             return refuse(&why);
         }
-        let book = JournalStore::new(&saved, &root);
+        let store = JournalStore::new(&saved, &root);
         if args.dry_run {
-            return ready::dry_run(&book, &steps, &print);
+            return ready::dry_run(&store, &steps, &print);
         }
         let lock = root.join(RUNNING);
         let Some(_lock) = Os
@@ -125,7 +125,7 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
             by_git,
         };
         let hint = "fix that and run the same command again, or follow the manual steps in the plan's README.md";
-        match run::run(&book, &options, &print).map_err(|why| Failure::new(why).hint(hint))? {
+        match run::run(&store, &options, &print).map_err(|why| Failure::new(why).hint(hint))? {
             RecoveryOutcome::Replanned => {}
             RecoveryOutcome::Refused(why) => return refuse(&why),
             RecoveryOutcome::Open => {
@@ -148,10 +148,10 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
 }
 
 /// Makes sure that the journal and the lease go to the right cluster.
-fn identify_keeper(book: &JournalStore<'_>) -> anyhow::Result<()> {
-    let found = book
+fn identify_lease_cluster(store: &JournalStore<'_>) -> anyhow::Result<()> {
+    let found = store
         .lease_site()
-        .map(|site| identity::identify_cluster(book, site))
+        .map(|site| identity::identify_cluster(store, site))
         .transpose();
     found
         .map(drop)
@@ -184,9 +184,9 @@ pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut C
         return Err(Failure::new(format!("--because needs 1 to {MAX_REASON_BYTES} bytes"))
             .hint("give the reason in one sentence"));
     }
-    let book = JournalStore::new(&saved, &paths::normalize(&args.directory));
-    let reached = identify_keeper(&book).and_then(|()| book.sync());
-    let answer = prepare_answer(&book, step, event, because, args.evidence.as_deref());
+    let store = JournalStore::new(&saved, &paths::normalize(&args.directory));
+    let reached = identify_lease_cluster(&store).and_then(|()| store.sync());
+    let answer = prepare_answer(&store, step, event, because, args.evidence.as_deref());
     let answer = answer.map_err(|refusal| describe_refusal(refusal, id))?;
     let (verb, effect) = match id.kind() {
         Some(StepKind::DecideReplace) => (
@@ -212,12 +212,13 @@ pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut C
                 .hint(format!("type {region}, or pass `--confirm {region}`")));
         }
     }
-    book.write(&JournalEntry {
-        checks: answer.checks,
-        ..book.new_entry(&answer.step, event, because)
-    })
-    .map_err(Failure::new)?;
-    if let Err(why) = reached.and_then(|()| book.sync()) {
+    store
+        .write(&JournalEntry {
+            checks: answer.checks,
+            ..store.new_entry(&answer.step, event, because)
+        })
+        .map_err(Failure::new)?;
+    if let Err(why) = reached.and_then(|()| store.sync()) {
         output.note(&format!("Your answer is recorded only on this computer so far: {why}"));
     }
     output.note(&format!(
@@ -229,7 +230,7 @@ pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut C
 /// Ends the attempt. It changes nothing but the journal.
 pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus, Failure> {
     let saved = directory::read_plan(directory)?;
-    let book = JournalStore::new(&saved, &paths::normalize(directory));
+    let store = JournalStore::new(&saved, &paths::normalize(directory));
     let lock = directory.join(RUNNING);
     // A run that is under way could promote between this look at the journal and the commands that go back.
     let guard = Os
@@ -238,12 +239,12 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
     let busy = |who: &str| Failure::new(format!("the recovery is being run by {who}")).hint("stop that run first");
     let unreached = |why: anyhow::Error| Failure::new(why).hint("abort again when the surviving region answers");
     let _guard = guard.ok_or_else(|| busy("another hagen in this directory"))?;
-    identify_keeper(&book).map_err(unreached)?;
-    let changes = end_attempt(&book).map_err(|denied| match denied {
+    identify_lease_cluster(&store).map_err(unreached)?;
+    let changes = end_attempt(&store).map_err(|denied| match denied {
         lease::Denied::Held(why) => Failure::new(why),
         lease::Denied::Unreachable(why) => unreached(why),
     })?;
-    if let Err(why) = book.sync() {
+    if let Err(why) = store.sync() {
         output.note(&format!(
             "The abort is recorded only on this computer, so tell everybody who has this plan: {why}"
         ));
@@ -257,7 +258,7 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
     for line in changes.undo_lines() {
         output.print_result(&format!("{line}\n"));
     }
-    if identity::is_overtaken(&book) {
+    if identity::is_overtaken(&store) {
         output.note(
             "warning: Another recovery has raised the epoch since this plan was made. Check each command first: it \
              may start a former primary, or open a database that the other recovery has closed.",
@@ -272,8 +273,8 @@ pub(crate) fn shared_entries(
     directory: &Path,
     saved: &SavedPlan,
 ) -> anyhow::Result<(BTreeSet<JournalEntry>, Option<String>)> {
-    let book = JournalStore::new(saved, &paths::normalize(directory));
-    Ok((book.merged_entries()?, lease::describe_runner(&book)))
+    let store = JournalStore::new(saved, &paths::normalize(directory));
+    Ok((store.merged_entries()?, lease::describe_runner(&store)))
 }
 
 /// Queries Prometheus for past drills.

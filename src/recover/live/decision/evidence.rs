@@ -21,7 +21,7 @@ pub(crate) enum Reach {
 
 /// The state of a database in the lost region.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum OldState {
+pub(crate) enum LostRegionState {
     Unreachable,
     Unknown(String),
     Stopped,
@@ -35,7 +35,7 @@ pub(crate) enum OldState {
 
 /// How far the step has come that gives a database its new primary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Succession {
+pub(crate) enum PromotionProgress {
     Open,
     Begun,
     Done,
@@ -43,7 +43,7 @@ pub(crate) enum Succession {
 
 /// The answer of a database in a living region.
 #[derive(Debug, Clone)]
-pub(crate) struct CopyLook<'a> {
+pub(crate) struct ReplicaPoll<'a> {
     pub region: &'a str,
     /// Whether this region has the primary after the recovery.
     pub is_successor: bool,
@@ -52,7 +52,7 @@ pub(crate) struct CopyLook<'a> {
     pub failure: Option<String>,
 }
 
-impl CopyLook<'_> {
+impl ReplicaPoll<'_> {
     pub(super) fn writes(&self) -> bool {
         self.members.iter().any(|member| member.writes)
     }
@@ -74,22 +74,22 @@ impl CopyLook<'_> {
 }
 
 #[derive(Debug, Clone)]
-pub(crate) struct DatabaseLook<'a> {
+pub(crate) struct DatabasePoll<'a> {
     pub database: &'a WatchedDatabase,
-    pub succession: Succession,
-    pub old: OldState,
-    pub copies: Vec<CopyLook<'a>>,
+    pub promotion: PromotionProgress,
+    pub old: LostRegionState,
+    pub copies: Vec<ReplicaPoll<'a>>,
     /// The old primary's last WAL position and its last scrape, from the global Prometheus.
     pub written: Option<u64>,
     pub scraped: Option<u64>,
 }
 
-impl<'a> DatabaseLook<'a> {
-    pub(super) fn successor(&self) -> Option<&CopyLook<'a>> {
+impl<'a> DatabasePoll<'a> {
+    pub(super) fn successor(&self) -> Option<&ReplicaPoll<'a>> {
         self.copies.iter().find(|copy| copy.is_successor)
     }
 
-    pub(super) fn streaming_copy(&self) -> Option<&CopyLook<'a>> {
+    pub(super) fn streaming_copy(&self) -> Option<&ReplicaPoll<'a>> {
         self.copies
             .iter()
             .find(|copy| copy.streams_from(&self.database.old_host))
@@ -97,26 +97,26 @@ impl<'a> DatabaseLook<'a> {
 
     /// Whether this recovery has given the database another primary. A command that was only sent has not.
     pub(crate) fn is_replaced(&self) -> bool {
-        let is_standby = |copy: &CopyLook<'_>| !copy.writes() && copy.follows(&self.database.old_host);
-        match self.succession {
-            Succession::Open => false,
-            Succession::Begun => self.successor().is_none_or(CopyLook::writes),
-            Succession::Done => !self.successor().is_some_and(is_standby),
+        let is_standby = |copy: &ReplicaPoll<'_>| !copy.writes() && copy.follows(&self.database.old_host);
+        match self.promotion {
+            PromotionProgress::Open => false,
+            PromotionProgress::Begun => self.successor().is_none_or(ReplicaPoll::writes),
+            PromotionProgress::Done => !self.successor().is_some_and(is_standby),
         }
     }
 }
 
 /// The answers of all witnesses at one moment.
 #[derive(Debug, Clone)]
-pub(crate) struct WitnessLook<'a> {
+pub(crate) struct WitnessPoll<'a> {
     /// Milliseconds since 1970.
     pub at: u64,
     /// The addresses of the lost region, each with the description of its check.
     pub probes: Vec<(&'a str, Reach)>,
-    pub databases: Vec<DatabaseLook<'a>>,
+    pub databases: Vec<DatabasePoll<'a>>,
 }
 
-impl WitnessLook<'_> {
+impl WitnessPoll<'_> {
     /// Adds this look to the earlier ones. Returns whether anything came from the lost region.
     pub(crate) fn add_to(&self, observed: &mut Observations) -> bool {
         let at = self.at;
@@ -127,11 +127,11 @@ impl WitnessLook<'_> {
             .collect();
         let answers = !signs.is_empty();
         let mut is_heard = answers;
-        for look in &self.databases {
-            let WatchedDatabase { name, old_host, .. } = look.database;
+        for poll in &self.databases {
+            let WatchedDatabase { name, old_host, .. } = poll.database;
             let history = observed.databases.entry(name.clone()).or_default();
-            if !look.is_replaced() {
-                for copy in look
+            if !poll.is_replaced() {
+                for copy in poll
                     .copies
                     .iter()
                     .filter(|copy| copy.follows(old_host) && !copy.writes())
@@ -143,16 +143,16 @@ impl WitnessLook<'_> {
                         signs.push((SignOfLife::Streams(name.clone()), seen));
                     }
                 }
-                signs.extend(add_samples(history, look, first, at).map(|it| (SignOfLife::Writes(name.clone()), it)));
-                is_heard |= history.advanced == Some(at) || look.streaming_copy().is_some();
+                signs.extend(add_samples(history, poll, first, at).map(|it| (SignOfLife::Writes(name.clone()), it)));
+                is_heard |= history.advanced == Some(at) || poll.streaming_copy().is_some();
             }
             let stopped = history.stopped.filter(|since| !history.has_written_since(*since));
-            history.stopped = match look.old {
-                OldState::Stopped => stopped.or(Some(at)),
-                OldState::Unreachable | OldState::Unknown(_) => stopped,
-                OldState::Runs | OldState::Writes | OldState::Rival => None,
+            history.stopped = match poll.old {
+                LostRegionState::Stopped => stopped.or(Some(at)),
+                LostRegionState::Unreachable | LostRegionState::Unknown(_) => stopped,
+                LostRegionState::Runs | LostRegionState::Writes | LostRegionState::Rival => None,
             };
-            if matches!(look.old, OldState::Writes | OldState::Rival) {
+            if matches!(poll.old, LostRegionState::Writes | LostRegionState::Rival) {
                 history.wrote = Some(at);
             }
         }
@@ -165,7 +165,7 @@ impl WitnessLook<'_> {
 }
 
 /// Notes how far a standby has replayed. Describes a commit from after the first look; older ones may be a backlog.
-fn add_replay(history: &mut DatabaseHistory, copy: &CopyLook<'_>, at: u64) -> Option<String> {
+fn add_replay(history: &mut DatabaseHistory, copy: &ReplicaPoll<'_>, at: u64) -> Option<String> {
     let latest = |time: fn(&MemberStatus) -> Option<f64>| copy.members.iter().filter_map(time).map(to_millis).max();
     let committed = latest(|member| member.committed);
     let position = copy.position()?;
@@ -197,7 +197,7 @@ fn add_replay(history: &mut DatabaseHistory, copy: &CopyLook<'_>, at: u64) -> Op
 }
 
 /// Notes whether a standby streams. Returns whether that stream cannot be the remains of a dead one.
-fn add_stream(history: &mut DatabaseHistory, copy: &CopyLook<'_>, host: &str, at: u64) -> bool {
+fn add_stream(history: &mut DatabaseHistory, copy: &ReplicaPoll<'_>, host: &str, at: u64) -> bool {
     let Some(standby) = history.standbys.get_mut(copy.region) else {
         return false;
     };
@@ -211,9 +211,9 @@ fn add_stream(history: &mut DatabaseHistory, copy: &CopyLook<'_>, host: &str, at
 }
 
 /// Notes what the global Prometheus knows. Describes WAL that cannot be a late sample from before the first look.
-fn add_samples(history: &mut DatabaseHistory, look: &DatabaseLook<'_>, first: u64, at: u64) -> Option<String> {
-    history.scraped = history.scraped.max(look.scraped);
-    let written = look.written?;
+fn add_samples(history: &mut DatabaseHistory, poll: &DatabasePoll<'_>, first: u64, at: u64) -> Option<String> {
+    history.scraped = history.scraped.max(poll.scraped);
+    let written = poll.written?;
     let (_, asked) = history
         .written
         .replace((written, at))

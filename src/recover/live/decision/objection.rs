@@ -1,6 +1,6 @@
 //! The reasons against a promotion or a fence: their words, and which approvals answer them.
 
-use super::evidence::OldState;
+use super::evidence::LostRegionState;
 use crate::blueprint::units::Duration;
 use crate::env::clock::format_timestamp;
 use crate::recover::observed::{Sighting, SignOfLife};
@@ -49,7 +49,7 @@ pub(crate) enum Objection {
     },
     Unfenced {
         copy: String,
-        state: OldState,
+        state: LostRegionState,
     },
     /// The old primary counts as fenced, and its WAL still arrives.
     Draining {
@@ -107,11 +107,11 @@ impl Objection {
             Self::Paused { copy } => Some(format!("{copy} has not paused its replay")),
             Self::Overtaken { copy, by, .. } => Some(format!("{copy} has reached the position of {by}")),
             Self::Unfenced { copy, state } => match state {
-                OldState::Unreachable | OldState::Unknown(_) => Some(format!(
+                LostRegionState::Unreachable | LostRegionState::Unknown(_) => Some(format!(
                     "hagen has seen {copy} stopped (you state that you have fenced it)"
                 )),
-                OldState::Runs => Some(format!("{copy} has no pods (you state that you have fenced them)")),
-                OldState::Stopped | OldState::Writes | OldState::Rival => None,
+                LostRegionState::Runs => Some(format!("{copy} has no pods (you state that you have fenced them)")),
+                LostRegionState::Stopped | LostRegionState::Writes | LostRegionState::Rival => None,
             },
             Self::Early { .. } | Self::NoSuccessor { .. } | Self::Rival { .. } | Self::Draining { .. } => None,
         }
@@ -130,10 +130,10 @@ impl Objection {
             Self::Behind { copy, millis, .. } => loss_claims(copy, millis.unwrap_or(u64::MAX)).collect(),
             Self::Unfenced {
                 copy,
-                state: OldState::Unreachable | OldState::Unknown(_),
+                state: LostRegionState::Unreachable | LostRegionState::Unknown(_),
             } => Self::Unfenced {
                 copy: copy.clone(),
-                state: OldState::Runs,
+                state: LostRegionState::Runs,
             }
             .covering_claims(),
             _ => Vec::new(),
@@ -180,13 +180,13 @@ impl Objection {
             ),
             Self::Unfenced { copy, state } => {
                 let seen = match state {
-                    OldState::Unreachable => {
+                    LostRegionState::Unreachable => {
                         "the region has shown signs of life, and hagen cannot reach the database to stop it"
                     }
-                    OldState::Unknown(why) => why,
-                    OldState::Stopped => "it has no pods",
-                    OldState::Runs => "it still has pods",
-                    OldState::Writes | OldState::Rival => "it TAKES WRITES",
+                    LostRegionState::Unknown(why) => why,
+                    LostRegionState::Stopped => "it has no pods",
+                    LostRegionState::Runs => "it still has pods",
+                    LostRegionState::Writes | LostRegionState::Rival => "it TAKES WRITES",
                 };
                 (format!("{copy} is stopped"), seen.to_owned())
             }

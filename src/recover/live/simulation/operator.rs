@@ -31,7 +31,7 @@ const WARNINGS: [(&str, Consent); 4] = [
 ];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Temper {
+pub(super) enum OperatorBehavior {
     /// Aborts when the region shows life.
     Cautious,
     /// Approves what hagen offers, after doing what it asks for.
@@ -46,7 +46,7 @@ pub(super) struct SimulatedOperator<'a> {
     pub plans: &'a BTreeMap<RecoveryGoal, SavedPlan>,
     pub person: usize,
     pub goal: RecoveryGoal,
-    pub temper: Temper,
+    pub behavior: OperatorBehavior,
     pub is_alone: bool,
     pub is_drill: bool,
     /// The last step of each run.
@@ -126,7 +126,7 @@ impl SimulatedOperator<'_> {
         };
         self.note(&format!(
             "runs {:?}, {:?}, wait: {wait:?}, take over: {take_over}",
-            self.goal, self.temper
+            self.goal, self.behavior
         ));
         match self.start(wait.unwrap_or(HUNG), lifetime.unwrap_or(u64::MAX), |it| {
             run::run(it, &options, &print)
@@ -172,7 +172,7 @@ impl SimulatedOperator<'_> {
                 return self.count("gave way");
             }
             let last = messages.last().map_or("", String::as_str);
-            take_over = last.contains("--take-over") && self.temper == Temper::Careless && !is_calm;
+            take_over = last.contains("--take-over") && self.behavior == OperatorBehavior::Careless && !is_calm;
             // Nobody approves `tell`, so that a run that waits for it keeps watching.
             let offer = messages
                 .iter()
@@ -180,7 +180,7 @@ impl SimulatedOperator<'_> {
             if let Some((_, flags)) = last.split_once("plan with `") {
                 self.plan_again(flags);
             } else if let Some(offer) = offer {
-                if self.temper == Temper::Cautious && offer.contains(WARNINGS[0].0) && self.abort() {
+                if self.behavior == OperatorBehavior::Cautious && offer.contains(WARNINGS[0].0) && self.abort() {
                     return self.count("aborted");
                 }
                 self.approve(offer);
@@ -245,7 +245,7 @@ impl SimulatedOperator<'_> {
             .chain(self.is_drill.then_some(Consent::GiveUpLivingRegion))
             .collect();
         if consents.contains(&Consent::FencedByHand)
-            && (self.temper != Temper::Careless || offer.contains("HAS WRITTEN"))
+            && (self.behavior != OperatorBehavior::Careless || offer.contains("HAS WRITTEN"))
         {
             self.fence_by_hand();
         }

@@ -7,7 +7,7 @@ use std::sync::{Arc, LazyLock};
 use serde_json::json;
 
 use super::computer::Simulation;
-use super::operator::{SimulatedOperator, Temper, has_taken_over};
+use super::operator::{OperatorBehavior, SimulatedOperator, has_taken_over};
 use super::oracle::{Oracle, RecoveryGoal};
 use super::random::SeededRandom;
 use super::world::{HOME, Route, World, WorldEvent};
@@ -211,13 +211,13 @@ fn add_faults(world: &mut World, random: &mut SeededRandom, is_outage: bool) {
 
 fn lone_operator<'a>(simulation: &'a Arc<Simulation>, plans: &'a Plans) -> SimulatedOperator<'a> {
     let goal = FAILOVER;
-    let temper = Temper::Diligent;
+    let behavior = OperatorBehavior::Diligent;
     SimulatedOperator {
         simulation,
         plans,
         person: 0,
         goal,
-        temper,
+        behavior,
         is_alone: true,
         is_drill: false,
         until: "pg.clients",
@@ -243,15 +243,21 @@ fn run_schedule(seed: u64) -> Arc<Simulation> {
     };
     let mut world = healthy_world(plans, START);
     add_faults(&mut world, &mut random, goal == FAILOVER && !is_drill);
-    let tempers = [(); 2].map(|()| [Temper::Cautious, Temper::Diligent, Temper::Careless][random.index(3)]);
+    let tempers = [(); 2].map(|()| {
+        [
+            OperatorBehavior::Cautious,
+            OperatorBehavior::Diligent,
+            OperatorBehavior::Careless,
+        ][random.index(3)]
+    });
     let delay = random.below(2) * random.below(STORM * 500);
     let calm = world.now + STORM;
     let simulation = Simulation::new(world, random, calm);
-    let temper = tempers[0];
+    let behavior = tempers[0];
     let is_alone = second.is_none();
     let first = SimulatedOperator {
         goal,
-        temper,
+        behavior,
         is_alone,
         is_drill,
         ..lone_operator(&simulation, plans)
@@ -261,7 +267,7 @@ fn run_schedule(seed: u64) -> Arc<Simulation> {
         SimulatedOperator {
             person: 1,
             goal: second.unwrap(),
-            temper: tempers[1],
+            behavior: tempers[1],
             ..first.clone()
         }
         .recover();

@@ -44,19 +44,19 @@ impl Stepper<'_> {
                     faults.overrulable_checks(),
                 ));
             }
-            self.book.host().sleep(Duration::from_secs(1));
+            self.store.host().sleep(Duration::from_secs(1));
         }
     }
 
     pub(super) fn publish_stage(&self, stage: RecoveryStage) -> anyhow::Result<String> {
-        let saved = self.book.saved;
+        let saved = self.store.saved;
         let gitops = saved
             .procedure
             .gitops
             .as_ref()
             .context("the blueprint has no operations.gitops")?;
         git::publish_stage(
-            &self.book.executor,
+            &self.store.executor,
             gitops,
             stage,
             &overlay_paths(stage, &saved.corrections),
@@ -66,7 +66,7 @@ impl Stepper<'_> {
 
     /// Acts, unless a killed run has sent a command that cannot be undone and whose result is still to come.
     pub(super) fn act_once(&self, step: &RecoveryStep) -> Result<(), Halt> {
-        let journal = self.book.read_journal();
+        let journal = self.store.read_journal();
         let is_awaited = step.irreversible && !step.after.is_empty();
         let since_failure = journal
             .step_entries(&step.id)
@@ -80,9 +80,9 @@ impl Stepper<'_> {
         match self.check_preconditions(step).and_then(|()| self.run_actions(step)) {
             Ok(()) if is_awaited => {
                 let values = [(SENT.to_owned(), String::new())].into();
-                Ok(self.book.write(&JournalEntry {
+                Ok(self.store.write(&JournalEntry {
                     values,
-                    ..self.book.new_entry(&step.id, JournalEvent::Noted, "")
+                    ..self.store.new_entry(&step.id, JournalEvent::Noted, "")
                 })?)
             }
             Err(Halt::Failed(why, checks))
@@ -100,7 +100,7 @@ impl Stepper<'_> {
     pub(super) fn clear_to_act(&self, step: &RecoveryStep) -> Result<(), Halt> {
         for _ in 0..guard::TRIES {
             self.guard_preparation(step)?;
-            lease::confirm_lease(self.book, step).map_err(|denied| match denied {
+            lease::confirm_lease(self.store, step).map_err(|denied| match denied {
                 Denied::Held(why) => Halt::Refused(why),
                 Denied::Unreachable(why) => {
                     step_failure(format!("the lease cannot be renewed, so nothing was changed: {why}"))
@@ -117,8 +117,8 @@ impl Stepper<'_> {
     }
 
     pub(super) fn run_actions(&self, step: &RecoveryStep) -> Result<(), Halt> {
-        let store = self.book;
-        let executor = &self.book.executor;
+        let store = self.store;
+        let executor = &self.store.executor;
         self.clear_to_act(step)?;
         if !store.read_journal().has_event(&step.id, JournalEvent::Acts) {
             let values = self.proposal(step).map(|_| self.evidence_values()).unwrap_or_default();
@@ -234,6 +234,6 @@ impl Stepper<'_> {
             return Ok(());
         }
         self.print_status(step, "WARNING", &lines.join("\n"));
-        self.book.log(&step.id, JournalEvent::Noted, &lines.join(" "))
+        self.store.log(&step.id, JournalEvent::Noted, &lines.join(" "))
     }
 }

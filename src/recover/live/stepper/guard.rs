@@ -8,10 +8,10 @@ use crate::procedure::call::{Expect, Members, StepCheck};
 use crate::procedure::step::{Mark, Phase, RecoveryStep, RepeatPolicy};
 use crate::procedure::step_id::StepKind;
 use crate::recover::journal::{JournalEntry, JournalEvent, RecoveryJournal};
-use crate::recover::live::decision::evidence::{LINGER, OldState, Reach, WitnessLook};
+use crate::recover::live::decision::evidence::{LINGER, LostRegionState, Reach, WitnessPoll};
 use crate::recover::live::decision::objection::Objection;
-use crate::recover::live::decision::{Evidence, Proposal, Ruling, decide};
-use crate::recover::live::witnesses::{ask_witnesses, end_hung_receivers, is_past, succession_step};
+use crate::recover::live::decision::{Decision, Evidence, Proposal, decide};
+use crate::recover::live::witnesses::{ask_witnesses, end_hung_receivers, is_past, promotion_step};
 use crate::recover::observed::{EVIDENCE, Observations};
 use crate::recover::report::format_millis;
 
@@ -25,10 +25,10 @@ const FRESH: u64 = 20_000;
 
 /// What the steps and the fence watcher have seen together.
 #[derive(Default)]
-pub(crate) struct Vigil<'a> {
+pub(crate) struct WitnessState<'a> {
     /// Read from the journal at the first look.
     observed: Option<Observations>,
-    last_look: Option<WitnessLook<'a>>,
+    last_poll: Option<WitnessPoll<'a>>,
     /// The first and the last look of the current silence, in monotonic time.
     silence: Option<(Duration, Duration)>,
 }
@@ -88,20 +88,20 @@ fn essentials(observed: &Observations, journal: &RecoveryJournal) -> impl Partia
 impl<'a> Stepper<'a> {
     /// What a step proposes, if it needs the decision. A planned move has no lost region, and its checks guard it.
     pub(crate) fn proposal(&self, step: &RecoveryStep) -> Option<Proposal> {
-        let procedure = &self.book.saved.procedure;
+        let procedure = &self.store.saved.procedure;
         procedure.intent.lost.as_ref()?;
         let mut databases = procedure.databases.iter();
         // A region that is built again in its place answers by design.
         let replaces_primary =
             step.phase == Phase::Failover || procedure.intent.to.is_none() && !procedure.intent.rebuilds_in_place();
         if step.mark == Some(Mark::Witnesses) {
-            Some(Proposal::GiveUp)
+            Some(Proposal::DeclareLost)
         } else if step.again == RepeatPolicy::Always || step.id.kind() == Some(StepKind::FenceOwn) {
             Some(Proposal::Fence(
                 databases.position(|database| database.fence == step.id),
             ))
         } else if step.irreversible && replaces_primary {
-            let index = databases.position(|it| succession_step(procedure, it).is_some_and(|it| it.id == step.id));
+            let index = databases.position(|it| promotion_step(procedure, it).is_some_and(|it| it.id == step.id));
             Some(Proposal::Promote(index))
         } else {
             None
@@ -119,11 +119,11 @@ impl<'a> Stepper<'a> {
 
     fn evidence<'e>(
         &'e self,
-        look: &'e WitnessLook<'e>,
+        poll: &'e WitnessPoll<'e>,
         observed: &'e Observations,
         journal: &'e RecoveryJournal,
     ) -> Evidence<'e> {
-        let procedure = &self.book.saved.procedure;
+        let procedure = &self.store.saved.procedure;
         let approvals = || journal.0.iter().filter(|entry| entry.event == JournalEvent::Approved);
         let claims = approvals().flat_map(|entry| entry.checks.iter().map(move |claim| (claim.as_str(), entry.at)));
         let by_hand = [StepKind::FenceHosts, StepKind::FenceProvided].map(Some);
@@ -131,7 +131,7 @@ impl<'a> Stepper<'a> {
         let stated = fences.map(|step| approvals().rfind(|entry| *entry.step == *step.id).map(|entry| entry.at));
         Evidence {
             lost: procedure.intent.lost.as_deref().unwrap_or_default(),
-            look,
+            poll,
             observed,
             approved: claims.collect(),
             fenced_by_hand: stated.min().flatten(),
@@ -144,78 +144,78 @@ impl<'a> Stepper<'a> {
     }
 
     /// Asks all witnesses, and keeps what they show. The lost region gets at least so many seconds to answer.
-    pub(crate) fn take_look(&self, least_seconds: u64) -> anyhow::Result<WitnessLook<'a>> {
-        let look = ask_witnesses(self.book, least_seconds);
-        let now = self.book.host().monotonic_time();
-        let journal = self.book.read_journal();
+    pub(crate) fn poll_witnesses(&self, least_seconds: u64) -> anyhow::Result<WitnessPoll<'a>> {
+        let poll = ask_witnesses(self.store, least_seconds);
+        let now = self.store.host().monotonic_time();
+        let journal = self.store.read_journal();
         let record = {
-            let Vigil {
+            let WitnessState {
                 observed,
-                last_look,
+                last_poll,
                 silence,
-            } = &mut self.lock_state().vigil;
+            } = &mut self.lock_state().witnesses;
             let observed = observed.get_or_insert_with(|| Observations::from_journal(&journal));
             let before = essentials(observed, &journal);
-            let is_heard = look.add_to(observed);
-            let evidence = self.evidence(&look, observed, &journal);
+            let is_heard = poll.add_to(observed);
+            let evidence = self.evidence(&poll, observed, &journal);
             let began = silence
                 .filter(|(_, last)| now.saturating_sub(*last) < LONGEST_GAP)
                 .map_or(now, |it| it.0);
             *silence = (!is_heard && !evidence.has_gap()).then_some((began, now));
             let held = now.saturating_sub(began).as_millis() as u64;
             if silence.is_some() && held >= evidence.hold && observed.sightings.is_empty() {
-                observed.silent_since.get_or_insert(look.at.saturating_sub(held));
+                observed.silent_since.get_or_insert(poll.at.saturating_sub(held));
             }
-            *last_look = Some(look.clone());
+            *last_poll = Some(poll.clone());
             (before != essentials(observed, &journal)).then(|| to_values(observed))
         };
         if let Some(values) = record {
-            self.book.write(&JournalEntry {
+            self.store.write(&JournalEntry {
                 values,
-                ..self.book.new_entry("", JournalEvent::Noted, "")
+                ..self.store.new_entry("", JournalEvent::Noted, "")
             })?;
         }
-        Ok(look)
+        Ok(poll)
     }
 
     /// The evidence so far, as the values of an entry in the journal.
     pub(super) fn evidence_values(&self) -> BTreeMap<String, String> {
         self.lock_state()
-            .vigil
+            .witnesses
             .observed
             .as_ref()
             .map(to_values)
             .unwrap_or_default()
     }
 
-    pub(crate) fn rule(&self, proposal: Proposal, look: &WitnessLook<'_>) -> Ruling {
-        let journal = self.book.read_journal();
-        let vigil = &self.lock_state().vigil;
+    pub(crate) fn decide_on(&self, proposal: Proposal, poll: &WitnessPoll<'_>) -> Decision {
+        let journal = self.store.read_journal();
+        let witnesses = &self.lock_state().witnesses;
         let nothing = Observations::default();
-        let held = vigil
+        let held = witnesses
             .silence
             .map_or(0, |(began, last)| last.saturating_sub(began).as_millis() as u64);
-        let evidence = self.evidence(look, vigil.observed.as_ref().unwrap_or(&nothing), &journal);
+        let evidence = self.evidence(poll, witnesses.observed.as_ref().unwrap_or(&nothing), &journal);
         decide(proposal, &Evidence { held, ..evidence })
     }
 
-    fn rule_on_last_look(&self, proposal: Proposal) -> Option<Ruling> {
-        let look = self.lock_state().vigil.last_look.clone()?;
-        Some(self.rule(proposal, &look))
+    fn decide_on_last_poll(&self, proposal: Proposal) -> Option<Decision> {
+        let poll = self.lock_state().witnesses.last_poll.clone()?;
+        Some(self.decide_on(proposal, &poll))
     }
 
     /// What the person who gives the region up would be asked next, so that the same approval covers it.
     pub(super) fn known_costs(&self) -> (String, Vec<String>) {
-        match self.rule_on_last_look(Proposal::Fence(None)) {
-            Some(Ruling::Stop(objections)) => present_objections(&objections),
-            Some(Ruling::Go | Ruling::Wait(_)) | None => Default::default(),
+        match self.decide_on_last_poll(Proposal::Fence(None)) {
+            Some(Decision::Stop(objections)) => present_objections(&objections),
+            Some(Decision::Go | Decision::Wait(_)) | None => Default::default(),
         }
     }
 
     /// Returns when a new look allows the step.
     pub(super) fn guard_step(&self, step: &RecoveryStep) -> Result<(), Halt> {
         self.proposal(step)
-            .map_or(Ok(()), |proposal| self.await_ruling(step, proposal))
+            .map_or(Ok(()), |proposal| self.await_decision(step, proposal))
     }
 
     /// Whether one new look allows the step.
@@ -223,27 +223,27 @@ impl<'a> Stepper<'a> {
         let Some(proposal) = self.proposal(step) else {
             return Ok(true);
         };
-        let ruling = self.rule(proposal, &self.take_look(0)?);
-        self.check_not_ousted().map(|()| ruling == Ruling::Go)
+        let decision = self.decide_on(proposal, &self.poll_witnesses(0)?);
+        self.check_lease_held().map(|()| decision == Decision::Go)
     }
 
     /// Like [`Self::guard_step`], but the last look is enough to go on. For what comes before the step's commands.
     pub(super) fn guard_preparation(&self, step: &RecoveryStep) -> Result<(), Halt> {
         match self
             .proposal(step)
-            .and_then(|proposal| self.rule_on_last_look(proposal))
+            .and_then(|proposal| self.decide_on_last_poll(proposal))
         {
-            Some(Ruling::Go) => Ok(()),
-            Some(Ruling::Wait(_) | Ruling::Stop(_)) | None => self.guard_step(step),
+            Some(Decision::Go) => Ok(()),
+            Some(Decision::Wait(_) | Decision::Stop(_)) | None => self.guard_step(step),
         }
     }
 
-    fn await_ruling(&self, step: &RecoveryStep, proposal: Proposal) -> Result<(), Halt> {
-        let host = self.book.host();
+    fn await_decision(&self, step: &RecoveryStep, proposal: Proposal) -> Result<(), Halt> {
+        let host = self.store.host();
         let limit = match proposal {
             Proposal::TrustFence(_) => step.limit,
             _ => self
-                .book
+                .store
                 .saved
                 .procedure
                 .witness_step()
@@ -254,22 +254,22 @@ impl<'a> Stepper<'a> {
         let mut last_report = began;
         let mut failures = 0;
         loop {
-            let ruling = self.rule(proposal, &self.take_look(0)?);
-            self.check_not_ousted()?;
+            let decision = self.decide_on(proposal, &self.poll_witnesses(0)?);
+            self.check_lease_held()?;
             let is_blind = |it: &Objection| matches!(it, Objection::Blind { .. });
-            let objections = match ruling {
-                Ruling::Go => return Ok(()),
-                Ruling::Wait(objections) => {
+            let objections = match decision {
+                Decision::Go => return Ok(()),
+                Decision::Wait(objections) => {
                     failures = 0;
                     objections
                 }
                 // The fence has been set, and pods need time to end.
-                Ruling::Stop(objections) if matches!(proposal, Proposal::TrustFence(_)) => objections,
-                Ruling::Stop(objections) if failures + 1 < TRIES && objections.iter().any(is_blind) => {
+                Decision::Stop(objections) if matches!(proposal, Proposal::TrustFence(_)) => objections,
+                Decision::Stop(objections) if failures + 1 < TRIES && objections.iter().any(is_blind) => {
                     failures += 1;
                     objections
                 }
-                Ruling::Stop(objections) => return Err(halt_for(&objections)),
+                Decision::Stop(objections) => return Err(halt_for(&objections)),
             };
             if host.elapsed(began).as_secs() >= limit {
                 return Err(halt_for(&objections));
@@ -283,7 +283,7 @@ impl<'a> Stepper<'a> {
                 self.print_status(step, "waits", &text);
                 last_report = host.monotonic_time();
                 self.lock_state().seen = text;
-                if let Err(why) = end_hung_receivers(self.book) {
+                if let Err(why) = end_hung_receivers(self.store) {
                     self.print_status(
                         step,
                         "note",
@@ -297,10 +297,10 @@ impl<'a> Stepper<'a> {
 
     /// Takes the step that waits for the silence.
     pub(super) fn await_silence(&self, step: &RecoveryStep) -> Result<(), Halt> {
-        if self.book.read_journal().completion_entry(&step.id).is_none() {
+        if self.store.read_journal().completion_entry(&step.id).is_none() {
             self.print_status(step, "runs", &format!("{} (expected: {})", step.title, step.expected));
             let copied = self
-                .book
+                .store
                 .saved
                 .procedure
                 .databases
@@ -322,7 +322,7 @@ impl<'a> Stepper<'a> {
         self.guard_step(step)?;
         let is_overruled = self
             .lock_state()
-            .vigil
+            .witnesses
             .observed
             .as_ref()
             .is_some_and(|it| it.silent_since.is_none());
@@ -343,32 +343,32 @@ impl<'a> Stepper<'a> {
     /// Whether the region has never shown life, and was silent a moment ago. Then a fence need not wait for the silence
     /// again while clients wait: the watcher and every promotion look anew.
     pub(super) fn was_just_silent(&self) -> bool {
-        let now = self.book.host().now_millis();
-        let is_drill = self.book.read_journal().is_drill();
+        let now = self.store.host().now_millis();
+        let is_drill = self.store.read_journal().is_drill();
         let state = self.lock_state();
-        let Some(look) = &state.vigil.last_look else {
+        let Some(poll) = &state.witnesses.last_poll else {
             return false;
         };
-        let Some(observed) = &state.vigil.observed else {
+        let Some(observed) = &state.witnesses.observed else {
             return false;
         };
         !is_drill
-            && now.abs_diff(look.at) < FRESH
+            && now.abs_diff(poll.at) < FRESH
             && observed.silent_since.is_some()
             && observed.sightings.is_empty()
-            && look.probes.iter().all(|(_, reach)| *reach == Reach::Silent)
+            && poll.probes.iter().all(|(_, reach)| *reach == Reach::Silent)
     }
 
     /// Takes the step that fences a database.
     pub(super) fn fence_database(&self, step: &RecoveryStep, index: usize) -> Result<(), Halt> {
         let recent = self
             .was_just_silent()
-            .then(|| self.lock_state().vigil.last_look.clone())
+            .then(|| self.lock_state().witnesses.last_poll.clone())
             .flatten();
-        let look = recent.map_or_else(|| self.take_look(0), Ok)?;
+        let poll = recent.map_or_else(|| self.poll_witnesses(0), Ok)?;
         let trust = Proposal::TrustFence(index);
-        let journal = self.book.read_journal();
-        let (Ruling::Stop(objections) | Ruling::Wait(objections)) = self.rule(trust, &look) else {
+        let journal = self.store.read_journal();
+        let (Decision::Stop(objections) | Decision::Wait(objections)) = self.decide_on(trust, &poll) else {
             let has_acted = journal.has_event(&step.id, JournalEvent::Acts);
             return self.finish_step(
                 step,
@@ -384,7 +384,10 @@ impl<'a> Stepper<'a> {
         }
         // People are not asked to fence what hagen itself would not.
         self.guard_preparation(step)?;
-        let is_reached = matches!(look.databases[index].old, OldState::Runs | OldState::Writes);
+        let is_reached = matches!(
+            poll.databases[index].old,
+            LostRegionState::Runs | LostRegionState::Writes
+        );
         if !is_reached || journal.has_event(&step.id, JournalEvent::Skipped) {
             return Err(halt_for(&objections));
         }
@@ -392,7 +395,7 @@ impl<'a> Stepper<'a> {
         self.step_site(step).map_or(Ok(()), |site| self.identify_once(site))?;
         self.run_actions(step)?;
         // Here the step's own causes apply.
-        self.await_ruling(step, trust).map_err(Halt::into_failure)?;
+        self.await_decision(step, trust).map_err(Halt::into_failure)?;
         self.finish_step(step, JournalEvent::Done)
     }
 }

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use self::guard::Vigil;
+use self::guard::WitnessState;
 use super::decision::Proposal;
 use super::executor::CheckResult;
 use super::identity;
@@ -66,14 +66,14 @@ fn step_failure(why: impl ToString) -> Halt {
 }
 
 /// A fence is not set on what is not understood.
-fn is_hopeless((check, seen): &(&StepCheck, CheckResult)) -> bool {
+fn is_unreadable_fence((check, seen): &(&StepCheck, CheckResult)) -> bool {
     matches!((&check.expect, seen), (Expect::Fenced(_), CheckResult::Unknown(_)))
 }
 
 /// The checks that do not hold.
-struct Faults<'a>(Vec<(&'a StepCheck, CheckResult)>);
+struct FailingChecks<'a>(Vec<(&'a StepCheck, CheckResult)>);
 
-impl Faults<'_> {
+impl FailingChecks<'_> {
     fn text(&self) -> String {
         let line = |(check, seen): &(&StepCheck, CheckResult)| {
             format!(
@@ -103,8 +103,8 @@ impl Faults<'_> {
 pub(crate) struct StepperState<'a> {
     pub seen: String,
     /// Why this run has lost a lease.
-    pub ousted: Option<String>,
-    vigil: Vigil<'a>,
+    pub lease_loss: Option<String>,
+    witnesses: WitnessState<'a>,
     /// The fences of which the watcher has warned.
     endangered: BTreeSet<String>,
     identified: BTreeSet<String>,
@@ -113,7 +113,7 @@ pub(crate) struct StepperState<'a> {
 }
 
 pub(crate) struct Stepper<'a> {
-    pub book: &'a JournalStore<'a>,
+    pub store: &'a JournalStore<'a>,
     /// The directory as the user named it.
     pub display_path: &'a str,
     /// Whether stages go through git. By default they do after the failover, if there is a GitOps tool.
@@ -143,7 +143,7 @@ impl<'a> Stepper<'a> {
         {
             (self.print)(&format!(
                 "{} {line}",
-                &clock::format_timestamp(self.book.host().now_millis())[11..]
+                &clock::format_timestamp(self.store.host().now_millis())[11..]
             ));
         }
     }
@@ -159,9 +159,9 @@ impl<'a> Stepper<'a> {
         }
     }
 
-    pub(crate) fn check_not_ousted(&self) -> Result<(), Halt> {
+    pub(crate) fn check_lease_held(&self) -> Result<(), Halt> {
         self.lock_state()
-            .ousted
+            .lease_loss
             .clone()
             .map_or(Ok(()), |why| Err(Halt::Refused(why)))
     }
@@ -175,16 +175,16 @@ impl<'a> Stepper<'a> {
         checks: &[String],
     ) -> anyhow::Result<()> {
         let wanted = |text: &str| text.split(OBSERVED).next().map(without_output);
-        let journal = self.book.read_journal();
+        let journal = self.store.read_journal();
         if journal
             .latest_entry(&step.id)
             .is_some_and(|last| last.event == event && last.checks == checks && wanted(&last.text) == wanted(text))
         {
             return Ok(());
         }
-        self.book.write(&JournalEntry {
+        self.store.write(&JournalEntry {
             checks: checks.to_vec(),
-            ..self.book.new_entry(&step.id, event, text)
+            ..self.store.new_entry(&step.id, event, text)
         })
     }
 
@@ -208,7 +208,7 @@ impl<'a> Stepper<'a> {
         if event == JournalEvent::Waits {
             lines.extend(step.instructions());
             if step.approval {
-                lines.extend(self.book.executor.progress_lines(&step.progress));
+                lines.extend(self.store.executor.progress_lines(&step.progress));
             }
         } else if !matches!(result, Err(Halt::Objected(..))) {
             for cause in &step.causes {
@@ -217,7 +217,7 @@ impl<'a> Stepper<'a> {
             }
         }
         if event == JournalEvent::Failed {
-            lines.extend(self.describe_way_back(step));
+            lines.extend(self.describe_rollback(step));
         }
         let is_next = step.approval && event == JournalEvent::Waits;
         if is_next || !checks.is_empty() {
@@ -233,7 +233,7 @@ impl<'a> Stepper<'a> {
     }
 
     /// After a promotion, a failover has no way back: undoing a fence would start a second primary.
-    fn describe_way_back(&self, step: &RecoveryStep) -> Vec<String> {
+    fn describe_rollback(&self, step: &RecoveryStep) -> Vec<String> {
         let mut lines = Vec::new();
         if step.phase > Phase::Failover {
             lines.extend(
@@ -241,7 +241,7 @@ impl<'a> Stepper<'a> {
                     .map(|call| format!("To go back, run in {}: {}", self.display_path, call.shell_line())),
             );
         } else if (step.undo.is_some() || self.proposal(step).is_some())
-            && !self.book.read_journal().is_final(self.book.saved)
+            && !self.store.read_journal().is_final(self.store.saved)
         {
             let directory = shell_word(self.display_path);
             lines.push(format!(
@@ -252,7 +252,7 @@ impl<'a> Stepper<'a> {
     }
 
     fn attempt_step(&self, step: &RecoveryStep) -> Result<(), Halt> {
-        let journal = self.book.read_journal();
+        let journal = self.store.read_journal();
         if !journal.has_event("", JournalEvent::Started) {
             return Err(Halt::Refused(
                 "this attempt was aborted or has been idle for too long; run again to start over".to_owned(),
@@ -271,17 +271,17 @@ impl<'a> Stepper<'a> {
             return self.finish_step(step, JournalEvent::Done);
         }
         if step.people.is_some() {
-            return self.await_people(step, &after);
+            return self.await_manual_step(step, &after);
         }
         if !was_done
             && journal
                 .latest_entry(&step.id)
                 .is_none_or(|last| last.event == JournalEvent::Failed)
         {
-            self.book.log(&step.id, JournalEvent::Began, "")?;
+            self.store.log(&step.id, JournalEvent::Began, "")?;
         }
         match self.proposal(step) {
-            Some(Proposal::GiveUp) => return self.await_silence(step),
+            Some(Proposal::DeclareLost) => return self.await_silence(step),
             Some(Proposal::Fence(Some(index))) => return self.fence_database(step, index),
             Some(Proposal::Fence(None)) if step.again == RepeatPolicy::Always && self.was_just_silent() => {
                 return self.finish_step(step, JournalEvent::Found);
@@ -292,7 +292,7 @@ impl<'a> Stepper<'a> {
         site.filter(|site| site.part != SiteRole::Lost)
             .map_or(Ok(()), |site| self.identify_once(site))?;
         if self.is_needless(step)? {
-            return Ok(self.book.log(&step.id, JournalEvent::Found, NOT_NEEDED)?);
+            return Ok(self.store.log(&step.id, JournalEvent::Found, NOT_NEEDED)?);
         }
         let mut open = after.clone();
         let faults = self.failing_checks(step, &mut open);
@@ -311,7 +311,7 @@ impl<'a> Stepper<'a> {
         if step.strict && step.actions.is_empty() && faults.is_certain() {
             return Err(Halt::Failed(faults.text(), faults.overrulable_checks()));
         }
-        if faults.0.iter().any(is_hopeless) {
+        if faults.0.iter().any(is_unreadable_fence) {
             return Err(Halt::Failed(faults.text(), faults.overrulable_checks()));
         }
         self.print_status(step, "runs", &format!("{} (expected: {})", step.title, step.expected));
@@ -347,8 +347,8 @@ impl<'a> Stepper<'a> {
         let check = step
             .unless
             .as_ref()
-            .filter(|_| !self.book.read_journal().has_event(&step.id, JournalEvent::Acts));
-        match check.map(|check| self.book.executor.run_check(check)) {
+            .filter(|_| !self.store.read_journal().has_event(&step.id, JournalEvent::Acts));
+        match check.map(|check| self.store.executor.run_check(check)) {
             Some(CheckResult::Unknown(why)) => Err(step_failure(why)),
             seen => Ok(seen == Some(CheckResult::Yes)),
         }
@@ -356,7 +356,7 @@ impl<'a> Stepper<'a> {
 
     fn finish_step(&self, step: &RecoveryStep, event: JournalEvent) -> Result<(), Halt> {
         if self
-            .book
+            .store
             .read_journal()
             .latest_entry(&step.id)
             .is_none_or(|last| !matches!(last.event, JournalEvent::Done | JournalEvent::Found))
@@ -364,7 +364,7 @@ impl<'a> Stepper<'a> {
             if step.runs_restore_script() {
                 self.journal_restore(step)?;
             }
-            self.book.log(&step.id, event, "")?;
+            self.store.log(&step.id, event, "")?;
             self.print_status(
                 step,
                 if event == JournalEvent::Done { "done" } else { "found" },
@@ -376,7 +376,7 @@ impl<'a> Stepper<'a> {
     }
 
     pub(crate) fn step_site(&self, step: &RecoveryStep) -> Option<&RecoverySite> {
-        self.book
+        self.store
             .saved
             .procedure
             .sites
@@ -389,14 +389,14 @@ impl<'a> Stepper<'a> {
         if self.lock_state().identified.contains(&site.key()) {
             return Ok(());
         }
-        let uid = identity::identify_cluster(self.book, site).map_err(|seen| match seen {
+        let uid = identity::identify_cluster(self.store, site).map_err(|seen| match seen {
             CheckResult::No(why) => Halt::Refused(why),
             other => step_failure(other.failure_message().unwrap_or_default().to_owned()),
         })?;
-        if identity::known_uid(site, &self.book.read_journal()).is_none() {
-            self.book.write(&JournalEntry {
+        if identity::known_uid(site, &self.store.read_journal()).is_none() {
+            self.store.write(&JournalEntry {
                 values: [(identity::journal_key(site), uid)].into(),
-                ..self.book.new_entry("", JournalEvent::Noted, "")
+                ..self.store.new_entry("", JournalEvent::Noted, "")
             })?;
         }
         self.lock_state().identified.insert(site.key());
@@ -405,23 +405,23 @@ impl<'a> Stepper<'a> {
 
     /// Whether somebody has done a later step by hand that replaces this one.
     fn is_superseded(&self, step: &RecoveryStep) -> bool {
-        let mut later = step.until.iter().filter_map(|id| self.book.saved.procedure.step(id));
+        let mut later = step.until.iter().filter_map(|id| self.store.saved.procedure.step(id));
         later.any(|later| {
             !later.after.is_empty()
                 && later
                     .after
                     .iter()
-                    .all(|check| self.book.executor.run_check(check) == CheckResult::Yes)
+                    .all(|check| self.store.executor.run_check(check) == CheckResult::Yes)
         })
     }
 
     /// Evaluates the checks that are not overruled. An automated step without a hold time stops at the first failure
     /// and removes the passed checks.
-    fn failing_checks<'c>(&self, step: &RecoveryStep, checks: &mut Vec<&'c StepCheck>) -> Faults<'c> {
-        let journal = self.book.read_journal();
+    fn failing_checks<'c>(&self, step: &RecoveryStep, checks: &mut Vec<&'c StepCheck>) -> FailingChecks<'c> {
+        let journal = self.store.read_journal();
         let is_guard = |it: &&RecoveryStep| it.id.kind() == Some(StepKind::GitopsHold) || it.is_own_stop();
         let guards = self
-            .book
+            .store
             .saved
             .procedure
             .steps
@@ -438,21 +438,21 @@ impl<'a> Stepper<'a> {
         checks.retain(|check| !(check.overrulable && overruled.contains(&&check.description)));
         if step.hold > 0 || step.people.is_some() && step.actions.is_empty() {
             let all = self
-                .book
+                .store
                 .executor
-                .parallel_map(checks, |check| (*check, self.book.executor.run_check(check)));
-            return Faults(all.into_iter().filter(|(_, seen)| *seen != CheckResult::Yes).collect());
+                .parallel_map(checks, |check| (*check, self.store.executor.run_check(check)));
+            return FailingChecks(all.into_iter().filter(|(_, seen)| *seen != CheckResult::Yes).collect());
         }
         while let Some(&check) = checks.first() {
-            match self.book.executor.run_check(check) {
+            match self.store.executor.run_check(check) {
                 CheckResult::Yes => drop(checks.remove(0)),
-                seen => return Faults(vec![(check, seen)]),
+                seen => return FailingChecks(vec![(check, seen)]),
             }
         }
-        Faults(Vec::new())
+        FailingChecks(Vec::new())
     }
 
-    fn await_people(&self, step: &RecoveryStep, after: &[&StepCheck]) -> Result<(), Halt> {
+    fn await_manual_step(&self, step: &RecoveryStep, after: &[&StepCheck]) -> Result<(), Halt> {
         self.step_site(step)
             .map_or(Ok(()), |site| self.identify_once(site))
             .map_err(|halt| match halt {
@@ -467,7 +467,7 @@ impl<'a> Stepper<'a> {
             return Err(Halt::Waits(advice, faults.overrulable_checks()));
         }
         if !faults.0.is_empty()
-            || step.approval && !self.book.read_journal().has_event(&step.id, JournalEvent::Approved)
+            || step.approval && !self.store.read_journal().has_event(&step.id, JournalEvent::Approved)
         {
             if let Some(question) = self.restore_question(step) {
                 return Err(question);
@@ -490,7 +490,7 @@ impl<'a> Stepper<'a> {
 
     /// Waits until the checks hold, and says what it waits for.
     fn await_result(&self, step: &RecoveryStep, mut checks: Vec<&StepCheck>) -> Result<(), Halt> {
-        let host = self.book.host();
+        let host = self.store.host();
         let began = host.monotonic_time();
         let mut last_report = host.monotonic_time();
         let mut since = None;
@@ -504,7 +504,7 @@ impl<'a> Stepper<'a> {
             if held.is_some_and(|held| held >= step.hold || checks.is_empty()) {
                 return Ok(());
             }
-            self.check_not_ousted()?;
+            self.check_lease_held()?;
             let is_over =
                 held.is_none() && (step.strict && faults.is_certain() || host.elapsed(began).as_secs() >= limit);
             if is_over || host.elapsed(last_report).as_secs() >= PROGRESS {
@@ -518,7 +518,7 @@ impl<'a> Stepper<'a> {
                         )
                     },
                 );
-                let text = [vec![first], self.book.executor.progress_lines(&step.progress)]
+                let text = [vec![first], self.store.executor.progress_lines(&step.progress)]
                     .concat()
                     .join("\n");
                 if is_over {

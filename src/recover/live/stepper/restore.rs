@@ -21,8 +21,8 @@ impl Stepper<'_> {
         let shown = AtomicUsize::new(self.read_log().len());
         let follow = || self.print_log(step, &shown);
         let mut result = Ok(String::new());
-        let mut run = || result = self.book.executor.output(call);
-        self.book
+        let mut run = || result = self.store.executor.output(call);
+        self.store
             .host()
             .run_with_watchers(Duration::from_secs(2), &[&follow], &mut run);
         follow();
@@ -30,9 +30,9 @@ impl Stepper<'_> {
     }
 
     fn read_log(&self) -> Vec<u8> {
-        self.book
+        self.store
             .host()
-            .read_file(&self.book.executor.directory.join(LOG))
+            .read_file(&self.store.executor.directory.join(LOG))
             .unwrap_or_default()
     }
 
@@ -45,34 +45,34 @@ impl Stepper<'_> {
             self.lock_state().seen = text;
         }
         // A copy that takes hours must not look like an abandoned attempt.
-        let last = self.book.read_journal().0.last().map(|entry| entry.at);
-        if last.is_some_and(|at| self.book.host().now_millis().saturating_sub(at) > DORMANT / 4) {
-            let _ = self.book.log(&step.id, JournalEvent::Waits, "it still runs");
+        let last = self.store.read_journal().0.last().map(|entry| entry.at);
+        if last.is_some_and(|at| self.store.host().now_millis().saturating_sub(at) > DORMANT / 4) {
+            let _ = self.store.log(&step.id, JournalEvent::Waits, "it still runs");
         }
     }
 
     /// Copies the script's record into the journal. A step is not done before that.
     pub(super) fn journal_restore(&self, step: &RecoveryStep) -> Result<(), Halt> {
         let record = self
-            .book
+            .store
             .executor
             .output(&script_command(&["facts"]))
             .map_err(step_failure)?;
-        let journal = self.book.read_journal();
+        let journal = self.store.read_journal();
         if record.is_empty() || journal.0.iter().rev().find_map(|entry| entry.values.get(RECORD)) == Some(&record) {
             return Ok(());
         }
         let values = [(RECORD.to_owned(), record)].into();
-        Ok(self.book.write(&JournalEntry {
+        Ok(self.store.write(&JournalEntry {
             values,
-            ..self.book.new_entry(&step.id, JournalEvent::Noted, "")
+            ..self.store.new_entry(&step.id, JournalEvent::Noted, "")
         })?)
     }
 
     /// The evidence that people see at a decision of a restore.
     pub(super) fn restore_question(&self, step: &RecoveryStep) -> Option<Halt> {
-        let target = self.book.saved.procedure.intent.restore.as_ref()?;
-        let journal = self.book.read_journal();
+        let target = self.store.saved.procedure.intent.restore.as_ref()?;
+        let journal = self.store.read_journal();
         let facts = RestoreFacts::new(target, &journal);
         match step.id.kind()? {
             StepKind::DecideReplace => {
