@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::scenarios::{System, transitive_callers};
 use crate::blueprint::raw::{Basis, BrokerKind, DnsFailover, Provider, ServicePlatform};
 use crate::blueprint::units::{Duration, Percent};
-use crate::blueprint::{Blueprint, DnsBackend, ItemRef, Need, NeedTarget, dns};
+use crate::blueprint::{Blueprint, DnsBackend, ItemRef, Need, NeedTarget, Service, dns};
 use crate::document::Path;
 use crate::path;
 use crate::plan::google;
@@ -50,7 +50,7 @@ pub(crate) fn slo_window(blueprint: &Blueprint) -> Duration {
         .map_or(Duration::from_secs(30 * 86_400), |monitoring| monitoring.slo.window)
 }
 
-/// The downtime that an objective allows in a window.
+/// The downtime that an objective allows in a window. For example, 99.9% allows 0.1% of 30 days: 43 min 12 s.
 pub(crate) fn downtime_budget(objective: Percent, window: Duration) -> Duration {
     let parts = u128::from(window.millis()) * u128::from(objective.complement_micro());
     Duration::from_millis(u64::try_from(parts / 100_000_000).unwrap_or(u64::MAX))
@@ -174,10 +174,15 @@ impl Level {
         }
     }
 
+    /// The availability of parts that must all work (X-AV-2). Two parts of 99% give 0.99 × 0.99 = 98.01%.
     fn in_series(name: &str, parts: Vec<Self>) -> Self {
         Self::combine_parts(name, "in series (X-AV-2)".to_owned(), parts, |all| all.iter().product())
     }
 
+    /// The availability of parts of which at least one must work (X-AV-3).
+    ///
+    /// Two independent parts of 99% give 1 − 0.01² = 99.99%. If 10% of failures have a common cause, both parts are
+    /// down together for 0.001 of the time, and each is down on its own for 0.009: 1 − 0.001 − 0.009² = 99.8919%.
     fn in_parallel(blueprint: &Blueprint, name: &str, parts: Vec<Self>) -> Self {
         let own = blueprint
             .spec
@@ -213,7 +218,7 @@ impl Level {
 enum RequestHop {
     /// All regions share it.
     Shared(String),
-    /// A need with its fallback.
+    /// A dependency and its fallback.
     Either(String, String),
     /// Each region has its own.
     Regional(String),
@@ -272,6 +277,7 @@ fn service_level_key(blueprint: &Blueprint, item: &str) -> String {
     .to_owned()
 }
 
+/// The hop that a dependency adds to its client's path. An external service with `critical: false` adds none.
 fn dependency_hop(blueprint: &Blueprint, need: &Need) -> Option<RequestHop> {
     if blueprint.is_optional(need) {
         return None;
@@ -295,63 +301,99 @@ fn dependency_hop(blueprint: &Blueprint, need: &Need) -> Option<RequestHop> {
     }
 }
 
-/// The route of each service and store.
+/// The number of regions between which DNS fails over automatically and in which the service has replicas.
+/// Without automatic failover, clients stay with a failed region, so only one region counts.
+fn count_dns_regions(blueprint: &Blueprint, service: &Service, records: &[dns::Record<'_>]) -> usize {
+    let Some(record) = records
+        .iter()
+        .find(|record| service.host.as_ref() == Some(&record.host))
+    else {
+        return 1;
+    };
+    if record.failover != DnsFailover::Automatic {
+        return 1;
+    }
+
+    let regions = record.regions(&blueprint.regions);
+    regions.iter().filter(|region| service.replicas(region).0 > 0).count()
+}
+
+/// The number of regions between which Google's global load balancer fails over automatically.
+fn count_global_balancer_regions(blueprint: &Blueprint, service: &Service) -> usize {
+    // Cloud Run rates a region by the readiness probes of its instances (F-MS-06). Without a probe, the load balancer
+    // does not move clients away from a failed region, and a region without instances cannot be rated.
+    if service.spec.probes.readiness.is_none() {
+        return 1;
+    }
+    google::serving_regions(blueprint, service)
+        .filter(|region| !service.is_scaled_to_zero(region))
+        .count()
+}
+
+/// The part of a request's path before it reaches the service: DNS and a load balancer, if the service is public.
+fn ingress_path(blueprint: &Blueprint, service: &Service, records: &[dns::Record<'_>]) -> RequestPath {
+    if blueprint.spec.balances_globally(&service.spec) {
+        // All regions share one load balancer, so a second region does not make that hop more available.
+        return RequestPath {
+            hops: [DNS, BALANCER].map(|key| RequestHop::Shared(key.to_owned())).into(),
+            regions: count_global_balancer_regions(blueprint, service),
+        };
+    }
+
+    let mut hops = BTreeSet::new();
+    if service.is_public() {
+        hops.insert(RequestHop::Shared(DNS.to_owned()));
+        hops.insert(RequestHop::Regional(BALANCER.to_owned()));
+    }
+    RequestPath {
+        hops,
+        regions: count_dns_regions(blueprint, service, records),
+    }
+}
+
+/// For each hop, the services that run on it or depend on it directly.
+fn services_by_hop(system: &System<'_>) -> BTreeMap<RequestHop, Vec<String>> {
+    let blueprint = system.blueprint;
+    let mut services = BTreeMap::<RequestHop, Vec<String>>::new();
+    for service in system.services() {
+        let dependency_hops = service.needs.iter().filter_map(|need| dependency_hop(blueprint, need));
+        let own_hop = RequestHop::Regional(service_level_key(blueprint, &service.item));
+        for hop in dependency_hops.chain([own_hop]) {
+            services.entry(hop).or_default().push(service.item.clone());
+        }
+    }
+    services
+}
+
+/// What a request passes through, for each service and each PostgreSQL or Redis datastore.
+///
+/// A datastore's path has a single hop. A service's path starts with its ingress, and then gains the hops of the
+/// service itself and of its direct and indirect dependencies. The hops form a set: if three services on a path all
+/// run on `compute`, its availability is counted once instead of three times.
 pub(crate) fn request_paths(system: &System<'_>) -> BTreeMap<String, RequestPath> {
     let blueprint = system.blueprint;
-    let mut routes = BTreeMap::<String, RequestPath>::new();
-    let mut users = BTreeMap::<RequestHop, Vec<String>>::new();
-    for item in system
-        .postgres()
-        .map(|part| part.item)
-        .chain(system.redis().map(|part| part.item))
-    {
-        routes.insert(
-            item.clone(),
-            RequestPath {
-                hops: [RequestHop::Shared(service_level_key(blueprint, &item))].into(),
-                regions: 1,
-            },
-        );
+    let mut paths = BTreeMap::<String, RequestPath>::new();
+
+    let postgres = system.postgres().map(|datastore| datastore.item);
+    let redis = system.redis().map(|datastore| datastore.item);
+    for datastore in postgres.chain(redis) {
+        let hops = [RequestHop::Shared(service_level_key(blueprint, &datastore))].into();
+        paths.insert(datastore, RequestPath { hops, regions: 1 });
     }
+
     let records = dns::records(&blueprint.spec, &blueprint.regions);
-    for pods in system.services() {
-        let needs = pods.needs.iter().filter_map(|need| dependency_hop(blueprint, need));
-        for hop in needs.chain([RequestHop::Regional(service_level_key(blueprint, &pods.item))]) {
-            users.entry(hop).or_default().push(pods.item.clone());
-        }
-        let record = records.iter().find(|record| pods.host.as_ref() == Some(&record.host));
-        let serving = record
-            .filter(|record| record.failover == DnsFailover::Automatic)
-            .map(|record| record.regions(&blueprint.regions));
-        let regions = serving.map_or(1, |all| all.iter().filter(|region| pods.replicas(region).0 > 0).count());
-        let edge = [
-            RequestHop::Shared(DNS.to_owned()),
-            RequestHop::Regional(BALANCER.to_owned()),
-        ];
-        let hops = edge.into_iter().filter(|_| pods.is_public()).collect();
-        let route = if blueprint.spec.balances_globally(&pods.spec) {
-            // All regions share the one load balancer. It moves clients only by the readiness probe.
-            let rated = google::serving_regions(blueprint, &pods)
-                .filter(|region| !pods.is_scaled_to_zero(region))
-                .count();
-            let hops = [DNS, BALANCER].map(|part| RequestHop::Shared(part.to_owned())).into();
-            RequestPath {
-                hops,
-                regions: if pods.spec.probes.readiness.is_some() { rated } else { 1 },
-            }
-        } else {
-            RequestPath { hops, regions }
-        };
-        routes.insert(pods.item, route);
+    for service in system.services() {
+        let ingress = ingress_path(blueprint, &service, &records);
+        paths.insert(service.item, ingress);
     }
-    for (hop, items) in &users {
-        let from: Vec<&str> = items.iter().map(String::as_str).collect();
-        for item in transitive_callers(system, &from, |need| need.spec.fallback.is_none())
-            .into_keys()
-            .chain(items.iter().cloned())
-        {
-            routes.entry(item).or_default().hops.insert(hop.clone());
+
+    for (hop, services) in &services_by_hop(system) {
+        let references: Vec<&str> = services.iter().map(String::as_str).collect();
+        // A client that has a fallback for a service can work without that service, so it does not inherit the hop.
+        let clients = transitive_callers(system, &references, |need| need.spec.fallback.is_none());
+        for item in clients.into_keys().chain(services.iter().cloned()) {
+            paths.entry(item).or_default().hops.insert(hop.clone());
         }
     }
-    routes
+    paths
 }

@@ -2,7 +2,7 @@
 
 use super::{constants, levels, scenarios};
 use crate::blueprint::units::Percent;
-use crate::blueprint::{Blueprint, ItemRef};
+use crate::blueprint::{Blueprint, ItemRef, raw};
 use crate::diagnostics::{Diagnostic, Level, Place, nearest};
 use crate::document::Path;
 use crate::knowledge::date::is_date;
@@ -72,6 +72,10 @@ fn invalid_value(at: Path, title: &str, fix: &str) -> Diagnostic {
         .fix(fix)
 }
 
+fn invalid_date(field: Path) -> Diagnostic {
+    invalid_value(field, "the calendar has no such day", "write year, month and day")
+}
+
 fn check_risks(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let names: Vec<&str> = scenarios::ALL.iter().map(|failure| failure.id).collect();
     let mut problems = Vec::new();
@@ -102,121 +106,143 @@ fn check_risks(blueprint: &Blueprint) -> Vec<Diagnostic> {
                 .map(|problem| problem.because("hagen would accept nothing")),
         );
         if !is_date(&risk.until) {
+            problems.push(invalid_date(at.key("until")));
+        }
+    }
+    problems
+}
+
+/// Checks that each key of `assessment.constants` names a constant, and that its times are in rising order.
+fn check_constants(blueprint: &Blueprint, assessment: &raw::Assessment) -> Vec<Diagnostic> {
+    let names: Vec<&str> = constants::ALL.iter().map(|constant| constant.name).collect();
+    let is_item = |item: &str| item_exists(blueprint, item);
+
+    let mut problems = Vec::new();
+    for (key, constant) in &assessment.constants {
+        let entry = constants::override_path(key);
+        // Which recovery steps exist depends on the arguments of `recover plan`, so a `step/ID` key cannot be checked
+        // here. That command reports the keys for which its plan has no step.
+        if !key.starts_with(constants::STEP) {
+            problems.extend(check_key(&entry, key, "a constant", &names, is_item));
+        }
+
+        let time = constants::override_time(constant);
+        if ![time.best, time.typical, time.worst].is_sorted() {
             problems.push(invalid_value(
-                at.key("until"),
-                "the calendar has no such day",
-                "write year, month and day",
+                entry,
+                "the times are not in rising order",
+                "write `best` ≤ `typical` ≤ `worst`",
             ));
         }
     }
     problems
 }
 
-pub(crate) fn check_assessment(blueprint: &Blueprint) -> Vec<Diagnostic> {
-    let mut problems = check_risks(blueprint);
-    let Some(own) = &blueprint.spec.assessment else {
-        return problems;
-    };
-    let mut shares = Vec::new();
-    let names: Vec<&str> = constants::ALL.iter().map(|constant| constant.name).collect();
-    for (key, time) in &own.constants {
-        let at = constants::override_path(key);
-        let time = constants::override_time(time);
-        // The steps depend on the arguments of `recover plan`, which names those that it lacks.
-        if !key.starts_with(constants::STEP) {
-            problems.extend(check_key(&at, key, "a constant", &names, |item| {
-                item_exists(blueprint, item)
-            }));
-        }
-        if ![time.best, time.typical, time.worst].is_sorted() {
-            problems.push(invalid_value(
-                at,
-                "the times are not in rising order",
-                "write `best` ≤ `typical` ≤ `worst`",
-            ));
-        }
-    }
+/// Whether a name can follow the slash in a key of `assessment.frequency`: an item, a region or a lost region.
+fn case_exists(blueprint: &Blueprint, name: &str) -> bool {
+    item_exists(blueprint, name) || blueprint.region(name).is_some() || blueprint.spec.lost_regions.contains_key(name)
+}
+
+/// Checks that each key of `assessment.frequency` names a scenario or one of its cases, and that `every` is not zero.
+fn check_frequencies(blueprint: &Blueprint, assessment: &raw::Assessment) -> Vec<Diagnostic> {
     let names: Vec<&str> = scenarios::ALL.iter().map(|failure| failure.id).collect();
-    let is_case = |item: &str| {
-        item_exists(blueprint, item)
-            || blueprint.region(item).is_some()
-            || blueprint.spec.lost_regions.contains_key(item)
-    };
-    for (key, frequency) in &own.frequency {
-        let at = path!["assessment", "frequency", key];
-        problems.extend(check_key(&at, key, "a scenario of `hagen assess`", &names, is_case));
-        if let Some((name, _)) = key
-            .split_once('/')
-            .filter(|(name, _)| names.contains(name) && !WITH_CASES.contains(name))
+    let is_case = |name: &str| case_exists(blueprint, name);
+
+    let mut problems = Vec::new();
+    for (key, frequency) in &assessment.frequency {
+        let entry = path!["assessment", "frequency", key];
+        problems.extend(check_key(&entry, key, "a scenario of `hagen assess`", &names, is_case));
+
+        if let Some((name, _)) = key.split_once('/')
+            && names.contains(&name)
+            && !WITH_CASES.contains(&name)
         {
-            let problem = Diagnostic::error(
-                "BP320",
-                Place::Key(at.clone()),
-                format!("`{name}` has one frequency for all items"),
-            );
-            problems.push(
-                problem
-                    .because("hagen would ignore this figure")
-                    .fix(format!("write `{name}` alone")),
-            );
+            let title = format!("`{name}` has one frequency for all items");
+            let problem = Diagnostic::error("BP320", Place::Key(entry.clone()), title)
+                .because("hagen would ignore this figure")
+                .fix(format!("write `{name}` alone"));
+            problems.push(problem);
         }
+
         if frequency.every.millis() == 0 {
             problems.push(invalid_value(
-                at.key("every"),
+                entry.key("every"),
                 "a failure cannot happen every 0 s",
                 "write a time such as `30d`",
             ));
         }
-        shares.extend(frequency.share.map(|share| (at, share)));
     }
-    for (key, level) in &own.service_levels {
-        let at = path!["assessment", "serviceLevels", key];
+    problems
+}
+
+/// Checks that each key of `assessment.serviceLevels` names an item or a part of the platform.
+fn check_service_levels(blueprint: &Blueprint, assessment: &raw::Assessment) -> Vec<Diagnostic> {
+    let mut problems = Vec::new();
+    for key in assessment.service_levels.keys() {
         if !item_exists(blueprint, key) {
-            problems.extend(check_key(
-                &at,
-                key,
-                "an item or a part of the platform",
-                &levels::PLATFORM,
-                |_| false,
-            ));
+            let entry = path!["assessment", "serviceLevels", key];
+            let kind = "an item or a part of the platform";
+            problems.extend(check_key(&entry, key, kind, &levels::PLATFORM, |_| false));
         }
-        shares.push((at, level.share));
     }
-    shares.extend(
-        own.common_cause
-            .as_ref()
-            .map(|cause| (path!["assessment", "commonCause"], cause.share)),
-    );
-    let dates = (own
-        .constants
-        .iter()
-        .map(|(key, own)| (constants::override_path(key), &own.date)))
-    .chain(
-        own.frequency
-            .iter()
-            .map(|(key, own)| (path!["assessment", "frequency", key], &own.date)),
-    )
-    .chain(
-        own.service_levels
-            .iter()
-            .map(|(key, own)| (path!["assessment", "serviceLevels", key], &own.date)),
-    )
-    .chain(
-        own.common_cause
-            .iter()
-            .map(|own| (path!["assessment", "commonCause"], &own.date)),
-    );
-    let wrong = dates.filter(|(_, date)| !is_date(date));
-    problems.extend(wrong.map(|(at, _)| {
-        invalid_value(
-            at.key("date"),
-            "the calendar has no such day",
-            "write year, month and day",
-        )
-    }));
-    let too_large = shares.into_iter().filter(|(_, share)| *share > Percent::whole(100));
-    problems.extend(
-        too_large.map(|(at, _)| invalid_value(at.key("share"), "the share is above 100%", "write at most `100%`")),
-    );
+    problems
+}
+
+/// Checks that the `date` of every entry exists in the calendar.
+fn check_dates(assessment: &raw::Assessment) -> Vec<Diagnostic> {
+    let mut dates = Vec::new();
+    for (key, constant) in &assessment.constants {
+        dates.push((constants::override_path(key), &constant.date));
+    }
+    for (key, frequency) in &assessment.frequency {
+        dates.push((path!["assessment", "frequency", key], &frequency.date));
+    }
+    for (key, level) in &assessment.service_levels {
+        dates.push((path!["assessment", "serviceLevels", key], &level.date));
+    }
+    if let Some(cause) = &assessment.common_cause {
+        dates.push((path!["assessment", "commonCause"], &cause.date));
+    }
+
+    dates
+        .into_iter()
+        .filter(|(_, date)| !is_date(date))
+        .map(|(entry, _)| invalid_date(entry.key("date")))
+        .collect()
+}
+
+/// Checks that no `share` is above 100%.
+fn check_shares(assessment: &raw::Assessment) -> Vec<Diagnostic> {
+    let mut shares = Vec::new();
+    for (key, frequency) in &assessment.frequency {
+        if let Some(share) = frequency.share {
+            shares.push((path!["assessment", "frequency", key], share));
+        }
+    }
+    for (key, level) in &assessment.service_levels {
+        shares.push((path!["assessment", "serviceLevels", key], level.share));
+    }
+    if let Some(cause) = &assessment.common_cause {
+        shares.push((path!["assessment", "commonCause"], cause.share));
+    }
+
+    shares
+        .into_iter()
+        .filter(|(_, share)| *share > Percent::whole(100))
+        .map(|(entry, _)| invalid_value(entry.key("share"), "the share is above 100%", "write at most `100%`"))
+        .collect()
+}
+
+/// Reports the entries of `policy.accept`, and then of `assessment`, that hagen would ignore (BP320) or whose value is
+/// impossible (BP321). Without this check, a misspelt key would silently leave a default estimate in effect.
+pub(crate) fn check_assessment(blueprint: &Blueprint) -> Vec<Diagnostic> {
+    let mut problems = check_risks(blueprint);
+    if let Some(assessment) = &blueprint.spec.assessment {
+        problems.extend(check_constants(blueprint, assessment));
+        problems.extend(check_frequencies(blueprint, assessment));
+        problems.extend(check_service_levels(blueprint, assessment));
+        problems.extend(check_dates(assessment));
+        problems.extend(check_shares(assessment));
+    }
     problems
 }

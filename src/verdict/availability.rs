@@ -1,9 +1,11 @@
 //! Each availability objective against the service levels, a window of failures, and the single worst failure.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
 use super::model::{Assessment, Availability, Event, Expected, Row, Verdict};
 use crate::assess::levels;
+use crate::assess::scenarios::System;
 use crate::assess::scenarios::figures::unplanned_system;
 use crate::assess::time::{Bound, Millis, Time};
 use crate::blueprint::Blueprint;
@@ -22,6 +24,11 @@ fn find_frequency<'a>(blueprint: &'a Blueprint, (id, row): Outage<'_>) -> Option
         .or_else(|| all.get_key_value(id))
 }
 
+/// The downtime to expect in one SLO window (X-AV-4), or `None` if no outage has a frequency.
+///
+/// Each outage adds its duration × share × window / every. An outage of typically 4 min that affects 50% of the
+/// requests every 10 days adds 4 min × 0.5 × 30 / 10 = 6 min in a window of 30 days. If it is the only outage, the
+/// availability is 1 − 6 / 43,200, about 99.986%. The verdict compares the typical downtime with the error budget.
 fn expected_downtime(blueprint: &Blueprint, outages: &[Outage<'_>], budget: Millis) -> Option<Expected> {
     let window = levels::slo_window(blueprint).millis() as f64;
     let mut events = Vec::new();
@@ -78,6 +85,7 @@ fn expected_downtime(blueprint: &Blueprint, outages: &[Outage<'_>], budget: Mill
     })
 }
 
+/// The longest outage that has an RTO or a frequency. A single such event can exceed the error budget (X-AV-6).
 fn worst_event(blueprint: &Blueprint, outages: &[Outage<'_>]) -> Option<Event> {
     let counted = outages
         .iter()
@@ -91,62 +99,82 @@ fn worst_event(blueprint: &Blueprint, outages: &[Outage<'_>]) -> Option<Event> {
     })
 }
 
-/// The availability of each service that has an objective, and of each such database that has its own
-/// objective or no caller.
-pub(crate) fn assess_availability(blueprint: &Blueprint, assessment: &Assessment) -> Vec<Availability> {
+/// The rows in which each service or datastore has an outage.
+fn outages_by_item(assessment: &Assessment) -> BTreeMap<&str, Vec<Outage<'_>>> {
     let mut outages: BTreeMap<&str, Vec<Outage<'_>>> = BTreeMap::new();
     for scenario in &assessment.scenarios {
         for row in scenario.rows.iter().filter(|row| !row.outage.derivation.time.is_none()) {
-            row.items
-                .iter()
-                .for_each(|item| outages.entry(item).or_default().push((scenario.id, row)));
+            for item in &row.items {
+                outages.entry(item).or_default().push((scenario.id, row));
+            }
         }
     }
-    let system = &unplanned_system(blueprint);
-    let routes = levels::request_paths(system);
-    let window = levels::slo_window(blueprint);
-    let stores = system
+    outages
+}
+
+/// The PostgreSQL and Redis datastores and the services whose availability is checked, each with its objective.
+fn availability_objectives(system: &System<'_>) -> Vec<(String, Percent)> {
+    // A datastore is normally checked through its clients, whose outages include those of the datastore. It is checked
+    // separately only if it sets its own objective or has no client.
+    let is_checked_separately =
+        |item: &str, own_objective: Option<Percent>| own_objective.is_some() || system.callers(item).is_empty();
+
+    let postgres = system
         .postgres()
-        .map(|part| (part.spec.objectives.availability, part.targets, part.item))
-        .chain(
-            system
-                .redis()
-                .map(|part| (part.spec.objectives.availability, part.targets, part.item)),
-        );
-    let items = stores
-        .filter(|(own, _, item)| own.is_some() || system.callers(item).is_empty())
-        .map(|(_, targets, item)| (targets, item))
-        .chain(system.services().map(|part| (part.targets, part.item)));
-    let mut all = Vec::<Availability>::new();
-    let mut alike = BTreeMap::new();
-    for (targets, item) in items {
-        let Some(target) = targets.availability else { continue };
-        let Some(route) = routes.get(&item) else { continue };
-        let outages = outages.get(item.as_str()).map_or(&[][..], Vec::as_slice);
+        .filter(|datastore| is_checked_separately(&datastore.item, datastore.spec.objectives.availability))
+        .map(|datastore| (datastore.targets, datastore.item));
+    let redis = system
+        .redis()
+        .filter(|datastore| is_checked_separately(&datastore.item, datastore.spec.objectives.availability))
+        .map(|datastore| (datastore.targets, datastore.item));
+    let services = system.services().map(|service| (service.targets, service.item));
+
+    postgres
+        .chain(redis)
+        .chain(services)
+        .filter_map(|(targets, item)| Some((item, targets.availability?)))
+        .collect()
+}
+
+/// Puts each availability objective and its error budget beside three values: the combined service levels of the
+/// request path, the expected downtime, and the longest single outage. The last two are read from
+/// `assessment.scenarios`, so they would be too low if a scenario were left out.
+///
+/// Items with the same objective, request path and times share an entry, which shows the details of its first item.
+pub(crate) fn assess_availability(blueprint: &Blueprint, assessment: &Assessment) -> Vec<Availability> {
+    let outages = outages_by_item(assessment);
+    let system = &unplanned_system(blueprint);
+    let request_paths = levels::request_paths(system);
+    let window = levels::slo_window(blueprint);
+
+    let mut groups = Vec::<Availability>::new();
+    let mut group_indexes = BTreeMap::<_, usize>::new();
+    for (item, target) in availability_objectives(system) {
+        let Some(request_path) = request_paths.get(&item) else {
+            continue;
+        };
+        let item_outages = outages.get(item.as_str()).map(Vec::as_slice).unwrap_or_default();
         let budget = Millis(levels::downtime_budget(target, window).millis());
-        let expected = expected_downtime(blueprint, outages, budget);
-        let worst_event = worst_event(blueprint, outages);
-        let key = (
-            target,
-            route,
-            expected.as_ref().map(|sum| sum.downtime),
-            worst_event.as_ref().map(|event| (event.scenario, event.time)),
-        );
-        let at = *alike.entry(key).or_insert(all.len());
-        if at == all.len() {
-            let source = format!("(100% − {target}) × {window:#} (X-AV-6)");
-            let levels = route.composite_level(blueprint);
-            all.push(Availability {
-                items: Vec::new(),
-                target: levels::percent_value(target),
-                budget,
-                source,
-                levels,
-                expected,
-                worst_event,
-            });
+        let expected = expected_downtime(blueprint, item_outages, budget);
+        let worst_event = worst_event(blueprint, item_outages);
+
+        let downtime = expected.as_ref().map(|expected| expected.downtime);
+        let worst_outage = worst_event.as_ref().map(|event| (event.scenario, event.time));
+        match group_indexes.entry((target, request_path, downtime, worst_outage)) {
+            Entry::Occupied(index) => groups[*index.get()].items.push(item),
+            Entry::Vacant(index) => {
+                index.insert(groups.len());
+                groups.push(Availability {
+                    items: vec![item],
+                    target: levels::percent_value(target),
+                    budget,
+                    source: format!("(100% − {target}) × {window:#} (X-AV-6)"),
+                    levels: request_path.composite_level(blueprint),
+                    expected,
+                    worst_event,
+                });
+            }
         }
-        all[at].items.push(item);
     }
-    all
+    groups
 }

@@ -1,5 +1,6 @@
 //! Runs the scenarios and puts each figure beside the target that covers it.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
@@ -17,7 +18,8 @@ use crate::assess::derivation::Actor;
 use crate::assess::scenarios::{
     ALL, EVERY_REGION, FailureScenario, FaultCase, Impact, PlanSource, System, propagate_impacts,
 };
-use crate::assess::time::Millis;
+use crate::assess::time::{Millis, Time};
+use crate::blueprint::accepted_risks::AcceptedRisk;
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::{Blueprint, ItemRef};
 use crate::plan::Plan;
@@ -136,13 +138,74 @@ fn build_row(case: &FaultCase, item: String, impact: &Impact<'_>, [rto, rpo]: [O
 fn is_adopted(blueprint: &Blueprint, item: &str) -> bool {
     ItemRef::service_name(item)
         .and_then(|name| blueprint.service(name))
-        .is_some_and(|it| it.spec.adopted.is_some())
+        .is_some_and(|service| service.spec.adopted.is_some())
 }
 
 pub(super) fn case_rows(system: &System<'_>, scenario: impl Into<ScenarioKey>, case: &FaultCase) -> Vec<Row> {
     rows_with_risks(system, scenario.into(), case, &ScenarioRisks::default())
 }
 
+/// The RTO and the RPO that apply to an item after a fault.
+fn row_targets(
+    system: &System<'_>,
+    scenario: ScenarioKey,
+    case: &FaultCase,
+    item: &str,
+    impact: &Impact<'_>,
+) -> [Option<Target>; 2] {
+    // Objectives do not cover a second failure that happens before the first is repaired.
+    if case.is_second {
+        return [None, None];
+    }
+
+    let rto = covering_target(system.blueprint, item, ObjectiveKind::Rto, scenario);
+    let has_loss_estimate = impact.own.is_some_and(|effect| effect.loss.is_some());
+    let rpo = if has_loss_estimate {
+        loss_target(system, item, scenario)
+    } else {
+        None
+    };
+    [rto, rpo]
+}
+
+/// The descriptions of the manual steps that recover an adopted workload from a first failure.
+fn adopted_manual_steps<'a>(blueprint: &Blueprint, case: &FaultCase, item: &str, impact: &Impact<'a>) -> Vec<&'a str> {
+    let Some(effect) = impact.own else {
+        return Vec::new();
+    };
+    if case.is_second || !is_adopted(blueprint, item) {
+        return Vec::new();
+    }
+
+    let manual_steps = effect.outage.counted_steps().filter(|step| step.by == Actor::People);
+    manual_steps.map(|step| step.what.as_str()).collect()
+}
+
+/// Everything that must be equal for two items to share a row.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct RowKey<'a> {
+    /// The item, unless it is a service. Each datastore has fields of its own to show, so only services share a row.
+    datastore: Option<&'a str>,
+    /// The whole outage, including the wait for dependencies.
+    outage: Time,
+    /// The outage that the fault causes in the item itself.
+    direct_outage: Option<Time>,
+    /// The assumptions, unmet requirements and missing durations behind the outage, as numbered by `CaveatSets`.
+    outage_caveats: BTreeSet<usize>,
+    /// The manual steps of an adopted workload name its own pods and locations, so they may not fit another workload.
+    manual_steps: Vec<&'a str>,
+    /// The period of lost writes, and the number that `CaveatSets` gives to its caveats.
+    loss: Option<(Time, Option<usize>)>,
+    /// The RTO and the RPO.
+    targets: [Option<Target>; 2],
+    accepted_risks: BTreeSet<&'a AcceptedRisk>,
+}
+
+/// The rows for one fault: the outage and data loss of each affected item, its objectives, and the accepted risks
+/// that cover a missed objective.
+///
+/// A row is built from its first item alone, and later items join it only if their `RowKey` is equal. Grouping by
+/// time alone would show one service with the objective, the assumptions or the accepted risk of another service.
 fn rows_with_risks(
     system: &System<'_>,
     scenario: ScenarioKey,
@@ -151,38 +214,29 @@ fn rows_with_risks(
 ) -> Vec<Row> {
     let impacts = propagate_impacts(system, case);
     let mut rows = Vec::<Row>::new();
-    let mut alike = BTreeMap::<_, usize>::new();
+    let mut row_indexes = BTreeMap::<RowKey<'_>, usize>::new();
     let mut caveats = CaveatSets::default();
+
     for (item, impact) in &impacts {
-        let loss = impact.own.and_then(|own| own.loss.as_ref());
-        let targets = if case.is_second {
-            [None, None]
-        } else {
-            let rto = covering_target(system.blueprint, item, ObjectiveKind::Rto, scenario);
-            [rto, loss.and_then(|_| loss_target(system, item, scenario))]
+        let targets = row_targets(system, scenario, case, item, impact);
+        let is_service = ItemRef::service_name(item).is_some();
+        let outages = impact.causes.iter().map(|cause| cause.outage());
+        let loss = impact.own.and_then(|effect| effect.loss.as_ref());
+        let key = RowKey {
+            datastore: if is_service { None } else { Some(item) },
+            outage: impact.outage,
+            direct_outage: impact.own.map(|effect| effect.outage.time),
+            outage_caveats: outages.filter_map(|outage| caveats.number_of(outage)).collect(),
+            manual_steps: adopted_manual_steps(system.blueprint, case, item, impact),
+            loss: loss.map(|loss| (loss.time, caveats.number_of(loss))),
+            targets: targets.clone(),
+            accepted_risks: risks.find(case, item, impact),
         };
-        // Each store has fields of its own to show, so only services share a row.
-        let store = ItemRef::service_name(item).is_none().then_some(item);
-        let needs: BTreeSet<usize> = impact
-            .causes
-            .iter()
-            .filter_map(|cause| caveats.number_of(cause.outage()))
-            .collect();
-        // The manual steps of an adopted workload name its own pods and places.
-        let own = impact
-            .own
-            .filter(|_| !case.is_second && is_adopted(system.blueprint, item));
-        let steps = own.into_iter().flat_map(|own| own.outage.counted_steps());
-        let manual = Vec::from_iter(steps.filter(|step| step.by == Actor::People).map(|step| &step.what));
-        let outage = (impact.outage, impact.own.map(|own| own.outage.time), needs, manual);
-        let loss = loss.map(|loss| (loss.time, caveats.number_of(loss)));
-        let accepted = risks.find(case, item, impact);
-        let at = *alike
-            .entry((store, outage, loss, targets.clone(), accepted))
-            .or_insert(rows.len());
-        match rows.get_mut(at) {
-            Some(known) => known.items.push(item.clone()),
-            None => {
+
+        match row_indexes.entry(key) {
+            Entry::Occupied(index) => rows[*index.get()].items.push(item.clone()),
+            Entry::Vacant(index) => {
+                index.insert(rows.len());
                 let mut row = build_row(case, item.clone(), impact, targets);
                 risks.apply(&mut row, case, impact);
                 rows.push(row);

@@ -1,5 +1,7 @@
 //! The values that hagen tries for a field.
 
+use std::ops::RangeInclusive;
+
 use serde_json::{Value, json};
 
 use crate::assess::derivation::{Input, Term, UNSET};
@@ -79,122 +81,164 @@ fn is_in_stores(at: &Path) -> bool {
     matches!(at.steps(), [Step::Key(section), ..] if section == "stores")
 }
 
+/// For a field that holds a duration: the effort of shortening it, and the least number of seconds that hagen tries.
+/// `key` is the last key of `field`, which is the parsed path of the input.
+fn shortest_duration(input: &Input, field: &Path, key: &str) -> Option<(Effort, u64)> {
+    if input.field.starts_with("assessment.") {
+        return Some((Effort::Constant, 0));
+    }
+    Some(match key {
+        "interval" if input.field.starts_with("monitoring.") => (Effort::Setting, 10),
+        "maxAge" if is_in_stores(field) => (Effort::Setting, 60),
+        "retry" | "delay" if is_in_stores(field) => (Effort::Setting, 2),
+        "lag" | "time" | "failover" | "restoreTime" if is_in_stores(field) => (Effort::Speed, 1),
+        "ttl" | "detection" => (Effort::Setting, 20),
+        "loopWait" | "interval" | "period" | "timeout" => (Effort::Setting, 1),
+        "nodeTimeout" | "failoverTimeout" => (Effort::Setting, 2),
+        "archiveTimeout" | "above" | "toleration" | "grace" => (Effort::Setting, 10),
+        "witness" | "for" => (Effort::Setting, 30),
+        "primaryStartTimeout" | "scaleUpStabilization" => (Effort::Setting, 0),
+        "respondWithin" | "regionFailover" | "restore" => (Effort::Speed, LEAST_FOR_PEOPLE.0 / 1000),
+        "start" => (Effort::Speed, 5),
+        _ => return None,
+    })
+}
+
 impl Tunable {
     pub(crate) fn is_of_declared_store(&self) -> bool {
         is_in_stores(&self.at)
     }
 
-    /// Returns `None` if hagen cannot vary the input. The scale reaches just beyond what a target can allow.
-    /// `step` is the step that has the input.
+    /// Chooses the values to try for an input of `step`, by the name of its field. Returns `None` if hagen cannot vary
+    /// the field or cannot parse its value.
+    ///
+    /// The scale of a duration reaches one second beyond `target`, the RTO or RPO. With a target of 60 s,
+    /// `ttl: 30s` is tried from 20 s to 61 s.
     pub(crate) fn new(input: &Input, step: &Term, target: Millis) -> Option<Self> {
-        let at: Path = input.field.parse().ok()?;
-        let Step::Key(key) = at.steps().last()?.clone() else {
+        let field: Path = input.field.parse().ok()?;
+        let Step::Key(key) = field.steps().last()?.clone() else {
             return None;
         };
         let text = input.value.as_str();
-        let rising = |unit, effort, least: u64, now: u64, most: u64| {
-            let first = least.min(now);
-            Some(Self {
-                at: at.clone(),
-                effort,
-                now: now - first,
-                last: most.max(now) - first,
-                unit,
-                first,
-                falls: false,
-            })
-        };
-        let falling = |unit, effort, first: u64, now: u64| {
-            Some(Self {
-                at: at.clone(),
-                effort,
-                now: first - now,
-                last: first - now.min(1),
-                unit,
-                first,
-                falls: true,
-            })
-        };
-        let time = |effort, least| {
-            rising(
-                TunableUnit::Seconds,
-                effort,
-                least,
-                text.parse::<Duration>().ok()?.secs(),
-                target.0 / 1000 + 1,
-            )
-        };
-        let count = text.parse::<u64>().ok();
-        let switch = |unit| rising(unit, Effort::Setting, 0, 1, 1);
-        match key.as_str() {
-            _ if input.field.starts_with("assessment.") => time(Effort::Constant, 0),
-            "interval" if input.field.starts_with("dns.") => rising(
+
+        // The interval of a DNS health check is either 10 s or 30 s. It is handled before the other durations, which
+        // are varied second by second.
+        if key == "interval" && input.field.starts_with("dns.") {
+            let now = u64::from(text != "10s");
+            return Some(Self::rising(
+                field,
                 TunableUnit::HealthInterval,
                 Effort::Setting,
-                0,
-                u64::from(text != "10s"),
-                1,
-            ),
-            "interval" if input.field.starts_with("monitoring.") => time(Effort::Setting, 10),
-            "maxAge" if is_in_stores(&at) => time(Effort::Setting, 60),
-            "retry" | "delay" if is_in_stores(&at) => time(Effort::Setting, 2),
-            "lag" | "time" | "failover" | "restoreTime" if is_in_stores(&at) => time(Effort::Speed, 1),
-            "ttl" | "detection" => time(Effort::Setting, 20),
-            "loopWait" | "interval" | "period" | "timeout" => time(Effort::Setting, 1),
-            "nodeTimeout" | "failoverTimeout" => time(Effort::Setting, 2),
-            "archiveTimeout" | "above" | "toleration" | "grace" => time(Effort::Setting, 10),
-            "witness" | "for" => time(Effort::Setting, 30),
-            "primaryStartTimeout" | "scaleUpStabilization" => time(Effort::Setting, 0),
-            "respondWithin" | "regionFailover" | "restore" => time(Effort::Speed, LEAST_FOR_PEOPLE.0 / 1000),
-            "start" => time(Effort::Speed, 5),
-            "failures" => rising(TunableUnit::Count, Effort::Setting, 2, count?, 10),
-            "min" | "max" | "maxSurge" => falling(TunableUnit::Count, Effort::Setting, 2 * count? + 8, count?),
+                0..=1,
+                now,
+            ));
+        }
+        if let Some((effort, least)) = shortest_duration(input, &field, &key) {
+            let now = text.parse::<Duration>().ok()?.secs();
+            let most = target.0 / 1000 + 1;
+            return Some(Self::rising(field, TunableUnit::Seconds, effort, least..=most, now));
+        }
+
+        let count = text.parse::<u64>().ok();
+        Some(match key.as_str() {
+            "failures" => Self::rising(field, TunableUnit::Count, Effort::Setting, 2..=10, count?),
+            "min" | "max" | "maxSurge" => {
+                Self::falling(field, TunableUnit::Count, Effort::Setting, 2 * count? + 8, count?)
+            }
             "members" | "replicas" | "replicasPerShard" => {
-                falling(TunableUnit::Count, Effort::Setting, count? + 2, count?)
+                Self::falling(field, TunableUnit::Count, Effort::Setting, count? + 2, count?)
             }
             "synchronousNodes" | "minReplicasToWrite" => {
-                falling(TunableUnit::Count, Effort::Setting, count? + 1, count?)
+                Self::falling(field, TunableUnit::Count, Effort::Setting, count? + 1, count?)
             }
-            "maximumLag" => rising(
-                TunableUnit::Mebibytes,
-                Effort::Setting,
-                1,
-                text.parse::<Bytes>().ok()?.mebibytes(),
-                1 << 14,
-            ),
+            "maximumLag" => {
+                let now = text.parse::<Bytes>().ok()?.mebibytes();
+                Self::rising(field, TunableUnit::Mebibytes, Effort::Setting, 1..=16 * 1024, now)
+            }
             "restoreThroughput" | "replayThroughput" => {
                 let now = text.parse::<Throughput>().ok()?.per_second().div_ceil(MEBIBYTE);
-                falling(TunableUnit::MebibytesPerSecond, Effort::Speed, 4 * now, now)
+                Self::falling(field, TunableUnit::MebibytesPerSecond, Effort::Speed, 4 * now, now)
             }
-            "incremental" | "snapshot" => {
-                let gap = if text == UNSET {
-                    u64::MAX
-                } else {
-                    longest_gap(&Cron::new(text)).minutes()
-                };
-                let now = schedule_position(gap);
-                // A backup of PostgreSQL more often than hourly may not end before the next one starts.
-                rising(
-                    TunableUnit::Schedule,
-                    Effort::Setting,
-                    if key == "snapshot" { 0 } else { 7 },
-                    now,
-                    SCHEDULES.len() as u64 - 1,
-                )
-            }
-            // A full backup copies all data. So it is proposed at most daily where incremental backups can fill the
-            // day, and otherwise at most every three hours.
-            "full" => {
-                let can_increment = step.inputs.iter().any(|other| other.field.ends_with(".incremental"));
-                let least = schedule_position(if can_increment { MINUTES_PER_DAY } else { 180 });
-                let now = schedule_position(longest_gap(&Cron::new(text)).minutes());
-                rising(TunableUnit::Schedule, Effort::Setting, least, now, now).filter(|_| now > least)
-            }
-            "replication" => switch(TunableUnit::Word("synchronous")),
-            "synchronous_commit" => switch(TunableUnit::Word("on")),
-            "failsafe" if text == "false" => switch(TunableUnit::True),
-            _ => None,
+            // A backup of PostgreSQL more often than hourly may not end before the next one starts.
+            "incremental" => Self::for_schedule(field, text, 60),
+            "snapshot" => Self::for_schedule(field, text, 1),
+            "full" => Self::for_full_backup(field, text, step)?,
+            "replication" => Self::for_switch(field, TunableUnit::Word("synchronous")),
+            "synchronous_commit" => Self::for_switch(field, TunableUnit::Word("on")),
+            "failsafe" if text == "false" => Self::for_switch(field, TunableUnit::True),
+            _ => return None,
+        })
+    }
+
+    /// A scale for a field where less is better. It covers `amounts`, widened to include the present amount `now`.
+    ///
+    /// For the amounts 20 to 61 and a present amount of 30, position 0 stands for 20, the present position is 10,
+    /// and the last position is 41.
+    fn rising(field: Path, unit: TunableUnit, effort: Effort, amounts: RangeInclusive<u64>, now: u64) -> Self {
+        let (least, most) = amounts.into_inner();
+        let first = least.min(now);
+        Self {
+            at: field,
+            effort,
+            now: now - first,
+            last: most.max(now) - first,
+            unit,
+            first,
+            falls: false,
         }
+    }
+
+    /// A scale for a field where more is better. It runs from `most` down to 1, or to 0 if the present amount is 0.
+    ///
+    /// For `min: 3`, `most` is 2 × 3 + 8 = 14. Position 0 stands for 14, the present position is 11, and the last
+    /// position is 13.
+    fn falling(field: Path, unit: TunableUnit, effort: Effort, most: u64, now: u64) -> Self {
+        Self {
+            at: field,
+            effort,
+            now: most - now,
+            last: most - now.min(1),
+            unit,
+            first: most,
+            falls: true,
+        }
+    }
+
+    /// A setting with one value to propose, which `unit` holds. Position 1 stands for the present value.
+    fn for_switch(field: Path, unit: TunableUnit) -> Self {
+        Self::rising(field, unit, Effort::Setting, 0..=1, 1)
+    }
+
+    /// The schedules from one run every `least_minutes` to one run a day. An unset schedule counts as the slowest.
+    fn for_schedule(field: Path, cron: &str, least_minutes: u64) -> Self {
+        let gap = if cron == UNSET {
+            u64::MAX
+        } else {
+            longest_gap(&Cron::new(cron)).minutes()
+        };
+        let now = schedule_position(gap);
+        let least = schedule_position(least_minutes);
+        let most = SCHEDULES.len() as u64 - 1;
+        Self::rising(field, TunableUnit::Schedule, Effort::Setting, least..=most, now)
+    }
+
+    /// The more frequent schedules for a full backup, or `None` if it already runs as often as hagen would propose.
+    fn for_full_backup(field: Path, cron: &str, step: &Term) -> Option<Self> {
+        // A full backup copies all data. So it is proposed at most daily where incremental backups can run in
+        // between, and otherwise at most every three hours.
+        let can_increment = step.inputs.iter().any(|input| input.field.ends_with(".incremental"));
+        let least = schedule_position(if can_increment { MINUTES_PER_DAY } else { 180 });
+        let now = schedule_position(longest_gap(&Cron::new(cron)).minutes());
+        if now <= least {
+            return None;
+        }
+        Some(Self::rising(
+            field,
+            TunableUnit::Schedule,
+            Effort::Setting,
+            least..=now,
+            now,
+        ))
     }
 
     const fn amount_at(&self, position: u64) -> u64 {

@@ -24,8 +24,11 @@ struct TargetBlock<'a> {
     members: Vec<&'a str>,
 }
 
+/// An item's reference, the path of its `objectives`, the objectives written there, and the name of its tier.
+type ItemWithTargets<'a> = (String, Path, &'a Tier, Option<&'a Name>);
+
 /// Each service and store with its own targets and its tier.
-pub(super) fn items_with_targets(blueprint: &Blueprint) -> Vec<(String, Path, &Tier, Option<&Name>)> {
+pub(super) fn items_with_targets(blueprint: &Blueprint) -> Vec<ItemWithTargets<'_>> {
     let mut all = Vec::new();
     let mut add = |section: &str, name: &str, own, tier| {
         all.push((
@@ -201,79 +204,102 @@ impl TargetBlock<'_> {
     }
 }
 
-/// The targets that a complete assessment has not used.
-pub(super) fn find_unjudged(blueprint: &Blueprint, assessment: &Assessment) -> Vec<UnjudgedTarget> {
+/// The objectives of the whole system, in the form that tiers and items use.
+fn system_wide_targets(blueprint: &Blueprint) -> Tier {
     let objectives = &blueprint.spec.objectives;
-    let items = items_with_targets(blueprint);
-    let general = Tier {
+    Tier {
         availability: objectives.availability,
         rto: objectives.rto,
         rpo: objectives.rpo,
         scenarios: objectives.scenarios.clone(),
         ..Tier::default()
-    };
-    let everything = items.iter().map(|(item, ..)| item.as_str()).collect();
+    }
+}
+
+/// Every place where objectives can be written: the whole system, then each tier, then each item.
+fn target_blocks<'a>(
+    blueprint: &'a Blueprint,
+    system_wide: &'a Tier,
+    items: &'a [ItemWithTargets<'a>],
+) -> Vec<TargetBlock<'a>> {
     let mut blocks = vec![TargetBlock {
         at: path!["objectives"],
-        written: &general,
-        members: everything,
+        written: system_wide,
+        members: items.iter().map(|(item, ..)| item.as_str()).collect(),
     }];
-    for (name, written) in &objectives.tiers {
-        let members = items
-            .iter()
-            .filter(|(.., tier)| *tier == Some(name))
-            .map(|(item, ..)| item.as_str())
-            .collect();
+
+    for (name, written) in &blueprint.spec.objectives.tiers {
+        let tier_items = items.iter().filter(|(.., tier)| *tier == Some(name));
         blocks.push(TargetBlock {
             at: path!["objectives", "tiers", name],
             written,
-            members,
+            members: tier_items.map(|(item, ..)| item.as_str()).collect(),
         });
     }
-    for (item, at, written, _) in &items {
+
+    for (item, field, written, _) in items {
         blocks.push(TargetBlock {
-            at: at.clone(),
+            at: field.clone(),
             written,
             members: vec![item.as_str()],
         });
     }
+    blocks
+}
 
-    let figures = assessment
-        .scenarios
-        .iter()
-        .flat_map(|scenario| &scenario.rows)
-        .flat_map(Row::figures);
-    let judged: BTreeSet<&Path> = figures
-        .filter_map(|(_, figure)| Some(&figure.target.as_ref()?.at))
-        .collect();
-    let groups: BTreeMap<&str, &Availability> = (assessment.availability.iter())
-        .flat_map(|group| group.items.iter().map(move |item| (item.as_str(), group)))
-        .collect();
-    let rows = LazyCell::new(|| rows_by_item(assessment));
-    let mut unjudged = Vec::new();
-    for block in &blocks {
-        for target in block
-            .recovery_targets(blueprint)
-            .iter()
-            .filter(|target| !judged.contains(&target.at))
-        {
-            let reason = block.explain_unused(blueprint, target, &rows);
-            unjudged.push(UnjudgedTarget {
-                source: target.at.to_string(),
-                value: target.value.to_string(),
-                reason,
-            });
+/// The fields of the RTOs and RPOs that at least one row is compared with.
+fn checked_target_fields(assessment: &Assessment) -> BTreeSet<&Path> {
+    let rows = assessment.scenarios.iter().flat_map(|scenario| &scenario.rows);
+    rows.flat_map(Row::figures)
+        .filter_map(|(_, figure)| figure.target.as_ref())
+        .map(|target| &target.at)
+        .collect()
+}
+
+fn availability_by_item(assessment: &Assessment) -> BTreeMap<&str, &Availability> {
+    let mut groups = BTreeMap::new();
+    for group in &assessment.availability {
+        for item in &group.items {
+            groups.insert(item.as_str(), group);
         }
+    }
+    groups
+}
+
+/// The objectives that are written in the blueprint but were not checked, each with the reason. Such an objective
+/// never fails, so without this list a reader would assume that it is met.
+///
+/// The system's objectives come first, then those of tiers and items. The assessment must include all scenarios, or
+/// the objectives of the omitted scenarios would be listed too.
+pub(super) fn find_unjudged(blueprint: &Blueprint, assessment: &Assessment) -> Vec<UnjudgedTarget> {
+    let items = items_with_targets(blueprint);
+    let system_wide = system_wide_targets(blueprint);
+    let checked_fields = checked_target_fields(assessment);
+    let availability = availability_by_item(assessment);
+    // This index is needed only to explain an unchecked RTO or RPO, so it is built on first use.
+    let rows = LazyCell::new(|| rows_by_item(assessment));
+
+    let mut unchecked = Vec::new();
+    for block in target_blocks(blueprint, &system_wide, &items) {
+        for target in block.recovery_targets(blueprint) {
+            if !checked_fields.contains(&target.at) {
+                unchecked.push(UnjudgedTarget {
+                    source: target.at.to_string(),
+                    value: target.value.to_string(),
+                    reason: block.explain_unused(blueprint, &target, &rows),
+                });
+            }
+        }
+
         if let Some(objective) = block.written.availability
-            && let Some(reason) = block.explain_availability(blueprint, &groups)
+            && let Some(reason) = block.explain_availability(blueprint, &availability)
         {
-            let source = block.at.key("availability").to_string();
-            unjudged.push(UnjudgedTarget {
-                source,
+            unchecked.push(UnjudgedTarget {
+                source: block.at.key("availability").to_string(),
                 value: objective.to_string(),
                 reason,
             });
         }
     }
-    unjudged
+    unchecked
 }
