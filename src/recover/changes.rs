@@ -17,48 +17,68 @@ pub(crate) struct ReversibleChanges<'a> {
 }
 
 impl<'a> ReversibleChanges<'a> {
-    /// Replays the entries of all attempts, oldest first.
+    /// Finds the steps that have changed the system and have an undo command. There are none once the recovery has
+    /// done something irreversible.
+    ///
+    /// `entries` must be the whole journal. The current attempt alone would omit, for example, the backups that an
+    /// expired attempt has suspended.
     pub(crate) fn new(entries: &BTreeSet<JournalEntry>, saved: &'a SavedPlan) -> Self {
+        let mut changes = Self::replay_journal(entries, saved);
+
+        // After a database has been promoted or replaced, the undo commands would start a second primary or resume
+        // the deployment of outdated rendered output.
+        if RecoveryJournal::for_plan(entries.clone(), saved, None).is_final(saved) {
+            changes.steps.clear();
+        }
+        changes
+    }
+
+    /// Replays the entries of all attempts, oldest first, to find the changes that have not been cleaned up since.
+    fn replay_journal(entries: &BTreeSet<JournalEntry>, saved: &'a SavedPlan) -> Self {
         let procedure = &saved.procedure;
         let run = saved.run_id();
-        let mut acted = BTreeSet::new();
+        let mut changed_steps = BTreeSet::new();
         let mut was_aborted = false;
         let mut is_drill = false;
 
         for entry in entries {
-            let is_own = entry.run == run;
+            let is_this_recovery = entry.run == run;
             match entry.event {
-                JournalEvent::Acts | JournalEvent::Fenced if is_own || is_inherited(entry, saved) => {
-                    acted.insert(entry.step.as_str());
+                JournalEvent::Acts | JournalEvent::Fenced if is_this_recovery || is_inherited(entry, saved) => {
+                    changed_steps.insert(entry.step.as_str());
                 }
-                // A run also ends a finished drill with this event, but then it gives a reason and prints no commands.
-                JournalEvent::Aborted if entry.text.is_empty() && is_own => was_aborted = true,
-                JournalEvent::Aborted if entry.text.is_empty() => acted.clear(),
+                // `recover abort` logs this event without a text. `recover run` also logs it to close a finished
+                // drill, but gives a reason and prints no undo commands.
+                JournalEvent::Aborted if entry.text.is_empty() => {
+                    if is_this_recovery {
+                        // The steps stay listed, because `abort` only prints the commands and does not run them.
+                        was_aborted = true;
+                    } else {
+                        changed_steps.clear();
+                    }
+                }
                 JournalEvent::Started => {
-                    // Whoever starts over after an abort has dealt with the commands that it printed.
-                    if std::mem::take(&mut was_aborted) {
-                        acted.clear();
+                    // hagen assumes that an engineer who starts over after an abort has dealt with the undo commands.
+                    if was_aborted {
+                        changed_steps.clear();
+                        was_aborted = false;
                     }
                     is_drill = entry.text == "drill";
                 }
                 // A drill cleans up only after its own steps, so what an earlier attempt has stopped stays listed.
                 JournalEvent::Finished => {
                     for step in procedure.steps_of(is_drill) {
-                        acted.remove(step.id.as_str());
+                        changed_steps.remove(step.id.as_str());
                     }
                 }
                 _ => {}
             }
         }
 
-        // After a promotion or a replacement, these commands would start a second primary or resume a stale tree.
-        if RecoveryJournal::for_plan(entries.clone(), saved, None).is_final(saved) {
-            acted.clear();
-        }
         let steps = procedure
             .steps
             .iter()
-            .filter(|step| step.undo.is_some() && acted.contains(step.id.as_str()));
+            .filter(|step| step.undo.is_some() && changed_steps.contains(step.id.as_str()));
         Self {
             steps: steps.collect(),
             was_aborted,
@@ -78,7 +98,8 @@ impl<'a> ReversibleChanges<'a> {
     }
 }
 
-/// A restore to another time that is planned into the same directory takes over the copy and the suspended backups.
+/// Whether a change made by another recovery now belongs to this plan. A restore to another point in time that is
+/// planned into the same directory takes over the restored copy and the suspended backups.
 fn is_inherited(entry: &JournalEntry, saved: &SavedPlan) -> bool {
     saved
         .procedure

@@ -80,62 +80,90 @@ fn parse_pushed_drills(answer: &Value) -> Vec<HistoryEvent> {
     each.into_iter().map(to_event).collect()
 }
 
+/// The upper limit of a run's data loss over all databases. It is unknown if any database has no upper limit.
+fn largest_loss(report: &RecoveryReport) -> Option<u64> {
+    let limits: Option<Vec<u64>> = report.losses.iter().map(|loss| loss.at_most).collect();
+    limits?.into_iter().max()
+}
+
+impl HistoryEvent {
+    /// The event for a run, or `None` if its plan was never started.
+    fn from_report(report: &RecoveryReport) -> Option<Self> {
+        let started = report.started?;
+        let took = report.duration();
+
+        // A restore drill measures only the time to make the restored copy. That is not an outage, so no RTO applies.
+        let target = if report.kind == RunKind::RestoreDrill {
+            None
+        } else {
+            report.rto.target
+        };
+
+        let drill = match report.kind {
+            // A drill that did not get far enough to be measured must not postpone the next drill.
+            RunKind::Drill | RunKind::RestoreDrill if took.is_none() => None,
+            RunKind::Drill => Some(drill::NAME),
+            RunKind::RestoreDrill => Some(drill::RESTORE),
+            RunKind::Incident | RunKind::PlannedMove | RunKind::Restore => None,
+        };
+
+        Some(Self {
+            at: started,
+            kind: report.kind.name(),
+            what: report.title.clone(),
+            took,
+            target,
+            lost: largest_loss(report),
+            drill: drill.map(str::to_owned),
+        })
+    }
+
+    /// Whether a result from Prometheus counts as this event: it names the same drill, and is less than a day apart.
+    fn is_same_drill(&self, pushed: &Self) -> bool {
+        self.drill == pushed.drill && self.at.abs_diff(pushed.at) < DAY
+    }
+}
+
+impl Due {
+    /// When a drill is next due. `events` must be sorted, oldest first.
+    ///
+    /// A drill with an interval of 30 days that last ran at noon on 1 March is overdue after noon on 31 March.
+    /// A drill without a recorded run has no due date, and is not overdue.
+    fn new(name: &str, interval_days: u64, events: &[HistoryEvent], now: u64) -> Self {
+        let last_run = events.iter().rfind(|event| event.drill.as_deref() == Some(name));
+        let last = last_run.map(|event| event.at);
+        let due = last.map(|last| last.saturating_add(interval_days * DAY));
+        Self {
+            name: name.to_owned(),
+            last,
+            due,
+            overdue: due.is_some_and(|due| due < now),
+        }
+    }
+}
+
 impl RecoveryHistory {
-    /// `calendar` has the days between two drills of each name.
+    /// Merges the reported runs and the drill results from Prometheus into one timeline, and then derives when each
+    /// drill is next due. `calendar` has the days between two drills of each name.
     pub(crate) fn new(
         reports: &[RecoveryReport],
         prometheus: &Value,
         calendar: &BTreeMap<String, u64>,
         now: u64,
     ) -> Self {
-        let run = |report: &RecoveryReport| {
-            let took = report.duration();
-            let target = report.rto.target.filter(|_| report.kind != RunKind::RestoreDrill);
-            let drill = match report.kind {
-                RunKind::Drill => Some(drill::NAME),
-                RunKind::RestoreDrill => Some(drill::RESTORE),
-                RunKind::Incident | RunKind::PlannedMove | RunKind::Restore => None,
-            };
-            let drill = drill.filter(|_| took.is_some()).map(str::to_owned);
-            let bounds: Option<Vec<u64>> = report.losses.iter().map(|loss| loss.at_most).collect();
-            let lost = bounds.and_then(|all| all.into_iter().max());
-            Some(HistoryEvent {
-                at: report.started?,
-                kind: report.kind.name(),
-                what: report.title.clone(),
-                took,
-                target,
-                lost,
-                drill,
-            })
-        };
-        let mut events: Vec<HistoryEvent> = reports.iter().filter_map(run).collect();
-        let mut others = parse_pushed_drills(prometheus);
-        // A drill that has a journal has pushed its result, too.
-        others.retain(|other| {
-            !events
-                .iter()
-                .any(|own| own.drill == other.drill && own.at.abs_diff(other.at) < DAY)
-        });
-        events.extend(others);
+        let mut events: Vec<HistoryEvent> = reports.iter().filter_map(HistoryEvent::from_report).collect();
+
+        // A drill that has a journal also pushes its result to Prometheus, and would otherwise be listed twice.
+        let mut pushed_drills = parse_pushed_drills(prometheus);
+        pushed_drills.retain(|pushed| !events.iter().any(|event| event.is_same_drill(pushed)));
+        events.extend(pushed_drills);
         events.sort_by_key(|event| event.at);
-        let due = |(name, days): (&String, &u64)| {
-            let last = events
-                .iter()
-                .rfind(|event| event.drill.as_ref() == Some(name))
-                .map(|event| event.at);
-            let due = last.map(|last| last.saturating_add(days * DAY));
-            Due {
-                name: name.clone(),
-                last,
-                due,
-                overdue: due.is_some_and(|due| due < now),
-            }
-        };
-        Self {
-            drills: calendar.iter().map(due).collect(),
-            events,
-        }
+
+        let drills = calendar
+            .iter()
+            .map(|(name, days)| Due::new(name, *days, &events, now))
+            .collect();
+        Self { events, drills }
     }
 
     pub(crate) fn to_markdown(&self) -> String {

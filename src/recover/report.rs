@@ -94,6 +94,28 @@ pub(crate) enum RunKind {
 }
 
 impl RunKind {
+    /// Classifies a run by its plan and its journal. `restore` is set if the plan is a restore.
+    fn classify(procedure: &Procedure, journal: &RecoveryJournal, restore: Option<&RestoreFacts>) -> Self {
+        if let Some(facts) = restore {
+            // A restore that has made its restored copy counts as a drill until the replacement of the database is
+            // approved, even if it was not started as a drill.
+            let is_replacement_approved =
+                journal.has_event(&StepId::from(StepKind::DecideReplace), JournalEvent::Approved);
+            let has_only_copied = facts.copied && !is_replacement_approved;
+            if journal.is_drill() || has_only_copied {
+                Self::RestoreDrill
+            } else {
+                Self::Restore
+            }
+        } else if journal.is_drill() {
+            Self::Drill
+        } else if procedure.intent.lost.is_some() {
+            Self::Incident
+        } else {
+            Self::PlannedMove
+        }
+    }
+
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Drill => "drill",
@@ -222,53 +244,79 @@ fn milestone_times(
     }
 }
 
+/// The milliseconds for which a step was active, or `None` if it has not completed or was not needed.
+///
+/// The pause before a retry does not count. A step that fails after 20 s, is retried 5 min later and then completes
+/// in 10 s has taken 30 s.
+fn measured_time(step: &RecoveryStep, journal: &RecoveryJournal) -> Option<u64> {
+    let completion = journal.completion_entry(&step.id)?;
+    if completion.text == NOT_NEEDED {
+        return None;
+    }
+
+    let periods = active_periods(step, journal);
+    Some(periods.iter().map(|(began, ended)| ended - began).sum())
+}
+
+/// What a journal entry adds to the notes of its step, if anything.
+fn step_message(entry: &JournalEntry) -> Option<String> {
+    match entry.event {
+        JournalEvent::Approved | JournalEvent::Skipped => Some(format!("{}: {}", entry.who, entry.text)),
+        JournalEvent::Failed | JournalEvent::Fenced | JournalEvent::Noted => {
+            entry.text.lines().next().map(str::to_owned)
+        }
+        _ => None,
+    }
+}
+
+impl StepTiming {
+    /// Compares a step's measured time with its estimate. With an estimate of 30 s, a step is slow if it took more
+    /// than 60 s. A step whose estimate is zero or unknown is never slow.
+    fn new(step: &RecoveryStep, journal: &RecoveryJournal) -> Self {
+        let measured = measured_time(step, journal);
+        let expected = step.expected.seconds.map(|seconds| seconds * 1000);
+        let slow = measured
+            .zip(expected)
+            .is_some_and(|(measured, expected)| expected > 0 && measured > 2 * expected);
+
+        let mut messages: Vec<String> = journal.step_entries(&step.id).filter_map(step_message).collect();
+        messages.dedup();
+
+        Self {
+            id: step.id.to_string(),
+            state: journal.describe_state(step),
+            people: step.people.clone(),
+            expected,
+            measured,
+            slow,
+            messages,
+        }
+    }
+}
+
+/// The facts of a restore as a Markdown list.
+fn describe_restore(facts: &RestoreFacts) -> String {
+    let mut text = String::new();
+    for line in facts.summary() {
+        let _ = write!(text, "\n- {}", escape_cell(&line));
+    }
+    text + "\n"
+}
+
 impl RecoveryReport {
+    /// Measures a run from its journal, whether or not the run has finished.
+    ///
+    /// All three milestones count from the start of the outage. The RTO ends with the last step that restores either
+    /// writes or service, because a writable database does not end the outage while clients are not yet served.
     pub(crate) fn new(procedure: &Procedure, journal: &RecoveryJournal) -> Self {
-        let timed = |step: &RecoveryStep| {
-            let measured = journal
-                .completion_entry(&step.id)
-                .filter(|entry| entry.text != NOT_NEEDED)
-                .map(|_| {
-                    active_periods(step, journal)
-                        .iter()
-                        .map(|(from, to)| to - from)
-                        .sum::<u64>()
-                });
-            let expected = step.expected.seconds.map(|seconds| seconds * 1000);
-            let message = |entry: &JournalEntry| match entry.event {
-                JournalEvent::Approved | JournalEvent::Skipped => Some(format!("{}: {}", entry.who, entry.text)),
-                JournalEvent::Failed | JournalEvent::Fenced | JournalEvent::Noted => {
-                    entry.text.lines().next().map(str::to_owned)
-                }
-                _ => None,
-            };
-            let mut messages: Vec<String> = journal.step_entries(&step.id).filter_map(message).collect();
-            messages.dedup();
-            StepTiming {
-                id: step.id.to_string(),
-                state: journal.describe_state(step),
-                people: step.people.clone(),
-                expected,
-                measured,
-                slow: measured
-                    .zip(expected)
-                    .is_some_and(|(measured, expected)| expected > 0 && measured > 2 * expected),
-                messages,
-            }
-        };
         let restore = procedure
             .intent
             .restore
             .as_ref()
             .map(|target| RestoreFacts::new(target, journal));
-        let is_decided = journal.has_event(&StepId::from(StepKind::DecideReplace), JournalEvent::Approved);
-        let kind = match &restore {
-            Some(facts) if journal.is_drill() || facts.copied && !is_decided => RunKind::RestoreDrill,
-            Some(_) => RunKind::Restore,
-            None if journal.is_drill() => RunKind::Drill,
-            None if procedure.intent.lost.is_some() => RunKind::Incident,
-            None => RunKind::PlannedMove,
-        };
+        let kind = RunKind::classify(procedure, journal, restore.as_ref());
+        let steps = procedure.steps_of(journal.is_drill());
+
         Self {
             title: format!("{}: {}", procedure.system, procedure.title()),
             kind,
@@ -282,7 +330,7 @@ impl RecoveryReport {
             rpo_target: procedure.rpo.map(|seconds| seconds * 1000),
             losses: database_losses(procedure, journal),
             signs_of_life: Observations::from_journal(journal).sightings,
-            steps: procedure.steps_of(journal.is_drill()).map(timed).collect(),
+            steps: steps.map(|step| StepTiming::new(step, journal)).collect(),
         }
     }
 
@@ -301,6 +349,8 @@ impl RecoveryReport {
         is_proved.then(|| copying.filter_map(|step| step.measured).sum())
     }
 
+    /// The report as Markdown: the state of the run, its milestones, the data loss or the facts of the restore, the
+    /// steps, and finally the measured times in a form that can be copied into the blueprint.
     pub(crate) fn to_markdown(&self) -> String {
         let mut text = format!("# {}\n\n", escape_cell(&self.title));
         let Some(started) = self.started else {
@@ -313,20 +363,25 @@ impl RecoveryReport {
             self.kind.name(),
             clock::format_timestamp(started)
         );
+
+        // A restore drill does not replace the database, so it has no milestones to compare with the RTO.
         if self.kind != RunKind::RestoreDrill {
             text.push_str(&self.describe_milestones());
         }
         match &self.restore {
-            Some(facts) => {
-                let lines = facts
-                    .summary()
-                    .into_iter()
-                    .map(|line| format!("\n- {}", escape_cell(&line)));
-                text.extend(lines.chain(["\n".to_owned()]));
-            }
+            Some(facts) => text.push_str(&describe_restore(facts)),
+            // The RPO rows continue the table of milestones, so nothing may be written between the two.
             None => text.push_str(&self.describe_losses()),
         }
-        text.push_str("\n| step | who | state | expected | measured | notes |\n|---|---|---|---|---|---|\n");
+
+        text.push_str(&self.describe_steps());
+        text.push_str(&self.describe_slow_steps());
+        text + &self.measured_overrides()
+    }
+
+    /// The table of steps, with their expected and measured times.
+    fn describe_steps(&self) -> String {
+        let mut text = "\n| step | who | state | expected | measured | notes |\n|---|---|---|---|---|---|\n".to_owned();
         for step in &self.steps {
             let who = step.people.as_deref().unwrap_or("hagen");
             let measured = step.measured.map(format_millis).unwrap_or_default();
@@ -340,20 +395,24 @@ impl RecoveryReport {
             ];
             let _ = writeln!(text, "| {} |", cells.map(escape_cell).join(" | "));
         }
+        text
+    }
+
+    /// A sentence that names the slow steps. It is empty if there are none.
+    fn describe_slow_steps(&self) -> String {
         let slow: Vec<&str> = self
             .steps
             .iter()
             .filter(|step| step.slow)
             .map(|step| step.id.as_str())
             .collect();
-        if !slow.is_empty() {
-            let _ = writeln!(
-                text,
-                "\nThese steps took more than twice the expected time: {}.",
-                slow.join(", ")
-            );
+        if slow.is_empty() {
+            return String::new();
         }
-        text + &self.measured_overrides()
+        format!(
+            "\nThese steps took more than twice the expected time: {}.\n",
+            slow.join(", ")
+        )
     }
 
     fn describe_milestones(&self) -> String {

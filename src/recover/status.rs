@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use serde::Serialize;
 
 use super::changes::ReversibleChanges;
-use super::journal::{JournalEvent, RecoveryJournal};
+use super::journal::{JournalEntry, JournalEvent, RecoveryJournal};
 use super::report::{format_millis, outage_began};
 use crate::plan::address::shell_word;
 use crate::procedure::Procedure;
@@ -84,6 +84,44 @@ pub(crate) struct StepStatus<'a> {
     is_done: bool,
 }
 
+impl<'a> StepStatus<'a> {
+    fn new(step: &'a RecoveryStep, journal: &'a RecoveryJournal, directory: &str) -> Self {
+        let latest = journal.latest_entry(&step.id);
+        let approve = latest
+            .filter(|entry| awaits_approval(step, entry, journal))
+            .map(|entry| approve_command(directory, step, &entry.checks));
+        Self {
+            id: &step.id,
+            title: &step.title,
+            state: journal.describe_state(step),
+            seen: latest.map(|entry| entry.text.as_str()).unwrap_or_default(),
+            approve,
+            step,
+            is_done: latest.is_some_and(is_completion),
+        }
+    }
+}
+
+fn is_completion(entry: &JournalEntry) -> bool {
+    matches!(entry.event, JournalEvent::Done | JournalEvent::Found)
+}
+
+/// Whether the on-call engineer has something to approve, according to the step's latest entry: either failed checks
+/// to overrule, or the step itself.
+fn awaits_approval(step: &RecoveryStep, latest: &JournalEntry, journal: &RecoveryJournal) -> bool {
+    let has_checks_to_overrule = !latest.checks.is_empty();
+    if has_checks_to_overrule {
+        return true;
+    }
+    // `recover approve` refuses a failed step that has no check to overrule, so the command is not offered for it.
+    if latest.event == JournalEvent::Failed {
+        return false;
+    }
+
+    let is_approved = journal.has_event(&step.id, JournalEvent::Approved);
+    step.approval && !is_approved && !is_completion(latest)
+}
+
 /// Identifies the checks that an approval would overrule.
 pub(crate) fn evidence_id(checks: &[String]) -> String {
     digest(checks.join("\n").as_bytes())[..6].to_owned()
@@ -115,7 +153,38 @@ fn describe_no_attempt(changes: &ReversibleChanges<'_>, directory: &str) -> Stri
     }
 }
 
+/// The step that the recovery is working on or waiting for, or `None` if all steps are done.
+///
+/// A run continues past a non-blocking step, so the first unfinished step is not always where the run is. The first
+/// unfinished blocking step takes precedence, unless it still waits for a step in its `needs`.
+fn find_current_step<'a>(rows: &[StepStatus<'a>], journal: &RecoveryJournal) -> Option<&'a RecoveryStep> {
+    let unfinished = || rows.iter().filter(|row| !row.is_done).map(|row| row.step);
+    if let Some(blocking) = unfinished().find(|step| step.blocks)
+        && blocking.needs.iter().all(|id| journal.completion_entry(id).is_some())
+    {
+        return Some(blocking);
+    }
+    unfinished().next()
+}
+
+/// The headline while an attempt is under way: the phase and, once an outage has begun, the time since then.
+fn describe_progress(procedure: &Procedure, journal: &RecoveryJournal, current: &RecoveryStep, now: u64) -> String {
+    let phase = current.phase.name();
+    let Some((began, start)) = outage_began(procedure, journal) else {
+        return format!("phase {phase}");
+    };
+
+    let elapsed = format_millis(now.saturating_sub(began));
+    let mut headline = format!("phase {phase}, {elapsed} since {}", start.description());
+    if let Some(rto) = procedure.rto {
+        let _ = write!(headline, " (target {})", format_millis(rto * 1000));
+    }
+    headline
+}
+
 impl<'a> RecoveryStatus<'a> {
+    /// Derives the state of each step from the journal, then the current step, and from that step the headline.
+    /// `directory` is the plan's directory, for the suggested commands. `now` is in milliseconds since 1970.
     pub(crate) fn new(
         procedure: &'a Procedure,
         journal: &'a RecoveryJournal,
@@ -123,62 +192,32 @@ impl<'a> RecoveryStatus<'a> {
         directory: &str,
         now: u64,
     ) -> Self {
-        let row = |step: &'a RecoveryStep| {
-            let latest = journal.latest_entry(&step.id);
-            let is_done = latest.is_some_and(|entry| matches!(entry.event, JournalEvent::Done | JournalEvent::Found));
-            let is_open = !is_done && !journal.has_event(&step.id, JournalEvent::Approved);
-            let asks = latest.filter(|entry| {
-                !entry.checks.is_empty() || step.approval && is_open && entry.event != JournalEvent::Failed
-            });
-            let approve = asks.map(|entry| approve_command(directory, step, &entry.checks));
-            let seen = latest.map_or("", |entry| &entry.text);
-            StepStatus {
-                id: &step.id,
-                title: &step.title,
-                state: journal.describe_state(step),
-                seen,
-                approve,
-                step,
-                is_done,
-            }
-        };
-        let steps: Vec<StepStatus<'_>> = procedure.steps_of(journal.is_drill()).map(row).collect();
-        let open = || steps.iter().filter(|row| !row.is_done);
-        let is_free = |row: &&StepStatus<'_>| row.step.needs.iter().all(|id| journal.completion_entry(id).is_some());
-        let current = open()
-            .find(|row| row.step.blocks)
-            .filter(is_free)
-            .or_else(|| open().next());
-        let target = procedure
-            .rto
-            .map(|rto| format!(" (target {})", format_millis(rto * 1000)))
-            .unwrap_or_default();
-        let headline = match (current, outage_began(procedure, journal)) {
-            _ if !journal.has_event("", JournalEvent::Started) => describe_no_attempt(changes, directory),
-            (None, _) => "all steps are done".to_owned(),
-            (Some(row), None) => format!("phase {}", row.step.phase.name()),
-            (Some(row), Some((began, start))) => {
-                let what = start.description();
-                format!(
-                    "phase {}, {} since {what}{target}",
-                    row.step.phase.name(),
-                    format_millis(now.saturating_sub(began))
-                )
-            }
-        };
-        let headline = if journal.is_drill() {
-            format!("DRILL, {headline}")
+        let steps: Vec<StepStatus<'_>> = procedure
+            .steps_of(journal.is_drill())
+            .map(|step| StepStatus::new(step, journal, directory))
+            .collect();
+        let current = find_current_step(&steps, journal);
+
+        // A plan that has not been started has a current step too, so the start is checked first.
+        let has_started = journal.has_event("", JournalEvent::Started);
+        let mut headline = if !has_started {
+            describe_no_attempt(changes, directory)
+        } else if let Some(step) = current {
+            describe_progress(procedure, journal, step, now)
         } else {
-            headline
+            "all steps are done".to_owned()
         };
-        let changes = ChangeStatus::new(changes, directory);
+        if journal.is_drill() {
+            headline = format!("DRILL, {headline}");
+        }
+
         Self {
             headline,
-            now: current.map(|row| row.id),
+            now: current.map(|step| step.id.as_str()),
             runner: None,
             finished: current.is_none(),
             steps,
-            changes,
+            changes: ChangeStatus::new(changes, directory),
         }
     }
 
