@@ -36,67 +36,97 @@ impl CommandExecutor {
             .collect()
     }
 
+    /// Runs a command, after the commands that it depends on.
+    ///
+    /// The command that supplies its input runs first, and then the command that lists its pods. Each of them runs
+    /// once, however many pods there are. If either fails, that failure is the result and the command itself does not
+    /// run, because it would act on incomplete input or on an incomplete list of pods.
     pub(super) fn run(&self, call: &CommandCall) -> ProcessOutput {
-        if let Some(other) = &call.input_of {
-            let ran = self.run(other);
-            if !ran.is_ok() {
-                return ProcessOutput {
-                    stdout: String::new(),
-                    ..ran
-                };
-            }
-            return self.run(
-                &CommandCall {
-                    input_of: None,
-                    ..call.clone()
-                }
-                .with_stdin(ran.stdout),
-            );
+        if let Some(producer) = &call.input_of {
+            return self.run_with_input_from(call, producer);
         }
-        if let Some(list) = &call.pods_of {
-            let ran = self.run(list);
-            let pods: Vec<String> = ran.stdout.split_whitespace().map(str::to_owned).collect();
-            return match (ran.is_ok(), pods.is_empty()) {
-                (false, _) => ran,
-                (true, true) => ProcessOutput {
-                    exit: ProcessExit::Status(1),
-                    stdout: String::new(),
-                    stderr: "it has no pod".to_owned(),
-                },
-                (true, false) => self.run(&CommandCall {
-                    pods,
-                    pods_of: None,
-                    ..call.clone()
-                }),
-            };
+        if let Some(pod_query) = &call.pods_of {
+            return self.run_in_listed_pods(call, pod_query);
         }
         if call.pods.is_empty() {
+            // The placeholder is replaced with itself, so the arguments stay as they are.
             return self.run_once(call, POD);
         }
-        let mut all = Vec::new();
-        if call.name.is_some() {
-            all = self.parallel_map(&call.pods, |pod| self.run_once(call, pod));
+        self.run_in_pods(call)
+    }
+
+    fn run_with_input_from(&self, call: &CommandCall, producer: &CommandCall) -> ProcessOutput {
+        let produced = self.run(producer);
+        if !produced.is_ok() {
+            // The output may be a secret, and an error message would quote it if stderr is empty.
+            return ProcessOutput {
+                stdout: String::new(),
+                ..produced
+            };
+        }
+
+        let consumer = CommandCall {
+            input_of: None,
+            ..call.clone()
+        };
+        self.run(&consumer.with_stdin(produced.stdout))
+    }
+
+    fn run_in_listed_pods(&self, call: &CommandCall, pod_query: &CommandCall) -> ProcessOutput {
+        let listing = self.run(pod_query);
+        if !listing.is_ok() {
+            return listing;
+        }
+
+        let pods: Vec<String> = listing.stdout.split_whitespace().map(str::to_owned).collect();
+        if pods.is_empty() {
+            return ProcessOutput {
+                exit: ProcessExit::Status(1),
+                stdout: String::new(),
+                stderr: "it has no pod".to_owned(),
+            };
+        }
+
+        self.run(&CommandCall {
+            pods,
+            pods_of: None,
+            ..call.clone()
+        })
+    }
+
+    /// Runs a command in `call.pods`, which must not be empty.
+    ///
+    /// Any pod may be down, so one success is enough. The result joins the output of the pods that succeeded. If all
+    /// pods fail, it is the failure of the first pod.
+    fn run_in_pods(&self, call: &CommandCall) -> ProcessOutput {
+        let runs_in_every_pod = call.name.is_some();
+        let mut outputs = if runs_in_every_pod {
+            self.parallel_map(&call.pods, |pod| self.run_once(call, pod))
         } else {
-            for pod in &call.pods {
-                all.push(self.run_once(call, pod));
-                if all.last().is_some_and(ProcessOutput::is_ok) {
-                    break;
-                }
-            }
+            self.run_until_success(call)
+        };
+        if !outputs.iter().any(ProcessOutput::is_ok) {
+            return outputs.swap_remove(0);
         }
-        if !all.iter().any(ProcessOutput::is_ok) {
-            return all.swap_remove(0);
-        }
-        let out = all
-            .iter()
-            .filter(|ran| ran.is_ok())
-            .map(|ran| ran.stdout.as_str())
-            .collect();
+
+        let successes = outputs.iter().filter(|output| output.is_ok());
         ProcessOutput {
             exit: ProcessExit::Status(0),
-            stdout: out,
+            stdout: successes.map(|output| output.stdout.as_str()).collect(),
             stderr: String::new(),
         }
+    }
+
+    /// Tries the pods in order until one succeeds, and returns the output of each attempt.
+    fn run_until_success(&self, call: &CommandCall) -> Vec<ProcessOutput> {
+        let mut outputs = Vec::new();
+        for pod in &call.pods {
+            outputs.push(self.run_once(call, pod));
+            if outputs.last().is_some_and(ProcessOutput::is_ok) {
+                break;
+            }
+        }
+        outputs
     }
 
     fn run_once(&self, call: &CommandCall, pod: &str) -> ProcessOutput {

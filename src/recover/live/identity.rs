@@ -79,6 +79,21 @@ pub(crate) fn identify_cluster(store: &JournalStore<'_>, site: &RecoverySite) ->
 }
 
 /// Whether the surviving region is at the epoch of the plan, or at a later one that this recovery has led it to.
+///
+/// Every recovery raises the epoch of the namespace: by 1, or by 2 if it builds a new region. A plan that does not know
+/// of an earlier recovery could restore an archive that is no longer written to. For example, a plan that starts from
+/// epoch 4 and builds a new region ends at epoch 6. The cases are tested in this order:
+///
+/// ```text
+/// region's epoch  result
+/// 7 or more       fails: the plan is stale
+/// 4               passes
+/// 3 or less       fails: the region is behind the plan
+/// 5 or 6          depends on who raised the epoch; see check_raised_epoch
+/// ```
+///
+/// A plan that only restores a database to a point in time passes at any epoch up to its last. Without a surviving
+/// region there is no epoch to compare with, and the check passes.
 pub(crate) fn check_epoch(store: &JournalStore<'_>) -> CheckResult {
     let procedure = &store.saved.procedure;
     let Some(site) = store.lease_site() else {
@@ -88,26 +103,31 @@ pub(crate) fn check_epoch(store: &JournalStore<'_>) -> CheckResult {
         Ok(epoch) => epoch,
         Err(why) => return CheckResult::Unknown(why),
     };
-    let last = if procedure.intent.new.is_some() {
+
+    let last_stage = if procedure.intent.new.is_some() {
         RecoveryStage::Serving
     } else {
         RecoveryStage::Alone
     };
-    let stale = format!(
+    let stale_message = format!(
         "the plan is stale: it starts from epoch {}, but in {} it is at epoch {epoch}; plan again from the blueprint \
          that is deployed, with the overlay of the last restore or recovery",
         procedure.epoch, site.region
     );
 
-    if epoch > last.epoch(procedure.epoch) {
-        return CheckResult::No(stale);
+    if epoch > last_stage.epoch(procedure.epoch) {
+        return CheckResult::No(stale_message);
     }
-    // A namespace that was deleted has lost its epoch, and a restore reads the archive itself.
-    if epoch == procedure.epoch || procedure.intent.restore.is_some() {
+    if epoch == procedure.epoch {
+        return CheckResult::Yes;
+    }
+    // A restore must also work after the namespace was deleted, which loses the epoch. It reads the archive itself.
+    if procedure.intent.restore.is_some() {
         return CheckResult::Yes;
     }
     if epoch < procedure.epoch {
-        // Planning from an older blueprint instead would restore an archive that has been replaced.
+        // The first advice is to update the region, because a plan from the region's older blueprint would restore an
+        // archive that has been replaced.
         return CheckResult::No(format!(
             "{region} is behind the plan: it is at epoch {epoch}, and the plan starts from epoch {}. If the plan's \
              blueprint is the current one, apply its rendered output in {region} first. Otherwise the plan is stale; \
@@ -117,17 +137,28 @@ pub(crate) fn check_epoch(store: &JournalStore<'_>) -> CheckResult {
         ));
     }
 
-    // The plan passes through this epoch, but so does every other recovery from the same blueprint. If one of those
-    // has raised it, the archive that this plan would restore may have been abandoned since.
-    match has_applied_stage(store) {
-        Ok(false) if awaits_restore(store) => CheckResult::No(format!(
-            "{stale}. This plan would restore an archive that may lack all writes since then. If you have raised the \
-             epoch yourself, with the commands of this plan, record that with `hagen recover skip` for the step {}",
-            StepId::from(StepKind::RestoreBase)
-        )),
-        Ok(_) => CheckResult::Yes,
-        Err(why) => CheckResult::Unknown(why.to_string()),
+    check_raised_epoch(store, &stale_message)
+}
+
+/// Whether the plan may continue in a region that is already at the epoch of one of the plan's stages.
+///
+/// Every other recovery from the same blueprint uses the same epochs. If another recovery has raised the epoch, the
+/// archive that this plan would restore may have been abandoned since. So the plan continues only if this recovery has
+/// applied a stage itself, or if no database is left to restore.
+fn check_raised_epoch(store: &JournalStore<'_>, stale_message: &str) -> CheckResult {
+    let is_raised_by_this_recovery = match has_applied_stage(store) {
+        Ok(has_applied) => has_applied,
+        Err(why) => return CheckResult::Unknown(why.to_string()),
+    };
+    if is_raised_by_this_recovery || !awaits_restore(store) {
+        return CheckResult::Yes;
     }
+
+    CheckResult::No(format!(
+        "{stale_message}. This plan would restore an archive that may lack all writes since then. If you have raised \
+         the epoch yourself, with the commands of this plan, record that with `hagen recover skip` for the step {}",
+        StepId::from(StepKind::RestoreBase)
+    ))
 }
 
 fn read_epoch(store: &JournalStore<'_>, site: &RecoverySite) -> Result<u32, String> {

@@ -155,96 +155,169 @@ pub(super) fn read_fence(out: &str, epoch: u32) -> FenceReading {
     }
 }
 
+/// Decides whether the output of a check's command meets the expectation. `other` is the output of the command to
+/// compare with, and is empty if the check has no such command.
+///
+/// The exit status is examined before stdout. Otherwise the empty output of a command that was denied access would
+/// read as "the database is gone" or "the epoch is 0".
 pub(crate) fn evaluate_output(expect: &Expect, ran: &ProcessOutput, other: &str) -> CheckResult {
-    let out = ran.stdout.trim();
-    let lines = || out.lines().map(str::trim);
-    let prints = || format!("it prints \"{}\"", lines().take(5).collect::<Vec<_>>().join(" "));
-    let json = |judge: &dyn Fn(&Value) -> CheckResult| match serde_json::from_str(out) {
-        Ok(value) => judge(&value),
-        Err(error) => CheckResult::Unknown(format!("the answer is not JSON: {error}")),
-    };
+    // If no ApplicationSet owns the Application, it does not matter whether ApplicationSets can be listed.
+    if matches!(expect, Expect::Preserves(_)) && other.is_empty() {
+        return CheckResult::Yes;
+    }
+
+    if ran.is_ok() {
+        evaluate_success(expect, ran.stdout.trim(), other)
+    } else {
+        evaluate_failure(expect, ran, other)
+    }
+}
+
+/// Evaluates a command that failed. The result is unknown, unless the failure itself answers the check.
+fn evaluate_failure(expect: &Expect, ran: &ProcessOutput, other: &str) -> CheckResult {
+    let has_exited = matches!(ran.exit, ProcessExit::Status(_));
     match expect {
         Expect::Silent | Expect::Fenced(_) if is_silence(ran) => CheckResult::Yes,
-        Expect::Passes if !ran.is_ok() => match ran.exit {
+        // What a user's program prints may contain secrets, so its exit status is reported instead.
+        Expect::Passes => match ran.exit {
             ProcessExit::Status(status) => CheckResult::No(format!("it ended with status {status}")),
             _ => CheckResult::No(ran.stderr.clone()),
         },
-        // The differences themselves may show what somebody edited in by hand.
-        Expect::Applied if ran.exit == ProcessExit::Status(1) && out.starts_with("diff ") => pass_if_empty(
-            "these objects differ",
-            lines()
-                .filter(|line| line.starts_with("diff "))
-                .filter_map(|line| line.rsplit('/').next()),
-        ),
-        Expect::Applied if ran.exit == ProcessExit::Status(1) && out.starts_with("differs: ") => pass_if_empty(
-            "these objects differ",
-            lines().filter_map(|line| line.strip_prefix("differs: ")),
-        ),
-        Expect::Preserves(_) if other.is_empty() => CheckResult::Yes,
-        Expect::Applied if !ran.is_ok() => CheckResult::Unknown(failure_reason(&ProcessOutput {
-            stdout: String::new(),
-            ..ran.clone()
-        })),
-        Expect::Members(Members::NoStranger) if matches!(ran.exit, ProcessExit::Status(_)) && was_admitted(ran) => {
-            check_members(
-                &Members::NoStranger,
-                &answers::parse_members(out),
-                &answers::parse_members(other),
-            )
+        Expect::Applied => evaluate_failed_diff(ran),
+        // This check also runs before a standby is created, when there is no pod to query. An API server that is
+        // unreachable or denies access says nothing about the pods, so the result stays unknown in those cases.
+        Expect::Members(wanted @ Members::NoStranger) if has_exited && was_admitted(ran) => {
+            evaluate_members(wanted, ran.stdout.trim(), other)
         }
-        _ if !ran.is_ok() => CheckResult::Unknown(failure_reason(ran)),
+        _ => CheckResult::Unknown(failure_reason(ran)),
+    }
+}
+
+/// Evaluates a failure of `kubectl diff` or `hagen recover apply --check`. Both exit with 1 if objects differ.
+///
+/// The result names the objects but never quotes the differences, which may show values that somebody added by hand.
+fn evaluate_failed_diff(ran: &ProcessOutput) -> CheckResult {
+    let stdout = ran.stdout.trim();
+    if ran.exit == ProcessExit::Status(1) {
+        // kubectl starts each difference with a line that ends in the path of a file named after the object.
+        if stdout.starts_with("diff ") {
+            let headers = trimmed_lines(stdout).filter(|line| line.starts_with("diff "));
+            let objects = headers.filter_map(|line| line.rsplit('/').next());
+            return pass_if_empty("these objects differ", objects);
+        }
+        if stdout.starts_with("differs: ") {
+            let objects = trimmed_lines(stdout).filter_map(|line| line.strip_prefix("differs: "));
+            return pass_if_empty("these objects differ", objects);
+        }
+    }
+
+    CheckResult::Unknown(failure_reason(&ProcessOutput {
+        stdout: String::new(),
+        ..ran.clone()
+    }))
+}
+
+/// Evaluates the trimmed stdout of a command that exited with 0.
+fn evaluate_success(expect: &Expect, stdout: &str, other: &str) -> CheckResult {
+    let pass_or_quote = |passes| pass_if(passes, quote_stdout(stdout));
+    match expect {
         Expect::Succeeds | Expect::Passes | Expect::Applied => CheckResult::Yes,
         Expect::Silent => CheckResult::No("it answers".to_owned()),
-        Expect::Prints(text) => pass_if(out.eq_ignore_ascii_case(text), prints()),
-        Expect::PrintsNot(text) => pass_if(lines().all(|line| line != text), prints()),
-        Expect::PrintsOneOf(texts) => pass_if(texts.iter().any(|text| out.eq_ignore_ascii_case(text)), prints()),
-        Expect::Number(low, high) => pass_if(out.parse().is_ok_and(|it: u32| (*low..=*high).contains(&it)), prints()),
-        Expect::PrintsSomething => pass_if(!out.is_empty(), "the command prints nothing yet"),
-        Expect::Completed if out.contains("Complete") || out.contains("Failed") => {
-            pass_if(out.contains("Complete"), "it has failed")
+        Expect::Prints(text) => pass_or_quote(stdout.eq_ignore_ascii_case(text)),
+        Expect::PrintsNot(text) => pass_or_quote(trimmed_lines(stdout).all(|line| line != text)),
+        Expect::PrintsOneOf(texts) => pass_or_quote(texts.iter().any(|text| stdout.eq_ignore_ascii_case(text))),
+        Expect::Number(low, high) => {
+            pass_or_quote(stdout.parse().is_ok_and(|number: u32| (*low..=*high).contains(&number)))
         }
+        Expect::PrintsSomething => pass_if(!stdout.is_empty(), "the command prints nothing yet"),
+        Expect::Completed if stdout.contains("Complete") => CheckResult::Yes,
+        Expect::Completed if stdout.contains("Failed") => CheckResult::No("it has failed".to_owned()),
         Expect::Completed => CheckResult::Unknown("it still runs".to_owned()),
-        Expect::Preserves(name) => pass_if(
-            lines()
-                .map(|line| line.split(' '))
-                .any(|mut set| set.next() == Some(other) && set.any(|it| it == name)),
-            format!("add {name} to spec.preservedFields.annotations of the ApplicationSet {other}"),
-        ),
-        Expect::Same => pass_if(out == other, "the two commands print different results"),
+        Expect::Preserves(annotation) => check_preserved_annotation(stdout, other, annotation),
+        Expect::Same => pass_if(stdout == other, "the two commands print different results"),
         Expect::Lists(wanted) => {
-            let there: BTreeSet<&str> = lines().collect();
-            pass_if_empty("missing", wanted.iter().filter(|line| !there.contains(line.as_str())))
+            let listed: BTreeSet<&str> = trimmed_lines(stdout).collect();
+            pass_if_empty("missing", wanted.iter().filter(|line| !listed.contains(line.as_str())))
         }
-        Expect::ServesApis => {
-            let wanted: BTreeSet<&str> = other
-                .lines()
-                .filter_map(|line| line.strip_prefix("apiVersion: "))
-                .collect();
-            pass_if_empty("missing", wanted.difference(&lines().collect()))
-        }
-        Expect::Epoch(low, high) => match if out.is_empty() { Ok(0) } else { out.parse::<u32>() } {
-            Ok(epoch) => pass_if((*low..=*high).contains(&epoch), format!("it is at epoch {epoch}")),
-            Err(_) => CheckResult::Unknown(prints()),
-        },
-        Expect::Fenced(epoch) => match read_fence(out, *epoch) {
+        Expect::ServesApis => check_served_apis(stdout, other),
+        Expect::Epoch(low, high) => check_epoch_range(stdout, *low, *high),
+        Expect::Fenced(epoch) => match read_fence(stdout, *epoch) {
             FenceReading::Stopped => CheckResult::Yes,
-            FenceReading::Runs => CheckResult::No(prints()),
+            FenceReading::Runs => CheckResult::No(quote_stdout(stdout)),
             FenceReading::LaterEpoch => CheckResult::Unknown(ANOTHER_RECOVERY.to_owned()),
         },
-        Expect::Spread(count) => {
-            let zones: BTreeMap<&str, &str> = other.lines().filter_map(|line| line.split_once(' ')).collect();
-            let used: BTreeSet<_> = lines().filter_map(|node| zones.get(node)).collect();
-            pass_if(used.len() >= *count, format!("the number of zones is {}", used.len()))
-        }
-        Expect::Below(limit) => match answers::parse_instant_value(out) {
+        Expect::Spread(minimum) => check_zone_count(stdout, other, *minimum),
+        Expect::Below(limit) => match answers::parse_instant_value(stdout) {
             Some(value) => pass_if(value < *limit, format!("it is {value:.1}")),
             None => CheckResult::Unknown("Prometheus has no value".to_owned()),
         },
-        Expect::LowRisk { databases, demoted } => json(&|report| low_risk(report, databases, *demoted)),
-        Expect::Available => json(&check_rollout),
-        Expect::Serving(minimums) => json(&|list| check_serving(list, minimums)),
-        Expect::Members(wanted) => check_members(wanted, &answers::parse_members(out), &answers::parse_members(other)),
+        Expect::LowRisk { databases, demoted } => evaluate_json(stdout, |report| low_risk(report, databases, *demoted)),
+        Expect::Available => evaluate_json(stdout, check_rollout),
+        Expect::Serving(minimums) => evaluate_json(stdout, |list| check_serving(list, minimums)),
+        Expect::Members(wanted) => evaluate_members(wanted, stdout, other),
     }
+}
+
+fn trimmed_lines(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().map(str::trim)
+}
+
+fn quote_stdout(stdout: &str) -> String {
+    let first_lines: Vec<&str> = trimmed_lines(stdout).take(5).collect();
+    format!("it prints \"{}\"", first_lines.join(" "))
+}
+
+fn evaluate_json(stdout: &str, check: impl Fn(&Value) -> CheckResult) -> CheckResult {
+    match serde_json::from_str(stdout) {
+        Ok(value) => check(&value),
+        Err(error) => CheckResult::Unknown(format!("the answer is not JSON: {error}")),
+    }
+}
+
+fn evaluate_members(wanted: &Members, stdout: &str, other: &str) -> CheckResult {
+    check_members(wanted, &answers::parse_members(stdout), &answers::parse_members(other))
+}
+
+/// Whether the ApplicationSet `owner` preserves an annotation. Each line of `application_sets` has the name of an
+/// ApplicationSet, followed by the annotations that it preserves.
+fn check_preserved_annotation(application_sets: &str, owner: &str, annotation: &str) -> CheckResult {
+    let is_preserved = trimmed_lines(application_sets)
+        .map(|line| line.split(' '))
+        .any(|mut words| words.next() == Some(owner) && words.any(|word| word == annotation));
+    pass_if(
+        is_preserved,
+        format!("add {annotation} to spec.preservedFields.annotations of the ApplicationSet {owner}"),
+    )
+}
+
+/// Whether the output of `kubectl api-versions` has the `apiVersion` of every object in `manifests`.
+fn check_served_apis(api_versions: &str, manifests: &str) -> CheckResult {
+    let wanted: BTreeSet<&str> = manifests
+        .lines()
+        .filter_map(|line| line.strip_prefix("apiVersion: "))
+        .collect();
+    let served: BTreeSet<&str> = trimmed_lines(api_versions).collect();
+    pass_if_empty("missing", wanted.difference(&served))
+}
+
+fn check_epoch_range(stdout: &str, low: u32, high: u32) -> CheckResult {
+    let parsed = if stdout.is_empty() {
+        Ok(0)
+    } else {
+        stdout.parse::<u32>()
+    };
+    match parsed {
+        Ok(epoch) => pass_if((low..=high).contains(&epoch), format!("it is at epoch {epoch}")),
+        Err(_) => CheckResult::Unknown(quote_stdout(stdout)),
+    }
+}
+
+/// Whether pods run in at least `minimum` zones. Each line of `pod_nodes` has the node of a pod, and each line of
+/// `node_zones` has a node and its zone.
+fn check_zone_count(pod_nodes: &str, node_zones: &str, minimum: usize) -> CheckResult {
+    let zones: BTreeMap<&str, &str> = node_zones.lines().filter_map(|line| line.split_once(' ')).collect();
+    let used: BTreeSet<_> = trimmed_lines(pod_nodes).filter_map(|node| zones.get(node)).collect();
+    pass_if(used.len() >= minimum, format!("the number of zones is {}", used.len()))
 }
 
 fn low_risk(report: &Value, databases: &[String], demoted: bool) -> CheckResult {

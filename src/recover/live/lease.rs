@@ -79,9 +79,11 @@ impl Claim {
 enum Change<'a> {
     /// Takes a lease that is free.
     Take,
+    /// Takes a lease even if another run holds it.
     TakeOver,
     /// Keeps a lease, and tells others what this run last saw.
     Renew(&'a str),
+    /// Records that this run is about to promote its target region.
     Claim,
 }
 
@@ -116,58 +118,81 @@ fn build_lease(spec: Value, seen: &str, claim: Option<Claim>) -> Value {
     lease
 }
 
-/// The lease after a change, if the change is allowed.
+/// The Lease to write for a change, or the reason why this run may not make the change. `lease` is null if the region
+/// has no Lease yet.
+///
+/// A [`Claim`] for another target region is checked first. It refuses every change, even with `--take-over` or after
+/// the Lease has expired, because that region may already take writes and a second promotion would leave two primaries.
+/// The current holder is checked next. Every change that is allowed makes this run the holder and renews the Lease.
 fn changed_lease(
     store: &JournalStore<'_>,
     site: &RecoverySite,
     lease: &Value,
     change: Change<'_>,
 ) -> Result<Value, Denied> {
-    let own = Claim::of_run(store);
-    let found = Claim::read(store, lease);
-    let is_own = is_holder(store, lease);
-    if let Some(rival) = found.as_ref().filter(|claim| claim.to != own.to) {
-        return Err(rival.refusal(site));
+    let own_claim = Claim::of_run(store);
+    let existing_claim = Claim::read(store, lease);
+    if let Some(claim) = &existing_claim
+        && claim.to != own_claim.to
+    {
+        return Err(claim.refusal(site));
     }
-    // A restore can take its Lease only when the namespace is back.
-    let is_first = lease.is_null() && store.saved.procedure.intent.restore.is_some();
-    if !is_own && !is_first {
-        match (change, active_holder(store, lease)) {
-            (Change::TakeOver, _) | (Change::Take, None) => {}
-            (Change::Claim, None) if site.part != SiteRole::Primary => {}
-            (Change::Take, Some(who)) => {
-                return Err(Denied::Held(format!(
-                    "the recovery is being run by {who}, who holds the Lease in {}; stop that run, follow it with \
-                     `status --watch`, or use `run --take-over`",
-                    site.region
-                )));
-            }
-            (Change::Renew(_) | Change::Claim, who) => {
-                return Err(Denied::Held(format!(
-                    "the recovery was taken over by {}; follow it with `status --watch`, or run again when that run \
-                     has ended",
-                    who.as_deref().unwrap_or("somebody else")
-                )));
-            }
-        }
+
+    let holds_lease = is_holder(store, lease);
+    // A restore may start while the namespace is deleted, and can create its Lease only when the namespace is back.
+    // So a missing Lease does not mean that the restore was taken over.
+    let is_first_lease_of_restore = lease.is_null() && store.saved.procedure.intent.restore.is_some();
+    if !holds_lease && !is_first_lease_of_restore {
+        check_may_become_holder(site, change, active_holder(store, lease))?;
     }
-    let claim = match found {
-        _ if change != Change::Claim => Claim::parse(lease),
-        Some(found) if found != own => Some(Claim { by: None, ..found }),
-        _ => Some(own),
+
+    let claim = if change == Change::Claim {
+        Some(merge_claims(own_claim, existing_claim))
+    } else {
+        // This also keeps a claim of an earlier epoch, which `Claim::read` ignores. It must still stop older plans.
+        Claim::parse(lease)
     };
+
     let now = json!(format_timestamp(store.host().now_millis()));
     let spec = json!({
         "holderIdentity": store.holder_identity(),
         "leaseDurationSeconds": DURATION,
-        "acquireTime": if is_own { &lease["spec"]["acquireTime"] } else { &now },
+        "acquireTime": if holds_lease { &lease["spec"]["acquireTime"] } else { &now },
         "renewTime": now
     });
-    Ok(build_lease(
-        spec,
-        if let Change::Renew(seen) = change { seen } else { "" },
-        claim,
-    ))
+    let progress = if let Change::Renew(seen) = change { seen } else { "" };
+    Ok(build_lease(spec, progress, claim))
+}
+
+/// Whether this run may change a Lease that does not name it as the holder. `holder` is `None` if the Lease is free.
+fn check_may_become_holder(site: &RecoverySite, change: Change<'_>, holder: Option<String>) -> Result<(), Denied> {
+    match (change, holder) {
+        (Change::TakeOver, _) | (Change::Take, None) => Ok(()),
+        // Only the Lease of the target region must be held without a break. Another region may have been unreachable
+        // when this run tried to take its Lease.
+        (Change::Claim, None) if site.part != SiteRole::Primary => Ok(()),
+        (Change::Take, Some(holder)) => Err(Denied::Held(format!(
+            "the recovery is being run by {holder}, who holds the Lease in {}; stop that run, follow it with \
+             `status --watch`, or use `run --take-over`",
+            site.region
+        ))),
+        // This run has lost the Lease. Even if the Lease is free again, another run may have acted in the meantime.
+        (Change::Renew(_) | Change::Claim, holder) => Err(Denied::Held(format!(
+            "the recovery was taken over by {}; follow it with `status --watch`, or run again when that run has ended",
+            holder.as_deref().unwrap_or("somebody else")
+        ))),
+    }
+}
+
+/// The claim to write before a promotion, given the claim for the same target that the Lease may already have.
+///
+/// A run withdraws its own claim if it ends without having sent a command to promote. If two runs have made a claim,
+/// neither can be sure that the other sent none. The claim then names no run, so that neither withdraws it.
+fn merge_claims(own: Claim, existing: Option<Claim>) -> Claim {
+    match existing {
+        Some(existing) if existing != own => Claim { by: None, ..existing },
+        _ => own,
+    }
 }
 
 /// After its promotion, a run goes on although somebody holds another region's lease. That run stops at the claim.
