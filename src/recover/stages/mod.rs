@@ -18,8 +18,8 @@ mod tests;
 
 use serde_json::Value;
 
-use crate::blueprint::Blueprint;
 use crate::blueprint::load::{self, Input, Loaded};
+use crate::blueprint::{Blueprint, Region};
 use crate::document::plain;
 use crate::procedure::intent::{Intent, NewRegion, RecoveryStage, SHARES, shares_traffic};
 use crate::procedure::restore::last_stage;
@@ -178,61 +178,97 @@ fn stage_environment(
 }
 
 /// The fields of a blueprint in a stage.
+///
+/// Every stage starts from the blueprint before the recovery, not from the previous stage, and first raises the epoch.
+/// The restore of one database then changes only backup settings. Any other recovery promotes the target region, marks
+/// the lost region as lost or replaces it, and moves the datastores of `stores`. The promotion must come first: a new
+/// region copies the entry of the lost region, and would otherwise become a second primary region.
 fn stage_fields(view: &Loaded, intent: &Intent, stage: RecoveryStage, notes: &mut Notes) -> Result<Value, String> {
     let blueprint = view.blueprint.as_ref().ok_or("the blueprint is not valid")?;
-    let has_settled = matches!(
+    let lost = find_region(blueprint, intent.lost.as_deref())?;
+    let target = find_region(blueprint, intent.to.as_deref())?;
+    let keeps_primary_region = target.is_some_and(Region::is_primary);
+
+    let restores_are_complete = matches!(
         stage,
         RecoveryStage::Share(_) | RecoveryStage::Serving | RecoveryStage::Settled
     );
+    // `Settled` differs from `Alone` only in the restore fields, which are removed at the end.
     let stage = if stage == RecoveryStage::Settled {
         RecoveryStage::Alone
     } else {
         stage
     };
-    let find = |name: &String| {
-        blueprint
-            .region(name)
-            .ok_or_else(|| format!("there is no region `{}`", name.escape_debug()))
+    let new_region = if stage == RecoveryStage::Alone {
+        None
+    } else {
+        intent.new.as_ref()
     };
-    let lost = intent.lost.as_ref().map(find).transpose()?;
-    let to = intent.to.as_ref().map(find).transpose()?;
+
     let mut edit = StageEditor {
         blueprint,
         fields: plain::json(&view.document.root),
         notes,
     };
     edit.fields["metadata"]["epoch"] = stage.epoch(blueprint.spec.metadata.epoch).into();
-    // An earlier recovery may have left them.
+    // An earlier recovery may have left restore fields, which name the archive that it restored from.
     stores::remove_restore_fields(&mut edit);
-    if let Some(target) = &intent.restore {
-        stores::begin_generation(&mut edit, &target.cluster);
+
+    if let Some(restore) = &intent.restore {
+        stores::begin_generation(&mut edit, &restore.cluster);
         return Ok(edit.fields);
     }
-    if let Some(to) = to.filter(|to| !to.is_primary()) {
-        region::promote_region(&mut edit, to);
-        if lost.is_none() || intent.rebuilds_in_place() {
-            managed::keep_reserve_instances(&mut edit, to);
-        }
-        if lost.is_some() {
-            stores::leave_archives(&mut edit, to);
+
+    if !keeps_primary_region && let Some(target) = target {
+        change_primary_region(&mut edit, intent, target);
+    }
+    if let Some(lost) = lost {
+        match new_region {
+            Some(new) => region::replace_region(&mut edit, lost, new, stage),
+            None => region::give_up(&mut edit, lost),
         }
     }
-    match (lost, intent.new.as_ref().filter(|_| stage != RecoveryStage::Alone)) {
-        (Some(lost), Some(new)) => region::replace_region(&mut edit, lost, new, stage),
-        (Some(lost), None) => region::give_up(&mut edit, lost),
-        (None, _) => {}
-    }
-    if stage != RecoveryStage::Alone && intent.to.is_some() && intent.reuses_name(blueprint) {
+    let reuses_region_name = new_region.is_some() && intent.reuses_name(blueprint);
+    if reuses_region_name && target.is_some() {
         stores::leave_named_archives(&mut edit);
     }
+
+    // This reads the roles of the regions from the edited fields, so it must follow the edits above.
     declared::move_stores(&mut edit, intent, stage);
-    if to.is_none_or(|to| !to.is_primary()) {
+    if !keeps_primary_region {
         declared::forget_places(&mut edit);
     }
-    if has_settled {
+
+    // The edits above set restore fields for databases that start from backups. If the fields stayed, a database that
+    // later loses its volumes would go back to the old archive.
+    if restores_are_complete {
         stores::remove_restore_fields(&mut edit);
     }
     Ok(edit.fields)
+}
+
+/// The region of a name that the intent may leave out. An unknown name is an error.
+fn find_region<'a>(blueprint: &'a Blueprint, name: Option<&str>) -> Result<Option<&'a Region>, String> {
+    let Some(name) = name else { return Ok(None) };
+    match blueprint.region(name) {
+        Some(region) => Ok(Some(region)),
+        None => Err(format!("there is no region `{}`", name.escape_debug())),
+    }
+}
+
+/// Makes `target` the primary region, in a failover or in a planned move.
+fn change_primary_region(edit: &mut StageEditor<'_>, intent: &Intent, target: &Region) {
+    region::promote_region(edit, target);
+
+    let is_failover = intent.lost.is_some();
+    // In both cases the former primary region stays in use, and its new role must not delete its Memorystore instances.
+    if !is_failover || intent.rebuilds_in_place() {
+        managed::keep_reserve_instances(edit, target);
+    }
+    // A lost primary may start again and write to its archive, so the promoted standbys need a new archive.
+    if is_failover {
+        stores::leave_archives(edit, target);
+    }
 }
 
 /// The first line of an overlay.

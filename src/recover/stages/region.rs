@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::edit::{Notes, StageEditor};
 use super::names::RegionMove;
@@ -70,109 +70,43 @@ pub(crate) fn give_up(edit: &mut StageEditor<'_>, lost: &Region) {
     if !living.is_empty() {
         edit.set(ALERTMANAGERS, living);
     }
-    let mirrored = mirrored_images(edit, lost);
-    for section in ["platform", "services", "external", "operations"] {
-        note_stale_references(
-            &edit.fields[section],
-            &Path::root().key(section),
-            lost,
-            &mirrored,
-            edit.notes,
-        );
-    }
+    note_stale_sections(edit, lost, &["platform", "services", "external", "operations"]);
 }
 
-/// Puts a new region in the place of a lost one.
+/// Puts a new region in the place of a lost one. The new region may have the same name.
+///
+/// The new region starts as a copy of the lost region's entry. Zones, context, load balancer and registries are then
+/// taken from the intent or from a reserve region of that name, or else guessed and noted for review. Next, datastores,
+/// backups, monitoring and waivers move to the new region. Values that still name the lost region are noted last, so
+/// that the notes leave out the values that these edits have replaced.
 pub(crate) fn replace_region(edit: &mut StageEditor<'_>, lost: &Region, new: &NewRegion, stage: RecoveryStage) {
     let region = model_region(lost, new);
     let change = RegionMove {
         from: lost,
         to: &region,
     };
-    let at = |field: &str| format!("regions.{}.{field}", new.name);
-    let reserve = edit
-        .get(&format!("regions.{}", new.name))
-        .as_object()
-        .filter(|entry| entry["role"] == "reserve")
-        .cloned();
-    let is_written = |field: &str| reserve.as_ref().is_some_and(|fields| fields.contains_key(field));
-    let fields = edit.remove(&format!("regions.{}", lost.name));
-    if lost.name != new.name {
-        keep_stopped(edit, lost, fields.clone());
-    }
-    edit.set(&format!("regions.{}", new.name), fields);
-    inherit_locations(edit, lost, &new.name);
-    edit.remove(&at("clusterId"));
-    if lost.is_primary() {
-        edit.remove(&at("warm"));
-    }
-    if region.spec.zones.is_empty() {
-        edit.remove(&at("zones"));
-    } else if new.zones.is_empty() {
-        edit.set_guessed(
-            &at("zones"),
-            region.spec.zones.clone(),
-            &format!("{}; `--zones` sets it", change.guess_reason()),
-        );
-    } else {
-        edit.set(&at("zones"), new.zones.clone());
-    }
-    if region.spec.zones.len() > 1 {
-        edit.remove(&at("zoneLabels"));
-    } else if let Some(written) = reserve.as_ref().and_then(|fields| fields.get("zoneLabels")) {
-        edit.set(&at("zoneLabels"), written.clone());
-    }
-    if let Some(context) = lost.spec.kube_context.as_ref().filter(|_| !is_written("kubeContext")) {
-        edit.set_guessed(
-            &at("kubeContext"),
-            change.map_name(context).unwrap_or_else(|| new.name.clone()),
-            &change.guess_reason(),
-        );
+
+    // The copy overwrites the entry of a reserve region, so that entry must be read first.
+    let reserve = reserve_fields(edit, &new.name);
+    copy_region_entry(edit, lost, &new.name);
+    set_zones(edit, change, new, &reserve);
+    if !reserve.contains_key("kubeContext") {
+        guess_kube_context(edit, change);
     }
     copy_balancer(edit, change, new.balancer.as_deref());
-    for field in ["provider", "kubeContext", "clusterId", "nodes"] {
-        if let Some(value) = reserve.as_ref().and_then(|fields| fields.get(field)) {
-            edit.set(&at(field), value.clone());
-        }
-    }
-    match reserve.as_ref().and_then(|fields| fields.get("registries")) {
-        Some(registries) => edit.set(&at("registries"), registries.clone()),
-        None if lost.name != new.name => share_registries(edit, lost, &at("registries")),
-        None => {}
-    }
-    match stage {
-        RecoveryStage::Joining => edit.set(&at("traffic"), "0%"),
-        RecoveryStage::Share(percent) => edit.set(&at("traffic"), format!("{percent}%")),
-        _ => drop(edit.remove(&at("traffic"))),
-    }
+    set_cluster_fields(edit, change, &reserve);
+    set_traffic(edit, &new.name, stage);
+
     super::blocks::copy_regional_blocks(edit, change);
     stores::replace_stores(edit, change);
     super::managed::replace_stores(edit, change);
     stores::replace_destinations(edit, lost, Some(&region));
     stores::move_endpoint(edit, "monitoring.prometheus.endpoints", change);
-    let before = edit.string_list(ALERTMANAGERS);
-    let after: Vec<_> = before
-        .iter()
-        .map(|address| change.map_name(address).unwrap_or_else(|| address.clone()))
-        .collect();
-    if after != before {
-        edit.set_guessed(ALERTMANAGERS, after, &change.guess_reason());
-    }
-    for waiver in edit
-        .fields
-        .pointer_mut("/policy/waive")
-        .and_then(Value::as_array_mut)
-        .into_iter()
-        .flatten()
-    {
-        let keys = waiver["at"].as_str().unwrap_or_default().split('.').collect::<Vec<_>>();
-        if keys.starts_with(&["regions", &lost.name]) {
-            waiver["at"] = [&["regions", &new.name], &keys[2..]].concat().join(".").into();
-        }
-    }
+    move_alertmanagers(edit, change);
+    move_waivers(edit, change);
+
     if lost.name != new.name {
-        let mirrored = mirrored_images(edit, lost);
-        for section in [
+        let sections = [
             "platform",
             "services",
             "postgres",
@@ -181,15 +115,130 @@ pub(crate) fn replace_region(edit: &mut StageEditor<'_>, lost: &Region, new: &Ne
             "dns",
             "monitoring",
             "operations",
-        ] {
-            note_stale_references(
-                &edit.fields[section],
-                &Path::root().key(section),
-                lost,
-                &mirrored,
-                edit.notes,
-            );
+        ];
+        note_stale_sections(edit, lost, &sections);
+    }
+}
+
+/// The fields of a region with `role: reserve`. The map is empty if no reserve region has this name.
+fn reserve_fields(edit: &StageEditor<'_>, name: &str) -> Map<String, Value> {
+    match edit.get(&format!("regions.{name}")).as_object() {
+        Some(entry) if entry["role"] == "reserve" => entry.clone(),
+        _ => Map::new(),
+    }
+}
+
+/// Creates the new region's entry from the lost region's entry, as edited so far.
+fn copy_region_entry(edit: &mut StageEditor<'_>, lost: &Region, new_name: &str) {
+    let fields = edit.remove(&format!("regions.{}", lost.name));
+    if lost.name != new_name {
+        keep_stopped(edit, lost, fields.clone());
+    }
+    edit.set(&format!("regions.{new_name}"), fields);
+    inherit_locations(edit, lost, new_name);
+
+    // With the UID of the lost cluster, `hagen recover` would refuse the context of the new cluster.
+    edit.remove(&format!("regions.{new_name}.clusterId"));
+    // A primary region ignores `warm`, but the copied value would take effect in a secondary region.
+    if lost.is_primary() {
+        edit.remove(&format!("regions.{new_name}.warm"));
+    }
+}
+
+/// Sets `zones` and `zoneLabels` of the new region.
+fn set_zones(edit: &mut StageEditor<'_>, change: RegionMove<'_>, new: &NewRegion, reserve: &Map<String, Value>) {
+    let path = |field: &str| format!("regions.{}.{field}", new.name);
+    let zones = &change.to.spec.zones;
+    let zones_are_guessed = new.zones.is_empty();
+    if zones.is_empty() {
+        edit.remove(&path("zones"));
+    } else if zones_are_guessed {
+        let why = format!("{}; `--zones` sets it", change.guess_reason());
+        edit.set_guessed(&path("zones"), zones.clone(), &why);
+    } else {
+        edit.set(&path("zones"), new.zones.clone());
+    }
+
+    // The lost region may have had `zoneLabels: false`, which is not valid with several zones (BP662).
+    if zones.len() > 1 {
+        edit.remove(&path("zoneLabels"));
+    } else if let Some(zone_labels) = reserve.get("zoneLabels") {
+        edit.set(&path("zoneLabels"), zone_labels.clone());
+    }
+}
+
+/// Replaces a copied `kubeContext` with a guess at the context of the new cluster.
+fn guess_kube_context(edit: &mut StageEditor<'_>, change: RegionMove<'_>) {
+    let Some(lost_context) = &change.from.spec.kube_context else {
+        return;
+    };
+    let new_name = &change.to.name;
+    let context = change.map_name(lost_context).unwrap_or_else(|| new_name.clone());
+    edit.set_guessed(
+        &format!("regions.{new_name}.kubeContext"),
+        context,
+        &change.guess_reason(),
+    );
+}
+
+/// Sets the fields that describe the new cluster and its registries. A reserve region's values replace copied values.
+fn set_cluster_fields(edit: &mut StageEditor<'_>, change: RegionMove<'_>, reserve: &Map<String, Value>) {
+    let path = |field: &str| format!("regions.{}.{field}", change.to.name);
+    for field in ["provider", "kubeContext", "clusterId", "nodes"] {
+        if let Some(value) = reserve.get(field) {
+            edit.set(&path(field), value.clone());
         }
+    }
+
+    if let Some(registries) = reserve.get("registries") {
+        edit.set(&path("registries"), registries.clone());
+    } else if change.from.name != change.to.name {
+        share_registries(edit, change.from, &path("registries"));
+    }
+}
+
+/// Sets the share of its clients that DNS sends to the new region. Without the field, the region gets all of them.
+fn set_traffic(edit: &mut StageEditor<'_>, new_name: &str, stage: RecoveryStage) {
+    let path = format!("regions.{new_name}.traffic");
+    match stage {
+        RecoveryStage::Joining => edit.set(&path, "0%"),
+        RecoveryStage::Share(percent) => edit.set(&path, format!("{percent}%")),
+        RecoveryStage::Serving | RecoveryStage::Alone | RecoveryStage::Moved | RecoveryStage::Settled => {
+            edit.remove(&path);
+        }
+    }
+}
+
+fn move_alertmanagers(edit: &mut StageEditor<'_>, change: RegionMove<'_>) {
+    let before = edit.string_list(ALERTMANAGERS);
+    let after: Vec<_> = before
+        .iter()
+        .map(|address| change.map_name(address).unwrap_or_else(|| address.clone()))
+        .collect();
+    if after != before {
+        edit.set_guessed(ALERTMANAGERS, after, &change.guess_reason());
+    }
+}
+
+/// Points the waivers for the lost region's fields at the same fields of the new region, which has copied them.
+fn move_waivers(edit: &mut StageEditor<'_>, change: RegionMove<'_>) {
+    let Some(waivers) = edit.fields.pointer_mut("/policy/waive").and_then(Value::as_array_mut) else {
+        return;
+    };
+    for waiver in waivers {
+        let keys = waiver["at"].as_str().unwrap_or_default().split('.').collect::<Vec<_>>();
+        if keys.starts_with(&["regions", &change.from.name]) {
+            waiver["at"] = [&["regions", &change.to.name], &keys[2..]].concat().join(".").into();
+        }
+    }
+}
+
+/// Notes the values in these top-level sections that still name the lost region.
+fn note_stale_sections(edit: &mut StageEditor<'_>, lost: &Region, sections: &[&str]) {
+    let mirrored = mirrored_images(edit, lost);
+    for &section in sections {
+        let path = Path::root().key(section);
+        note_stale_references(&edit.fields[section], &path, lost, &mirrored, edit.notes);
     }
 }
 

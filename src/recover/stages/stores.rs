@@ -5,8 +5,9 @@ use serde_json::Value;
 use super::edit::StageEditor;
 use super::names::RegionMove;
 use crate::assess::guided::is_replaceable;
-use crate::blueprint::raw::CrossRegionMode;
+use crate::blueprint::raw::{CrossRegionMode, Destination};
 use crate::blueprint::region_names::replace_word;
+use crate::blueprint::storage::provider_region;
 use crate::blueprint::{ItemRef, Postgres, PostgresRole, Region};
 use crate::procedure::restore::restores_itself;
 
@@ -246,55 +247,96 @@ pub(crate) fn move_endpoint(edit: &mut StageEditor<'_>, map: &str, change: Regio
     }
 }
 
-/// Makes the surviving bucket of each pair the destination, and gives a new standby region a replica of it.
+/// Edits the buckets of `storage` and then the backup destinations for the loss of a region. `new` is the region that
+/// replaces it, if the stage has one.
+///
+/// If a destination was lost, its replica becomes the destination, because archiving and restores would otherwise
+/// fail. A lost destination without a replica only gets a note. Whichever bucket of a pair was lost, the replication
+/// between the two ends, and a new standby region gets a replica of the surviving bucket.
 pub(crate) fn replace_destinations(edit: &mut StageEditor<'_>, lost: &Region, new: Option<&Region>) {
     super::buckets::replace_buckets(edit, lost, new);
+
     let blueprint = edit.blueprint;
-    let is_lost = |region: Option<&String>| region.is_some_and(|region| lost.is_called(region));
-    for (name, store) in &blueprint.spec.backup {
-        let at = |field: &str| format!("backup.{name}.{field}");
-        let replica = store.replicate_to.as_ref().zip(store.replica_bucket.as_ref());
-        let gone = match (is_lost(store.region.as_ref()), replica) {
-            (true, Some((region, bucket))) => {
-                let field = if store.bucket.is_some() { "bucket" } else { "container" };
-                edit.set_derived(&at(field), bucket.as_str(), &format!("this copy in {region} survives"));
-                edit.set(
-                    &at("region"),
-                    blueprint.region(region).map_or(region.as_str(), Region::aws_region),
-                );
-                store.bucket.as_ref().or(store.container.as_ref())
-            }
-            (true, None) => {
-                edit.notes.add_guessed(format!(
-                    "`backup.{name}` stays in {}, because it has no `replicaBucket`: archiving and restores fail \
-                     while it is down.",
-                    lost.name
-                ));
-                continue;
-            }
-            (false, _) if is_lost(store.replicate_to.as_ref()) => store.replica_bucket.as_ref(),
-            (false, _) => continue,
-        };
-        edit.remove(&at("replicateTo"));
-        edit.remove(&at("replicaBucket"));
-        // A region that is restored from backups must read the bucket that has them.
-        let standby = new.filter(|new| blueprint.regions.len() > 1 && edit.get(&at("region")) != new.aws_region());
-        let Some(to) = standby else {
-            edit.remove(&at("replicateWithin"));
-            continue;
-        };
-        edit.set(&at("replicateTo"), to.aws_region());
-        if let Some(gone) = gone {
-            let living = replica.and_then(|(region, bucket)| replace_word(bucket, region, to.aws_region()));
-            let bucket = RegionMove { from: lost, to }
-                .map_name(gone)
-                .or(living)
-                .unwrap_or_else(|| format!("{gone}-{}", to.name));
-            edit.set_guessed(
-                &at("replicaBucket"),
-                bucket,
-                &format!("{} needs a copy that outlives the other region", to.name),
-            );
-        }
+    for (name, destination) in &blueprint.spec.backup {
+        replace_destination(edit, name.as_str(), destination, lost, new);
     }
+}
+
+fn replace_destination(
+    edit: &mut StageEditor<'_>,
+    name: &str,
+    destination: &Destination,
+    lost: &Region,
+    new: Option<&Region>,
+) {
+    let blueprint = edit.blueprint;
+    let path = |field: &str| format!("backup.{name}.{field}");
+    let is_lost = |region: Option<&str>| region.is_some_and(|region| lost.is_called(region));
+    let is_source_lost = is_lost(destination.region.as_deref());
+    let is_replica_lost = is_lost(destination.replicate_to.as_deref());
+    if !is_source_lost && !is_replica_lost {
+        return;
+    }
+
+    if is_source_lost {
+        let Some((region, bucket)) = replica_location(destination) else {
+            edit.notes.add_guessed(format!(
+                "`backup.{name}` stays in {}, because it has no `replicaBucket`: archiving and restores fail while it \
+                 is down.",
+                lost.name
+            ));
+            return;
+        };
+        // Azure Blob Storage has containers instead of buckets.
+        let field = if destination.bucket.is_some() {
+            "bucket"
+        } else {
+            "container"
+        };
+        edit.set_derived(&path(field), bucket, &format!("this copy in {region} survives"));
+        edit.set(&path("region"), provider_region(blueprint, region));
+    }
+    edit.remove(&path("replicateTo"));
+    edit.remove(&path("replicaBucket"));
+
+    // A database uses the replica bucket in its own region if there is one. If no region survives, the new region is
+    // restored from backups, so it must read the bucket that has them instead of a new, empty replica.
+    let has_surviving_region = blueprint.regions.len() > 1;
+    let needs_replica = |region: &Region| has_surviving_region && edit.get(&path("region")) != region.aws_region();
+    let Some(to) = new.filter(|region| needs_replica(region)) else {
+        edit.remove(&path("replicateWithin"));
+        return;
+    };
+
+    edit.set(&path("replicateTo"), to.aws_region());
+    let lost_bucket = if is_source_lost {
+        destination.bucket.as_ref().or(destination.container.as_ref())
+    } else {
+        destination.replica_bucket.as_ref()
+    };
+    if let Some(lost_bucket) = lost_bucket {
+        let bucket = guess_backup_replica_name(destination, lost_bucket, RegionMove { from: lost, to });
+        let why = format!("{} needs a copy that outlives the other region", to.name);
+        edit.set_guessed(&path("replicaBucket"), bucket, &why);
+    }
+}
+
+/// The region and the bucket of a destination's replica, if the blueprint names both.
+fn replica_location(destination: &Destination) -> Option<(&str, &str)> {
+    destination
+        .replicate_to
+        .as_deref()
+        .zip(destination.replica_bucket.as_deref())
+}
+
+/// Guesses the name of the replica in the new region. It replaces the region in the name of the lost bucket, or else in
+/// the name of the previous replica: `backups-us-east-1` becomes `backups-us-west-2`. If neither name has a region in
+/// it, the new region's name is appended to the name of the lost bucket.
+fn guess_backup_replica_name(destination: &Destination, lost_bucket: &str, change: RegionMove<'_>) -> String {
+    let renamed_replica =
+        replica_location(destination).and_then(|(region, bucket)| replace_word(bucket, region, change.to.aws_region()));
+    change
+        .map_name(lost_bucket)
+        .or(renamed_replica)
+        .unwrap_or_else(|| format!("{lost_bucket}-{}", change.to.name))
 }
