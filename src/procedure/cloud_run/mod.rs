@@ -42,59 +42,91 @@ pub(super) fn prepare_target(builder: &mut ProcedureBuilder<'_>, to: &str) {
     }
 }
 
+/// Adds the steps that move the clients of the services on Cloud Run to the region `to`.
+///
+/// The services there must be ready and scaled up before they get clients. The region joins the load balancer before
+/// the former regions leave it, so that each service always has a backend. The last steps check the public names and
+/// record the move in Terraform.
 pub(super) fn move_clients(builder: &mut ProcedureBuilder<'_>, to: &str) {
     let blueprint = builder.blueprint;
     let change = client_move(builder, to);
     if blueprint.cloud_run().next().is_none() {
         return;
     }
-    let has_module = blueprint.region(to).is_some() || blueprint.spec.reserve_regions.contains_key(to);
-    if !has_module && !blueprint.spec.is_serverless() {
-        let step = builder
-            .manual_step(StepKind::RunCreate, format!("Create the services on Cloud Run in {to}"))
-            .note(
-                "Copy the Terraform files from the plan's serving/ into your tree. Apply the region's root module, \
-                 then the global one.",
-            )
-            .with_estimate(
-                builder
-                    .constant_time(REGION_APPLY)
-                    .then(builder.constant_time(BALANCER_CHANGE)),
-            );
-        return builder.add_step(step.with_mark(Mark::Serves));
+
+    let has_root_module = blueprint.region(to).is_some() || blueprint.spec.reserve_regions.contains_key(to);
+    if !has_root_module && !blueprint.spec.is_serverless() {
+        builder.add_step(new_root_module_step(builder, to));
+        return;
     }
-    let is_manual = change.has_clients() && !change.is_automatic();
-    let ends_outage = builder.intent.lost.is_some() && (is_manual || blueprint.spec.is_serverless());
+
     let mut steps = creation_steps(builder, &change, StepId::from);
+    // In a planned move, `prepare_target` may have added these steps already.
     steps.retain(|step| builder.steps.iter().all(|earlier| earlier.id != step.id));
     if change.has_clients() {
         steps.extend(capacity_steps(&change));
         steps.extend(joining_steps(&change));
         steps.extend(draining_steps(&change));
     }
-    let answers: Vec<StepCheck> = change.balanced_services().filter_map(commands::check_answer).collect();
-    if !answers.is_empty() {
-        let step = RecoveryStep::new(StepKind::RunAnswers, "Check that the public names of Cloud Run answer")
-            .note("A request reaches only the region nearest to you, so ask somebody elsewhere to try too.")
-            .after(answers.into_iter().map(|check| check.check_once().overrulable()))
-            .with_estimate(builder.constant_time(BALANCER_CHANGE))
-            .cause("The change takes minutes to reach all of Google's proxies. See runbooks/google-balancer.md.");
-        steps.push(step);
-    }
-    if let Some(last) = steps.last_mut().filter(|_| ends_outage) {
+    steps.extend(public_names_step(builder, &change));
+
+    // The milestone is set before the Terraform step is appended, because clients do not wait for that step.
+    let clients_need_steps = change.has_clients() && !change.is_automatic();
+    let ends_outage = builder.intent.lost.is_some() && (clients_need_steps || blueprint.spec.is_serverless());
+    if ends_outage && let Some(last) = steps.last_mut() {
         last.mark = Some(Mark::Serves);
     }
-    if change.affected_services().next().is_some() {
-        let step = builder
-            .manual_step(StepKind::BalancerKeep, "Write the move into Terraform")
-            .note(
-                "Until you do, an apply of the global root module undoes the move. If incident.auto.tfvars exists, \
-                 edit it instead.",
-            )
-            .note("Expect a plan that changes only backend services. Commit the file.");
-        steps.push(step.by_hand(change.drain_lines()).non_blocking());
+
+    let changes_backends = change.affected_services().next().is_some();
+    if changes_backends {
+        steps.push(record_in_terraform_step(builder, &change));
     }
-    steps.into_iter().for_each(|step| builder.add_step(step));
+    for step in steps {
+        builder.add_step(step);
+    }
+}
+
+/// The whole move as one manual step, for a region that has no Terraform root module in the deployed output.
+///
+/// The estimate is the apply plus the change of the load balancer: by default, at worst 5 min + 5 min = 10 min.
+fn new_root_module_step(builder: &ProcedureBuilder<'_>, to: &str) -> RecoveryStep {
+    let apply_time = builder.constant_time(REGION_APPLY);
+    builder
+        .manual_step(StepKind::RunCreate, format!("Create the services on Cloud Run in {to}"))
+        .note(
+            "Copy the Terraform files from the plan's serving/ into your tree. Apply the region's root module, \
+             then the global one.",
+        )
+        .with_estimate(apply_time.then(builder.constant_time(BALANCER_CHANGE)))
+        .with_mark(Mark::Serves)
+}
+
+/// Checks that the services behind the global load balancer answer, if any of them can be checked.
+fn public_names_step(builder: &ProcedureBuilder<'_>, change: &ClientMove<'_>) -> Option<RecoveryStep> {
+    let answers: Vec<StepCheck> = change.balanced_services().filter_map(commands::check_answer).collect();
+    if answers.is_empty() {
+        return None;
+    }
+
+    let step = RecoveryStep::new(StepKind::RunAnswers, "Check that the public names of Cloud Run answer")
+        .note("A request reaches only the region nearest to you, so ask somebody elsewhere to try too.")
+        .after(answers.into_iter().map(|check| check.check_once().overrulable()))
+        .with_estimate(builder.constant_time(BALANCER_CHANGE))
+        .cause("The change takes minutes to reach all of Google's proxies. See runbooks/google-balancer.md.");
+    Some(step)
+}
+
+/// The manual step that keeps the next `terraform apply` from reverting the backends that gcloud has changed.
+fn record_in_terraform_step(builder: &ProcedureBuilder<'_>, change: &ClientMove<'_>) -> RecoveryStep {
+    builder
+        .manual_step(StepKind::BalancerKeep, "Write the move into Terraform")
+        .note(
+            "Until you do, an apply of the global root module undoes the move. If incident.auto.tfvars exists, \
+             edit it instead.",
+        )
+        .note("Expect a plan that changes only backend services. Commit the file.")
+        .by_hand(change.drain_lines())
+        .non_blocking()
 }
 
 /// Builds a reserve beside the survivor.
@@ -109,7 +141,10 @@ pub(super) fn add_reserve(builder: &mut ProcedureBuilder<'_>, new: &str) {
     steps.into_iter().chain([join]).for_each(|step| builder.add_step(step));
 }
 
-/// Makes sure that every service runs in the target.
+/// Makes sure that every service runs in the target region.
+///
+/// If all services are deployed there, the step only checks that they are ready. Otherwise it is a manual step that
+/// creates them with Terraform, together with the Memorystore instances that the region lacks.
 fn creation_steps(
     builder: &ProcedureBuilder<'_>,
     change: &ClientMove<'_>,
@@ -117,10 +152,9 @@ fn creation_steps(
 ) -> Vec<RecoveryStep> {
     let blueprint = change.blueprint;
     let to = change.to;
-    let ready = blueprint.cloud_run().map(|service| StepCheck {
-        standing: change.is_deployed(service),
-        ..change.check_ready(service).check_once().overrulable()
-    });
+    let ready = blueprint
+        .cloud_run()
+        .map(|service| check_service_ready(change, service));
     if !change.lacks_services() {
         let step = RecoveryStep::new(
             id(StepKind::RunReady),
@@ -131,10 +165,9 @@ fn creation_steps(
                 .cause("If all regions fail, suspect a release: runbooks/bad-deployment.md."),
         ];
     }
+
     let is_new = |store: &&Redis| blueprint.region(to).is_none_or(|region| !store.in_region(region));
-    let stores: Vec<&Redis> = blueprint.memorystore_instances().filter(is_new).collect();
-    let apply = builder.constant_time(REGION_APPLY);
-    let create = MEMORYSTORE_CREATE.for_items(blueprint, stores.iter().map(|store| ItemRef::Redis(&store.name)));
+    let new_stores: Vec<&Redis> = blueprint.memorystore_instances().filter(is_new).collect();
     let mut step = builder
         .manual_step(
             id(StepKind::RunCreate),
@@ -146,17 +179,13 @@ fn creation_steps(
         )
         .by_hand(change.creation_lines())
         .after(ready)
-        .with_estimate(if stores.is_empty() {
-            apply
-        } else {
-            Estimate::from(create).then(apply)
-        });
-    for store in stores
-        .into_iter()
-        .filter(|store| matches!(store.spec.usage, Usage::Sessions | Usage::Queue))
-    {
-        if buckets::memorystore_export(blueprint, store).is_some() {
-            // No check shows the import, and it would overwrite what clients have written.
+        .with_estimate(creation_time(builder, &new_stores));
+
+    for store in new_stores {
+        let needs_its_data = matches!(store.spec.usage, Usage::Sessions | Usage::Queue);
+        if needs_its_data && buckets::memorystore_export(blueprint, store).is_some() {
+            // No check can tell whether the export has been imported, so the step waits for an approval. A later
+            // import would overwrite what clients have written.
             step.approval = true;
             step = step.note(format!(
                 "{0} starts empty. Import its last export before you approve: runbooks/memorystore-{0}.md.",
@@ -165,6 +194,27 @@ fn creation_steps(
         }
     }
     vec![step]
+}
+
+/// Checks that a service is ready in the target region. A dry run requires that only if it is already deployed there.
+fn check_service_ready(change: &ClientMove<'_>, service: &Service) -> StepCheck {
+    StepCheck {
+        standing: change.is_deployed(service),
+        ..change.check_ready(service).check_once().overrulable()
+    }
+}
+
+/// The time to create the slowest of the new Memorystore instances, plus the time to apply the region's root module.
+///
+/// By default, the worst case is 10 min + 5 min = 15 min with one or more new instances, and 5 min without any.
+fn creation_time(builder: &ProcedureBuilder<'_>, new_stores: &[&Redis]) -> Estimate {
+    let apply_time = builder.constant_time(REGION_APPLY);
+    if new_stores.is_empty() {
+        return apply_time;
+    }
+
+    let items = new_stores.iter().map(|store| ItemRef::Redis(&store.name));
+    Estimate::from(MEMORYSTORE_CREATE.for_items(builder.blueprint, items)).then(apply_time)
 }
 
 fn capacity_steps(change: &ClientMove<'_>) -> Vec<RecoveryStep> {
