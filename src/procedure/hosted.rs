@@ -1,6 +1,8 @@
 //! The recovery of a system that has only Supabase and Vercel. People do most of it, because it needs their dashboards
 //! and new secrets. The steps are the sections of `runbooks/supabase-lost.md`, which prints the same commands.
 
+use std::ops::Range;
+
 use super::builder::ProcedureBuilder;
 use super::call::{CommandCall, Expect};
 use super::site::SiteRole;
@@ -110,6 +112,11 @@ fn section_note(number: u8) -> String {
     format!("Section {number} of runbooks/supabase-lost.md has the details.")
 }
 
+/// Adds all steps of the recovery: decide to fail over, stop the writers, restore the data, point the services at it,
+/// test them and admit the clients.
+///
+/// The Supabase project is replaced only if it was in the lost region. In that case a drill restores a copy of the
+/// project and deletes it again, and skips the steps that would change production.
 pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
     let blueprint = builder.blueprint;
     let Some(lost) = builder.find_site(SiteRole::Lost) else {
@@ -118,12 +125,7 @@ pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
     let Some(new) = builder.find_site(SiteRole::New) else {
         return;
     };
-    // Without a reserve or --as, people choose.
-    let region = if builder.intent.rebuilds_in_place() {
-        "REGION"
-    } else {
-        &new.region
-    };
+
     builder.add_step(builder.loss_decision(&lost.region).note(
         "hagen cannot check whether the region is down: read the providers' status pages. If the region will be back \
          in time, waiting loses no data.",
@@ -131,26 +133,45 @@ pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
     turn_switches_on(builder);
     own::add_steps(builder, OwnPhase::Fence);
     declared::add_stop(builder);
-    let copy = builder.steps.len();
+
+    let first_copy_step = builder.steps.len();
     if replaces_project(blueprint) {
+        // Without a reserve region or `--as`, the commands have a placeholder, and the on-call engineer chooses.
+        let region = if builder.intent.rebuilds_in_place() {
+            "REGION"
+        } else {
+            &new.region
+        };
         copy_project(builder, region);
     }
-    let copy = copy..builder.steps.len();
+    let copy_steps = first_copy_step..builder.steps.len();
     own::add_steps(builder, OwnPhase::Rebuild);
     declared::add_takeovers(builder);
     own::add_promotions(builder);
+
     switch_buckets(builder);
     builder.add_step(repoint_step(builder));
     own::add_steps(builder, OwnPhase::Dns);
-    traffic::smoke_tests(builder, &new)
-        .into_iter()
-        .for_each(|test| builder.add_step(test));
+    for test in traffic::smoke_tests(builder, &new) {
+        builder.add_step(test);
+    }
     admit_clients(builder);
+
     declared::add_protection(builder);
     own::add_steps(builder, OwnPhase::Finish);
-    if !replaces_project(blueprint) {
-        return drill::add_result(builder);
+    if replaces_project(blueprint) {
+        add_project_protection(builder);
+        // This affects only the steps added so far, so it must follow the last step that changes production.
+        limit_drill_to(&mut builder.steps, copy_steps);
+        drill::add_result(builder);
+        add_drill_cleanup(builder);
+    } else {
+        drill::add_result(builder);
     }
+}
+
+/// Adds the manual step that gives the new project backups and monitoring.
+fn add_project_protection(builder: &mut ProcedureBuilder<'_>) {
     let protect = builder
         .manual_step(StepKind::ProjectProtect, "Back up and watch the new project")
         .note(
@@ -158,16 +179,20 @@ pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
              clients away.",
         );
     builder.add_step(protect.note(section_note(5)).with_mark(Mark::Redundant));
-    // Everything but the copy concerns production.
-    for (_, step) in builder
-        .steps
-        .iter_mut()
-        .enumerate()
-        .filter(|(at, step)| !copy.contains(at) && step.mode == Mode::Always)
-    {
-        step.mode = Mode::Incident;
+}
+
+/// Makes a drill skip the steps outside `copy_steps`, because they concern production. Steps that run only in a drill
+/// are kept.
+fn limit_drill_to(steps: &mut [RecoveryStep], copy_steps: Range<usize>) {
+    for (index, step) in steps.iter_mut().enumerate() {
+        if !copy_steps.contains(&index) && step.mode == Mode::Always {
+            step.mode = Mode::Incident;
+        }
     }
-    drill::add_result(builder);
+}
+
+/// Adds the manual step that deletes the restored copy of the project after a drill.
+fn add_drill_cleanup(builder: &mut ProcedureBuilder<'_>) {
     let delete = builder
         .manual_step(StepKind::ProjectDelete, "Delete the project that this drill created")
         .note("Until you delete it, only read from it, because its webhooks call the real receivers.");

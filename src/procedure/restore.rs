@@ -9,8 +9,8 @@ use super::step::{RecoveryStep, RepeatPolicy};
 use super::step_id::StepKind;
 use super::waves;
 use crate::assess::{Estimate, region as times, restore};
-use crate::blueprint::{Blueprint, Postgres, PostgresRuntime};
-use crate::plan::Maker;
+use crate::blueprint::{Blueprint, Postgres, PostgresRuntime, Redis};
+use crate::plan::{Maker, RegionPlan};
 
 /// Whether a cluster can start from its backups without people.
 pub(crate) fn restores_itself(cluster: &Postgres) -> bool {
@@ -31,60 +31,81 @@ pub(super) fn clusters_to_restore<'a>(builder: &ProcedureBuilder<'a>, site: &Rec
         .collect()
 }
 
-/// Builds the stores that the surviving region lacks. The lost region is the model for what they need.
+/// Builds the datastores that the surviving region lacks, after the loss of the primary region.
+///
+/// A first step checks that the region can take the data. The first wave then creates the policies and Secrets that the
+/// pods need. After that, the PostgreSQL clusters are restored and the Redis datastores are started.
 pub(super) fn in_survivor(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite, site: &RecoverySite) {
-    let blueprint = builder.blueprint;
-    let clusters = clusters_to_restore(builder, site);
-    let Some(model) = builder
-        .plan
-        .regions
-        .first()
-        .filter(|home| home.region.name == lost.region)
-    else {
+    // The primary region is the first in the plan. It ran these datastores, so it is the model for what they need.
+    let Some(model) = builder.plan.regions.first() else {
         return;
     };
-    let is_absent = |store| {
-        blueprint
-            .region(&site.region)
-            .is_some_and(|here| restore::is_recreated(blueprint, store, here))
-    };
-    let stores: Vec<_> = blueprint.redis.iter().filter(|store| is_absent(store)).collect();
-    if clusters.is_empty() && stores.is_empty() {
+    let is_primary_lost = model.region.name == lost.region;
+    if !is_primary_lost {
         return;
     }
-    let empty = clusters
-        .iter()
-        .map(|cluster| waves::has_no_volumes(site, &builder.database(cluster, site).volume_selector()));
-    let ready = RecoveryStep::new(
-        StepKind::RestoreReady,
-        format!("Check that {} can take the restored data", site.region),
-    )
-    .at_site(site)
-    .after(
-        empty
-            .chain(waves::check_secrets(site, model, Maker::People))
-            .map(|check| check.required_in_dry_run()),
-    )
-    .after(waves::storage_classes(builder, site))
-    .superseded_by([StepKind::RestoreBase])
-    .cause("Create the Secrets that alone/README.md lists, with the passwords of the lost region.")
-    .cause(
-        "Old volumes would start with old data. Follow \"Start over, with the old volumes kept\" on the cluster's \
-         page in alone/.",
-    );
-    builder.add_step(RecoveryStep { strict: true, ..ready });
+
+    let clusters = clusters_to_restore(builder, site);
+    let redis_stores = redis_to_recreate(builder.blueprint, site);
+    if clusters.is_empty() && redis_stores.is_empty() {
+        return;
+    }
+
+    builder.add_step(readiness_step(builder, site, model, &clusters));
     builder.add_step(
         waves::base_wave(builder, StepKind::RestoreBase, site, model, RecoveryStage::Alone)
             .superseded_by([StepKind::PgClients]),
     );
+
     for cluster in clusters {
-        let here = builder.database(cluster, site);
-        add_source_step(builder, here);
-        builder.add_step(restore_step(builder, here).superseded_by([StepKind::PgClients]));
+        let database = builder.database(cluster, site);
+        add_source_step(builder, database);
+        builder.add_step(restore_step(builder, database).superseded_by([StepKind::PgClients]));
     }
-    for store in stores {
+    for store in redis_stores {
         waves::add_redis_steps(builder, site, store, RecoveryStage::Alone);
     }
+}
+
+/// The Redis datastores that a failover must create at a site, because their strategy keeps no standby there.
+fn redis_to_recreate<'a>(blueprint: &'a Blueprint, site: &RecoverySite) -> Vec<&'a Redis> {
+    let Some(region) = blueprint.region(&site.region) else {
+        return Vec::new();
+    };
+    blueprint
+        .redis
+        .iter()
+        .filter(|store| restore::is_recreated(blueprint, store, region))
+        .collect()
+}
+
+/// Fails at once if the surviving region lacks a Secret or a storage class, or has old PVCs of `clusters`. A cluster
+/// would start with the data on such a PVC instead of the backup.
+fn readiness_step(
+    builder: &ProcedureBuilder<'_>,
+    site: &RecoverySite,
+    model: &RegionPlan<'_>,
+    clusters: &[&Postgres],
+) -> RecoveryStep {
+    let no_old_pvcs = clusters
+        .iter()
+        .map(|cluster| waves::has_no_volumes(site, &builder.database(cluster, site).volume_selector()));
+    let secrets_exist = waves::check_secrets(site, model, Maker::People);
+
+    let title = format!("Check that {} can take the restored data", site.region);
+    let step = RecoveryStep::new(StepKind::RestoreReady, title)
+        .at_site(site)
+        // The region exists before the incident, so a dry run can find these faults in advance.
+        .after(no_old_pvcs.chain(secrets_exist).map(StepCheck::required_in_dry_run))
+        .after(waves::storage_classes(builder, site))
+        // A resumed run must not mistake the PVCs that the restore has created for old data.
+        .superseded_by([StepKind::RestoreBase])
+        .cause("Create the Secrets that alone/README.md lists, with the passwords of the lost region.")
+        .cause(
+            "Old volumes would start with old data. Follow \"Start over, with the old volumes kept\" on the cluster's \
+             page in alone/.",
+        );
+    RecoveryStep { strict: true, ..step }
 }
 
 /// The stage whose files restore a cluster at a site.

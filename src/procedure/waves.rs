@@ -7,7 +7,7 @@ use super::call::{CommandCall, Expect, StepCheck};
 use super::intent::RecoveryStage;
 use super::site::{RecoverySite, SiteRole, jsonpath_per_item};
 use super::step::{RecoveryStep, RepeatPolicy};
-use super::step_id::StepKind;
+use super::step_id::{StepId, StepKind};
 use crate::assess::constants::REDIS_RESTORE;
 use crate::assess::region as times;
 use crate::blueprint::{ItemRef, Postgres, Redis, names};
@@ -70,84 +70,94 @@ pub(crate) fn storage_classes(builder: &ProcedureBuilder<'_>, site: &RecoverySit
     })
 }
 
+/// Adds the step that starts an empty Redis datastore, and then the decision whether to restore a snapshot into it.
+/// On hosts, the start is a manual step.
 pub(crate) fn add_redis_steps(
     builder: &mut ProcedureBuilder<'_>,
     site: &RecoverySite,
     store: &Redis,
     stage: RecoveryStage,
 ) {
-    let several = builder.blueprint.redis.len() > 1;
-    let id = |kind: StepKind| {
-        if several {
-            kind.qualified(&store.name)
-        } else {
-            kind.into()
-        }
-    };
-    let page = format!("{}/{}/redis/{}/README.md", stage.name(), site.region, store.name);
+    let readme = format!("{}/{}/redis/{}/README.md", stage.name(), site.region, store.name);
+    let id = redis_step_id(builder, store, StepKind::RedisForm);
     let title = format!("Start Redis {} in {}", store.name, site.region);
-    if store.on_kubernetes() {
+    let start = if store.on_kubernetes() {
         let labels = format!("{}={}", names::INSTANCE, store.object());
-        // Of the store's Jobs, only the one that forms it has no CronJob as its owner.
-        let output = jsonpath_per_item("{.metadata.ownerReferences[*].name}succeeded={.status.succeeded}");
-        let formed = site.kubectl(&["get", "jobs", &site.selector(&labels), &output]);
-        let formed = formed.into_check(
+        builder
+            .with_apply(RecoveryStep::new(id, title), site, stage, Some(&labels))
+            .after([check_redis_formed(site, &labels)])
+            .with_estimate(times::pod_start_time(2))
+            .cause(format!("See {readme}."))
+    } else {
+        builder.manual_step(id, title).note(format!("Follow {readme}."))
+    };
+    builder.add_step(start);
+
+    if let Some(decision) = redis_restore_decision(builder, site, store, &readme) {
+        builder.add_step(decision);
+    }
+}
+
+/// The id of a Redis step. It names the datastore only if the blueprint has several.
+fn redis_step_id(builder: &ProcedureBuilder<'_>, store: &Redis, kind: StepKind) -> StepId {
+    if builder.blueprint.redis.len() > 1 {
+        kind.qualified(&store.name)
+    } else {
+        kind.into()
+    }
+}
+
+/// Checks that the Job which forms the datastore from its pods has succeeded.
+fn check_redis_formed(site: &RecoverySite, labels: &str) -> StepCheck {
+    // Each line starts with the name of the Job's owner. A CronJob owns all other Jobs of the datastore, so only this
+    // Job can print exactly "succeeded=1".
+    let output = jsonpath_per_item("{.metadata.ownerReferences[*].name}succeeded={.status.succeeded}");
+    site.kubectl(&["get", "jobs", &site.selector(labels), &output])
+        .into_check(
             Expect::Lists(vec!["succeeded=1".to_owned()]),
             "the job that forms the store has succeeded",
-        );
-        let step = builder.with_apply(
-            RecoveryStep::new(id(StepKind::RedisForm), title),
-            site,
-            stage,
-            Some(&labels),
-        );
-        builder.add_step(
-            step.after([formed.check_once()])
-                .with_estimate(times::pod_start_time(2))
-                .cause(format!("See {page}.")),
-        );
-    } else {
-        builder.add_step(
-            builder
-                .manual_step(id(StepKind::RedisForm), title)
-                .note(format!("Follow {page}.")),
-        );
-    }
-    let lost = builder
-        .intent
-        .lost
-        .as_deref()
-        .and_then(|name| builder.blueprint.region(name));
-    if let Some(backup) = store.spec.backup.as_ref()
-        && let Some(lost) = lost
-    {
-        let mut step = builder.manual_step(id(StepKind::RedisData), format!("Start Redis {} empty?", store.name));
-        step = step.note(format!(
-            "Approve to start it empty. Otherwise restore a snapshot first: {page}."
+        )
+        .check_once()
+}
+
+/// The manual step that either restores a snapshot of the lost region or accepts an empty datastore. There is nothing
+/// to decide if the datastore has no backups or no region is lost.
+fn redis_restore_decision(
+    builder: &ProcedureBuilder<'_>,
+    site: &RecoverySite,
+    store: &Redis,
+    readme: &str,
+) -> Option<RecoveryStep> {
+    let blueprint = builder.blueprint;
+    let backup = store.spec.backup.as_ref()?;
+    let lost = blueprint.region(builder.intent.lost.as_deref()?)?;
+
+    let id = redis_step_id(builder, store, StepKind::RedisData);
+    let mut step = builder
+        .manual_step(id, format!("Start Redis {} empty?", store.name))
+        .note(format!(
+            "Approve to start it empty. Otherwise restore a snapshot first: {readme}."
         ));
-        for name in backup.to.iter().map(|to| to.parts().1) {
-            let path = builder
-                .blueprint
-                .spec
-                .backup
-                .get(name)
-                .map(|to| store.snapshots(&site.system, lost, to));
-            step.notes.extend(
-                path.map(|path| format!("The snapshots are in the store {name} or its replica, under {path}.")),
-            );
+    for reference in &backup.to {
+        let (_, name) = reference.parts();
+        if let Some(backup_store) = blueprint.spec.backup.get(name) {
+            let path = store.snapshots(&site.system, lost, backup_store);
+            step = step.note(format!(
+                "The snapshots are in the store {name} or its replica, under {path}."
+            ));
         }
-        if builder.intent.to.is_none() || site.part == SiteRole::Primary {
-            step = step.with_estimate(
-                REDIS_RESTORE
-                    .to_term(builder.blueprint, &ItemRef::Redis(&store.name).to_string())
-                    .into(),
-            );
-        }
-        builder.add_step(RecoveryStep {
-            again: RepeatPolicy::Once,
-            ..step
-        });
     }
+
+    // The restore adds to the outage only in the region that takes over, and not in a region built beside a survivor.
+    let takes_over = builder.intent.to.is_none() || site.part == SiteRole::Primary;
+    if takes_over {
+        let restore_time = REDIS_RESTORE.to_term(blueprint, &ItemRef::Redis(&store.name).to_string());
+        step = step.with_estimate(restore_time.into());
+    }
+    Some(RecoveryStep {
+        again: RepeatPolicy::Once,
+        ..step
+    })
 }
 
 /// The first wave: everything that starts no pod of a store or service.

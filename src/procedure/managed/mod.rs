@@ -3,6 +3,7 @@
 pub(crate) mod commands;
 
 use super::builder::ProcedureBuilder;
+use super::call::CommandCall;
 use super::database::SiteDatabase;
 use super::site::{RecoverySite, SiteRole};
 use super::step::{Mark, RecoveryStep, RepeatPolicy};
@@ -11,6 +12,7 @@ use crate::assess::backup_replica::BackupReplica;
 use crate::assess::{Estimate, constants};
 use crate::blueprint::vendor::{self, ManagedStore, StoreSpec, Vendor};
 use crate::blueprint::{ItemRef, Need, NeedTarget, Postgres, PostgresRole};
+use commands::ManagedPromotion;
 
 fn store_title(store: &ManagedStore<'_>, site: &RecoverySite) -> String {
     let engine = if matches!(store.engine, StoreSpec::Postgres(_)) {
@@ -104,47 +106,100 @@ pub(super) fn first_promotion(builder: &ProcedureBuilder<'_>) -> Option<StepId> 
         .map(|cluster| builder.database(cluster, &site).step_id(StepKind::PgPromote))
 }
 
+/// Adds the steps that make a provider's datastore writable at `site`.
+///
+/// A planned move first stops the writes, so that the promotion loses none. hagen runs the promotion if it knows the
+/// provider's command and the instance; otherwise the promotion is a manual step. After its own promotion, hagen adds
+/// non-blocking manual steps for what the provider leaves undone.
 fn add_promotion(
     builder: &mut ProcedureBuilder<'_>,
     store: &ManagedStore<'_>,
     site: &RecoverySite,
-    drain: StepId,
-    id: StepId,
+    stop_writes_id: StepId,
+    promotion_id: StepId,
 ) {
     let blueprint = builder.blueprint;
     let is_planned = builder.intent.lost.is_none();
-    let region = blueprint.region(&site.region).filter(|region| store.in_region(region));
-    // Without `instance`, the identifier is only hagen's guess.
-    let known = region.filter(|_| store.instance().is_some());
-    let promotion = known.and_then(|region| commands::plan_promotion(blueprint, store, region, is_planned));
-    // The outage begins with the first promotion, because the services keep the former address until they are moved.
-    let has_stopped = builder.steps.iter().any(|step| step.mark == Some(Mark::Stops));
-    if is_planned && region.is_some() && (!has_stopped || promotion.as_ref().is_some_and(|it| !it.reverses_replication))
-    {
-        let step = builder.manual_step(drain, format!("Stop the writes to {}", store.item_ref()));
-        let step = step
-            .note("Stop the services that write, in every region. Then wait until the copy has replayed everything.");
-        builder.add_step(step.note(runbook_hint(store)).with_mark(Mark::Stops));
-    }
-    let Some(promotion) = promotion else {
-        let what = match region {
-            Some(_) if is_planned => "Stop the writes, wait until this copy has them all, and promote it.",
-            Some(_) => "Promote this copy.",
-            None => {
-                "This region has no copy. Restore a backup that is stored outside the old primary region, and write \
-                 the new address into the blueprint."
-            }
-        };
-        let step = builder
-            .manual_step(id, format!("Make {} the primary", store_title(store, site)))
-            .note(what)
-            .note(runbook_hint(store));
-        return builder.add_step(RecoveryStep {
-            again: RepeatPolicy::Once,
-            irreversible: true,
-            ..step.with_mark(Mark::Writes)
-        });
+    let Some(region) = blueprint.region(&site.region).filter(|region| store.in_region(region)) else {
+        let instruction = "This region has no copy. Restore a backup that is stored outside the old primary region, \
+                           and write the new address into the blueprint.";
+        add_manual_promotion(builder, store, site, promotion_id, instruction);
+        return;
     };
+
+    // Without `instance` in the blueprint, hagen could only guess the identifier of the instance to promote.
+    let promotion = if store.instance().is_some() {
+        commands::plan_promotion(blueprint, store, region, is_planned)
+    } else {
+        None
+    };
+
+    // Even if the provider demotes the old primary, the outage begins with the first promotion, because the services
+    // keep the former address until they are moved. A later datastore needs its own stop only if hagen's command leaves
+    // the old primary writable.
+    let outage_has_begun = builder.steps.iter().any(|step| step.mark == Some(Mark::Stops));
+    let leaves_old_primary = promotion
+        .as_ref()
+        .is_some_and(|promotion| !promotion.reverses_replication);
+    if is_planned && (!outage_has_begun || leaves_old_primary) {
+        add_stop_writes_step(builder, store, stop_writes_id);
+    }
+
+    let Some(mut promotion) = promotion else {
+        let instruction = if is_planned {
+            "Stop the writes, wait until this copy has them all, and promote it."
+        } else {
+            "Promote this copy."
+        };
+        add_manual_promotion(builder, store, site, promotion_id, instruction);
+        return;
+    };
+    let follow_up = promotion.follow_up.take();
+    add_automated_promotion(builder, store, site, promotion_id, promotion);
+
+    if let Some(call) = follow_up {
+        add_protection_step(builder, store, site, &call);
+    }
+    if is_planned && leaves_old_primary {
+        add_demotion_step(builder, store);
+    }
+}
+
+/// Adds the manual step that stops the writers and waits until the replica has caught up.
+fn add_stop_writes_step(builder: &mut ProcedureBuilder<'_>, store: &ManagedStore<'_>, id: StepId) {
+    let step = builder
+        .manual_step(id, format!("Stop the writes to {}", store.item_ref()))
+        .note("Stop the services that write, in every region. Then wait until the copy has replayed everything.");
+    builder.add_step(step.note(runbook_hint(store)).with_mark(Mark::Stops));
+}
+
+/// Adds the irreversible step in which the on-call engineer makes the datastore writable, as `instruction` says.
+fn add_manual_promotion(
+    builder: &mut ProcedureBuilder<'_>,
+    store: &ManagedStore<'_>,
+    site: &RecoverySite,
+    id: StepId,
+    instruction: &str,
+) {
+    let step = builder
+        .manual_step(id, format!("Make {} the primary", store_title(store, site)))
+        .note(instruction)
+        .note(runbook_hint(store));
+    builder.add_step(RecoveryStep {
+        again: RepeatPolicy::Once,
+        irreversible: true,
+        ..step.with_mark(Mark::Writes)
+    });
+}
+
+/// Adds the irreversible step that runs the provider's command. Its duration is unknown unless the blueprint sets it.
+fn add_automated_promotion(
+    builder: &mut ProcedureBuilder<'_>,
+    store: &ManagedStore<'_>,
+    site: &RecoverySite,
+    id: StepId,
+    promotion: ManagedPromotion,
+) {
     let step = RecoveryStep::new(id, format!("Promote {}", store_title(store, site)));
     let expected = Estimate::from_field(None, &constants::override_path(&step.constant_key()));
     let mut step = step
@@ -152,11 +207,15 @@ fn add_promotion(
         .with_command(promotion.call)
         .after(promotion.after)
         .with_estimate(expected);
-    if !is_planned || !promotion.reverses_replication {
+
+    let is_planned = builder.intent.lost.is_none();
+    let is_switchover = is_planned && promotion.reverses_replication;
+    if !is_switchover {
         step = step.note(
             "hagen cannot stop the old primary. If its region returns, keep the services there from writing to it.",
         );
     }
+
     if let Some((advice, call)) = promotion.otherwise {
         step = step.cause_with_command(advice, call);
     }
@@ -170,31 +229,39 @@ fn add_promotion(
         irreversible: true,
         ..step.with_mark(Mark::Writes)
     });
-    if let Some(call) = promotion.follow_up {
-        let step = builder.manual_step(
-            StepKind::Complete.qualified(store.object_name()),
-            format!("Turn on backups and a standby for {}", store_title(store, site)),
-        );
-        let why =
-            "A promoted replica has no backups and no standby. Turning them on restarts it, so choose the moment.";
-        builder.add_step(
-            step.note(why)
-                .note(format!("Run: {}", commands::display_command(&call)))
-                .non_blocking(),
-        );
-    }
-    if is_planned && !promotion.reverses_replication {
-        let home = &blueprint.primary().name;
-        let step = builder.manual_step(
-            StepKind::Copy.qualified(store.object_name()),
-            format!("Make {} in {home} a replica", store.item_ref()),
-        );
-        builder.add_step(
-            step.note("The old primary still takes writes, and does not replicate from the new one.")
-                .note(runbook_hint(store))
-                .non_blocking(),
-        );
-    }
+}
+
+/// Adds the step that gives a promoted replica backups and a standby. It is manual because `call` causes a restart.
+fn add_protection_step(
+    builder: &mut ProcedureBuilder<'_>,
+    store: &ManagedStore<'_>,
+    site: &RecoverySite,
+    call: &CommandCall,
+) {
+    let step = builder.manual_step(
+        StepKind::Complete.qualified(store.object_name()),
+        format!("Turn on backups and a standby for {}", store_title(store, site)),
+    );
+    let why = "A promoted replica has no backups and no standby. Turning them on restarts it, so choose the moment.";
+    builder.add_step(
+        step.note(why)
+            .note(format!("Run: {}", commands::display_command(call)))
+            .non_blocking(),
+    );
+}
+
+/// Adds the manual step that turns the old primary, which still accepts writes, into a replica of the new primary.
+fn add_demotion_step(builder: &mut ProcedureBuilder<'_>, store: &ManagedStore<'_>) {
+    let old_region = &builder.blueprint.primary().name;
+    let step = builder.manual_step(
+        StepKind::Copy.qualified(store.object_name()),
+        format!("Make {} in {old_region} a replica", store.item_ref()),
+    );
+    builder.add_step(
+        step.note("The old primary still takes writes, and does not replicate from the new one.")
+            .note(runbook_hint(store))
+            .non_blocking(),
+    );
 }
 
 /// Adds what Redis and the brokers need when a secondary region becomes the primary one.
