@@ -14,6 +14,9 @@ use crate::plan::connections::Connection;
 use crate::plan::workloads::ResourceRequest;
 
 /// An amount that grows with the load: `each` × ⌈load × `base` / `per`⌉, with the second factor kept `within` bounds.
+///
+/// For example, a service receives 1000 requests a minute, and each pod handles 300 and opens 10 connections. At twice
+/// the load, the service needs ⌈2 × 1000 / 300⌉ = 7 pods, which open 70 connections.
 struct DemandTerm {
     base: u64,
     per: u64,
@@ -123,9 +126,21 @@ impl Demand {
     fn at_load(&self, load: Load) -> CountRange {
         self.fixed + self.terms.iter().map(|term| term.at_load(load)).sum()
     }
+
+    /// The highest multiple of the declared load at which the demand is not yet too high, in steps of 0.01. It is
+    /// `None` if the demand is not too high even at `Load::MOST`, and 0 if it is too high at every load.
+    fn highest_factor(&self, is_too_high: impl Fn(CountRange) -> bool) -> Option<f64> {
+        if !is_too_high(self.at_load(Load::MOST)) {
+            return None;
+        }
+
+        // A binary search is valid because the demand never falls as the load rises.
+        let is_next_too_high = |hundredths| is_too_high(self.at_load(Load(hundredths + 1)));
+        Some(bisect_first(Load::MOST.0, is_next_too_high) as f64 / 100.0)
+    }
 }
 
-/// A limit before it is judged.
+/// The capacity of a limited resource, before it is compared with the demand.
 struct Supply<'a> {
     name: String,
     region: Option<&'a str>,
@@ -135,69 +150,81 @@ struct Supply<'a> {
 }
 
 impl Supply<'_> {
+    /// Decides whether the capacity covers the demand at `load`, and then up to which load it does.
+    ///
+    /// Both are ranges, because the placement of pods may be unknown and fields may be missing. The limit passes only
+    /// if it does so in the worst case, and fails only if it does so in the best case. Between the two, the outcome is
+    /// `Unknown` if a field is missing, and otherwise `MayFail`.
+    ///
+    /// For example, a service needs ⌈load × 1000 / 300⌉ pods, and 6 to 8 can run. At twice the load it needs 7, so it
+    /// may fail. The load factor is 6 × 300 / 1000 = 1.8 in the worst case and 8 × 300 / 1000 = 2.4 in the best.
     fn check_demand(self, demand: &Demand, load: Load) -> Limit {
-        let Self {
-            name,
-            region,
-            field,
-            unit,
-            available,
-        } = self;
-        let mut missing: Vec<String> = demand.missing.iter().cloned().collect();
         let needed = demand.at_load(load);
-        let has = available.span().unwrap_or(DemandTerm::OPEN);
-        let known = match missing.first() {
+        let capacity = self.available.span().unwrap_or(DemandTerm::OPEN);
+        let mut missing: Vec<String> = demand.missing.iter().cloned().collect();
+        if self.available.span().is_none() {
+            missing.insert(0, self.field.clone());
+        }
+
+        let outcome = if needed.most <= capacity.least {
+            Survival::Holds
+        } else if needed.least > capacity.most {
+            Survival::Fails
+        } else if missing.is_empty() {
+            Survival::MayFail
+        } else {
+            Survival::Unknown
+        };
+
+        // If even the worst case never exceeds the capacity, the missing fields cannot change the answer, so the user
+        // is not asked for them.
+        let worst_factor = demand.highest_factor(|needed| needed.most > capacity.least);
+        let best_factor = demand.highest_factor(|needed| needed.least > capacity.most);
+        if worst_factor.is_none() {
+            missing.clear();
+        }
+        let factor = self.explain_factor(demand, worst_factor, best_factor, &missing);
+
+        // `u64::MAX` stands for "no upper bound" and must not be printed as a number.
+        let needed = match demand.missing.first() {
             Some(field) if needed.most == u64::MAX => Count::missing(field),
             _ => Count::from_span(needed, &demand.formula),
         };
-        if available.span().is_none() {
-            missing.insert(0, field.clone());
-        }
-        let outcome = match (needed.most <= has.least, needed.least <= has.most) {
-            (true, _) => Survival::Holds,
-            (false, false) => Survival::Fails,
-            _ if missing.is_empty() => Survival::MayFail,
-            _ => Survival::Unknown,
-        };
-        // The highest load that still holds.
-        let last = |breaks: &dyn Fn(CountRange) -> bool| {
-            let search = || bisect_first(Load::MOST.0, |load| breaks(demand.at_load(Load(load + 1)))) as f64 / 100.0;
-            breaks(demand.at_load(Load::MOST)).then(search)
-        };
-        let least = last(&|span| span.most > has.least);
-        let most = last(&|span| span.least > has.most);
-        if least.is_none() {
-            missing.clear();
-        }
-        let formula = format!("{} ≤ {}", demand.formula, available.source);
-        let factor = match missing.first() {
-            Some(field) if most.is_none() => Factor {
-                least: None,
-                most,
-                source: Count::missing(field).source,
-            },
-            _ if least.is_none() => Factor {
-                least,
-                most,
-                source: format!("{formula}, even at replicas.max"),
-            },
-            _ => Factor {
-                least,
-                most,
-                source: formula,
-            },
-        };
         Limit {
-            name,
-            region: region.map(str::to_owned),
-            field,
+            name: self.name,
+            region: self.region.map(str::to_owned),
+            field: self.field,
             outcome,
             before: outcome,
-            unit,
-            needed: known,
-            available,
+            unit: self.unit,
+            needed,
+            available: self.available,
             factor,
             missing,
+        }
+    }
+
+    /// Adds the formula to the load factors of the worst and the best case. If the best case never exceeds the capacity
+    /// and a field is missing, the factor is unknown and names that field instead.
+    fn explain_factor(&self, demand: &Demand, worst: Option<f64>, best: Option<f64>, missing: &[String]) -> Factor {
+        if best.is_none()
+            && let Some(field) = missing.first()
+        {
+            return Factor {
+                least: None,
+                most: None,
+                source: Count::missing(field).source,
+            };
+        }
+
+        let mut source = format!("{} ≤ {}", demand.formula, self.available.source);
+        if worst.is_none() {
+            source += ", even at replicas.max";
+        }
+        Factor {
+            least: worst,
+            most: best,
+            source,
         }
     }
 }

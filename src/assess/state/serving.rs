@@ -3,65 +3,104 @@
 use std::collections::BTreeMap;
 
 use super::model::{Serving, Survival};
+use super::scheduler::SchedulingOutcome;
 use super::site::{DamagedRegion, expected_pods};
 use super::stores;
 use crate::assess::callers::CallGraph;
 use crate::blueprint::raw::ReadFrom;
 use crate::blueprint::{ItemRef, Need, NeedTarget, Postgres, Region};
+use crate::plan::workloads::ScheduledWorkload;
 use crate::plan::{Kind, Plan, calls};
 
 /// The items of one region, by name.
 pub(super) type ServingByName = BTreeMap<String, Serving>;
 
-/// The data stores, proxies and services of a region that is not lost, each as if all that it calls were there.
+/// Whether each datastore, proxy and service of a surviving region serves, provided that its dependencies do.
+///
+/// Each item is first evaluated by its own pods or hosts. A service is then degraded if its route to a dependency is
+/// broken within the region. That step comes last because it reads the states of the mesh and the datastores.
+/// `spread_to_callers` adds the failures of the dependencies themselves.
 pub(super) fn own_states(site: &DamagedRegion<'_>) -> ServingByName {
-    let mut all = stores::store_states(site);
-    for (workload, scheduling) in site
-        .workload_outcomes()
-        .filter(|(it, _)| matches!(it.component.id.kind, Kind::Service | Kind::Proxy))
-    {
-        let name = workload.component.origin.to_string();
-        let loses_all = workload.profile.places.is_some() && scheduling.left.most == 0;
-        let outcome = match Survival::from_count(expected_pods(&site.schedule, workload, scheduling), 1) {
-            // The placement is known, so only a need of the replacements is in doubt.
-            Survival::MayFail if loses_all => Survival::Unknown,
-            outcome => outcome,
-        };
-        let mut because = scheduling.running.describe_running(workload.pods, "pod");
-        if outcome != Survival::Holds {
-            let why = match site.schedule.nodes {
-                None => "is not set, so the replacements may not fit",
-                Some(_) if scheduling.evictable => "has too little room, and pods of a higher tier go first",
-                Some(_) => "has too little room",
-            };
-            let why = site
-                .shortage_reason(workload, scheduling)
-                .unwrap_or(format!("{} {why}", site.nodes_field()));
-            because = if loses_all { why } else { format!("{because}: {why}") };
-        } else if loses_all {
-            "it loses every pod, and Kubernetes then starts new ones".clone_into(&mut because);
-        } else if scheduling.left.least == 0 {
-            "it may lose every pod, and Kubernetes then starts new ones".clone_into(&mut because);
+    let mut states = stores::store_states(site);
+    for (workload, scheduling) in site.workload_outcomes() {
+        if matches!(workload.component.id.kind, Kind::Service | Kind::Proxy) {
+            states.push(workload_state(site, workload, scheduling));
         }
-        all.push(Serving::new(name, outcome, because));
     }
-    let elsewhere = site
-        .blueprint
-        .services
-        .iter()
-        .filter(|service| !service.on_kubernetes());
-    all.extend(elsewhere.map(|service| Serving::placed_by_others(ItemRef::Service(&service.name).to_string())));
-    let mut items: ServingByName = all.into_iter().map(|item| (item.name.clone(), item)).collect();
     for service in &site.blueprint.services {
+        if !service.on_kubernetes() {
+            states.push(Serving::placed_by_others(ItemRef::Service(&service.name).to_string()));
+        }
+    }
+
+    let mut items: ServingByName = states.into_iter().map(|item| (item.name.clone(), item)).collect();
+    degrade_by_links(site, &mut items);
+    items
+}
+
+/// A service or proxy serves if at least one of its pods runs after rescheduling.
+fn workload_state(
+    site: &DamagedRegion<'_>,
+    workload: &ScheduledWorkload<'_>,
+    scheduling: &SchedulingOutcome,
+) -> Serving {
+    let loses_every_pod = workload.profile.places.is_some() && scheduling.left.most == 0;
+    let outcome = match Survival::from_count(expected_pods(&site.schedule, workload, scheduling), 1) {
+        // `MayFail` would say that the outcome depends on where the pods run. That is known here, and the only doubt
+        // is whether their replacements can start.
+        Survival::MayFail if loses_every_pod => Survival::Unknown,
+        outcome => outcome,
+    };
+
+    let running = scheduling.running.describe_running(workload.pods, "pod");
+    let because = if outcome != Survival::Holds {
+        let why = missing_pods_reason(site, workload, scheduling);
+        if loses_every_pod {
+            why
+        } else {
+            format!("{running}: {why}")
+        }
+    } else if loses_every_pod {
+        "it loses every pod, and Kubernetes then starts new ones".to_owned()
+    } else if scheduling.left.least == 0 {
+        "it may lose every pod, and Kubernetes then starts new ones".to_owned()
+    } else {
+        running
+    };
+    Serving::new(workload.component.origin.to_string(), outcome, because)
+}
+
+/// Why a workload may have no pod: a specific obstacle such as a lost volume, or else the capacity of the nodes.
+fn missing_pods_reason(
+    site: &DamagedRegion<'_>,
+    workload: &ScheduledWorkload<'_>,
+    scheduling: &SchedulingOutcome,
+) -> String {
+    if let Some(reason) = site.shortage_reason(workload, scheduling) {
+        return reason;
+    }
+
+    let why = match site.schedule.nodes {
+        None => "is not set, so the replacements may not fit",
+        Some(_) if scheduling.evictable => "has too little room, and pods of a higher tier go first",
+        Some(_) => "has too little room",
+    };
+    format!("{} {why}", site.nodes_field())
+}
+
+/// Degrades each service to the state of the weakest link on the routes to its dependencies.
+fn degrade_by_links(site: &DamagedRegion<'_>, items: &mut ServingByName) {
+    for service in &site.blueprint.services {
+        // If a dependency with a fallback is unreachable, the service calls the fallback instead.
         let needs = service.needs.iter().filter(|need| need.spec.fallback.is_none());
-        let link = needs.filter_map(|need| weakest_link(site, &items, need)).max();
-        if let Some((outcome, what)) = link.filter(|(outcome, _)| *outcome > Survival::Holds)
+        let weakest = needs.filter_map(|need| weakest_link(site, items, need)).max();
+        if let Some((outcome, link)) = weakest
+            && outcome > Survival::Holds
             && let Some(item) = items.get_mut(&ItemRef::Service(&service.name).to_string())
         {
-            item.degrade_to(outcome, format!("it needs {what}"));
+            item.degrade_to(outcome, format!("it needs {link}"));
         }
     }
-    items
 }
 
 /// Passes each failure on to the callers. Those of PostgreSQL need the `writers`, wherever they run.
@@ -105,7 +144,7 @@ pub(crate) fn reads_copy(site: &DamagedRegion<'_>, need: &Need) -> bool {
     !region.is_primary() && need.spec.read == Some(ReadFrom::Local) && has_copy()
 }
 
-/// The weakest of the parts that a call passes in its own region: the mesh, a pool, a copy for reads.
+/// The state and name of the weakest part that a call passes in its own region: the mesh, a pool or a read replica.
 fn weakest_link(site: &DamagedRegion<'_>, items: &ServingByName, need: &Need) -> Option<(Survival, String)> {
     let here = |name: &str| Some((items.get(name)?.outcome, name.to_owned()));
     if need.target != NeedTarget::Postgres {

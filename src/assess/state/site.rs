@@ -193,6 +193,10 @@ impl<'a> DamagedRegion<'a> {
         }
     }
 
+    /// The pod counts of a workload before the losses, right after them and after rescheduling, each with its source.
+    ///
+    /// The headroom is the number of evictions that the disruption budget still allows (X-K8-10). For example, 6 pods
+    /// with `maxUnavailable: 2` must keep 4 running. If 5 run, the headroom is 5 − (6 − 2) = 1.
     fn pod_replicas(&self, workload: &ScheduledWorkload<'_>, outcome: &SchedulingOutcome, load: Load) -> Replicas {
         let ScheduledWorkload {
             component,
@@ -200,78 +204,114 @@ impl<'a> DamagedRegion<'a> {
             budget,
             ..
         } = workload;
-        let nodes = self.nodes_field();
-        let mut name = component.origin.to_string();
-        if component.id.kind == Kind::RedisNode {
-            let earlier = self
-                .workloads
-                .iter()
-                .take_while(|entry| entry.component.id != component.id);
-            name = format!(
-                "{name} shard {}",
-                earlier
-                    .filter(|entry| entry.component.origin == component.origin)
-                    .count()
-            );
-        }
-        let spread = match workload.zones {
-            _ if workload.profile.places.is_some() => "the places of its ready pods",
-            Zones::Even => "a hard zone spread (X-K8-12)",
-            Zones::Any if workload.profile.subset.is_some() || workload.profile.common_domain().is_some() => {
-                "its selectors and volumes decide where the pods run (X-K8-15)"
-            }
-            Zones::Any => "spread.zone is not hard (X-K8-12)",
-            Zones::Bound => "no zone has more than its share of the members (X-K8-12)",
-            Zones::Pinned(_) => "each node is bound to its zone (X-RD-5)",
+        let running_source = self.running_source(workload, outcome);
+        let unplaced = if self.is_undetermined(workload, outcome) {
+            Count::missing(&self.nodes_field())
+        } else {
+            Count::from_span(CountRange::exact(*pods) - outcome.running, &running_source)
         };
-        let open = self.is_undetermined(workload, outcome);
-        let placed = match (workload.is_rescheduled(), outcome.evictable) {
-            _ if open => format!("{nodes} is not set, so the replacements may or may not fit"),
-            (_, true) => format!("pods of a higher tier may evict them from {nodes} (X-K8-13)"),
-            _ if outcome.left.least == *pods => "no pod is lost".to_owned(),
-            (true, _) if workload.profile.places.as_ref().is_some_and(|it| it.has_nodes) => {
-                "the nodes that are left take the replacements".to_owned()
-            }
-            (true, _) => format!("the pods' requests, compared with {nodes} (X-K8-13)"),
-            (false, _) => "pods with volumes do not move (F-K8-12)".to_owned(),
-        };
-        let placed = self.shortage_reason(workload, outcome).unwrap_or(placed);
-        let unplaced = Count::from_span(CountRange::exact(*pods) - outcome.running, &placed);
         let headroom = outcome.running - CountRange::exact(pods.saturating_sub(*budget));
-        let service = self
-            .blueprint
-            .service(component.item())
-            .filter(|_| component.id.kind == Kind::Service);
-        let capacity = service.and_then(|service| {
-            let Some(own) = service.spec.load else {
-                return Some(Count::missing(&format!("{name}.load")));
-            };
-            let carried = outcome.left * own.per_pod.per_minute() * 10_000;
-            let base_load = own.base.per_minute();
-            let percent = CountRange::new(
-                carried.least.checked_div(base_load)? / load.0,
-                carried.most / base_load / load.0,
-            );
-            Some(Count::from_span(
-                percent,
-                format!("left × {} / ({load} {}), from {name}.load", own.per_pod, own.base),
-            ))
-        });
+
         Replicas {
+            name: self.workload_name(component),
             object: Some(component.id.name.clone()),
             before: Count::from_span(
                 CountRange::exact(*pods),
                 format!("the pods of {} under the declared load", component.origin),
             ),
-            left: Count::from_span(outcome.left, spread),
-            unplaced: Some(if open { Count::missing(&nodes) } else { unplaced }),
-            running: Count::from_span(outcome.running, placed),
+            left: Count::from_span(outcome.left, survivors_source(workload)),
+            unplaced: Some(unplaced),
+            running: Count::from_span(outcome.running, running_source),
             headroom: Some(Count::from_span(
                 headroom,
                 format!("running − ({pods} − maxUnavailable {budget}) (X-K8-10)"),
             )),
-            capacity,
-            name,
+            capacity: self.capacity_percent(component, outcome.left, load),
         }
+    }
+
+    /// The blueprint field of a workload. The shards of a Redis datastore share a field, so they are numbered from 0.
+    fn workload_name(&self, component: &Component) -> String {
+        let name = component.origin.to_string();
+        if component.id.kind != Kind::RedisNode {
+            return name;
+        }
+
+        let shard = self
+            .workloads
+            .iter()
+            .take_while(|workload| workload.component.id != component.id)
+            .filter(|workload| workload.component.origin == component.origin)
+            .count();
+        format!("{name} shard {shard}")
+    }
+
+    /// Explains the number of pods that run after rescheduling.
+    fn running_source(&self, workload: &ScheduledWorkload<'_>, outcome: &SchedulingOutcome) -> String {
+        if let Some(reason) = self.shortage_reason(workload, outcome) {
+            return reason;
+        }
+
+        let nodes = self.nodes_field();
+        let knows_nodes = workload.profile.places.as_ref().is_some_and(|places| places.has_nodes);
+        if self.is_undetermined(workload, outcome) {
+            format!("{nodes} is not set, so the replacements may or may not fit")
+        } else if outcome.evictable {
+            // This precedes "no pod is lost", because preemption can also evict pods that the losses have spared.
+            format!("pods of a higher tier may evict them from {nodes} (X-K8-13)")
+        } else if outcome.left.least == workload.pods {
+            "no pod is lost".to_owned()
+        } else if !workload.is_rescheduled() {
+            "pods with volumes do not move (F-K8-12)".to_owned()
+        } else if knows_nodes {
+            "the nodes that are left take the replacements".to_owned()
+        } else {
+            format!("the pods' requests, compared with {nodes} (X-K8-13)")
+        }
+    }
+
+    /// The percentage of the load that the surviving pods of a service can carry, rounded down. It is `None` for other
+    /// workloads and for a base load of zero.
+    ///
+    /// For example, 4 pods survive and each handles 300 requests a minute. At twice a base load of 1000 requests a
+    /// minute, they carry 4 × 300 / (2 × 1000) = 60 %.
+    fn capacity_percent(&self, component: &Component, survivors: CountRange, load: Load) -> Option<Count> {
+        if component.id.kind != Kind::Service {
+            return None;
+        }
+        let field = format!("{}.load", component.origin);
+        let Some(declared) = self.blueprint.service(component.item())?.spec.load else {
+            return Some(Count::missing(&field));
+        };
+        let base_load = declared.base.per_minute();
+        if base_load == 0 {
+            return None;
+        }
+
+        // One factor of 100 makes a percentage, and the other cancels the hundredths in which `Load` counts.
+        let carried = survivors * declared.per_pod.per_minute() * (100 * 100);
+        let percent = CountRange::new(carried.least / base_load / load.0, carried.most / base_load / load.0);
+        Some(Count::from_span(
+            percent,
+            format!("left × {} / ({load} {}), from {field}", declared.per_pod, declared.base),
+        ))
+    }
+}
+
+/// Explains the number of pods that survive the losses, by naming what decides where they run.
+fn survivors_source(workload: &ScheduledWorkload<'_>) -> &'static str {
+    let profile = &workload.profile;
+    if profile.places.is_some() {
+        return "the places of its ready pods";
+    }
+
+    match workload.zones {
+        Zones::Even => "a hard zone spread (X-K8-12)",
+        Zones::Any if profile.subset.is_some() || profile.common_domain().is_some() => {
+            "its selectors and volumes decide where the pods run (X-K8-15)"
+        }
+        Zones::Any => "spread.zone is not hard (X-K8-12)",
+        Zones::Bound => "no zone has more than its share of the members (X-K8-12)",
+        Zones::Pinned(_) => "each node is bound to its zone (X-RD-5)",
     }
 }
