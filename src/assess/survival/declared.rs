@@ -212,66 +212,85 @@ impl CopySearch<'_> {
         }
     }
 
-    fn backup_requirement(&self, subject: &str, at: &Path, backup: &DeclaredBackup) -> Requirement {
+    /// Whether a backup can still be restored after the fault. `subject` names the backup in messages, and `path` is
+    /// its field in the blueprint.
+    ///
+    /// Defects that rule out the backup for every fault come first, so that a safe location cannot hide them. After
+    /// that, the retention decides for corruption, and the location or isolation decides for the other faults.
+    fn backup_requirement(&self, subject: &str, path: &Path, backup: &DeclaredBackup) -> Requirement {
         if let Some(why) = &backup.unusable {
-            let fix = format!("repair it, and remove `{at}.unusable`");
-            return Backup.lost(&at.key("unusable"), format!("{subject} cannot be used: {why}"), fix);
+            let fix = format!("repair it, and remove `{path}.unusable`");
+            return Backup.lost(&path.key("unusable"), format!("{subject} cannot be used: {why}"), fix);
         }
-        if let Some((kept, age)) = backup.retention.zip(backup.max_age).filter(|(kept, age)| kept < age) {
-            let reason = format!("{subject} expires after {kept:#}, but the next copy may take {age:#}");
-            return Backup.lost(
-                &at.key("retention"),
-                reason,
-                format!("keep each copy for longer than {age:#}"),
-            );
+
+        // If a backup expires before the next is complete, the fault may strike while none exists. For example, a
+        // weekly backup that is kept for 3 days leaves 4 days without a backup.
+        if let Some(retention) = backup.retention
+            && let Some(max_age) = backup.max_age
+            && retention < max_age
+        {
+            let reason = format!("{subject} expires after {retention:#}, but the next copy may take {max_age:#}");
+            let fix = format!("keep each copy for longer than {max_age:#}");
+            return Backup.lost(&path.key("retention"), reason, fix);
         }
-        let is_local = backup.in_cluster || backup.claim.is_some();
-        let (survives, place, field, fix) = match self.fault {
+
+        let is_location_unknown = backup.unlocated && backup.region.is_none();
+        match self.fault {
+            // Corruption destroys no location, so an unknown location does not matter for it.
             VolumeFault::Corruption => {
-                let decision = self
-                    .blueprint
-                    .spec
-                    .operations
-                    .decision
-                    .restore
-                    .unwrap_or(Duration::from_secs(0));
-                return retention_requirement(self.blueprint, &at.key("retention"), backup.retention, decision);
+                let decision = &self.blueprint.spec.operations.decision;
+                let decision_time = decision.restore.unwrap_or(Duration::from_secs(0));
+                retention_requirement(self.blueprint, &path.key("retention"), backup.retention, decision_time)
             }
-            _ if backup.unlocated && backup.region.is_none() => return unlocated_backup(subject, at),
-            VolumeFault::Node => return self.volume_requirement(subject, at, backup, VolumeScope::Node),
-            VolumeFault::Zone => return self.volume_requirement(subject, at, backup, VolumeScope::Zone),
-            VolumeFault::Regions(lost) => {
-                let location = self.store.vendor().map(|vendor| vendor.offer().backup_location);
-                let is_home = is_local || location == Some(BackupLocation::StoreRegion);
-                let claim = backup
-                    .claim
-                    .as_deref()
-                    .and_then(|name| self.blueprint.extensions().claims.get(name));
-                let survives = match &backup.region {
-                    Some(region) => lost.spares(region),
-                    None if claim.is_some_and(|claim| claim.scope == Some(VolumeScope::Global)) => Some(true),
-                    None => is_home.then_some(false),
-                };
-                let fix = if survives.is_none() && backup.region.is_some() {
-                    LOCATE_CLUSTER.to_owned()
-                } else {
-                    format!("keep it in another region, and name that in `{at}.region`")
-                };
-                (survives, "region", "region", fix)
-            }
-            VolumeFault::Account => {
-                let survives = backup
-                    .isolated
-                    .or((is_local || self.store.vendor().is_some()).then_some(false));
-                let fix = format!("make it immutable or keep it in another account, and write `{at}.isolated: true`");
-                (survives, "account", "isolated", fix)
-            }
-        };
-        match survives {
-            Some(true) => Backup.met(&at.key(field), format!("{subject} survives the loss of the {place}")),
-            Some(false) => Backup.lost(&at.key(field), format!("{subject} is lost with the {place}"), fix),
-            None => Backup.unknown(&at.key(field), format!("{subject} may be lost with the {place}"), fix),
+            _ if is_location_unknown => unlocated_backup(subject, path),
+            VolumeFault::Node => self.volume_requirement(subject, path, backup, VolumeScope::Node),
+            VolumeFault::Zone => self.volume_requirement(subject, path, backup, VolumeScope::Zone),
+            VolumeFault::Regions(lost) => self.region_requirement(subject, path, backup, lost),
+            VolumeFault::Account => self.account_requirement(subject, path, backup),
         }
+    }
+
+    /// Whether a backup survives the loss of regions. A declared `region` overrides what its PVC or provider implies.
+    fn region_requirement(
+        &self,
+        subject: &str,
+        path: &Path,
+        backup: &DeclaredBackup,
+        lost: LostRegions<'_>,
+    ) -> Requirement {
+        let vendor_location = self.store.vendor().map(|vendor| vendor.offer().backup_location);
+        let is_in_store_region = is_in_cluster(backup) || vendor_location == Some(BackupLocation::StoreRegion);
+        let claims = &self.blueprint.extensions().claims;
+        let claim = backup.claim.as_deref().and_then(|name| claims.get(name));
+        let is_on_global_volume = claim.is_some_and(|claim| claim.scope == Some(VolumeScope::Global));
+        let survives = match &backup.region {
+            Some(region) => lost.spares(region),
+            None if is_on_global_volume => Some(true),
+            None if is_in_store_region => Some(false),
+            None => None,
+        };
+
+        // A backup that names its region is in doubt only if the provider's name for a lost region is unknown. Moving
+        // the backup would not supply that name.
+        let fix = if survives.is_none() && backup.region.is_some() {
+            LOCATE_CLUSTER.to_owned()
+        } else {
+            format!("keep it in another region, and name that in `{path}.region`")
+        };
+        survival_requirement(subject, &path.key("region"), "region", survives, fix)
+    }
+
+    /// Whether a backup survives the loss of the account. Unless `isolated` says otherwise, a backup in the cluster or
+    /// of a datastore that a cloud provider runs counts as lost, and any other backup as unknown.
+    fn account_requirement(&self, subject: &str, path: &Path, backup: &DeclaredBackup) -> Requirement {
+        let is_in_account = is_in_cluster(backup) || self.store.vendor().is_some();
+        let survives = match backup.isolated {
+            None if is_in_account => Some(false),
+            declared => declared,
+        };
+
+        let fix = format!("make it immutable or keep it in another account, and write `{path}.isolated: true`");
+        survival_requirement(subject, &path.key("isolated"), "account", survives, fix)
     }
 
     /// Whether the volume of a backup outlives the node or zone that held the data.
@@ -322,5 +341,19 @@ impl CopySearch<'_> {
             .first()
             .and_then(|name| self.blueprint.service(name.as_str()));
         writer.is_some_and(|it| matches!(pod_volumes(self.blueprint, it).as_slice(), [only] if only.name == claim))
+    }
+}
+
+/// Whether a backup is kept in the datastore's own Kubernetes cluster, on a named PVC or on an unknown volume.
+fn is_in_cluster(backup: &DeclaredBackup) -> bool {
+    backup.in_cluster || backup.claim.is_some()
+}
+
+/// The requirement that a backup survives the loss of a `place`. `survives` is `None` if the blueprint does not tell.
+fn survival_requirement(subject: &str, field: &Path, place: &str, survives: Option<bool>, fix: String) -> Requirement {
+    match survives {
+        Some(true) => Backup.met(field, format!("{subject} survives the loss of the {place}")),
+        Some(false) => Backup.lost(field, format!("{subject} is lost with the {place}"), fix),
+        None => Backup.unknown(field, format!("{subject} may be lost with the {place}"), fix),
     }
 }

@@ -18,7 +18,10 @@ pub(crate) fn manual_certificate_location(blueprint: &Blueprint) -> Option<&'sta
     }
 }
 
-/// The needs of a public service. Without a survivor, the steps that build a region also create its load balancer.
+/// What clients need to reach a public service after the loss of a region: DNS, a load balancer and a certificate, in
+/// that order. Without these, a service could count as recovered although no client can reach it.
+///
+/// `record` is the entry in `dns` for the service's host. `survivor` is the running region that takes over, if any.
 pub(crate) fn ingress_requirements(
     blueprint: &Blueprint,
     service: &Service,
@@ -27,43 +30,61 @@ pub(crate) fn ingress_requirements(
 ) -> Vec<Requirement> {
     let spec = &blueprint.spec;
     let ingress = RecoveryResource::Ingress;
+    // Clients reach these services through Google's global load balancer, Vercel or Supabase, not a region's ingress.
     if spec.balances_globally(&service.spec) || service.spec.is_hosted(&spec.platform) {
         return Vec::new();
     }
-    let is_serving = survivor.is_some_and(Region::is_primary);
+
+    let primary_survives = survivor.is_some_and(Region::is_primary);
     let mut needs = Vec::new();
     if record.is_none() {
-        let assumption = if is_serving {
+        let assumption = if primary_survives {
             "the public names outside `dns` send no client to the lost region"
         } else {
             "the public names outside `dns` can be moved without the lost region"
         };
         needs.push(ingress.assumed(&path!["dns"], assumption));
     }
-    if is_serving {
+
+    // The primary region already serves clients, so its load balancer and certificate need no check.
+    if primary_survives {
         return needs;
     }
-    if let Some(Region { name, spec }) = survivor {
-        let at = path!["regions", name, "loadBalancer"];
-        needs.push(
-            match spec
-                .load_balancer
-                .as_ref()
-                .filter(|balancer| !balancer.is_placeholder())
-            {
-                Some(_) => ingress.met(&at, format!("{name} has a load balancer")),
-                None if record.is_some() => ingress.unknown(
-                    &at,
-                    format!("the blueprint names no load balancer in {name} that a record could point to"),
-                    format!("create one, and write its `dnsName` in `{at}`"),
-                ),
-                None => ingress.assumed(&at, format!("{name} has a load balancer")),
-            },
-        );
+
+    // Without a survivor, the steps that build a new region also create its load balancer.
+    if let Some(region) = survivor {
+        needs.push(load_balancer_requirement(region, record));
     }
-    if let Some(location) = manual_certificate_location(blueprint).filter(|_| service.on_kubernetes()) {
+
+    if service.on_kubernetes()
+        && let Some(location) = manual_certificate_location(blueprint)
+    {
         let assumption = format!("the region that takes over has a valid certificate {location}");
         needs.push(ingress.assumed(&path!["edge", "tls"], assumption));
     }
     needs
+}
+
+/// Whether the region that takes over has a load balancer. A record in `dns` can only point to a load balancer that the
+/// blueprint names. Without a record, DNS is managed elsewhere, and the load balancer is assumed to exist.
+fn load_balancer_requirement(region: &Region, record: Option<&Record<'_>>) -> Requirement {
+    let Region { name, spec } = region;
+    let ingress = RecoveryResource::Ingress;
+    let field = path!["regions", name, "loadBalancer"];
+    let is_named = spec
+        .load_balancer
+        .as_ref()
+        .is_some_and(|balancer| !balancer.is_placeholder());
+
+    if is_named {
+        ingress.met(&field, format!("{name} has a load balancer"))
+    } else if record.is_some() {
+        ingress.unknown(
+            &field,
+            format!("the blueprint names no load balancer in {name} that a record could point to"),
+            format!("create one, and write its `dnsName` in `{field}`"),
+        )
+    } else {
+        ingress.assumed(&field, format!("{name} has a load balancer"))
+    }
 }

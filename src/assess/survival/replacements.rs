@@ -14,6 +14,7 @@ use crate::blueprint::Blueprint;
 use crate::blueprint::cluster_nodes::{NodeRoom, ObservedCluster, ObservedNode};
 use crate::blueprint::pod_place::PodPlace;
 use crate::blueprint::volume_claims::VolumeScope;
+use crate::document::Path;
 use crate::kubernetes::node_selection::NodeSelection;
 use crate::path;
 use crate::plan::pod_volumes::pod_volumes;
@@ -21,6 +22,11 @@ use crate::plan::running_pods::may_lie_in;
 
 /// Millicores, MiB and pods.
 type RoomAmounts = [u64; 3];
+
+// The indices of `RoomAmounts`.
+const CPU: usize = 0;
+const MEMORY: usize = 1;
+const PODS: usize = 2;
 
 /// The workloads whose places are known, on the nodes of their cluster.
 #[derive(Default)]
@@ -40,7 +46,9 @@ fn add_amounts(sum: RoomAmounts, more: RoomAmounts) -> RoomAmounts {
     [0, 1, 2].map(|at| sum[at].saturating_add(more[at]))
 }
 
-/// The pods with this request that fit on a node.
+/// The pods with this request that fit on a node. A node whose free room is unknown counts as unlimited.
+///
+/// For example, with 1000m, 4096 MiB and 20 pods free, min(2, 8, 20) = 2 pods of 500m and 512 MiB fit.
 fn free_slots(node: &ObservedNode, request: RoomAmounts) -> u64 {
     let free = node.free.into_iter().flat_map(NodeRoom::amounts);
     free.zip(request)
@@ -49,24 +57,56 @@ fn free_slots(node: &ObservedNode, request: RoomAmounts) -> u64 {
         .unwrap_or(u32::MAX.into())
 }
 
-/// The most nodes that rivals can fill so far that a pod with this request no longer fits.
-fn fillable_nodes(nodes: &[&ObservedNode], request: RoomAmounts, rivals: RoomAmounts) -> u64 {
-    let by_resource = |at: usize| {
-        let mut slack: Vec<u64> = nodes
+/// An upper bound on the nodes that competing pods can fill so far that a pod with this request no longer fits.
+///
+/// For example, two nodes have 600m and 1000m free, and the pod requests 500m. It takes 101m to fill the first node and
+/// 501m to fill the second. Competing pods with 300m in total can fill one node, and with 602m they can fill both.
+fn fillable_nodes(nodes: &[&ObservedNode], request: RoomAmounts, competing: RoomAmounts) -> u64 {
+    let mut filled = 0;
+    // Each resource may run out on different nodes, so the counts of the resources add up.
+    for resource in [CPU, MEMORY, PODS] {
+        if request[resource] == 0 {
+            continue;
+        }
+        let mut slack_per_node: Vec<u64> = nodes
             .iter()
-            .filter_map(|node| Some(node.free?.amounts()[at].saturating_sub(request[at])))
+            .filter_map(|node| Some(node.free?.amounts()[resource].saturating_sub(request[resource])))
             .collect();
-        slack.sort_unstable();
-        let filled = slack.into_iter().scan(rivals[at], |rest, slack| {
-            rest.checked_sub(slack + 1).map(|it| *rest = it)
-        });
-        filled.count() as u64
-    };
-    (0..3)
-        .filter(|at| request[*at] > 0)
-        .map(by_resource)
-        .sum::<u64>()
-        .min(rivals[2])
+
+        // The competing pods fill the most nodes if they start with the nodes that have the least to spare.
+        slack_per_node.sort_unstable();
+        let mut remaining = competing[resource];
+        for slack in slack_per_node {
+            if remaining <= slack {
+                break;
+            }
+            remaining -= slack + 1;
+            filled += 1;
+        }
+    }
+
+    // However large a pod is, it fills at most one node.
+    competing[PODS].min(filled)
+}
+
+/// Whether competing pods may leave no node for the next pod of a workload that has already `placed` some new pods.
+///
+/// For example, two nodes have 600m and 1000m free, each new pod requests 500m, and two competing pods request 150m
+/// each. Filling both nodes takes 602m. The first new pod is safe, but the second is not: 300m + 500m are taken.
+fn may_be_crowded_out(workload: &PlacedWorkload, nodes: &[&ObservedNode], competing: RoomAmounts, placed: u64) -> bool {
+    if competing[PODS] == 0 {
+        return false;
+    }
+
+    let taken = add_amounts(competing, workload.request.map(|each| each.saturating_mul(placed)));
+    // Under a placement rule such as an anti-affinity, each new pod may close its node to the next pod.
+    let closed_nodes = if workload.profile.rules.is_empty() { 0 } else { placed };
+    let open_nodes = (nodes.len() as u64).saturating_sub(closed_nodes).max(1);
+    fillable_nodes(nodes, workload.request, taken) >= open_nodes
+}
+
+fn requests_field(workload: &PlacedWorkload) -> Path {
+    path!["services", &workload.name, "resources", "requests"]
 }
 
 fn shared_claims(blueprint: &Blueprint) -> BTreeMap<String, (String, String)> {
@@ -186,73 +226,41 @@ impl PlacedCluster {
         })
     }
 
-    /// The error is the need that leaves no node at all.
+    /// The limits that the remaining nodes put on the `wanted` new pods of a workload.
+    ///
+    /// The nodes are filtered by the loss, by selectors and taints, and by the zones of the volumes. If one of these
+    /// filters leaves no node, its requirement is the error. Affinities and topology spread constraints apply next. The
+    /// free room is counted last, because room on a node that the pods may not use does not help them.
     fn node_limits(
         &self,
         workload: &PlacedWorkload,
         lost: LostPlaces<'_>,
         wanted: u64,
     ) -> Result<Vec<PodLimit>, Box<Requirement>> {
-        let name = &workload.name;
-        let at = path!["cluster", "nodes"];
-        let request = workload.request;
-        let nodes = keep_nodes(self.cluster.nodes.iter().collect(), |node| !lost.takes_node(node))
-            .ok_or_else(|| Placement.lost(&at, "the cluster has no other ready node", "run nodes in several zones"))?;
-        let nodes = nodes_near_volumes(workload, lost, allowed_nodes(workload, nodes)?)?;
-        let (mut nodes, mut limits) = self.neighbours.apply_rules(workload, lost, nodes);
+        let field = path!["cluster", "nodes"];
+        let Some(nodes) = keep_nodes(self.cluster.nodes.iter().collect(), |node| !lost.takes_node(node)) else {
+            let reason = "the cluster has no other ready node";
+            return Err(Box::new(Placement.lost(&field, reason, "run nodes in several zones")));
+        };
+        let nodes = allowed_nodes(workload, nodes)?;
+        let nodes = nodes_near_volumes(workload, lost, nodes)?;
+        let (nodes, mut limits) = self.neighbours.apply_rules(workload, lost, nodes);
         if nodes.is_empty() {
             return Ok(limits);
         }
-        // Lower requests gain nothing on a node that runs out of pods first.
-        let is_at_pod_limit = nodes
-            .iter()
-            .all(|node| free_slots(node, request) == free_slots(node, [0, 0, 1]));
-        let first = self
-            .cluster
-            .nodes
-            .iter()
-            .position(|node| node.name == nodes[0].name)
-            .unwrap_or_default();
-        let pod_limit = path!["cluster", "nodes"].index(first).key("free").key("pods");
-        nodes.retain(|node| free_slots(node, request) > 0);
-        let requests = path!["services", name, "resources", "requests"];
-        let (field, fix) = if is_at_pod_limit {
-            (
-                &pod_limit,
-                "add nodes, or raise their pod limit (the kubelet's `maxPods`)",
-            )
-        } else {
-            (&requests, "add nodes, or lower the requests")
-        };
-        let pod = format!("a new pod of {name} ({}m CPU, {}Mi)", request[0], request[1]);
-        let need = match workload.pod.field("priorityClassName") {
-            Value::Null => Capacity.lost(field, format!("no remaining node has room for {pod}"), fix),
-            _ => Capacity.unknown(field, format!("{pod} fits only if its priority evicts other pods"), fix),
-        };
-        let slots = nodes.iter().map(|node| free_slots(node, request)).sum();
-        limits.push(PodLimit { pods: slots, need });
-        let rivals = self.rival_requests(workload, lost, &nodes);
-        let is_doubtful = |placed: &u64| {
-            let taken = add_amounts(rivals, request.map(|each| each.saturating_mul(*placed)));
-            let occupied = if workload.profile.rules.is_empty() { 0 } else { *placed };
-            rivals[2] > 0
-                && fillable_nodes(&nodes, request, taken) >= (nodes.len() as u64).saturating_sub(occupied).max(1)
-        };
-        limits.extend((0..wanted.min(slots)).find(is_doubtful).map(|pods| {
-            let reason = format!("other displaced pods may take the room for {pod}");
-            PodLimit {
-                pods,
-                need: Capacity.unknown(field, reason, fix),
-            }
-        }));
-        limits.extend(workload.device.as_ref().map(|device| {
-            let reason = format!("{name} requests `{device}`, which hagen does not count");
-            PodLimit {
+
+        limits.extend(self.room_limits(workload, lost, &nodes, wanted));
+
+        if let Some(device) = &workload.device {
+            let reason = format!("{} requests `{device}`, which hagen does not count", workload.name);
+            limits.push(PodLimit {
                 pods: 0,
-                need: Capacity.unknown(&requests, reason, "run a pod in each of two zones"),
-            }
-        }));
-        if self.cluster.room_assumed || nodes.iter().any(|node| node.free.is_none()) {
+                need: Capacity.unknown(&requests_field(workload), reason, "run a pod in each of two zones"),
+            });
+        }
+
+        let is_room_assumed = self.cluster.room_assumed || nodes.iter().any(|node| node.free.is_none());
+        if is_room_assumed {
             let assumption = "pods of other namespaces, which hagen did not read, leave room on the nodes";
             limits.push(PodLimit {
                 pods: 0,
@@ -262,8 +270,71 @@ impl PlacedCluster {
         Ok(limits)
     }
 
+    /// How many new pods fit on the `eligible` nodes, of which there must be at least one. A second, lower limit
+    /// follows if other displaced pods may take the room first.
+    fn room_limits(
+        &self,
+        workload: &PlacedWorkload,
+        lost: LostPlaces<'_>,
+        eligible: &[&ObservedNode],
+        wanted: u64,
+    ) -> Vec<PodLimit> {
+        let name = &workload.name;
+        let request = workload.request;
+        let (field, fix) = self.room_advice(workload, eligible);
+        let pod = format!("a new pod of {name} ({}m CPU, {}Mi)", request[CPU], request[MEMORY]);
+
+        let mut nodes = eligible.to_vec();
+        nodes.retain(|node| free_slots(node, request) > 0);
+        let slots = nodes.iter().map(|node| free_slots(node, request)).sum();
+        // A pod with a priority class may preempt other pods, so full nodes do not prove that it stays pending.
+        let need = match workload.pod.field("priorityClassName") {
+            Value::Null => Capacity.lost(&field, format!("no remaining node has room for {pod}"), fix),
+            _ => Capacity.unknown(
+                &field,
+                format!("{pod} fits only if its priority evicts other pods"),
+                fix,
+            ),
+        };
+        let mut limits = vec![PodLimit { pods: slots, need }];
+
+        let competing = self.competing_requests(workload, lost, &nodes);
+        let is_next_in_doubt = |placed: &u64| may_be_crowded_out(workload, &nodes, competing, *placed);
+        if let Some(pods) = (0..wanted.min(slots)).find(is_next_in_doubt) {
+            let reason = format!("other displaced pods may take the room for {pod}");
+            limits.push(PodLimit {
+                pods,
+                need: Capacity.unknown(&field, reason, fix),
+            });
+        }
+        limits
+    }
+
+    /// The field and the fix to report if the `eligible` nodes lack room.
+    fn room_advice(&self, workload: &PlacedWorkload, eligible: &[&ObservedNode]) -> (Path, &'static str) {
+        const POD_WITHOUT_REQUESTS: RoomAmounts = [0, 0, 1];
+
+        // Lower requests do not help if every node reaches its pod limit before it runs out of CPU or memory.
+        let is_at_pod_limit = eligible
+            .iter()
+            .all(|node| free_slots(node, workload.request) == free_slots(node, POD_WITHOUT_REQUESTS));
+        if !is_at_pod_limit {
+            return (requests_field(workload), "add nodes, or lower the requests");
+        }
+
+        let mut nodes = self.cluster.nodes.iter();
+        let index = nodes.position(|node| node.name == eligible[0].name).unwrap_or_default();
+        let field = path!["cluster", "nodes"].index(index).key("free").key("pods");
+        (field, "add nodes, or raise their pod limit (the kubelet's `maxPods`)")
+    }
+
     /// The requests of the other lost pods that may move to these nodes.
-    fn rival_requests(&self, workload: &PlacedWorkload, lost: LostPlaces<'_>, nodes: &[&ObservedNode]) -> RoomAmounts {
+    fn competing_requests(
+        &self,
+        workload: &PlacedWorkload,
+        lost: LostPlaces<'_>,
+        nodes: &[&ObservedNode],
+    ) -> RoomAmounts {
         let mut sum = RoomAmounts::default();
         let mut overlaps = BTreeMap::new();
         let mut own = 0;
