@@ -55,7 +55,7 @@ pub(super) fn database_losses(procedure: &Procedure, journal: &RecoveryJournal) 
             .iter()
             .find(|it| it.step(procedure, StepKind::PgFar).is_some_and(is_noted));
         let history = database.and_then(|database| observed.databases.get(&database.name));
-        // The last look before the promotion is later than the note.
+        // The last poll before the promotion is later than the note.
         let standby = history.and_then(|history| history.standbys.get(procedure.intent.to.as_ref()?));
         let commit = standby.map_or_else(|| last_commit(entry), |standby| standby.last_commit());
         let noted = recorded_members(entry).iter().map(|member| member.position).max();

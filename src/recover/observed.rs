@@ -23,7 +23,7 @@ pub(crate) enum SignOfLife {
     Answers(String),
     /// A standby of this database receives WAL.
     Streams(String),
-    /// The old primary of this database wrote after the first look.
+    /// The old primary of this database wrote after the first poll.
     Writes(String),
 }
 
@@ -50,7 +50,7 @@ pub(crate) struct Sighting {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct StandbyHistory {
-    /// The first look, by the standby's clock.
+    /// The first poll, by the standby's clock.
     pub first_look: u64,
     /// How far the standby's clock is ahead of the run's.
     pub clock_offset: i64,
@@ -79,7 +79,7 @@ pub(crate) struct DatabaseHistory {
     pub written: Option<(u64, u64)>,
     /// When the global Prometheus last saw the old primary.
     pub scraped: Option<u64>,
-    /// The last look that found new commits.
+    /// The last poll that found new commits.
     pub advanced: Option<u64>,
     /// The latest moment at which the old primary is known to have written.
     pub wrote: Option<u64>,

@@ -18,12 +18,12 @@ use crate::recover::journal::JournalEvent;
 use crate::recover::report::RecoveryReport;
 use crate::recover::saved::{PLAN, SavedPlan};
 
-/// The time between two heartbeats, and between two looks at the lost region.
-const BEAT: Duration = Duration::from_secs(10);
-/// With `--wait`: the time between two looks at what people provide.
-const ROUND: Duration = Duration::from_secs(30);
-/// With `--wait`: how long a failed step rests, unless somebody approves it.
-const REST: Duration = Duration::from_secs(300);
+/// The time between two heartbeats, and between two polls of the lost region.
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(10);
+/// With `--wait`: the time between two passes over the steps.
+const PASS_INTERVAL: Duration = Duration::from_secs(30);
+/// With `--wait`: how long a failed step waits for its next try, unless it is approved or skipped.
+const RETRY_DELAY: Duration = Duration::from_secs(300);
 
 pub(crate) struct RecoveryRunOptions<'a> {
     /// The directory as the user named it.
@@ -151,7 +151,9 @@ fn run_with_watchers(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) ->
     stepper
         .store
         .host()
-        .run_with_watchers(BEAT, &watchers, &mut || outcome = run_steps(stepper, options));
+        .run_with_watchers(HEARTBEAT_INTERVAL, &watchers, &mut || {
+            outcome = run_steps(stepper, options)
+        });
     outcome
 }
 
@@ -164,77 +166,155 @@ fn send_heartbeat(stepper: &Stepper<'_>) {
     let _ = stepper.store.sync();
 }
 
+/// What a run remembers between its passes over the steps.
+#[derive(Default)]
+struct RunProgress<'a> {
+    /// The steps that this run has seen complete. It starts empty, so that each run checks the work of earlier runs.
+    completed: BTreeSet<&'a StepId>,
+    delayed: BTreeMap<&'a StepId, DelayedRetry>,
+}
+
+/// A failure after which a step is not tried again in every pass.
+struct DelayedRetry {
+    /// In monotonic time.
+    failed_at: Duration,
+    /// How often the step had been approved or skipped by then. A new answer ends the delay.
+    answers: usize,
+}
+
+impl RunProgress<'_> {
+    /// Whether the step should be attempted in this pass.
+    fn is_due(&self, store: &JournalStore<'_>, step: &RecoveryStep) -> bool {
+        // A step with `until` must stay true up to that later step, so every pass checks it. For example, the
+        // witnesses are asked again after the decision to fail over, however long that decision took.
+        let is_settled = self.completed.contains(&step.id) && step.until.is_empty();
+        let is_delayed = self.is_delayed(store, step);
+        let has_prerequisites = step.needs.iter().all(|id| self.completed.contains(id));
+        !is_settled && !is_delayed && has_prerequisites
+    }
+
+    fn is_delayed(&self, store: &JournalStore<'_>, step: &RecoveryStep) -> bool {
+        let Some(retry) = self.delayed.get(&step.id) else {
+            return false;
+        };
+        store.host().elapsed(retry.failed_at) < RETRY_DELAY && retry.answers == count_answers(store, Some(&step.id))
+    }
+}
+
+/// Goes through the requested steps once, or with `--wait` until all of them are complete.
+///
+/// Every pass starts at the first step, so that a step which has waited for a long time is not followed by a promotion
+/// on outdated checks.
 fn run_steps(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<RecoveryOutcome, Halt> {
     let store = stepper.store;
-    let all: Vec<&RecoveryStep> = store.saved.procedure.steps_of(options.is_drill).collect();
-    let end = all
-        .iter()
-        .position(|step| Some(step.id.as_str()) == options.until)
-        .map_or(all.len(), |at| at + 1);
-    let steps: Vec<&RecoveryStep> = all[..end]
-        .iter()
-        .copied()
-        .filter(|step| options.phase.is_none_or(|last| step.phase <= last))
-        .collect();
-    let approvals = |id: Option<&str>| {
-        let journal = store.read_journal();
-        let answers = journal
-            .0
-            .iter()
-            .filter(|entry| matches!(entry.event, JournalEvent::Approved | JournalEvent::Skipped));
-        answers.filter(|entry| id.is_none_or(|id| id == entry.step)).count()
-    };
-    let mut done = BTreeSet::new();
-    let mut resting = BTreeMap::new();
+    let all_steps: Vec<&RecoveryStep> = store.saved.procedure.steps_of(options.is_drill).collect();
+    let requested = requested_steps(&all_steps, options);
+    let mut progress = RunProgress::default();
+
     loop {
-        let answered = approvals(None);
-        for (at, step) in steps.iter().enumerate() {
-            // The witnesses are asked again after a decision, however long it took.
-            let is_settled = done.contains(&step.id) && step.until.is_empty();
-            let rests = resting.get(&step.id).is_some_and(|(since, count): &(Duration, usize)| {
-                store.host().elapsed(*since) < REST && *count == approvals(Some(&step.id))
-            });
-            if !is_settled && !rests && step.needs.iter().all(|id| done.contains(id)) {
-                done.remove(&step.id);
-                match stepper.run_step(step) {
-                    Ok(()) => drop(done.insert(&step.id)),
-                    Err(Halt::Failed(..)) if !step.blocks || step.strict => {
-                        resting.insert(&step.id, (store.host().monotonic_time(), approvals(Some(&step.id))));
-                    }
-                    Err(Halt::Waits(..) | Halt::Failed(..)) => {}
-                    Err(halt) => return Err(halt),
-                }
-            }
-            if step.blocks && !done.contains(&step.id) {
-                break;
-            }
-            if steps.get(at + 1).is_some_and(|next| next.phase != step.phase) {
-                save_report(store)?;
-            }
-        }
-        if done.len() == all.len() {
+        // Counted before the pass, so that an approval which arrives during the pass starts the next pass at once.
+        let answers = count_answers(store, None);
+        run_pass(stepper, &requested, &mut progress)?;
+
+        // A run that `--until` or `--phase` limits can be done while the recovery is not finished.
+        if progress.completed.len() == all_steps.len() {
             store.log("", JournalEvent::Finished, "")?;
         }
-        // People are told beside the steps, so that is not on the way to any other one.
-        let is_beside =
-            |id: &StepId| id.kind() == Some(StepKind::Tell) && options.until.is_some_and(|last| last != id.as_str());
-        let is_done = steps.iter().all(|step| done.contains(&step.id) || is_beside(&step.id));
-        if is_done || !options.wait {
-            return Ok(if is_done {
-                RecoveryOutcome::Done
-            } else {
-                RecoveryOutcome::Open
-            });
+        let is_done = requested
+            .iter()
+            .all(|step| progress.completed.contains(&step.id) || may_stay_open(step, options));
+        if is_done {
+            return Ok(RecoveryOutcome::Done);
         }
-        let began = store.host().monotonic_time();
-        while store.host().elapsed(began) < ROUND && approvals(None) == answered {
-            stepper.check_lease_held()?;
-            if is_replanned(store) {
-                return Err(Halt::Replanned);
-            }
-            store.host().sleep(Duration::from_secs(1));
+        if !options.wait {
+            return Ok(RecoveryOutcome::Open);
+        }
+
+        await_next_pass(stepper, answers)?;
+    }
+}
+
+/// The steps up to and including the step of `--until` and the phase of `--phase`.
+fn requested_steps<'a>(all_steps: &[&'a RecoveryStep], options: &RecoveryRunOptions<'_>) -> Vec<&'a RecoveryStep> {
+    let mut requested = Vec::new();
+    for &step in all_steps {
+        if options.phase.is_none_or(|last_phase| step.phase <= last_phase) {
+            requested.push(step);
+        }
+        if options.until == Some(step.id.as_str()) {
+            break;
         }
     }
+    requested
+}
+
+/// Attempts the steps that are due, in order, up to the first blocking step that is not complete.
+fn run_pass<'a>(stepper: &Stepper<'_>, steps: &[&'a RecoveryStep], progress: &mut RunProgress<'a>) -> Result<(), Halt> {
+    let store = stepper.store;
+    for (index, step) in steps.iter().enumerate() {
+        if progress.is_due(store, step) {
+            // A step that is checked again no longer counts as complete unless it passes again.
+            progress.completed.remove(&step.id);
+            match stepper.run_step(step) {
+                Ok(()) => {
+                    progress.completed.insert(&step.id);
+                }
+                // Retrying a non-blocking step in every pass would hold up the later steps each time. A strict step
+                // is one whose result is not expected to improve by waiting.
+                Err(Halt::Failed(..)) if !step.blocks || step.strict => {
+                    let retry = DelayedRetry {
+                        failed_at: store.host().monotonic_time(),
+                        answers: count_answers(store, Some(&step.id)),
+                    };
+                    progress.delayed.insert(&step.id, retry);
+                }
+                Err(Halt::Waits(..) | Halt::Failed(..)) => {}
+                Err(halt) => return Err(halt),
+            }
+        }
+
+        if step.blocks && !progress.completed.contains(&step.id) {
+            break;
+        }
+
+        // The next phase may take hours, and the report of this phase is useful before then.
+        let ends_phase = steps.get(index + 1).is_some_and(|next| next.phase != step.phase);
+        if ends_phase {
+            save_report(store)?;
+        }
+    }
+    Ok(())
+}
+
+/// Whether the run is done even if this step is not. No step depends on the announcement of the incident, so it does
+/// not count when `--until` names another step.
+fn may_stay_open(step: &RecoveryStep, options: &RecoveryRunOptions<'_>) -> bool {
+    step.id.kind() == Some(StepKind::Tell) && options.until.is_some_and(|last_step| last_step != step.id.as_str())
+}
+
+/// How many approvals and skips the journal has for one step, or for all steps.
+fn count_answers(store: &JournalStore<'_>, step_id: Option<&str>) -> usize {
+    let journal = store.read_journal();
+    journal
+        .0
+        .iter()
+        .filter(|entry| matches!(entry.event, JournalEvent::Approved | JournalEvent::Skipped))
+        .filter(|entry| step_id.is_none_or(|id| id == entry.step))
+        .count()
+}
+
+/// Sleeps until the next pass is due, or until a step is approved or skipped.
+fn await_next_pass(stepper: &Stepper<'_>, known_answers: usize) -> Result<(), Halt> {
+    let store = stepper.store;
+    let began = store.host().monotonic_time();
+    while store.host().elapsed(began) < PASS_INTERVAL && count_answers(store, None) == known_answers {
+        stepper.check_lease_held()?;
+        if is_replanned(store) {
+            return Err(Halt::Replanned);
+        }
+        store.host().sleep(Duration::from_secs(1));
+    }
+    Ok(())
 }
 
 /// Whether somebody has planned again in the meantime, and has finished writing.

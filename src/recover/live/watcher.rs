@@ -12,7 +12,7 @@ use crate::procedure::step::{RecoveryStep, RepeatPolicy, StepAction};
 use crate::recover::journal::JournalEvent;
 
 /// The seconds that the lost region has to answer. No step waits for the watcher, so a slow login gets more time.
-const PATIENCE: u64 = 15;
+const TIMEOUT_SECONDS: u64 = 15;
 
 /// The fences that were set and must still be kept.
 pub(super) fn active_fences<'a>(store: &JournalStore<'a>) -> Vec<&'a RecoveryStep> {
@@ -34,7 +34,7 @@ pub(super) fn active_fences<'a>(store: &JournalStore<'a>) -> Vec<&'a RecoverySte
 pub(super) fn keep_fenced(stepper: &Stepper<'_>) {
     let fences = active_fences(stepper.store);
     let Some(first) = fences.first() else { return };
-    let poll = match stepper.poll_witnesses(PATIENCE) {
+    let poll = match stepper.poll_witnesses(TIMEOUT_SECONDS) {
         Ok(poll) => poll,
         Err(why) => return stepper.print_danger(first, &format!("hagen cannot watch the lost region: {why}")),
     };
@@ -45,73 +45,98 @@ pub(super) fn keep_fenced(stepper: &Stepper<'_>) {
     }
 }
 
-/// Fails with what people must know.
+/// Sets a fence again if its target runs in the lost region. An error is a warning for the on-call engineer.
+///
+/// A region that returns starts its old primary, which would take writes beside the new one. But stopping it is wrong
+/// if it is the only primary, or if another recovery has chosen that region. So the function asks, in this order,
+/// whether the target runs, whether the evidence allows a fence, and whether this run still holds the lease.
 fn keep_fence(stepper: &Stepper<'_>, step: &RecoveryStep, poll: &WitnessPoll<'_>) -> Result<(), String> {
     let store = stepper.store;
-    let Some(proposal @ Proposal::Fence(index)) = stepper.proposal(step) else {
+    let Some(proposal @ Proposal::Fence(database_index)) = stepper.proposal(step) else {
         return Ok(());
     };
-    let answers = poll.probes.iter().any(|(_, reach)| *reach == Reach::Answers);
-    match index.map_or_else(
-        || workload_state(store, step, poll),
-        |index| poll.databases[index].old.clone(),
-    ) {
-        LostRegionState::Unreachable if answers => {
-            return Err(
-                "the lost region answers requests, but hagen cannot reach it to stop it; fence it at the provider"
-                    .to_owned(),
-            );
-        }
-        LostRegionState::Unknown(why) => {
-            return Err(format!(
-                "hagen cannot read the state of the lost region, so it cannot fence it: {why}"
-            ));
-        }
-        LostRegionState::Unreachable | LostRegionState::Stopped => {
-            stepper.withdraw_danger(step);
-            return Ok(());
-        }
-        LostRegionState::Runs | LostRegionState::Writes | LostRegionState::Rival => {}
+
+    let state = match database_index {
+        Some(index) => poll.databases[index].old.clone(),
+        None => workload_state(store, step, poll),
+    };
+    if !needs_fence(state, poll)? {
+        stepper.withdraw_danger(step);
+        return Ok(());
     }
+
     if let Decision::Wait(mut objections) | Decision::Stop(mut objections) = stepper.decide_on(proposal, poll) {
-        // The step shows the rest. A growing lag would repeat this line with every look.
+        // The step shows the other objections. A growing lag among them would repeat this warning with every poll.
         objections.truncate(1);
         return Err(format!(
             "the lost region is back, and hagen may not stop it\n{}",
             describe_objections(&objections)
         ));
     }
+
+    // The run that has taken the lease over is now responsible for the fence.
     if stepper.lock_state().lease_loss.is_some() {
         return Ok(());
     }
-    // Somebody on the other side may have given this side up. A lease that cannot be read does not delay a fence.
+    // During a partition, another engineer may have failed over in the opposite direction. A lease that cannot be read
+    // is no evidence of that, and does not delay the fence.
     if let Err(Denied::Held(why)) = lease::confirm_lease(store, step) {
         return Err(format!("the lost region is back, and hagen may not stop it: {why}"));
     }
-    let what = if index.is_some() {
+
+    let target = if database_index.is_some() {
         "its PostgreSQL"
     } else {
         "its services and jobs"
     };
-    let text = format!("the lost region answers, so hagen is stopping {what}");
-    // The entry comes first, so that `abort` names the way back even after a kill.
-    if store
+    run_fence_commands(stepper, step, target)
+}
+
+/// Whether the target of a fence is running. Fails if it may be running where hagen cannot stop it.
+fn needs_fence(state: LostRegionState, poll: &WitnessPoll<'_>) -> Result<bool, String> {
+    let region_answers = poll.probes.iter().any(|(_, reach)| *reach == Reach::Answers);
+    match state {
+        // For example, the load balancer serves clients while the API server is down.
+        LostRegionState::Unreachable if region_answers => Err(
+            "the lost region answers requests, but hagen cannot reach it to stop it; fence it at the provider"
+                .to_owned(),
+        ),
+        LostRegionState::Unknown(why) => Err(format!(
+            "hagen cannot read the state of the lost region, so it cannot fence it: {why}"
+        )),
+        LostRegionState::Unreachable | LostRegionState::Stopped => Ok(false),
+        LostRegionState::Runs | LostRegionState::Writes | LostRegionState::UnexpectedPrimary => Ok(true),
+    }
+}
+
+/// Records the fence and runs its commands. `target` says in words what they stop.
+fn run_fence_commands(stepper: &Stepper<'_>, step: &RecoveryStep, target: &str) -> Result<(), String> {
+    let store = stepper.store;
+    let text = format!("the lost region answers, so hagen is stopping {target}");
+
+    // The entry comes first, so that `abort` can name the rollback even if this run is killed during the commands.
+    // A journal that cannot be written must not prevent the fence.
+    let is_recorded = store
         .read_journal()
         .step_entries(&step.id)
         .next_back()
-        .is_none_or(|last| last.event != JournalEvent::Fenced)
-    {
+        .is_some_and(|entry| entry.event == JournalEvent::Fenced);
+    if !is_recorded {
         let _ = store.log(&step.id, JournalEvent::Fenced, &text);
     }
-    let results: Vec<_> = step
-        .actions
-        .iter()
-        .filter_map(StepAction::call)
-        .map(|call| store.executor.output(call))
-        .collect();
-    if let Some(Err(why)) = results.last() {
-        return Err(format!("the lost region answers, and {what} cannot be stopped: {why}"));
+
+    // Every command runs, even after a failure, and the last one decides what is printed. The next poll shows whether
+    // the target has really stopped.
+    let mut last_error = None;
+    for call in step.actions.iter().filter_map(StepAction::call) {
+        last_error = store.executor.output(call).err();
     }
+    if let Some(why) = last_error {
+        return Err(format!(
+            "the lost region answers, and {target} cannot be stopped: {why}"
+        ));
+    }
+
     stepper.print_status(step, "FENCED", &text);
     Ok(())
 }

@@ -16,7 +16,7 @@ use crate::recover::answers::{self, to_millis};
 use crate::recover::journal::{JournalEvent, RecoveryJournal};
 
 /// The seconds for a question to a region that should answer. The other answers age in the meantime.
-const PATIENCE: u64 = 10;
+const TIMEOUT_SECONDS: u64 = 10;
 
 /// Ends a WAL receiver that has been connecting for 10 s. `pg_terminate_backend` cannot end such a process.
 const END_HUNG_RECEIVER: &str = "COPY (SELECT pid FROM pg_stat_activity WHERE backend_type = 'walreceiver' \
@@ -124,7 +124,7 @@ pub(super) fn end_hung_receivers(store: &JournalStore<'_>) -> anyhow::Result<()>
     );
     let results = store.executor.parallel_map(&standbys, |standby| {
         // The query is the last word, also in plans of format 1.
-        let mut call = standby.members.clone().with_timeout(PATIENCE);
+        let mut call = standby.members.clone().with_timeout(TIMEOUT_SECONDS);
         call.words.pop();
         store.executor.output(&call.with_args(&[END_HUNG_RECEIVER]))
     });
@@ -153,7 +153,12 @@ fn doubt_silence(store: &JournalStore<'_>, replies: &mut [Reply]) {
         .sites
         .iter()
         .find(|site| site.part == SiteRole::Primary);
-    let control = survivor.map(|site| (site, store.executor.run(&site.epoch_query().with_timeout(PATIENCE))));
+    let control = survivor.map(|site| {
+        (
+            site,
+            store.executor.run(&site.epoch_query().with_timeout(TIMEOUT_SECONDS)),
+        )
+    });
     for reply in replies {
         let Reply::Silence(ran) = reply else { continue };
         let why = match &control {
@@ -211,7 +216,12 @@ fn old_state(store: &JournalStore<'_>, database: &WatchedDatabase, reading: Fenc
         .old_members
         .as_ref()
         .filter(|_| reading != FenceReading::Stopped);
-    let answer = members.and_then(|call| store.executor.output(&call.clone().with_timeout(PATIENCE / 2)).ok());
+    let answer = members.and_then(|call| {
+        store
+            .executor
+            .output(&call.clone().with_timeout(TIMEOUT_SECONDS / 2))
+            .ok()
+    });
     let writes = answers::parse_members(&answer.unwrap_or_default())
         .iter()
         .any(|member| member.writes);
@@ -219,7 +229,7 @@ fn old_state(store: &JournalStore<'_>, database: &WatchedDatabase, reading: Fenc
         (FenceReading::Stopped, _) => LostRegionState::Stopped,
         (FenceReading::Runs, false) => LostRegionState::Runs,
         (FenceReading::Runs, true) if database.primary.is_none() => LostRegionState::Writes,
-        (FenceReading::Runs | FenceReading::LaterEpoch, true) => LostRegionState::Rival,
+        (FenceReading::Runs | FenceReading::LaterEpoch, true) => LostRegionState::UnexpectedPrimary,
         (FenceReading::LaterEpoch, false) => LostRegionState::Unknown(judge::ANOTHER_RECOVERY.to_owned()),
     }
 }
@@ -239,7 +249,7 @@ fn ask_copies<'a>(store: &JournalStore<'_>, poll: &DatabasePoll<'a>) -> Vec<Repl
         .filter(is_asked)
         .collect();
     executor.parallel_map(&copies, |&copy| {
-        let answer = executor.output(&copy.members.clone().with_timeout(PATIENCE));
+        let answer = executor.output(&copy.members.clone().with_timeout(TIMEOUT_SECONDS));
         ReplicaPoll {
             region: &copy.region,
             is_successor: is_successor(copy),

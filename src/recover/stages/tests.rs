@@ -380,6 +380,7 @@ fn the_survivor_keeps_its_objects_and_only_dns_follows_the_shares() {
     intent.new.as_mut().unwrap().balancer = Some(BALANCER.into());
     let stages = stage_inputs(&texts, &intent);
     assert_eq!(stages.len(), 5);
+
     let former = region_objects(&render_tree(&before), "eu-west-1");
     let mut trees = BTreeMap::new();
     for stage in [
@@ -400,6 +401,8 @@ fn the_survivor_keeps_its_objects_and_only_dns_follows_the_shares() {
                 .text
                 .contains("= host=postgres-main port")
         );
+
+        // The selector of a workload is immutable, so a stage that changed it could not be applied.
         let now = region_objects(&set, "eu-west-1");
         for old in &former {
             let name = &old["metadata"]["name"];
@@ -412,6 +415,7 @@ fn the_survivor_keeps_its_objects_and_only_dns_follows_the_shares() {
                 "{name}"
             );
         }
+
         // The promotion and the new generation of backups rate high. No workload may get more than a restart.
         for difference in compare_with_dump(&after, &set, &former).differences {
             let configures_database = ["ConfigMap", "CronJob", "NetworkPolicy"].iter().any(|kind| {
@@ -430,6 +434,8 @@ fn the_survivor_keeps_its_objects_and_only_dns_follows_the_shares() {
         }
         trees.insert(stage, set);
     }
+
+    // Moving the clients changes only DNS, and no object in either cluster.
     for region in ["eu-west-1", "us-west-2"] {
         assert!(
             region_objects(&trees[&RecoveryStage::Joining], region)

@@ -1,4 +1,4 @@
-//! One look at all witnesses, and what it adds to the earlier ones.
+//! One poll of all witnesses, and what it adds to the earlier ones.
 
 use crate::assess::region::UNHEARD;
 use crate::env::clock::format_timestamp;
@@ -7,7 +7,7 @@ use crate::recover::answers::{MemberStatus, to_millis};
 use crate::recover::observed::{DatabaseHistory, Observations, SKEW, Sighting, SignOfLife, StandbyHistory};
 
 /// The milliseconds for which a standby may still show the stream of a dead primary.
-pub(crate) const LINGER: u64 = UNHEARD * 1000 + SKEW;
+pub(crate) const DEAD_STREAM_MILLIS: u64 = UNHEARD * 1000 + SKEW;
 /// The milliseconds that a sample may need to reach the global Prometheus.
 const SAMPLE_DELAY: u64 = 120_000;
 
@@ -30,7 +30,7 @@ pub(crate) enum LostRegionState {
     /// A member answers that it takes writes.
     Writes,
     /// It takes writes, and this plan is not the one that made it a primary.
-    Rival,
+    UnexpectedPrimary,
 }
 
 /// How far the step has come that gives a database its new primary.
@@ -117,7 +117,7 @@ pub(crate) struct WitnessPoll<'a> {
 }
 
 impl WitnessPoll<'_> {
-    /// Adds this look to the earlier ones. Returns whether anything came from the lost region.
+    /// Adds this poll to the earlier ones. Returns whether anything came from the lost region.
     pub(crate) fn add_to(&self, observed: &mut Observations) -> bool {
         let at = self.at;
         let first = *observed.first_look.get_or_insert(self.at);
@@ -150,9 +150,9 @@ impl WitnessPoll<'_> {
             history.stopped = match poll.old {
                 LostRegionState::Stopped => stopped.or(Some(at)),
                 LostRegionState::Unreachable | LostRegionState::Unknown(_) => stopped,
-                LostRegionState::Runs | LostRegionState::Writes | LostRegionState::Rival => None,
+                LostRegionState::Runs | LostRegionState::Writes | LostRegionState::UnexpectedPrimary => None,
             };
-            if matches!(poll.old, LostRegionState::Writes | LostRegionState::Rival) {
+            if matches!(poll.old, LostRegionState::Writes | LostRegionState::UnexpectedPrimary) {
                 history.wrote = Some(at);
             }
         }
@@ -164,7 +164,7 @@ impl WitnessPoll<'_> {
     }
 }
 
-/// Notes how far a standby has replayed. Describes a commit from after the first look; older ones may be a backlog.
+/// Notes how far a standby has replayed. Describes a commit from after the first poll; older ones may be a backlog.
 fn add_replay(history: &mut DatabaseHistory, copy: &ReplicaPoll<'_>, at: u64) -> Option<String> {
     let latest = |time: fn(&MemberStatus) -> Option<f64>| copy.members.iter().filter_map(time).map(to_millis).max();
     let committed = latest(|member| member.committed);
@@ -206,11 +206,11 @@ fn add_stream(history: &mut DatabaseHistory, copy: &ReplicaPoll<'_>, host: &str,
         return false;
     }
     // It also refutes a fence that is older than the remains of a stream can be.
-    history.wrote = history.wrote.max(Some(at.saturating_sub(LINGER)));
-    standby.was_cut_off || at.saturating_add_signed(standby.clock_offset) > standby.first_look + LINGER
+    history.wrote = history.wrote.max(Some(at.saturating_sub(DEAD_STREAM_MILLIS)));
+    standby.was_cut_off || at.saturating_add_signed(standby.clock_offset) > standby.first_look + DEAD_STREAM_MILLIS
 }
 
-/// Notes what the global Prometheus knows. Describes WAL that cannot be a late sample from before the first look.
+/// Notes what the global Prometheus knows. Describes WAL that cannot be a late sample from before the first poll.
 fn add_samples(history: &mut DatabaseHistory, poll: &DatabasePoll<'_>, first: u64, at: u64) -> Option<String> {
     history.scraped = history.scraped.max(poll.scraped);
     let written = poll.written?;

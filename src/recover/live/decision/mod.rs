@@ -27,7 +27,7 @@ pub(crate) enum Proposal {
 pub(crate) struct Evidence<'a> {
     pub lost: &'a str,
     pub poll: &'a WitnessPoll<'a>,
-    /// All looks so far, this one included.
+    /// All polls so far, this one included.
     pub observed: &'a Observations,
     /// The claims that people have overruled, each with the time of its last approval.
     pub approved: BTreeMap<&'a str, u64>,
@@ -38,7 +38,7 @@ pub(crate) struct Evidence<'a> {
     pub hold: u64,
     /// The expected time from an outage to the start of a run.
     pub notice: u64,
-    /// A drill gives up a living region on purpose.
+    /// A drill fails over from a healthy region on purpose.
     pub is_drill: bool,
     /// Whether the failover has passed the step after which a returning region no longer ends it.
     pub is_committed: bool,
@@ -47,38 +47,29 @@ pub(crate) struct Evidence<'a> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Decision {
     Go,
-    /// A later look may allow it.
+    /// A later poll may allow it.
     Wait(Vec<Objection>),
     /// A person must approve or act.
     Stop(Vec<Objection>),
 }
 
+/// Decides whether a proposal may go ahead, must wait, or needs the on-call engineer.
+///
+/// Only the objections with the earliest [`Remedy`] are reported. Otherwise the engineer could be asked to accept a
+/// loss that more waiting would avoid, or to fence a primary that no standby can replace.
 pub(crate) fn decide(proposal: Proposal, evidence: &Evidence<'_>) -> Decision {
-    let databases = &evidence.poll.databases;
-    let mut objections = match proposal {
-        Proposal::TrustFence(index) => evidence.against_fence(&databases[index]).into_iter().collect(),
-        Proposal::Fence(Some(index)) if databases[index].is_replaced() => evidence.rivals(&databases[index]),
-        Proposal::Fence(None) if evidence.is_committed && evidence.pending().next().is_none() => {
-            databases.iter().flat_map(|poll| evidence.rivals(poll)).collect()
-        }
-        Proposal::DeclareLost | Proposal::Fence(_) => evidence.against_failover(),
-        Proposal::Promote(index) => {
-            let mut all = evidence.against_failover();
-            all.extend(
-                evidence
-                    .pending()
-                    .filter_map(|it| evidence.against_fence(it).or_else(|| evidence.drain(it))),
-            );
-            all.extend(evidence.against_manual_fence().filter(|_| index.is_none()));
-            all
-        }
-    };
-    // A person sees the cost with the decision. The statement of a fence is always an approval of its own.
-    let Some(first) = objections.iter().map(Objection::remedy).min() else {
+    let mut objections = evidence.objections_to(proposal);
+    let Some(first_remedy) = objections.iter().map(Objection::remedy).min() else {
         return Decision::Go;
     };
-    objections.retain(|it| it.remedy() == first || first == Remedy::Overrule && it.remedy() == Remedy::AcceptLoss);
-    match first {
+
+    // An engineer who overrules the witnesses must see the data loss with that question. A manual fence is never
+    // included: its approval states a fact, so it is always asked for separately.
+    let shows_loss = first_remedy == Remedy::Overrule;
+    let is_reported = |remedy| remedy == first_remedy || (shows_loss && remedy == Remedy::AcceptLoss);
+    objections.retain(|objection| is_reported(objection.remedy()));
+
+    match first_remedy {
         Remedy::Time => Decision::Wait(objections),
         // Nothing is lost before a fence or a promotion, and the standby may still find more WAL.
         Remedy::AcceptLoss if proposal == Proposal::DeclareLost => Decision::Go,
@@ -87,6 +78,44 @@ pub(crate) fn decide(proposal: Proposal, evidence: &Evidence<'_>) -> Decision {
 }
 
 impl Evidence<'_> {
+    /// Every objection to a proposal that no approval covers.
+    fn objections_to(&self, proposal: Proposal) -> Vec<Objection> {
+        let databases = &self.poll.databases;
+        let is_failover_complete = self.is_committed && self.pending().next().is_none();
+        match proposal {
+            Proposal::TrustFence(index) => self.against_fence(&databases[index]).into_iter().collect(),
+            // After the promotion, a sign of life is the reason for a fence, and no longer a reason against it. Only
+            // the primary of another recovery still forbids the fence.
+            Proposal::Fence(Some(index)) if databases[index].is_replaced() => {
+                self.unexpected_primaries(&databases[index])
+            }
+            Proposal::Fence(None) if is_failover_complete => databases
+                .iter()
+                .flat_map(|database| self.unexpected_primaries(database))
+                .collect(),
+            // Before the promotion, a fence stops the only primary, so it needs the same evidence as the failover.
+            Proposal::DeclareLost | Proposal::Fence(_) => self.against_failover(),
+            Proposal::Promote(index) => self.against_promotion(index),
+        }
+    }
+
+    /// A promotion needs the evidence for the failover, and an effective fence on every old primary.
+    ///
+    /// That includes the other databases. The first promotion cannot be undone, so it must not happen while another
+    /// database is unable to follow.
+    fn against_promotion(&self, database_index: Option<usize>) -> Vec<Objection> {
+        let mut objections = self.against_failover();
+        for database in self.pending() {
+            objections.extend(self.against_fence(database).or_else(|| self.wal_after_fence(database)));
+        }
+
+        // hagen can neither see nor stop the old primary of a datastore that it does not watch.
+        if database_index.is_none() {
+            objections.extend(self.against_manual_fence());
+        }
+        objections
+    }
+
     /// The databases that have no new primary yet.
     fn pending(&self) -> impl Iterator<Item = &DatabasePoll<'_>> {
         self.poll.databases.iter().filter(|poll| !poll.is_replaced())
@@ -105,7 +134,7 @@ impl Evidence<'_> {
     }
 
     /// Whether the region has shown life, or a person went on without waiting to find out.
-    fn has_lived(&self) -> bool {
+    fn may_be_alive(&self) -> bool {
         let names = self.poll.databases.iter().map(|poll| &poll.database.name);
         let mut signs = names.flat_map(|name| [SignOfLife::Streams(name.clone()), SignOfLife::Writes(name.clone())]);
         self.is_drill
@@ -113,8 +142,8 @@ impl Evidence<'_> {
             || signs.any(|sign| self.approved.contains_key(sign.absence().as_str()))
     }
 
-    /// Whether a witness is missing that nobody has agreed to do without. Such a look does not count as silence.
-    pub(crate) fn has_gap(&self) -> bool {
+    /// Whether a witness is missing that nobody has agreed to do without. Such a poll does not count as silence.
+    pub(crate) fn lacks_witness(&self) -> bool {
         self.missing_witnesses()
             .iter()
             .any(|objection| self.approval_time(objection).is_none())
@@ -127,7 +156,7 @@ impl Evidence<'_> {
             .iter()
             .filter(|_| !self.is_drill)
             .filter_map(|(check, reach)| match reach {
-                Reach::Unknown(why) => Some(Objection::Blind {
+                Reach::Unknown(why) => Some(Objection::WitnessFailed {
                     check: (*check).to_owned(),
                     why: why.clone(),
                 }),
@@ -139,21 +168,23 @@ impl Evidence<'_> {
         probes.chain(copies).collect()
     }
 
+    /// The objections to failing over at all: a sign of life, a witness that cannot be asked, another recovery's
+    /// primary, a loss of data, or a silence that is still too short.
     fn against_failover(&self) -> Vec<Objection> {
         let sightings = self.observed.sightings.iter().filter(|_| !self.is_drill);
         let mut all: Vec<Objection> = sightings.cloned().map(Objection::Alive).collect();
         all.extend(self.missing_witnesses());
         for poll in &self.poll.databases {
-            all.extend(self.rivals(poll));
+            all.extend(self.unexpected_primaries(poll));
         }
         for poll in self.pending() {
             all.extend(self.losses(poll));
         }
         // Once the region has shown life, silence proves nothing, and the fence takes its place.
-        if !self.has_lived() && self.observed.silent_since.is_none() {
+        if !self.may_be_alive() && self.observed.silent_since.is_none() {
             all.extend(
                 self.pending()
-                    .filter_map(|poll| self.arrival(poll))
+                    .filter_map(|poll| self.recent_wal(poll))
                     .map(Objection::Unsettled),
             );
             all.push(Objection::Early {
@@ -166,7 +197,7 @@ impl Evidence<'_> {
     }
 
     /// The WAL that has come from the old primary within the time that a silence must last.
-    fn arrival(&self, poll: &DatabasePoll<'_>) -> Option<SignOfLife> {
+    fn recent_wal(&self, poll: &DatabasePoll<'_>) -> Option<SignOfLife> {
         let name = poll.database.name.clone();
         if poll.streaming_copy().is_some() {
             return Some(SignOfLife::Streams(name));
@@ -174,15 +205,15 @@ impl Evidence<'_> {
         (self.history(poll)?.advanced? + self.hold >= self.poll.at).then_some(SignOfLife::Writes(name))
     }
 
-    fn rivals(&self, poll: &DatabasePoll<'_>) -> Vec<Objection> {
+    fn unexpected_primaries(&self, poll: &DatabasePoll<'_>) -> Vec<Objection> {
         let thirds = poll
             .copies
             .iter()
             .filter(|copy| !copy.is_successor && copy.writes())
             .map(|copy| copy.region);
-        let regions = thirds.chain((poll.old == LostRegionState::Rival).then_some(self.lost));
+        let regions = thirds.chain((poll.old == LostRegionState::UnexpectedPrimary).then_some(self.lost));
         regions
-            .map(|region| Objection::Rival {
+            .map(|region| Objection::UnexpectedPrimary {
                 copy: title(poll, region),
             })
             .collect()
@@ -220,7 +251,12 @@ impl Evidence<'_> {
         all
     }
 
-    /// Compares a standby's last commit with the last moment at which the old primary may have written.
+    /// Objects if a standby may lack more writes than the RPO allows.
+    ///
+    /// The lag runs from the standby's last commit to the last moment at which the old primary may have written. For
+    /// example, with a last commit at 12:00 and the old primary's last scrape at 12:07, the lag of 7 min misses an RPO
+    /// of 5 min. Without a scrape, the lag runs to the first poll. That poll comes some time after the outage, so the
+    /// expected delay is allowed on top: with a delay of 10 min, a first poll up to 12:15 raises no objection.
     fn lag(&self, poll: &DatabasePoll<'_>, region: &str, position: u64) -> Option<Objection> {
         let rpo = poll.database.rpo? * 1000;
         let history = self.history(poll)?;
@@ -230,13 +266,15 @@ impl Evidence<'_> {
         let (millis, allowed) = match history.scraped {
             // A drill has seen the standby stream, so an old commit means an idle database.
             _ if self.is_drill && bytes.unwrap_or(0) == 0 => return None,
-            _ if self.has_lived() => (since_commit(self.fence_time(poll).unwrap_or(self.poll.at)), rpo),
+            // An old primary that may be alive can write until it is fenced.
+            _ if self.may_be_alive() => (since_commit(self.fence_time(poll).unwrap_or(self.poll.at)), rpo),
+            // The standby has all the WAL that the old primary is known to have written.
             _ if bytes == Some(0) => return None,
             Some(scraped) => (standby.committed.map(|commit| scraped.saturating_sub(commit)), rpo),
             None => (since_commit(self.observed.first_look?), rpo + self.notice),
         };
         let bytes = bytes.filter(|bytes| *bytes > 0);
-        let is_beyond = millis.is_none_or(|lag| lag > allowed) || rpo == 0 && bytes.is_some();
+        let is_beyond = millis.is_none_or(|lag| lag > allowed) || (rpo == 0 && bytes.is_some());
         is_beyond.then(|| Objection::Behind {
             copy: title(poll, region),
             millis,
@@ -252,7 +290,7 @@ impl Evidence<'_> {
         let objection = with_state(poll.old.clone());
         let stated = self.approval_time(&objection).zip(self.history(poll));
         match poll.old {
-            // The same question again would get the same answer again.
+            // Say that the manual fence has failed. Otherwise the engineer would only approve the same question again.
             LostRegionState::Unreachable | LostRegionState::Unknown(_)
                 if stated.is_some_and(|(at, it)| it.has_written_since(at)) =>
             {
@@ -273,11 +311,13 @@ impl Evidence<'_> {
         history.stopped.or(stated)
     }
 
+    /// Objects unless the database in the lost region counts as fenced. Being unreachable is enough only while nothing
+    /// suggests that it may still take writes behind a network partition.
     fn against_fence(&self, poll: &DatabasePoll<'_>) -> Option<Objection> {
         // A lost standby takes no writes, and after a promotion there is nothing left to hold back.
-        let is_silence_enough = !self.has_lived() || poll.database.primary.is_some() || poll.is_replaced();
+        let is_silence_enough = !self.may_be_alive() || poll.database.primary.is_some() || poll.is_replaced();
         match poll.old {
-            LostRegionState::Rival => Some(Objection::Rival {
+            LostRegionState::UnexpectedPrimary => Some(Objection::UnexpectedPrimary {
                 copy: title(poll, self.lost),
             }),
             LostRegionState::Unreachable if is_silence_enough => None,
@@ -285,16 +325,18 @@ impl Evidence<'_> {
         }
     }
 
-    /// No approval promotes beside a stream. A fence that hagen has not seen must also end the commits.
-    fn drain(&self, poll: &DatabasePoll<'_>) -> Option<Objection> {
-        let is_stated = self.has_lived() && self.history(poll)?.stopped.is_none();
-        let arrives = poll.streaming_copy().is_some() || is_stated && self.arrival(poll).is_some();
+    /// Objects while a fenced primary still streams WAL, which no approval overrules. If only an approval says that
+    /// the primary is fenced, its commits must also have stopped arriving through the archive.
+    fn wal_after_fence(&self, poll: &DatabasePoll<'_>) -> Option<Objection> {
+        let is_stated = self.may_be_alive() && self.history(poll)?.stopped.is_none();
+        let arrives = poll.streaming_copy().is_some() || is_stated && self.recent_wal(poll).is_some();
         arrives.then(|| Objection::Draining {
             copy: title(poll, self.lost),
         })
     }
 
-    /// What hagen cannot stop, a person must have fenced after the last new sign of life.
+    /// Objects unless a person has confirmed the fence of the datastores that hagen cannot stop. A confirmation from
+    /// before the last new sign of life does not count.
     fn against_manual_fence(&self) -> Option<Objection> {
         let seen = self
             .observed
@@ -334,7 +376,7 @@ fn missing_copy(poll: &DatabasePoll<'_>, copy: &ReplicaPoll<'_>) -> Option<Objec
     Some(if copy.is_successor {
         Objection::NoSuccessor { copy: name, why }
     } else {
-        Objection::Blind {
+        Objection::WitnessFailed {
             check: format!("{name} is a standby that receives no WAL"),
             why,
         }

@@ -14,7 +14,7 @@ const LEAST_LOSS: u64 = 60_000;
 pub(crate) enum Objection {
     Alive(Sighting),
     /// A witness cannot be asked.
-    Blind {
+    WitnessFailed {
         check: String,
         why: String,
     },
@@ -31,9 +31,10 @@ pub(crate) enum Objection {
         why: String,
     },
     /// A primary that this plan does not expect.
-    Rival {
+    UnexpectedPrimary {
         copy: String,
     },
+    /// The standby may lack more writes than the RPO allows.
     Behind {
         copy: String,
         millis: Option<u64>,
@@ -42,6 +43,7 @@ pub(crate) enum Objection {
     Paused {
         copy: String,
     },
+    /// The standby in the region `by` has more WAL than the standby that would be promoted.
     Overtaken {
         copy: String,
         by: String,
@@ -57,13 +59,14 @@ pub(crate) enum Objection {
     },
 }
 
-/// What ends an objection.
+/// What ends an objection. A decision reports the objections with the earliest remedy in this list first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Remedy {
     /// Nothing within this plan.
     Repair,
-    /// A person gives the region up against the witnesses.
+    /// A person decides to fail over although the witnesses do not confirm the loss.
     Overrule,
+    /// A later poll may no longer raise the objection.
     Time,
     /// A person accepts the loss of data.
     AcceptLoss,
@@ -71,6 +74,8 @@ pub(super) enum Remedy {
     Fence,
 }
 
+/// The texts of all approvals that accept a loss of at least `least` milliseconds, the smallest first. For a loss of
+/// 3 min, they accept up to 4 min, up to 8 min and so on, and finally any amount.
 fn loss_claims(copy: &str, least: u64) -> impl Iterator<Item = String> {
     let limits = (0..24)
         .map(|doublings| LEAST_LOSS << doublings)
@@ -85,8 +90,8 @@ fn loss_claims(copy: &str, least: u64) -> impl Iterator<Item = String> {
 impl Objection {
     pub(super) const fn remedy(&self) -> Remedy {
         match self {
-            Self::Rival { .. } => Remedy::Repair,
-            Self::Alive(_) | Self::Blind { .. } => Remedy::Overrule,
+            Self::UnexpectedPrimary { .. } => Remedy::Repair,
+            Self::Alive(_) | Self::WitnessFailed { .. } => Remedy::Overrule,
             Self::Unsettled(_) | Self::Early { .. } | Self::NoSuccessor { .. } | Self::Draining { .. } => Remedy::Time,
             Self::Behind { .. } | Self::Paused { .. } | Self::Overtaken { .. } => Remedy::AcceptLoss,
             Self::Unfenced { .. } => Remedy::Fence,
@@ -97,8 +102,9 @@ impl Objection {
     pub(crate) fn claim(&self) -> Option<String> {
         match self {
             Self::Alive(Sighting { sign, .. }) | Self::Unsettled(sign) => Some(sign.absence()),
-            Self::Blind { check, .. } => Some(format!("hagen can tell that {check}")),
-            // The loss grows while the person reads, so the approval has room.
+            Self::WitnessFailed { check, .. } => Some(format!("hagen can tell that {check}")),
+            // The loss grows while the person reads, so the approval adds half of it and 2 min. A lag of 6 min
+            // becomes 11 min, which is rounded up to "up to 16m".
             Self::Behind { copy, millis, .. } => loss_claims(
                 copy,
                 millis.map_or(u64::MAX, |lag| lag.saturating_add(lag / 2 + 2 * LEAST_LOSS)),
@@ -111,9 +117,11 @@ impl Objection {
                     "hagen has seen {copy} stopped (you state that you have fenced it)"
                 )),
                 LostRegionState::Runs => Some(format!("{copy} has no pods (you state that you have fenced them)")),
-                LostRegionState::Stopped | LostRegionState::Writes | LostRegionState::Rival => None,
+                LostRegionState::Stopped | LostRegionState::Writes | LostRegionState::UnexpectedPrimary => None,
             },
-            Self::Early { .. } | Self::NoSuccessor { .. } | Self::Rival { .. } | Self::Draining { .. } => None,
+            Self::Early { .. } | Self::NoSuccessor { .. } | Self::UnexpectedPrimary { .. } | Self::Draining { .. } => {
+                None
+            }
         }
     }
 
@@ -126,7 +134,7 @@ impl Objection {
             }) => {
                 vec![SignOfLife::Streams(name.clone()).absence()]
             }
-            Self::Blind { check, .. } => vec![check.clone()],
+            Self::WitnessFailed { check, .. } => vec![check.clone()],
             Self::Behind { copy, millis, .. } => loss_claims(copy, millis.unwrap_or(u64::MAX)).collect(),
             Self::Unfenced {
                 copy,
@@ -141,14 +149,17 @@ impl Objection {
         self.claim().into_iter().chain(worse).collect()
     }
 
-    /// What should hold, and what was seen instead.
+    /// The condition that is wanted, and what was seen instead.
+    ///
+    /// Values that change with each poll, such as a lag, belong in the second text. The journal gets a new entry
+    /// whenever the first text changes.
     pub(crate) fn describe(&self) -> (String, String) {
         match self {
             Self::Alive(Sighting { sign, at, detail }) => (
                 sign.absence(),
                 format!("{detail} (first seen {}Z)", format_timestamp(*at)),
             ),
-            Self::Blind { check, why } => (check.clone(), format!("unknown: {why}")),
+            Self::WitnessFailed { check, why } => (check.clone(), format!("unknown: {why}")),
             Self::Unsettled(sign) => (
                 sign.absence(),
                 "WAL still arrives or is replayed; it may be from before the loss".to_owned(),
@@ -158,38 +169,19 @@ impl Objection {
                 format!("{} so far", format_millis(*held)),
             ),
             Self::NoSuccessor { copy, why } => (format!("{copy} can take the writes"), why.clone()),
-            Self::Rival { copy } => (
+            Self::UnexpectedPrimary { copy } => (
                 format!("{copy} takes no writes"),
                 "ANOTHER RECOVERY made it a primary".into(),
             ),
             Self::Behind { copy, millis, bytes } => {
-                let time = millis.map_or_else(
-                    || "the time of its last commit is unknown".to_owned(),
-                    |lag| format!("it may lack the last {} of writes", format_millis(lag)),
-                );
-                let size = bytes.map_or_else(
-                    || "hagen cannot tell this from an idle database".to_owned(),
-                    |bytes| format!("{bytes} bytes of WAL have not arrived"),
-                );
-                (format!("{copy} is within its RPO"), format!("{time}; {size}"))
+                (format!("{copy} is within its RPO"), describe_lag(*millis, *bytes))
             }
             Self::Paused { copy } => (format!("{copy} replays its WAL"), "the replay is paused".to_owned()),
             Self::Overtaken { copy, by, bytes } => (
                 format!("{copy} has reached the position of {by}"),
                 format!("it is {bytes} bytes behind"),
             ),
-            Self::Unfenced { copy, state } => {
-                let seen = match state {
-                    LostRegionState::Unreachable => {
-                        "the region has shown signs of life, and hagen cannot reach the database to stop it"
-                    }
-                    LostRegionState::Unknown(why) => why,
-                    LostRegionState::Stopped => "it has no pods",
-                    LostRegionState::Runs => "it still has pods",
-                    LostRegionState::Writes | LostRegionState::Rival => "it TAKES WRITES",
-                };
-                (format!("{copy} is stopped"), seen.to_owned())
-            }
+            Self::Unfenced { copy, state } => (format!("{copy} is stopped"), describe_unfenced(state).to_owned()),
             Self::Draining { copy } => (
                 format!("{copy} sends nothing after its fence"),
                 "WAL still arrives".into(),
@@ -204,7 +196,7 @@ impl Objection {
                 "The region has shown signs of life. If only a link is down, do not fail over. If the region is \
                  healthy, a planned move loses nothing. If you give it up anyway, its databases must be fenced first."
             }
-            Self::Blind { .. } => {
+            Self::WitnessFailed { .. } => {
                 "hagen could not run this check, so it cannot tell whether the region is down. Fix your access \
                  (network, proxy or login), and run again."
             }
@@ -216,7 +208,7 @@ impl Objection {
                 "The region has not been silent for long enough without a break. Run again to wait longer."
             }
             Self::NoSuccessor { .. } => "Repair that database, and run again. Until then hagen stops no primary.",
-            Self::Rival { .. } => {
+            Self::UnexpectedPrimary { .. } => {
                 "Find out who promoted that database, and continue with their plan. Do not continue this one."
             }
             Self::Behind { .. } => "A promotion loses those writes. Waiting for the region loses nothing.",
@@ -235,6 +227,33 @@ impl Objection {
             }
         }
         .to_owned()
+    }
+}
+
+/// Describes how far a standby is behind, in time and in WAL. Either amount may be unknown.
+fn describe_lag(millis: Option<u64>, bytes: Option<u64>) -> String {
+    let time = match millis {
+        Some(lag) => format!("it may lack the last {} of writes", format_millis(lag)),
+        None => "the time of its last commit is unknown".to_owned(),
+    };
+    // Without missing WAL as evidence, an old commit may only mean that nothing was written after it.
+    let size = match bytes {
+        Some(bytes) => format!("{bytes} bytes of WAL have not arrived"),
+        None => "hagen cannot tell this from an idle database".to_owned(),
+    };
+    format!("{time}; {size}")
+}
+
+/// Describes the state of an old primary that does not count as fenced.
+fn describe_unfenced(state: &LostRegionState) -> &str {
+    match state {
+        LostRegionState::Unreachable => {
+            "the region has shown signs of life, and hagen cannot reach the database to stop it"
+        }
+        LostRegionState::Unknown(why) => why,
+        LostRegionState::Stopped => "it has no pods",
+        LostRegionState::Runs => "it still has pods",
+        LostRegionState::Writes | LostRegionState::UnexpectedPrimary => "it TAKES WRITES",
     }
 }
 

@@ -18,7 +18,7 @@ use crate::recover::live::{abort, approval};
 use crate::recover::saved::SavedPlan;
 
 /// The runs that a recovery may need once no more faults happen.
-const PATIENCE: u32 = 12;
+const MAX_CALM_RUNS: u32 = 12;
 /// The seconds after which a run without `--wait` counts as hung.
 const HUNG: u64 = 3600;
 const APPROVE: &str = "hagen recover approve dr ";
@@ -51,6 +51,18 @@ pub(super) struct SimulatedOperator<'a> {
     pub is_drill: bool,
     /// The last step of each run.
     pub until: &'static str,
+}
+
+/// The circumstances of one `hagen recover run`.
+struct RunConditions {
+    /// Whether the time of the faults is over. Then nothing interrupts the run.
+    is_calm: bool,
+    /// For a run with `--wait`, the seconds until Ctrl-C.
+    wait: Option<u64>,
+    /// For a run that is killed, its [`SimulatedProcess::lifetime`].
+    lifetime: Option<u64>,
+    /// The milliseconds until the person starts the next run.
+    pause: u64,
 }
 
 /// Whether a region has applied its stage and takes all writes.
@@ -147,36 +159,37 @@ impl SimulatedOperator<'_> {
 
     /// Follows hagen's advice until the recovery is done or has become pointless. Where hagen names no other command,
     /// it says to run the same one again.
+    ///
+    /// The schedule fails if the advice does not lead to an end within `MAX_CALM_RUNS` runs. Runs during the faults do
+    /// not count, because no advice can be expected to succeed then.
     pub(super) fn recover(&mut self) {
         let mut calm_runs = 0;
         let mut take_over = false;
-        while calm_runs < PATIENCE {
-            let (is_calm, wait, lifetime, pause) = {
-                let state = &mut *self.simulation.lock();
-                let is_calm = state.world.now >= state.calm;
-                let random = &mut state.random;
-                let wait = (!is_calm && random.one_in(10)).then(|| 20 + random.below(120));
-                (
-                    is_calm,
-                    wait,
-                    (!is_calm && random.one_in(3)).then(|| random.below(500)),
-                    random.below(70_000),
-                )
-            };
+        while calm_runs < MAX_CALM_RUNS {
+            let RunConditions {
+                is_calm,
+                wait,
+                lifetime,
+                pause,
+            } = self.draw_run_conditions();
             calm_runs += u32::from(is_calm);
             let messages = self.run(wait, lifetime, take_over);
+
             if has_taken_over(&self.simulation.lock().world, self.goal.to) {
                 return self.count("recovered");
             }
             if is_calm && self.is_pointless() {
                 return self.count("gave way");
             }
+
             let last = messages.last().map_or("", String::as_str);
             take_over = last.contains("--take-over") && self.behavior == OperatorBehavior::Careless && !is_calm;
             // Nobody approves `tell`, so that a run that waits for it keeps watching.
             let offer = messages
                 .iter()
                 .rfind(|text| text.contains(APPROVE) && !text.contains("dr tell "));
+
+            // Advice to use another plan comes first, because it makes an approval in this plan pointless.
             if let Some((_, flags)) = last.split_once("plan with `") {
                 self.plan_again(flags);
             } else if let Some(offer) = offer {
@@ -198,6 +211,19 @@ impl SimulatedOperator<'_> {
         self.simulation
             .lock()
             .require(false, "the commands that hagen names lead nowhere");
+    }
+
+    /// Chooses how the next run is disturbed. The order of the random draws is part of what a seed means.
+    fn draw_run_conditions(&self) -> RunConditions {
+        let state = &mut *self.simulation.lock();
+        let is_calm = state.world.now >= state.calm;
+        let random = &mut state.random;
+        RunConditions {
+            is_calm,
+            wait: (!is_calm && random.one_in(10)).then(|| 20 + random.below(120)),
+            lifetime: (!is_calm && random.one_in(3)).then(|| random.below(500)),
+            pause: random.below(70_000),
+        }
     }
 
     /// Whether another recovery has won, or a region that this one needs stays away.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::world::{HOME, Route, World};
 
-/// A change that is younger than these seconds may have come after the run's last look.
+/// A change that is younger than these seconds may have come after the run's last poll.
 const RACE: u64 = 30;
 /// The seconds of loss that no reading of the blueprints' RPO allows.
 const GREAT_LOSS: u64 = 3600;

@@ -243,7 +243,7 @@ fn run_schedule(seed: u64) -> Arc<Simulation> {
     };
     let mut world = healthy_world(plans, START);
     add_faults(&mut world, &mut random, goal == FAILOVER && !is_drill);
-    let tempers = [(); 2].map(|()| {
+    let behaviors = [(); 2].map(|()| {
         [
             OperatorBehavior::Cautious,
             OperatorBehavior::Diligent,
@@ -253,7 +253,7 @@ fn run_schedule(seed: u64) -> Arc<Simulation> {
     let delay = random.below(2) * random.below(STORM * 500);
     let calm = world.now + STORM;
     let simulation = Simulation::new(world, random, calm);
-    let behavior = tempers[0];
+    let behavior = behaviors[0];
     let is_alone = second.is_none();
     let first = SimulatedOperator {
         goal,
@@ -267,7 +267,7 @@ fn run_schedule(seed: u64) -> Arc<Simulation> {
         SimulatedOperator {
             person: 1,
             goal: second.unwrap(),
-            behavior: tempers[1],
+            behavior: behaviors[1],
             ..first.clone()
         }
         .recover();

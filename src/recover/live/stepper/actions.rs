@@ -6,7 +6,8 @@ use std::time::Duration;
 use anyhow::Context as _;
 
 use super::{Halt, Stepper, guard, step_failure};
-use crate::procedure::call::Expect;
+use crate::blueprint::raw::GitOps;
+use crate::procedure::call::{CommandCall, Expect};
 use crate::procedure::intent::RecoveryStage;
 use crate::procedure::step::{Phase, RecoveryStep, StepAction, plan_again};
 use crate::procedure::{apply, gitops};
@@ -18,14 +19,14 @@ use crate::recover::report::RecoveryReport;
 use crate::recover::saved::overlay_paths;
 
 /// The seconds after which alerts stop mentioning a drill that nobody ended.
-const DRILL: u64 = 4 * 3600;
-/// The age at which the last look no longer allows a command.
-const STALE: Duration = Duration::from_secs(10);
+const DRILL_EXPIRY_SECONDS: u64 = 4 * 3600;
+/// If copying the journal takes this long, the last poll of the witnesses is too old to allow a command.
+const MAX_SYNC_TIME: Duration = Duration::from_secs(10);
 /// The name of the value which says that the commands of a step were accepted.
 const SENT: &str = "sent";
 
 impl Stepper<'_> {
-    /// All checks before must hold. They get three tries, because an API may fail once.
+    /// Fails unless all preconditions pass. They get three tries, because an API may fail once.
     pub(super) fn check_preconditions(&self, step: &RecoveryStep) -> Result<(), Halt> {
         let mut tries = 0;
         loop {
@@ -34,14 +35,14 @@ impl Stepper<'_> {
                 .iter()
                 .filter(|check| !self.is_decided(step, check))
                 .collect();
-            let faults = self.failing_checks(step, &mut checks);
+            let failing = self.failing_checks(step, &mut checks);
             tries += 1;
-            if faults.0.is_empty() {
+            if failing.is_empty() {
                 return Ok(());
             } else if tries == 3 {
                 return Err(Halt::Failed(
-                    format!("refused; {}", faults.text()),
-                    faults.overrulable_checks(),
+                    format!("refused; {}", failing.text()),
+                    failing.overrulable_checks(),
                 ));
             }
             self.store.host().sleep(Duration::from_secs(1));
@@ -64,30 +65,38 @@ impl Stepper<'_> {
         )
     }
 
-    /// Acts, unless a killed run has sent a command that cannot be undone and whose result is still to come.
+    /// Checks the preconditions and runs the commands, but does not send an irreversible command twice.
+    ///
+    /// A promotion takes time to show its result, and a run may be killed in between. The journal tells the next run
+    /// how far the killed run came:
+    ///
+    /// - A `sent` note means that the commands were accepted, so the next run only waits for their result.
+    /// - An `Acts` entry alone means that they may have been sent. The next run tries them, and accepts a failure.
     pub(super) fn act_once(&self, step: &RecoveryStep) -> Result<(), Halt> {
         let journal = self.store.read_journal();
-        let is_awaited = step.irreversible && !step.after.is_empty();
-        let since_failure = journal
+
+        // Waiting instead of acting makes sense only if a postcondition can show the result.
+        let sends_once = step.irreversible && !step.after.is_empty();
+        // A recorded failure means that the result did not come, so the commands may be sent again after it.
+        let since_failure: Vec<&JournalEntry> = journal
             .step_entries(&step.id)
             .rev()
-            .take_while(|it| it.event != JournalEvent::Failed);
-        let earlier: Vec<&JournalEntry> = since_failure.filter(|_| is_awaited).collect();
-        if earlier.iter().any(|entry| entry.values.contains_key(SENT)) {
+            .take_while(|entry| entry.event != JournalEvent::Failed)
+            .collect();
+        let was_sent = sends_once && since_failure.iter().any(|entry| entry.values.contains_key(SENT));
+        let may_have_been_sent = sends_once && since_failure.iter().any(|entry| entry.event == JournalEvent::Acts);
+        if was_sent {
             return Ok(());
         }
+
         self.guard_preparation(step)?;
         match self.check_preconditions(step).and_then(|()| self.run_actions(step)) {
-            Ok(()) if is_awaited => {
+            Ok(()) if sends_once => {
                 let values = [(SENT.to_owned(), String::new())].into();
-                Ok(self.store.write(&JournalEntry {
-                    values,
-                    ..self.store.new_entry(&step.id, JournalEvent::Noted, "")
-                })?)
+                self.record_values(step, JournalEvent::Noted, values)
             }
-            Err(Halt::Failed(why, checks))
-                if checks.is_empty() && earlier.iter().any(|entry| entry.event == JournalEvent::Acts) =>
-            {
+            // A promotion that is already under way can itself be the reason for this failure.
+            Err(Halt::Failed(why, overrulable)) if overrulable.is_empty() && may_have_been_sent => {
                 let text = format!("{why}\nAn earlier run may have sent the command, so hagen waits for its result.");
                 self.print_status(step, "tried", &text);
                 Ok(())
@@ -96,7 +105,10 @@ impl Stepper<'_> {
         }
     }
 
-    /// The leases take time, so the last look at the witnesses follows them.
+    /// Returns when this run holds the leases and the witnesses allow the step.
+    ///
+    /// Confirming the leases takes time, in which the lost region may return. So a new poll of the witnesses comes
+    /// last, and the whole sequence starts again if that poll objects.
     pub(super) fn clear_to_act(&self, step: &RecoveryStep) -> Result<(), Halt> {
         for _ in 0..guard::TRIES {
             self.guard_preparation(step)?;
@@ -116,112 +128,211 @@ impl Stepper<'_> {
         ))
     }
 
+    /// Runs the actions of a step in order, and stops at the first one that fails.
+    ///
+    /// Before the first command, the run gets permission to act and records that it is about to. If it were killed
+    /// after a command that the journal does not show, `abort` could offer a rollback after a promotion.
     pub(super) fn run_actions(&self, step: &RecoveryStep) -> Result<(), Halt> {
-        let store = self.store;
-        let executor = &self.store.executor;
         self.clear_to_act(step)?;
-        if !store.read_journal().has_event(&step.id, JournalEvent::Acts) {
-            let values = self.proposal(step).map(|_| self.evidence_values()).unwrap_or_default();
-            store.write(&JournalEntry {
-                values,
-                ..store.new_entry(&step.id, JournalEvent::Acts, "")
-            })?;
+        self.record_intent_to_act(step)?;
+        self.share_journal(step)?;
+
+        let mut noted_values = BTreeMap::new();
+        for action in &step.actions {
+            self.run_action(step, action, &mut noted_values)?;
         }
-        let looked = store.host().monotonic_time();
-        // Whoever goes on from another computer needs the decisions. The heartbeat tries again.
-        let _ = store.sync();
-        if store.host().elapsed(looked) >= STALE {
+
+        // A repeated step keeps the values of its first run.
+        if !noted_values.is_empty() && !self.store.read_journal().has_event(&step.id, JournalEvent::Noted) {
+            self.record_values(step, JournalEvent::Noted, noted_values)?;
+        }
+        Ok(())
+    }
+
+    /// Writes the step's `Acts` entry once. For a fence or a promotion, the entry keeps the evidence that allowed it.
+    fn record_intent_to_act(&self, step: &RecoveryStep) -> Result<(), Halt> {
+        if self.store.read_journal().has_event(&step.id, JournalEvent::Acts) {
+            return Ok(());
+        }
+        let evidence = if self.proposal(step).is_some() {
+            self.evidence_values()
+        } else {
+            BTreeMap::new()
+        };
+        self.record_values(step, JournalEvent::Acts, evidence)
+    }
+
+    fn record_values(
+        &self,
+        step: &RecoveryStep,
+        event: JournalEvent,
+        values: BTreeMap<String, String>,
+    ) -> Result<(), Halt> {
+        let entry = JournalEntry {
+            values,
+            ..self.store.new_entry(&step.id, event, "")
+        };
+        Ok(self.store.write(&entry)?)
+    }
+
+    /// Copies the journal to the cluster, so that a run on another computer can continue with the same decisions.
+    fn share_journal(&self, step: &RecoveryStep) -> Result<(), Halt> {
+        let host = self.store.host();
+        let began = host.monotonic_time();
+
+        // A failed copy must not delay the recovery. The heartbeat tries again.
+        let _ = self.store.sync();
+
+        // The lost region may have returned during a slow copy.
+        if host.elapsed(began) >= MAX_SYNC_TIME {
             self.guard_step(step)?;
         }
-        let gitops = store
-            .saved
-            .procedure
-            .gitops
-            .as_ref()
-            .filter(|_| self.by_git.unwrap_or(step.phase > Phase::Failover));
-        let run = |call| match executor.output(call) {
-            Err(_) if step.blocks && !step.is_own() => {
-                self.guard_step(step)?;
-                executor.output(call).map(drop).map_err(step_failure)
+        Ok(())
+    }
+
+    /// Runs one action. The output of a `Note` action goes into `noted_values`.
+    fn run_action(
+        &self,
+        step: &RecoveryStep,
+        action: &StepAction,
+        noted_values: &mut BTreeMap<String, String>,
+    ) -> Result<(), Halt> {
+        let executor = &self.store.executor;
+        match action {
+            StepAction::Run(call) => self.run_command(step, call)?,
+            StepAction::Try(call) => self.try_command(step, call),
+            StepAction::Warn(call) => self.record_warnings(step, executor.output(call))?,
+            StepAction::Restore(call) => self.run_restore_script(step, call)?,
+            StepAction::Apply {
+                stage,
+                call,
+                prepare,
+                resume,
+            } => {
+                if let Some(resume) = resume
+                    && let Some(gitops) = self.applying_gitops_tool(step)
+                {
+                    self.require_merged_stage(gitops, *stage)?;
+                    if let Some(prepare) = prepare {
+                        self.try_command(step, prepare);
+                    }
+                    self.run_command(step, resume)?;
+                } else {
+                    self.apply_directly(step, call)?;
+                }
             }
-            result => result.map(drop).map_err(step_failure),
+            StepAction::Note(name, call) => {
+                if let Ok(output) = executor.output(call) {
+                    noted_values.insert(name.clone(), output);
+                }
+            }
+            StepAction::Publish(stage) => {
+                let advice = self.publish_stage(*stage).map_err(step_failure)?;
+                self.print_status(step, "pushed", &advice);
+            }
+            StepAction::Push(call) => self.push_metrics(call)?,
+            StepAction::NameBalancer(call) => {
+                self.plan_with_load_balancer(step, call)?;
+                return Err(Halt::Replanned);
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs a command that must succeed.
+    ///
+    /// A step that blocks the recovery gets a second try, because an API may fail once. A team's own command does not:
+    /// hagen cannot know whether it is safe to repeat.
+    fn run_command(&self, step: &RecoveryStep, call: &CommandCall) -> Result<(), Halt> {
+        let mut result = self.store.executor.output(call);
+        if result.is_err() && step.blocks && !step.is_own() {
+            // The first try may have waited for a timeout, and the lost region may have returned in that time.
+            self.guard_step(step)?;
+            result = self.store.executor.output(call);
+        }
+        result.map(drop).map_err(step_failure)
+    }
+
+    /// Runs a command whose failure is printed but does not stop the step.
+    fn try_command(&self, step: &RecoveryStep, call: &CommandCall) {
+        if let Err(error) = self.store.executor.output(call) {
+            self.print_status(step, "tried", &error.to_string());
+        }
+    }
+
+    /// The GitOps tool that applies the stages of this step, if any. By default the failover itself bypasses git, so
+    /// that the outage does not include the wait for a merge.
+    fn applying_gitops_tool(&self, step: &RecoveryStep) -> Option<&GitOps> {
+        let applies_through_git = self.by_git.unwrap_or(step.phase > Phase::Failover);
+        if !applies_through_git {
+            return None;
+        }
+        self.store.saved.procedure.gitops.as_ref()
+    }
+
+    /// Pushes the stage and makes the step wait, unless the stage is merged. A GitOps tool that was resumed before the
+    /// merge would apply the earlier state again.
+    fn require_merged_stage(&self, gitops: &GitOps, stage: RecoveryStage) -> Result<(), Halt> {
+        let is_merged = gitops::check_merged(gitops, stage)
+            .iter()
+            .all(|check| self.store.executor.run_check(check) == CheckResult::Yes);
+        if is_merged {
+            return Ok(());
+        }
+        let advice = self.publish_stage(stage).map_err(step_failure)?;
+        Err(Halt::Waits(advice, Vec::new()))
+    }
+
+    /// Applies the objects of a stage to the cluster, without git.
+    fn apply_directly(&self, step: &RecoveryStep, call: &CommandCall) -> Result<(), Halt> {
+        if !apply::is_difference(call) {
+            return self.run_command(step, call);
+        }
+
+        // This command changes only what differs between two stages, so it is safe to repeat. It prints warnings.
+        let executor = &self.store.executor;
+        let warnings = executor
+            .output(call)
+            .or_else(|_| executor.output(call))
+            .map_err(step_failure)?;
+        Ok(self.record_warnings(step, Ok(warnings))?)
+    }
+
+    /// Fills the times into the input of a command that pushes metrics, and runs the command. The outage is rounded
+    /// up to whole seconds, so 61.2 s is pushed as 62.
+    fn push_metrics(&self, call: &CommandCall) -> Result<(), Halt> {
+        let store = self.store;
+        let outage_millis = RecoveryReport::new(&store.saved.procedure, &store.read_journal()).duration();
+        let outage_seconds = match outage_millis {
+            Some(millis) => millis.div_ceil(1000).to_string(),
+            None => "NaN".to_owned(),
         };
-        let mut values = BTreeMap::new();
-        for action in &step.actions {
-            match (action, gitops) {
-                (
-                    StepAction::Apply {
-                        stage,
-                        prepare,
-                        resume: Some(resume),
-                        ..
-                    },
-                    Some(gitops),
-                ) => {
-                    if gitops::check_merged(gitops, *stage)
-                        .iter()
-                        .any(|check| executor.run_check(check) != CheckResult::Yes)
-                    {
-                        return Err(Halt::Waits(
-                            self.publish_stage(*stage).map_err(step_failure)?,
-                            Vec::new(),
-                        ));
-                    }
-                    if let Some(Err(why)) = prepare.as_ref().map(|call| executor.output(call)) {
-                        self.print_status(step, "tried", &why.to_string());
-                    }
-                    run(resume)?;
-                }
-                (StepAction::Apply { call, .. }, _) if apply::is_difference(call) => {
-                    let warnings = executor
-                        .output(call)
-                        .or_else(|_| executor.output(call))
-                        .map_err(step_failure)?;
-                    self.record_warnings(step, Ok(warnings))?;
-                }
-                (StepAction::Run(call) | StepAction::Apply { call, .. }, _) => run(call)?,
-                (StepAction::Restore(call), _) => self.run_restore_script(step, call)?,
-                (StepAction::Try(call), _) => executor
-                    .output(call)
-                    .err()
-                    .into_iter()
-                    .for_each(|why| self.print_status(step, "tried", &why.to_string())),
-                (StepAction::Warn(call), _) => self.record_warnings(step, executor.output(call))?,
-                (StepAction::Note(name, call), _) => {
-                    values.extend(executor.output(call).map(|text| (name.clone(), text)))
-                }
-                (StepAction::Publish(stage), _) => {
-                    self.print_status(step, "pushed", &self.publish_stage(*stage).map_err(step_failure)?)
-                }
-                (StepAction::Push(call), _) => {
-                    let outage = RecoveryReport::new(&store.saved.procedure, &store.read_journal()).duration();
-                    let outage = outage.map_or_else(|| "NaN".to_owned(), |millis| millis.div_ceil(1000).to_string());
-                    let text = call.input.clone().unwrap_or_default().replace("{outage}", &outage);
-                    let now = store.host().now_millis() / 1000;
-                    let text = text
-                        .replace("{now}", &now.to_string())
-                        .replace("{later}", &(now + DRILL).to_string());
-                    executor.output(&call.clone().with_stdin(text)).map_err(step_failure)?;
-                }
-                (StepAction::NameBalancer(command), _) => {
-                    let has_name = command
-                        .clone()
-                        .into_check(Expect::PrintsSomething, "the load balancer has a name");
-                    self.await_result(step, vec![&has_name])?;
-                    executor
-                        .output(command)
-                        .and_then(|name| executor.output(&plan_again().with_args(&[name])))
-                        .map_err(step_failure)?;
-                    return Err(Halt::Replanned);
-                }
-            }
-        }
-        if !values.is_empty() && !store.read_journal().has_event(&step.id, JournalEvent::Noted) {
-            store.write(&JournalEntry {
-                values,
-                ..store.new_entry(&step.id, JournalEvent::Noted, "")
-            })?;
-        }
+        let now = store.host().now_millis() / 1000;
+
+        let template = call.input.as_deref().unwrap_or_default();
+        let metrics = template
+            .replace("{outage}", &outage_seconds)
+            .replace("{now}", &now.to_string())
+            .replace("{later}", &(now + DRILL_EXPIRY_SECONDS).to_string());
+        store
+            .executor
+            .output(&call.clone().with_stdin(metrics))
+            .map_err(step_failure)?;
+        Ok(())
+    }
+
+    /// Waits until the new region's load balancer has a DNS name, and writes the plan again with that name.
+    fn plan_with_load_balancer(&self, step: &RecoveryStep, print_name: &CommandCall) -> Result<(), Halt> {
+        let has_name = print_name
+            .clone()
+            .into_check(Expect::PrintsSomething, "the load balancer has a name");
+        self.await_result(step, vec![&has_name])?;
+
+        let executor = &self.store.executor;
+        let name = executor.output(print_name).map_err(step_failure)?;
+        executor
+            .output(&plan_again().with_args(&[name]))
+            .map_err(step_failure)?;
         Ok(())
     }
 

@@ -1,35 +1,41 @@
-//! Puts the decision before the steps that need it: looks, keeps the evidence, and waits or stops as it rules.
+//! Guards each fence and promotion: polls the witnesses, keeps the evidence, and continues, waits or stops as
+//! [`decide`] says.
+//!
+//! A witness is anything that can show that the lost region is alive, such as its API server or a standby that streams
+//! from it. A silence is a series of polls in which no witness shows that.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::{Halt, OBSERVED, PROGRESS, Stepper};
+use super::{Halt, OBSERVED, PROGRESS_SECONDS, Stepper, poll_interval};
 use crate::procedure::call::{Expect, Members, StepCheck};
 use crate::procedure::step::{Mark, Phase, RecoveryStep, RepeatPolicy};
 use crate::procedure::step_id::StepKind;
 use crate::recover::journal::{JournalEntry, JournalEvent, RecoveryJournal};
-use crate::recover::live::decision::evidence::{LINGER, LostRegionState, Reach, WitnessPoll};
+use crate::recover::live::decision::evidence::{DEAD_STREAM_MILLIS, LostRegionState, Reach, WitnessPoll};
 use crate::recover::live::decision::objection::Objection;
 use crate::recover::live::decision::{Decision, Evidence, Proposal, decide};
 use crate::recover::live::witnesses::{ask_witnesses, end_hung_receivers, is_past, promotion_step};
 use crate::recover::observed::{EVIDENCE, Observations};
 use crate::recover::report::format_millis;
 
-/// The looks in a row in which a witness must fail before a person is asked, because an API may fail once.
+/// The polls in a row in which a witness must fail before a person is asked, because an API may fail once.
 pub(super) const TRIES: u32 = 3;
-/// A longer pause between two looks starts the silence again.
+/// A longer pause between two polls starts the silence again.
 const LONGEST_GAP: Duration = Duration::from_secs(90);
 
-/// The milliseconds for which a look shows that a fence has nothing to reach.
-const FRESH: u64 = 20_000;
+/// The longest pause between two polls while a step waits for a decision.
+const MAX_PAUSE_SECONDS: u64 = 5;
+/// The milliseconds for which a poll shows that a fence has nothing to reach.
+const MAX_POLL_AGE_MILLIS: u64 = 20_000;
 
 /// What the steps and the fence watcher have seen together.
 #[derive(Default)]
 pub(crate) struct WitnessState<'a> {
-    /// Read from the journal at the first look.
+    /// Read from the journal at the first poll.
     observed: Option<Observations>,
     last_poll: Option<WitnessPoll<'a>>,
-    /// The first and the last look of the current silence, in monotonic time.
+    /// The first and the last poll of the current silence, in monotonic time.
     silence: Option<(Duration, Duration)>,
 }
 
@@ -57,13 +63,19 @@ fn present_objections(objections: &[Objection]) -> (String, Vec<String>) {
     )
 }
 
+fn has_failed_witness(objections: &[Objection]) -> bool {
+    objections
+        .iter()
+        .any(|objection| matches!(objection, Objection::WitnessFailed { .. }))
+}
+
 fn halt_for(objections: &[Objection]) -> Halt {
     let (text, claims) = present_objections(objections);
     Halt::Objected(text, claims)
 }
 
-/// The part of the evidence whose every change goes into the journal. Positions and times change with each look.
-fn essentials(observed: &Observations, journal: &RecoveryJournal) -> impl PartialEq + use<> {
+/// The part of the evidence whose every change goes into the journal. Positions and times change with each poll.
+fn journaled_evidence(observed: &Observations, journal: &RecoveryJournal) -> impl PartialEq + use<> {
     let approved = journal
         .0
         .iter()
@@ -155,19 +167,19 @@ impl<'a> Stepper<'a> {
                 silence,
             } = &mut self.lock_state().witnesses;
             let observed = observed.get_or_insert_with(|| Observations::from_journal(&journal));
-            let before = essentials(observed, &journal);
+            let before = journaled_evidence(observed, &journal);
             let is_heard = poll.add_to(observed);
             let evidence = self.evidence(&poll, observed, &journal);
             let began = silence
                 .filter(|(_, last)| now.saturating_sub(*last) < LONGEST_GAP)
                 .map_or(now, |it| it.0);
-            *silence = (!is_heard && !evidence.has_gap()).then_some((began, now));
+            *silence = (!is_heard && !evidence.lacks_witness()).then_some((began, now));
             let held = now.saturating_sub(began).as_millis() as u64;
             if silence.is_some() && held >= evidence.hold && observed.sightings.is_empty() {
                 observed.silent_since.get_or_insert(poll.at.saturating_sub(held));
             }
             *last_poll = Some(poll.clone());
-            (before != essentials(observed, &journal)).then(|| to_values(observed))
+            (before != journaled_evidence(observed, &journal)).then(|| to_values(observed))
         };
         if let Some(values) = record {
             self.store.write(&JournalEntry {
@@ -204,21 +216,22 @@ impl<'a> Stepper<'a> {
         Some(self.decide_on(proposal, &poll))
     }
 
-    /// What the person who gives the region up would be asked next, so that the same approval covers it.
-    pub(super) fn known_costs(&self) -> (String, Vec<String>) {
+    /// The objections that the fence would raise next. They are shown with the decision to fail over, so that one
+    /// approval covers both.
+    pub(super) fn upcoming_objections(&self) -> (String, Vec<String>) {
         match self.decide_on_last_poll(Proposal::Fence(None)) {
             Some(Decision::Stop(objections)) => present_objections(&objections),
             Some(Decision::Go | Decision::Wait(_)) | None => Default::default(),
         }
     }
 
-    /// Returns when a new look allows the step.
+    /// Returns when a new poll allows the step.
     pub(super) fn guard_step(&self, step: &RecoveryStep) -> Result<(), Halt> {
         self.proposal(step)
             .map_or(Ok(()), |proposal| self.await_decision(step, proposal))
     }
 
-    /// Whether one new look allows the step.
+    /// Whether one new poll allows the step.
     pub(super) fn is_allowed_now(&self, step: &RecoveryStep) -> Result<bool, Halt> {
         let Some(proposal) = self.proposal(step) else {
             return Ok(true);
@@ -227,7 +240,7 @@ impl<'a> Stepper<'a> {
         self.check_lease_held().map(|()| decision == Decision::Go)
     }
 
-    /// Like [`Self::guard_step`], but the last look is enough to go on. For what comes before the step's commands.
+    /// Like [`Self::guard_step`], but the last poll is enough to go on. For what comes before the step's commands.
     pub(super) fn guard_preparation(&self, step: &RecoveryStep) -> Result<(), Halt> {
         match self
             .proposal(step)
@@ -238,51 +251,49 @@ impl<'a> Stepper<'a> {
         }
     }
 
+    /// Polls the witnesses until they allow the proposal. Halts the step with the objections when one of them needs
+    /// the on-call engineer, or when the time is up.
+    ///
+    /// Two kinds of objection that would need the engineer are waited out first, because they often clear by
+    /// themselves: pods that still run just after a fence, and a witness that could not be asked.
     fn await_decision(&self, step: &RecoveryStep, proposal: Proposal) -> Result<(), Halt> {
         let host = self.store.host();
-        let limit = match proposal {
-            Proposal::TrustFence(_) => step.limit,
-            _ => self
-                .store
-                .saved
-                .procedure
-                .witness_step()
-                .map_or(0, |step| step.limit)
-                .max(2 * LINGER / 1000),
-        };
+        let timeout_seconds = self.decision_timeout_seconds(step, proposal);
         let began = host.monotonic_time();
         let mut last_report = began;
-        let mut failures = 0;
+        let mut failed_polls = 0;
+
         loop {
-            let decision = self.decide_on(proposal, &self.poll_witnesses(0)?);
+            let poll = self.poll_witnesses(0)?;
+            let decision = self.decide_on(proposal, &poll);
+
+            // A poll can take many seconds. If another run has taken over meanwhile, this run must not act on it.
             self.check_lease_held()?;
-            let is_blind = |it: &Objection| matches!(it, Objection::Blind { .. });
+
             let objections = match decision {
                 Decision::Go => return Ok(()),
                 Decision::Wait(objections) => {
-                    failures = 0;
+                    failed_polls = 0;
                     objections
                 }
-                // The fence has been set, and pods need time to end.
+                // The fence has been set, and its pods need time to terminate.
                 Decision::Stop(objections) if matches!(proposal, Proposal::TrustFence(_)) => objections,
-                Decision::Stop(objections) if failures + 1 < TRIES && objections.iter().any(is_blind) => {
-                    failures += 1;
+                Decision::Stop(objections) if has_failed_witness(&objections) && failed_polls + 1 < TRIES => {
+                    failed_polls += 1;
                     objections
                 }
                 Decision::Stop(objections) => return Err(halt_for(&objections)),
             };
-            if host.elapsed(began).as_secs() >= limit {
+            if host.elapsed(began).as_secs() >= timeout_seconds {
                 return Err(halt_for(&objections));
             }
-            if host.elapsed(last_report).as_secs() >= PROGRESS {
-                let text = describe_objections(&objections);
-                // Entering a step of people as waiting would let them approve it.
-                if step.people.is_none() {
-                    self.record_state(step, JournalEvent::Waits, &text, &[])?;
-                }
-                self.print_status(step, "waits", &text);
+
+            if host.elapsed(last_report).as_secs() >= PROGRESS_SECONDS {
+                self.report_objections(step, &objections)?;
                 last_report = host.monotonic_time();
-                self.lock_state().seen = text;
+
+                // A standby reads no archive while it tries to connect to an unreachable primary. It would then miss
+                // the commits of a primary that is cut off but still archives, and the region would seem dead.
                 if let Err(why) = end_hung_receivers(self.store) {
                     self.print_status(
                         step,
@@ -291,14 +302,41 @@ impl<'a> Stepper<'a> {
                     );
                 }
             }
-            host.sleep(Duration::from_secs((host.elapsed(began).as_secs() / 20).clamp(1, 5)));
+            host.sleep(poll_interval(host.elapsed(began), MAX_PAUSE_SECONDS));
         }
     }
 
-    /// Takes the step that waits for the silence.
-    pub(super) fn await_silence(&self, step: &RecoveryStep) -> Result<(), Halt> {
+    /// How long a step waits for the witnesses to allow its proposal.
+    ///
+    /// The wait for a fence to take effect has the limit of its own step. Any other proposal may have to wait for a
+    /// whole new silence, so it gets the limit of the witness step. That is raised to twice the 35 s for which a
+    /// standby can show the stream of a dead primary: a limit of 60 s becomes 70 s, and a limit of 300 s stays.
+    fn decision_timeout_seconds(&self, step: &RecoveryStep, proposal: Proposal) -> u64 {
+        if matches!(proposal, Proposal::TrustFence(_)) {
+            return step.limit;
+        }
+        let witness_step = self.store.saved.procedure.witness_step();
+        let witness_limit = witness_step.map_or(0, |witness_step| witness_step.limit);
+        witness_limit.max(2 * DEAD_STREAM_MILLIS / 1000)
+    }
+
+    /// Shows what a step waits for, in the terminal, the journal and the lease.
+    fn report_objections(&self, step: &RecoveryStep, objections: &[Objection]) -> anyhow::Result<()> {
+        let text = describe_objections(objections);
+
+        // A manual step can be approved as soon as the journal shows it as waiting, which is too early here.
+        if step.people.is_none() {
+            self.record_state(step, JournalEvent::Waits, &text, &[])?;
+        }
+        self.print_status(step, "waits", &text);
+        self.lock_state().seen = text;
+        Ok(())
+    }
+
+    /// Runs the step that declares the region lost, after a long enough silence or an approval that overrules it.
+    pub(super) fn await_region_loss(&self, step: &RecoveryStep) -> Result<(), Halt> {
         if self.store.read_journal().completion_entry(&step.id).is_none() {
-            self.print_status(step, "runs", &format!("{} (expected: {})", step.title, step.expected));
+            self.print_start(step);
             let copied = self
                 .store
                 .saved
@@ -341,8 +379,8 @@ impl<'a> Stepper<'a> {
     }
 
     /// Whether the region has never shown life, and was silent a moment ago. Then a fence need not wait for the silence
-    /// again while clients wait: the watcher and every promotion look anew.
-    pub(super) fn was_just_silent(&self) -> bool {
+    /// again while clients wait: the watcher and every promotion poll anew.
+    pub(super) fn was_just_unreachable(&self) -> bool {
         let now = self.store.host().now_millis();
         let is_drill = self.store.read_journal().is_drill();
         let state = self.lock_state();
@@ -353,50 +391,61 @@ impl<'a> Stepper<'a> {
             return false;
         };
         !is_drill
-            && now.abs_diff(poll.at) < FRESH
+            && now.abs_diff(poll.at) < MAX_POLL_AGE_MILLIS
             && observed.silent_since.is_some()
             && observed.sightings.is_empty()
             && poll.probes.iter().all(|(_, reach)| *reach == Reach::Silent)
     }
 
-    /// Takes the step that fences a database.
+    /// Runs the step that fences a database in the lost region.
+    ///
+    /// The step is complete at once if the database already counts as fenced, which is usual when the region is down.
+    /// Otherwise hagen stops the database and waits until it sees it stopped. If hagen cannot reach the database, the
+    /// on-call engineer must fence it.
     pub(super) fn fence_database(&self, step: &RecoveryStep, index: usize) -> Result<(), Halt> {
-        let recent = self
-            .was_just_silent()
-            .then(|| self.lock_state().witnesses.last_poll.clone())
-            .flatten();
-        let poll = recent.map_or_else(|| self.poll_witnesses(0), Ok)?;
-        let trust = Proposal::TrustFence(index);
+        let poll = self.recent_or_new_poll()?;
+        let trust_fence = Proposal::TrustFence(index);
         let journal = self.store.read_journal();
-        let (Decision::Stop(objections) | Decision::Wait(objections)) = self.decide_on(trust, &poll) else {
-            let has_acted = journal.has_event(&step.id, JournalEvent::Acts);
-            return self.finish_step(
-                step,
-                if has_acted {
-                    JournalEvent::Done
-                } else {
-                    JournalEvent::Found
-                },
-            );
+        let objections = match self.decide_on(trust_fence, &poll) {
+            Decision::Go if journal.has_event(&step.id, JournalEvent::Acts) => {
+                return self.finish_step(step, JournalEvent::Done);
+            }
+            Decision::Go => return self.finish_step(step, JournalEvent::Found),
+            Decision::Stop(objections) | Decision::Wait(objections) => objections,
         };
         if self.is_superseded(step) {
             return self.finish_step(step, JournalEvent::Found);
         }
-        // People are not asked to fence what hagen itself would not.
+
+        // This comes before the engineer is asked to fence by hand. If no standby can take over, a manual fence would
+        // stop the only primary just as an automated fence would.
         self.guard_preparation(step)?;
-        let is_reached = matches!(
+        let is_reachable = matches!(
             poll.databases[index].old,
             LostRegionState::Runs | LostRegionState::Writes
         );
-        if !is_reached || journal.has_event(&step.id, JournalEvent::Skipped) {
+        if !is_reachable || journal.has_event(&step.id, JournalEvent::Skipped) {
             return Err(halt_for(&objections));
         }
-        self.print_status(step, "runs", &format!("{} (expected: {})", step.title, step.expected));
-        self.step_site(step).map_or(Ok(()), |site| self.identify_once(site))?;
+
+        self.print_start(step);
+        self.identify_step_cluster(step)?;
         self.run_actions(step)?;
-        // Here the step's own causes apply.
-        self.await_decision(step, trust).map_err(Halt::into_failure)?;
+
+        // A fence that does not take effect is a failure of the step, so the step's likely causes are printed with it.
+        self.await_decision(step, trust_fence).map_err(Halt::into_failure)?;
         self.finish_step(step, JournalEvent::Done)
+    }
+
+    /// Reuses the last poll if it has just found the region unreachable. A new poll would wait for the same timeouts.
+    fn recent_or_new_poll(&self) -> anyhow::Result<WitnessPoll<'a>> {
+        if self.was_just_unreachable() {
+            let last_poll = self.lock_state().witnesses.last_poll.clone();
+            if let Some(poll) = last_poll {
+                return Ok(poll);
+            }
+        }
+        self.poll_witnesses(0)
     }
 }
 
