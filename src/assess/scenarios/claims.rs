@@ -27,59 +27,49 @@ pub(super) struct VolumeRecovery {
 }
 
 impl VolumeRecovery {
+    /// Decides for each volume whether it survives the fault, starts empty, or must be restored.
+    ///
+    /// The pods need all their volumes, so the requirements accumulate. The data loss is that of the worst volume: two
+    /// lost volumes whose backups are up to 1 h and 24 h old give a data loss of 24 h.
     pub(super) fn new<'v>(
         pods: &SystemPart<'_, Service>,
         volumes: impl IntoIterator<Item = &'v PodVolume>,
         fault: VolumeFault<'_>,
     ) -> Self {
-        let mut all = Self::default();
+        let mut recovery = Self::default();
         for volume in volumes {
-            let mut need = volume_requirement(volume, fault);
-            let is_lost = need.status == RequirementStatus::Lost;
             if volume.claim.scratch {
-                all.starts_empty |= is_lost;
-                all.needs.extend((!is_lost).then_some(need));
-                continue;
+                recovery.add_scratch_volume(volume_requirement(volume, fault));
+            } else {
+                recovery.add_data_volume(best_data_source(pods, volume, fault));
             }
-            let mut loss = Term::new("volume", "the data is read from its volume", Time::default(), "X-K8-16");
-            if is_lost
-                && let Some((backup, kept)) = volume
-                    .claim
-                    .backup
-                    .as_ref()
-                    .zip(volume_backup_requirement(volume, fault))
-            {
-                loss = Term::new(
-                    "volume-backup",
-                    "the last copy lacks the latest writes",
-                    backup.max_age.map(Time::up_to).unwrap_or_default(),
-                    "X-K8-16",
-                )
-                .require_input(&volume.field_path("backup").key("maxAge"), backup.max_age);
-                if is_restored(volume, fault) {
-                    all.restore = Some(pods.constant_term(constant::VOLUME_RESTORE));
-                }
-                need = kept;
-            }
-            if let Some(found) = is_lost.then(|| find_store_copy(pods, volume, fault)).flatten() {
-                match found {
-                    Ok(copy) if (copy.need.status.bound(), copy.loss.time) < (need.status.bound(), loss.time) => {
-                        all.restore = Some(copy.work);
-                        loss = copy.loss;
-                        need = copy.need;
-                    }
-                    Err(missing) if volume.claim.backup.is_none() => match fault {
-                        // The place that takes the volume is the cause, and the missing backup only adds to it.
-                        VolumeFault::Node | VolumeFault::Zone => loss = loss.requiring([missing]),
-                        VolumeFault::Regions(_) | VolumeFault::Corruption | VolumeFault::Account => need = missing,
-                    },
-                    Ok(_) | Err(_) => {}
-                }
-            }
-            all.loss = Some(all.loss.unwrap_or_default().in_parallel(loss.requiring([need.clone()])));
-            all.needs.push(need);
         }
-        all
+        recovery
+    }
+
+    fn add_scratch_volume(&mut self, need: Requirement) {
+        // A lost scratch volume is replaced by an empty volume. Keeping its requirement would make the outage
+        // unbounded.
+        if need.status == RequirementStatus::Lost {
+            self.starts_empty = true;
+        } else {
+            self.needs.push(need);
+        }
+    }
+
+    fn add_data_volume(&mut self, source: VolumeDataSource) {
+        if source.restore.is_some() {
+            self.restore = source.restore;
+        }
+
+        let loss = source.loss.requiring([source.need.clone()]);
+        self.loss = Some(self.loss.take().unwrap_or_default().in_parallel(loss));
+        self.needs.push(source.need);
+    }
+
+    /// Whether a restored or an empty volume takes the place of a lost volume.
+    pub(super) const fn replaces_volume(&self) -> bool {
+        self.restore.is_some() || self.starts_empty
     }
 
     /// The steps until the pods have their data again.
@@ -94,6 +84,76 @@ impl VolumeRecovery {
             .requiring(self.needs.clone())
             .into()
     }
+}
+
+/// Where the data of one volume comes from after a fault: the volume itself, a backup or a standby.
+struct VolumeDataSource {
+    /// Whether the source survives the fault.
+    need: Requirement,
+    /// The period of writes that the source lacks.
+    loss: Term,
+    /// The restore or the promotion that brings the data back, if there is one.
+    restore: Option<Term>,
+}
+
+/// Chooses the source of a volume's data.
+///
+/// The volume itself is used unless it is certainly lost. Next comes the backup of its PVC. If the pods run a declared
+/// datastore, a backup or standby of that datastore is used instead where it is better. Without any of these, the
+/// result is the lost volume, whose requirement makes the data loss unbounded.
+fn best_data_source(pods: &SystemPart<'_, Service>, volume: &PodVolume, fault: VolumeFault<'_>) -> VolumeDataSource {
+    let original = VolumeDataSource {
+        need: volume_requirement(volume, fault),
+        loss: Term::new("volume", "the data is read from its volume", Time::default(), "X-K8-16"),
+        restore: None,
+    };
+    if original.need.status != RequirementStatus::Lost {
+        return original;
+    }
+
+    let mut source = pvc_backup_source(pods, volume, fault).unwrap_or(original);
+    match find_store_copy(pods, volume, fault) {
+        Some(Ok(copy)) if is_better_source(&copy, &source) => {
+            source = VolumeDataSource {
+                need: copy.need,
+                loss: copy.loss,
+                restore: Some(copy.work),
+            };
+        }
+        Some(Err(missing_backup)) if volume.claim.backup.is_none() => match fault {
+            // The cause of the outage is that the volume depends on one node or zone, so that requirement stays. The
+            // missing backup is reported as a further cause of the data loss.
+            VolumeFault::Node | VolumeFault::Zone => source.loss = source.loss.requiring([missing_backup]),
+            VolumeFault::Regions(_) | VolumeFault::Corruption | VolumeFault::Account => source.need = missing_backup,
+        },
+        Some(Ok(_) | Err(_)) | None => {}
+    }
+    source
+}
+
+/// Whether `copy` is more certain to survive than `current`, or equally certain and loses less data.
+fn is_better_source(copy: &StoreCopy, current: &VolumeDataSource) -> bool {
+    (copy.need.status.bound(), copy.loss.time) < (current.need.status.bound(), current.loss.time)
+}
+
+/// The backup of a lost volume's PVC, if it has one. The fault may have destroyed that backup, too.
+fn pvc_backup_source(
+    pods: &SystemPart<'_, Service>,
+    volume: &PodVolume,
+    fault: VolumeFault<'_>,
+) -> Option<VolumeDataSource> {
+    let backup = volume.claim.backup.as_ref()?;
+    let need = volume_backup_requirement(volume, fault)?;
+
+    let age = backup.max_age.map(Time::up_to).unwrap_or_default();
+    let loss = Term::new("volume-backup", "the last copy lacks the latest writes", age, "X-K8-16")
+        .require_input(&volume.field_path("backup").key("maxAge"), backup.max_age);
+    let restore = if is_restored(volume, fault) {
+        Some(pods.constant_term(constant::VOLUME_RESTORE))
+    } else {
+        None
+    };
+    Some(VolumeDataSource { need, loss, restore })
 }
 
 /// The best backup or standby of the declared store that the pods run, if they run one.

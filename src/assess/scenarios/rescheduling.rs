@@ -15,67 +15,152 @@ use crate::path;
 use crate::plan::pod_profile::{DEFAULT_TOLERATION, PodDomain, PodProfile};
 use crate::plan::pod_volumes::{PodVolume, VolumeOrigin};
 
-/// The most pods in `lost` of `all` places that differ by at most `skew` pods.
-fn most_in(pods: u64, lost: u64, all: u64, skew: u64) -> u64 {
-    let all = all.max(1);
-    let ahead = lost * (skew - 1);
-    let even = pods.saturating_sub(ahead);
-    pods.min(ahead + lost * (even / all) + lost.min(even % all))
+/// The most pods that `lost_domains` out of `domains` zones or nodes can hold together, if the pod counts of any two
+/// domains differ by at most `max_skew`, which is at least 1.
+///
+/// In the worst placement, each lost domain first gets `max_skew - 1` extra pods. The other pods are divided evenly
+/// among all domains, and the remainder goes to the lost domains first, one pod to each. For 8 pods in 3 zones, of
+/// which the first is lost:
+///
+/// ```text
+/// max_skew  extra  even share  from the remainder  result  placement
+/// 1         0      8 / 3 = 2   1                   3       3, 3, 2
+/// 2         1      7 / 3 = 2   1                   4       4, 2, 2
+/// ```
+fn max_pods_in_domains(pods: u64, lost_domains: u64, domains: u64, max_skew: u64) -> u64 {
+    let domains = domains.max(1);
+    let extra_pods = lost_domains * (max_skew - 1);
+    let other_pods = pods.saturating_sub(extra_pods);
+    let even_share = lost_domains * (other_pods / domains);
+    let from_remainder = lost_domains.min(other_pods % domains);
+
+    pods.min(extra_pods + even_share + from_remainder)
 }
 
-/// The fewest pods that the loss leaves.
+/// The fewest of a workload's `pods` that still run after the loss of the zones and nodes in `site`.
+///
+/// For an adopted workload, `adopted.places` may list where the ready pods run. That list takes precedence, and the
+/// scheduling constraints only fill its gaps.
 pub(super) fn remaining_pods(service: &Service, site: PodSite<'_>, pods: u64) -> u64 {
     let Some(places) = &site.profile.places else {
         return remaining_by_spread(service, site, pods);
     };
-    let sure = places.fewest_left(site.lost_zones, site.lost_nodes);
+    let certain_survivors = places.fewest_left(site.lost_zones, site.lost_nodes);
     if site.loses_common_volume() {
         return 0;
     }
-    // A spread says nothing about which of its pods are ready.
-    if site.knows_places() || places.count() < service.spec.replicas.min.into() {
-        return sure;
+
+    // A topology spread constraint also counts pods that are not ready, so the ready pods alone may be spread unevenly.
+    let lacks_ready_pods = places.count() < service.spec.replicas.min.into();
+    if site.knows_places() || lacks_ready_pods {
+        return certain_survivors;
     }
-    // A lost zone takes at least one node.
-    let losses = site.lost_zones.len() as u64 + site.lost_nodes;
-    let most = if places.knows_nodes() {
-        places.fewest_left(&[], losses)
+
+    // A lost zone takes at least one node, and in the worst case that is the node with the most pods.
+    let min_lost_nodes = site.lost_zones.len() as u64 + site.lost_nodes;
+    let max_survivors = if places.knows_nodes() {
+        places.fewest_left(&[], min_lost_nodes)
     } else {
         pods
     };
-    remaining_by_spread(service, site, pods).min(most).max(sure)
+    remaining_by_spread(service, site, pods)
+        .min(max_survivors)
+        .max(certain_survivors)
 }
 
-/// The same under the worst placement. Soft spreads count as followed.
+/// The fewest of a workload's `pods` that survive, under the worst placement that its scheduling constraints allow.
+/// A soft topology spread constraint (`ScheduleAnyway`) counts as followed.
+///
+/// No pod survives if all pods may share a lost node or zone. Otherwise the spread over zones and the spread over nodes
+/// each limit the number of lost pods. The placement satisfies both, so the lower limit applies.
+///
+/// For example, 8 pods run on 6 nodes in 3 zones, with a `maxSkew` of 1. The fullest zone then holds 3 pods if they are
+/// spread over zones, and the two fullest nodes hold 2 pods each if they are spread over nodes:
+///
+/// ```text
+/// spread over      failure   zone limit  node limit  remaining pods
+/// zones and nodes  one zone  3           4           8 - 3 = 5
+/// zones and nodes  one node  3           2           8 - 2 = 6
+/// zones only       one node  3           8           8 - 3 = 5
+/// nodes only       one zone  8           4           8 - 4 = 4
+/// neither          either    8           8           8 - 8 = 0
+/// ```
 fn remaining_by_spread(service: &Service, site: PodSite<'_>, pods: u64) -> u64 {
-    let PodSite {
-        profile,
-        region,
-        lost_nodes,
-        ..
-    } = site;
-    let spread = &service.spec.spread;
-    let common = profile.common_domain();
-    let zones = profile.usable_zones(region).count() as u64;
-    let nodes = profile.nodes_in(region, profile.usable_zones(region));
-    let lost_zones = zones - site.live_zones().count() as u64;
-    if common == Some(PodDomain::Node) || (common.is_some() && lost_zones > 0) {
-        return 0;
-    }
-    let is_daemon = profile.kind == WorkloadKind::DaemonSet;
-    let over_zones = spread.zone != SpreadMode::None || profile.is_exclusive(PodDomain::Zone);
-    let is_even = common.is_none() && if is_daemon { nodes.is_none() } else { over_zones };
-    let domains = if is_even { zones.min(nodes.unwrap_or(zones)) } else { 1 };
-    // Without a spread over nodes, one node may hold all pods of its zone.
-    let by_zones = most_in(pods, lost_zones + lost_nodes, domains, profile.skew(PodDomain::Zone));
-    let on_nodes = |lost, all| most_in(pods, lost, all, profile.skew(PodDomain::Node));
-    let by_nodes = match nodes.zip(profile.nodes_in(region, site.live_zones())) {
-        _ if spread.node == SpreadMode::None && !profile.is_exclusive(PodDomain::Node) => pods,
-        Some((all, live)) => on_nodes(all.saturating_sub(live) + lost_nodes, all),
-        None if lost_zones == 0 => on_nodes(lost_nodes, pods),
-        None => pods,
+    let lost_zones = usable_zone_count(site) - site.live_zones().count() as u64;
+
+    // A shared volume, a required pod affinity or a selector for unknown nodes can keep all pods on one node or in one
+    // zone, whatever their topology spread constraints say.
+    let occupied_zones = match site.profile.common_domain() {
+        Some(PodDomain::Node) => return 0,
+        Some(PodDomain::Zone) if lost_zones > 0 => return 0,
+        Some(PodDomain::Zone) => 1,
+        None => spread_zone_count(service, site),
     };
-    pods - by_zones.min(by_nodes)
+
+    // The spread over zones allows one node to hold all pods of its zone, so each lost node counts as a whole zone.
+    let affected_zones = lost_zones + site.lost_nodes;
+    let zone_limit = max_pods_in_domains(pods, affected_zones, occupied_zones, site.profile.skew(PodDomain::Zone));
+    let node_limit = max_lost_by_node_spread(service, site, pods, lost_zones);
+
+    pods - zone_limit.min(node_limit)
+}
+
+/// The number of zones in which the pods may run before the failure.
+fn usable_zone_count(site: PodSite<'_>) -> u64 {
+    site.profile.usable_zones(site.region).count() as u64
+}
+
+/// The number of nodes on which the pods may run before the failure, if the blueprint shows it.
+fn usable_node_count(site: PodSite<'_>) -> Option<u64> {
+    site.profile
+        .nodes_in(site.region, site.profile.usable_zones(site.region))
+}
+
+/// The number of zones among which the pods are divided evenly, or 1 if nothing balances them between zones.
+fn spread_zone_count(service: &Service, site: PodSite<'_>) -> u64 {
+    let zones = usable_zone_count(site);
+    let nodes = usable_node_count(site);
+
+    let is_spread_over_zones = if site.profile.kind == WorkloadKind::DaemonSet {
+        // A DaemonSet has one pod on each node, and zones may differ in size. If the nodes are counted,
+        // `max_lost_by_node_spread` gives the loss. Otherwise the zones are assumed to be equally large.
+        nodes.is_none()
+    } else {
+        service.spec.spread.zone != SpreadMode::None || site.profile.is_exclusive(PodDomain::Zone)
+    };
+    if !is_spread_over_zones {
+        return 1;
+    }
+
+    // With fewer nodes than zones, some zones have no node and therefore no pod.
+    zones.min(nodes.unwrap_or(zones))
+}
+
+/// The most pods that the failure can take, given only their spread over nodes. `lost_zones` counts the lost zones
+/// among those that the pods may use.
+fn max_lost_by_node_spread(service: &Service, site: PodSite<'_>, pods: u64, lost_zones: u64) -> u64 {
+    let profile = site.profile;
+    let is_spread_over_nodes = service.spec.spread.node != SpreadMode::None || profile.is_exclusive(PodDomain::Node);
+    if !is_spread_over_nodes {
+        return pods;
+    }
+
+    let max_skew = profile.skew(PodDomain::Node);
+    if let Some(nodes) = usable_node_count(site)
+        && let Some(nodes_in_live_zones) = profile.nodes_in(site.region, site.live_zones())
+    {
+        let nodes_in_lost_zones = nodes.saturating_sub(nodes_in_live_zones);
+        return max_pods_in_domains(pods, nodes_in_lost_zones + site.lost_nodes, nodes, max_skew);
+    }
+
+    // The nodes are not counted, so a lost zone may contain every node that runs one of the pods.
+    if lost_zones > 0 {
+        return pods;
+    }
+
+    // For the loss of single nodes, the cluster is assumed to have as many nodes as the workload has pods.
+    let assumed_nodes = pods;
+    max_pods_in_domains(pods, site.lost_nodes, assumed_nodes, max_skew)
 }
 
 /// Whether each of several pods has data of its own, so that the program decides what the loss of one means.
@@ -176,6 +261,14 @@ fn eviction_time(pods: &SystemPart<'_, Service>, site: PodSite<'_>) -> Derivatio
 }
 
 /// The steps from the detection of the loss until `wanted` pods run again.
+///
+/// 1. Kubernetes evicts the lost pods, or the on-call engineer deletes them if an eviction is not enough.
+/// 2. Attached volumes are detached from the lost node, unless a volume is replaced.
+/// 3. The volumes are mounted again or restored.
+/// 4. The new pods start, provided that they can be scheduled.
+///
+/// `room` is the requirement for capacity on the remaining nodes. `holder` only extends the messages: it is a clause
+/// such as "eu-west-1a holds the only pod and volume of db".
 pub(super) fn return_time(
     pods: &SystemPart<'_, Service>,
     site: PodSite<'_>,
@@ -184,42 +277,82 @@ pub(super) fn return_time(
     room: Option<Requirement>,
     holder: Option<&str>,
 ) -> Derivation {
-    let profile = site.profile;
+    let needs = scheduling_requirements(site, wanted, room, holder);
+
+    let mut steps = match manual_deletion_reason(site, volumes, wanted) {
+        Some(reason) => manual_deletion_time(pods, &prefix_with_holder(holder, reason)),
+        None => eviction_time(pods, site),
+    };
+
+    if !volumes.replaces_volume() && site.profile.volumes.iter().any(PodVolume::is_attached) {
+        steps = steps.then(pods.constant_term(constant::VOLUME_DETACH));
+    }
+
+    steps
+        .then(volume_steps(volumes, holder))
+        .then(start_time(pods, "new pods start", 1).requiring(needs))
+}
+
+/// What the scheduler needs to run `wanted` pods: nodes that their constraints allow, and capacity on those nodes.
+fn scheduling_requirements(
+    site: PodSite<'_>,
+    wanted: u64,
+    room: Option<Requirement>,
+    holder: Option<&str>,
+) -> Vec<Requirement> {
     let mut needs = site.requirements(wanted);
+
+    // More capacity does not help a pod whose constraints allow no node, so those constraints are reported alone.
     if !needs.iter().any(Requirement::is_unmet) {
         needs.extend(room);
     }
-    for (need, holder) in needs
-        .iter_mut()
-        .filter(|need| need.is_unmet())
-        .filter_map(|it| Some((it, holder?)))
+
+    for need in needs.iter_mut().filter(|need| need.is_unmet()) {
+        need.reason = prefix_with_holder(holder, &need.reason);
+    }
+    needs
+}
+
+fn prefix_with_holder(holder: Option<&str>, reason: &str) -> String {
+    match holder {
+        Some(holder) => format!("{holder}, and {reason}"),
+        None => reason.to_owned(),
+    }
+}
+
+/// Why the lost pods or their volumes must be deleted manually. `None` if Kubernetes replaces the pods by itself.
+fn manual_deletion_reason(site: PodSite<'_>, volumes: &VolumeRecovery, wanted: u64) -> Option<&'static str> {
+    if let Some(reason) = site.profile.hold_reason() {
+        return Some(reason);
+    }
+    if volumes.replaces_volume() {
+        return Some("new pods wait for the lost volume");
+    }
+
+    // The pod of an unreachable node stays in the Terminating state, and a required anti-affinity between zones still
+    // counts it. For example, 3 wanted pods and 1 lost pod need 4 zones, so in 3 zones the new pod remains Pending.
+    let lost_pod_occupies_zone = site.profile.is_exclusive(PodDomain::Zone) && site.lost_nodes > 0;
+    if lost_pod_occupies_zone && wanted + site.lost_nodes > site.live_zones().count() as u64 {
+        return Some("the lost pod blocks new pods in its zone");
+    }
+    None
+}
+
+/// The time until the on-call engineer has responded and deleted the lost pods or volumes.
+fn manual_deletion_time(pods: &SystemPart<'_, Service>, reason: &str) -> Derivation {
+    let description = format!("people delete the lost pods or volumes, because {reason}");
+    pods.time_to_respond(down_alarm(pods))
+        .then(pods.constant_term(constant::INTERVENTION).with_description(description))
+}
+
+/// The steps that mount or restore the volumes. The description of a restore gives `holder` as its reason.
+fn volume_steps(volumes: &VolumeRecovery, holder: Option<&str>) -> Derivation {
+    let mut recovery = volumes.steps();
+    if volumes.restore.is_some()
+        && let Some(holder) = holder
+        && let Some(restore) = recovery.steps.first_mut()
     {
-        need.reason = format!("{holder}, and {}", need.reason);
-    }
-    let is_replaced = volumes.restore.is_some() || volumes.starts_empty;
-    let is_blocked = profile.is_exclusive(PodDomain::Zone)
-        && site.lost_nodes > 0
-        && wanted + site.lost_nodes > site.live_zones().count() as u64;
-    let manual = (profile.hold_reason())
-        .or(is_replaced.then_some("new pods wait for the lost volume"))
-        .or(is_blocked.then_some("the lost pod blocks new pods in its zone"));
-    let mut steps = match manual {
-        Some(why) => {
-            let why = holder.map_or_else(|| why.to_owned(), |holder| format!("{holder}, and {why}"));
-            let what = format!("people delete the lost pods or volumes, because {why}");
-            pods.time_to_respond(down_alarm(pods))
-                .then(pods.constant_term(constant::INTERVENTION).with_description(what))
-        }
-        None => eviction_time(pods, site),
-    };
-    if !is_replaced && profile.volumes.iter().any(PodVolume::is_attached) {
-        steps = steps.then(pods.constant_term(constant::VOLUME_DETACH));
-    }
-    let mut data = volumes.steps();
-    if let Some((restore, holder)) = data.steps.first_mut().filter(|_| volumes.restore.is_some()).zip(holder) {
         restore.what = format!("{}, because {holder}", restore.what);
     }
-    steps
-        .then(data)
-        .then(start_time(pods, "new pods start", 1).requiring(needs))
+    recovery
 }

@@ -19,6 +19,7 @@ use crate::assess::requirement::{RecoveryResource, Requirement};
 use crate::assess::survival::load::load_shortfall;
 use crate::assess::survival::placement::PodSite;
 use crate::assess::survival::readiness::down_requirement;
+use crate::assess::survival::volumes::VolumeFault;
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::raw::{Ingress, Provider, Scenario, WorkloadKind};
 use crate::blueprint::service::{LIVENESS, READINESS, node_detection_time};
@@ -134,66 +135,95 @@ pub(crate) fn crash_cases(system: &System<'_>) -> Vec<FaultCase> {
     ]
 }
 
+/// The effect if the processes of `count` pods hang. It depends on which probes detect that; a TCP probe does not.
+///
+/// A readiness probe stops the requests to a hung pod, which ends the outage if the other pods can carry the load.
+/// Otherwise a liveness probe must restart the container, or the on-call engineer must delete the pod.
+///
+/// For example, take HTTP probes with a period of 10 s and a timeout of 2 s. With enough other pods and a readiness
+/// threshold of 3, requests fail for up to 3 × 10 s + 2 s = 32 s. A single pod with a liveness threshold of 6 is down
+/// for up to 62 s plus its termination grace period and its start time.
 fn hang_effect(pods: &ServicePart<'_>, count: usize) -> Effect {
     let probes = &pods.spec.probes;
-    let killed = probe_failure_time(pods, "liveness", probes.liveness.as_ref(), LIVENESS).map(Derivation::from);
-    // Readiness takes no work away from a worker.
-    let unready = probe_failure_time(
-        pods,
-        "readiness",
-        probes.readiness.as_ref().filter(|_| pods.spec.port != 0),
-        READINESS,
-    );
-    let grace = Term::new("grace", "the container is killed", Time::up_to(pods.grace), "X-K8-3");
-    let restart = grace
-        .with_input(&pods.field_path("shutdown.grace"), pods.grace)
-        .then(start_time(pods, "the container starts again", 1));
-    let by_hand = |alarm| {
-        pods.time_to_respond(alarm).then(
-            pods.constant_term(constant::INTERVENTION)
-                .with_description("people find the pod and delete it"),
-        )
+    let liveness_failure = probe_failure_time(pods, "liveness", probes.liveness.as_ref(), LIVENESS);
+    // A worker has no port and fetches its own work, so a failed readiness probe takes no work away from it.
+    let readiness_failure = if pods.spec.port == 0 {
+        None
+    } else {
+        probe_failure_time(pods, "readiness", probes.readiness.as_ref(), READINESS)
     };
-    let left = running_pods(pods).saturating_sub(count);
-    match (unready, killed) {
-        (Some(unready), killed) if left >= needed_pods(pods) => {
-            let back =
-                Derivation::default().with_follow_up(killed.map(|killed| killed.then(restart)).unwrap_or_default());
-            Effect::new(Derivation::from(unready).in_parallel(back)).note("Only the requests to the hung pod fail.")
+    let restart = hung_container_restart(pods);
+    let healthy_pods = running_pods(pods).saturating_sub(count);
+
+    match (readiness_failure, liveness_failure) {
+        // The other pods carry the load, so a restart is listed as a follow-up and does not count as outage.
+        (Some(readiness), liveness) if healthy_pods >= needed_pods(pods) => {
+            let recovery = liveness.map(|liveness| liveness.then(restart)).unwrap_or_default();
+            let follow_up = Derivation::default().with_follow_up(recovery);
+            let outage = Derivation::from(readiness).in_parallel(follow_up);
+            Effect::new(outage).note("Only the requests to the hung pod fail.")
         }
-        (Some(_), Some(killed)) => replacement_effect(pods, left, killed, restart),
-        (None, Some(killed)) => Effect::new(killed.then(restart)),
-        (Some(unready), None) => {
-            let alarm = if left == 0 {
+        // Too few pods are left, so the outage continues after the readiness probe has failed.
+        (Some(_), Some(liveness)) => replacement_effect(pods, healthy_pods, liveness.into(), restart),
+        (Some(readiness), None) => {
+            let alarm = if healthy_pods == 0 {
                 down_alarm(pods)
             } else {
                 Alarm::error_budget(pods.blueprint, pods)
             };
-            replacement_effect(pods, left, unready.then(by_hand(alarm)), restart)
+            let deletion = readiness.then(hung_pod_deletion(pods, alarm));
+            replacement_effect(pods, healthy_pods, deletion, restart)
         }
-        (None, None) => {
-            let alarm = Alarm::errors_of_one_pod(pods.blueprint, pods);
-            // A hung process does not count its own failures.
-            let alarm = alarm.filter(|_| pods.spec.metrics.requests.is_none());
-            let mut found = by_hand(alarm);
-            let (field, note) = match pods.spec.port {
-                0 => (
-                    "probes.liveness.command",
-                    "With `probes.liveness.command`, Kubernetes would restart a hung worker.",
-                ),
-                _ => (
-                    "probes.readiness.http",
-                    "A hung process passes TCP probes. With `probes.readiness.http`, Kubernetes would stop sending it \
-                     requests.",
-                ),
-            };
-            if found.time.bound == Bound::Unknown {
-                found.steps[0].missing.insert(0, pods.field_path(field).to_string());
-            }
-            let own = "Only a probe with `httpGet`, `grpc` or `exec` lets Kubernetes see that a process hangs.";
-            replacement_effect(pods, left, found, restart).note(if pods.spec.adopted.is_some() { own } else { note })
-        }
+        // Nothing diverts work from the hung pod, so the restart counts however many other pods run.
+        (None, Some(liveness)) => Effect::new(liveness.then(restart)),
+        (None, None) => undetected_hang_effect(pods, healthy_pods, restart),
     }
+}
+
+/// The restart of a hung container. It may not react to SIGTERM, so it can use up its termination grace period.
+fn hung_container_restart(pods: &ServicePart<'_>) -> Derivation {
+    Term::new("grace", "the container is killed", Time::up_to(pods.grace), "X-K8-3")
+        .with_input(&pods.field_path("shutdown.grace"), pods.grace)
+        .then(start_time(pods, "the container starts again", 1))
+}
+
+/// The time until the on-call engineer has responded and deleted a hung pod.
+fn hung_pod_deletion(pods: &ServicePart<'_>, alarm: Option<Alarm>) -> Derivation {
+    pods.time_to_respond(alarm).then(
+        pods.constant_term(constant::INTERVENTION)
+            .with_description("people find the pod and delete it"),
+    )
+}
+
+/// The effect of a hang that no probe detects, with advice on the probe to add.
+fn undetected_hang_effect(pods: &ServicePart<'_>, healthy_pods: usize, restart: Derivation) -> Effect {
+    // A hung process does not count its own failures, so an alert on the service's own request metrics does not fire.
+    let alarm = if pods.spec.metrics.requests.is_some() {
+        None
+    } else {
+        Alarm::errors_of_one_pod(pods.blueprint, pods)
+    };
+    let mut deletion = hung_pod_deletion(pods, alarm);
+
+    // A probe would make the manual step unnecessary, so it comes first among the fields that make the time known.
+    let is_worker = pods.spec.port == 0;
+    if deletion.time.bound == Bound::Unknown {
+        let probe = if is_worker {
+            "probes.liveness.command"
+        } else {
+            "probes.readiness.http"
+        };
+        deletion.steps[0].missing.insert(0, pods.field_path(probe).to_string());
+    }
+
+    let advice = if pods.spec.adopted.is_some() {
+        "Only a probe with `httpGet`, `grpc` or `exec` lets Kubernetes see that a process hangs."
+    } else if is_worker {
+        "With `probes.liveness.command`, Kubernetes would restart a hung worker."
+    } else {
+        "A hung process passes TCP probes. With `probes.readiness.http`, Kubernetes would stop sending it requests."
+    };
+    replacement_effect(pods, healthy_pods, deletion, restart).note(advice)
 }
 
 pub(crate) fn hang_cases(system: &System<'_>) -> Vec<FaultCase> {
@@ -208,75 +238,138 @@ pub(crate) fn hang_cases(system: &System<'_>) -> Vec<FaultCase> {
     ]
 }
 
-/// The effect of lost nodes or zones on pods and their volumes.
+/// What lost nodes or zones leave of a workload, before anything is rescheduled.
+struct WorkloadDamage {
+    /// The number of pods before the failure.
+    running: u64,
+    /// The fewest pods that survive the failure.
+    remaining: u64,
+    /// For an imported workload, a clause for messages that names the node or zone of the lost pods.
+    holder: Option<String>,
+    volumes: VolumeRecovery,
+}
+
+impl WorkloadDamage {
+    fn new(pods: &ServicePart<'_>, site: PodSite<'_>, fault: VolumeFault<'_>) -> Self {
+        let running = running_pods(pods) as u64;
+        let remaining = remaining_pods(pods, site, running);
+        let holder = describe_holder(pods, site, running - remaining, running);
+        let mut volumes = VolumeRecovery::new(pods, &site.profile.volumes, fault);
+
+        // `name_holder` overwrites the reason why a volume is lost. Users may not expect data on a node's own disk, so
+        // the reason that tells them about it is kept.
+        let has_local_volume = site.profile.volumes.iter().any(|volume| volume.origin.is_local());
+        if !has_local_volume && let Some(holder) = &holder {
+            name_holder(&mut volumes, holder);
+        }
+
+        Self {
+            running,
+            remaining,
+            holder,
+            volumes,
+        }
+    }
+}
+
+/// The effect of lost nodes or zones on pods and their volumes. The first case that applies decides:
+///
+/// 1. The workload is down already. This comes first because a workload without ready pods has none in a lost zone,
+///    and could otherwise count as unaffected.
+/// 2. The failure reaches none of its pods.
+/// 3. The region has no node or zone left, so only a manual repair ends the outage.
+/// 4. Some pods survive, but each pod has its own data, and the blueprint does not say whether they replicate it.
+/// 5. Otherwise the lost pods are rescheduled, while any remaining pods keep serving.
 fn rescheduling_effect(pods: &ServicePart<'_>, site: PodSite<'_>) -> Effect {
-    let PodSite { profile, region, .. } = site;
     if down_requirement(pods).is_some() {
         return down_effect(pods, site);
     }
     let Some(fault) = site.fault() else {
         return spared_effect(site);
     };
-    let all = running_pods(pods) as u64;
-    let needed = needed_pods(pods) as u64;
-    let left = remaining_pods(pods, site, all);
-    let holder = describe_holder(pods, site, all - left, all);
-    let mut volumes = VolumeRecovery::new(pods, &profile.volumes, fault);
-    // Data on a node's own disk is the surprise, so its reason stays.
-    if let Some(holder) = holder
-        .as_ref()
-        .filter(|_| profile.volumes.iter().all(|it| !it.origin.is_local()))
-    {
-        name_holder(&mut volumes, holder);
-    }
-    let has_no_node = region
-        .spec
-        .nodes
-        .is_some_and(|nodes| u64::from(nodes.count) <= site.lost_nodes);
-    if has_no_node || site.lost_zones.len() >= region.spec.zones.len().max(1) {
-        let why = format!("no {} is left for its pods", if has_no_node { "node" } else { "zone" });
+
+    let damage = WorkloadDamage::new(pods, site, fault);
+    if let Some(reason) = exhausted_region_reason(site) {
         let outage = pods
             .time_to_respond(down_alarm(pods))
-            .then(pods.repair_step(&why, "X-K8-5"));
-        return Effect::new(outage.then(volumes.steps())).with_loss(volumes.loss);
+            .then(pods.repair_step(reason, "X-K8-5"))
+            .then(damage.volumes.steps());
+        return Effect::new(outage).with_loss(damage.volumes.loss);
     }
-    let is_unread = left > 0 && has_members(profile, all) && !has_known_replication(pods);
-    if is_unread {
-        let back = return_time(
-            pods,
-            site,
-            &volumes,
-            all,
-            room_requirement(pods, site, left, all),
-            holder.as_deref(),
-        );
-        let effect = Effect::new(node_detection(pods).then(back)).with_loss(volumes.loss.clone());
-        let scenario = if site.lost_zones.is_empty() {
-            Scenario::NodeLoss
-        } else {
-            Scenario::ZoneLoss
-        };
-        if let Some(effect) = tolerable_return(pods, scenario, effect) {
-            return effect;
-        }
+
+    let depends_on_replication = damage.remaining > 0 && has_members(site.profile, damage.running);
+    if depends_on_replication && !has_known_replication(pods) {
+        return unknown_replication_effect(pods, site, fault, &damage);
     }
-    let room = room_requirement(pods, site, left, needed);
-    // Pods that are evicted, or never had a place, are not left over either.
-    let kept = if room.is_some() { left.min(needed - 1) } else { left };
-    let back = return_time(
-        pods,
-        site,
-        &volumes,
-        if kept < needed { needed } else { all },
-        room,
-        holder.as_deref(),
-    );
-    let mut effect = replacement_effect(pods, kept as usize, node_detection(pods).into(), back).with_loss(volumes.loss);
-    if is_unread {
-        let outage = effect.outage.in_parallel(member_failover(pods, left, all));
-        effect = Effect::new(outage).with_loss(member_loss(pods, profile, fault));
+
+    capacity_recovery_effect(pods, site, &damage).with_loss(damage.volumes.loss)
+}
+
+/// The reason for a manual repair if the failure takes all nodes or all zones of the region.
+fn exhausted_region_reason(site: PodSite<'_>) -> Option<&'static str> {
+    let region = &site.region.spec;
+    let loses_all_nodes = region
+        .nodes
+        .is_some_and(|nodes| u64::from(nodes.count) <= site.lost_nodes);
+    // A region that lists no zones counts as one zone. Otherwise even the loss of a node would take all its zones.
+    let loses_all_zones = site.lost_zones.len() >= region.zones.len().max(1);
+
+    if loses_all_nodes {
+        Some("no node is left for its pods")
+    } else if loses_all_zones {
+        Some("no zone is left for its pods")
+    } else {
+        None
     }
-    effect
+}
+
+/// The effect on pods that each have their own data, if it is unknown whether one pod can take over from another.
+fn unknown_replication_effect(
+    pods: &ServicePart<'_>,
+    site: PodSite<'_>,
+    fault: VolumeFault<'_>,
+    damage: &WorkloadDamage,
+) -> Effect {
+    // In the worst case nothing is replicated, and the outage lasts until every pod is back with its volume. If even
+    // that meets the RTO and loses no data, the verdict does not depend on the replication.
+    let room = room_requirement(pods, site, damage.remaining, damage.running);
+    let holder = damage.holder.as_deref();
+    let full_return = return_time(pods, site, &damage.volumes, damage.running, room, holder);
+    let worst_case = Effect::new(node_detection(pods).then(full_return)).with_loss(damage.volumes.loss.clone());
+    let scenario = if site.lost_zones.is_empty() {
+        Scenario::NodeLoss
+    } else {
+        Scenario::ZoneLoss
+    };
+    if let Some(effect) = tolerable_return(pods, scenario, worst_case) {
+        return effect;
+    }
+
+    // Otherwise the result depends on a failover, whose time and data loss are unknown until the replication is set.
+    let rescheduling = capacity_recovery_effect(pods, site, damage).outage;
+    let failover = member_failover(pods, damage.remaining, damage.running);
+    Effect::new(rescheduling.in_parallel(failover)).with_loss(member_loss(pods, site.profile, fault))
+}
+
+/// The outage until Kubernetes has detected the failure and enough pods run to carry the load.
+///
+/// For example, 6 pods run and the load needs 4. If 3 remain, the outage lasts until 4 run again. If 4 remain, it ends
+/// with the detection, and the return to 6 pods is only a follow-up.
+fn capacity_recovery_effect(pods: &ServicePart<'_>, site: PodSite<'_>, damage: &WorkloadDamage) -> Effect {
+    let needed = needed_pods(pods) as u64;
+    let room = room_requirement(pods, site, damage.remaining, needed);
+
+    // If the remaining nodes may lack capacity, pods that count as remaining may be evicted, or may never have been
+    // scheduled. The workload then counts as at least one pod short, so that the requirement is part of its outage.
+    let serving = if room.is_some() {
+        damage.remaining.min(needed - 1)
+    } else {
+        damage.remaining
+    };
+    let wanted = if serving < needed { needed } else { damage.running };
+
+    let replacement = return_time(pods, site, &damage.volumes, wanted, room, damage.holder.as_deref());
+    replacement_effect(pods, serving as usize, node_detection(pods).into(), replacement)
 }
 
 /// The loss of nodes or zones.
