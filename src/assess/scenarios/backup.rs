@@ -165,60 +165,86 @@ fn place_requirement(lost: LostRegions<'_>, name: &str, destination: &Destinatio
     Backup.met(&at, format!("backup.{name} is in {place}"))
 }
 
-/// The loss if only the backups outside of some regions survive. `loss` is that of a restore from the nearest ones.
+/// The data loss of a restore if only the backups outside the `lost` regions survive.
+///
+/// `loss` is the data loss of a restore while all destinations in `to` are available. The restore needs only one
+/// destination, so the lowest lag among them is added. For example, if `loss` is 2 min and the only bucket is lost, but
+/// has a replica elsewhere with `replicateWithin: 15m`, the result is 17 min. With a second destination in a surviving
+/// region, it remains 2 min.
 pub(crate) fn loss_off_site<T>(
     part: &SystemPart<'_, T>,
     to: &[Reference],
     lost: &[&Region],
     loss: Derivation,
 ) -> Derivation {
-    let survives = |place: &String| lost.iter().all(|region| !region.is_called(place));
-    let delay = |reference: &Reference| {
-        let name = reference.parts().1;
-        let destination = part.blueprint.spec.backup.get(name)?;
-        let at = path!["backup", name, "region"];
-        let delay = if destination.region.as_ref().is_none_or(survives) {
-            let term = Term::zero_time(format!("{reference} survives if it is elsewhere"), "R-BK-04");
-            let term = match &destination.region {
-                Some(place) => {
-                    let need = place_requirement(LostRegions::new(part.blueprint, lost), name, destination, place);
-                    term.with_input(&at, place).requiring([need])
-                }
-                None if lost.is_empty() => term,
-                None => {
-                    let why = format!("{reference} may be in the lost region");
-                    term.requiring([Backup.unknown(&at, why, format!("write `{at}`"))])
-                }
-            };
-            let is_named = destination
-                .region
-                .as_ref()
-                .is_some_and(|place| part.blueprint.regions.iter().any(|region| region.is_called(place)));
-            if is_named {
-                term
-            } else {
-                term.mark_assumed("no region of the blueprint has this name")
-            }
-        } else if destination.replicate_to.as_ref().is_some_and(survives) {
-            let lag = constant::BUCKET_REPLICATION;
-            let at = path!["backup", name, "replicateWithin"];
-            match destination.replicate_within {
-                Some(time) => Term::new(lag.name, lag.what, Time::up_to(time), lag.source).with_input(&at, time),
-                None => lag.to_term(part.blueprint, reference.as_str()),
-            }
-        } else {
-            let fix = off_site_fix(part, LostRegions::new(part.blueprint, lost));
-            return Some(unrestorable(Backup.lost(
-                &at,
-                "every backup is lost with the region",
-                fix,
-            )));
-        };
-        Some(delay.requiring(passphrase_requirement(LostRegions::new(part.blueprint, lost), name)))
+    let lost = LostRegions::new(part.blueprint, lost);
+    let lowest_lag = to
+        .iter()
+        .filter_map(|reference| destination_lag(part, reference, lost))
+        .min_by_key(|lag| lag.time);
+
+    match lowest_lag {
+        Some(lag) => loss.then(lag),
+        None => loss,
+    }
+}
+
+/// The data loss that a restore from one destination adds: zero if the destination survives, the replication lag if
+/// only its replica survives, and unbounded if neither does. `None` if the blueprint has no such destination.
+fn destination_lag<T>(part: &SystemPart<'_, T>, reference: &Reference, lost: LostRegions<'_>) -> Option<Term> {
+    let name = reference.parts().1;
+    let destination = part.blueprint.spec.backup.get(name)?;
+    let may_survive = destination.region.as_ref().is_none_or(|region| !lost.contains(region));
+    let replica_survives = destination
+        .replicate_to
+        .as_ref()
+        .is_some_and(|region| !lost.contains(region));
+
+    let lag = if may_survive {
+        destination_survival(reference, destination, lost)
+    } else if replica_survives {
+        bucket_replication_lag(part, reference, destination)
+    } else {
+        let field = path!["backup", name, "region"];
+        let need = Backup.lost(&field, "every backup is lost with the region", off_site_fix(part, lost));
+        return Some(unrestorable(need));
     };
-    to.iter()
-        .filter_map(delay)
-        .min_by_key(|delay| delay.time)
-        .into_iter()
-        .fold(loss, Derivation::then)
+
+    // An encrypted backup is useless if its passphrase was kept only in a lost region.
+    Some(lag.requiring(passphrase_requirement(lost, name)))
+}
+
+/// The step for a destination that names no lost region. It adds no time, but it makes the data loss unknown if the
+/// destination may still be in a lost region, for example because its `region` is not set.
+fn destination_survival(reference: &Reference, destination: &Destination, lost: LostRegions<'_>) -> Term {
+    let name = reference.parts().1;
+    let field = path!["backup", name, "region"];
+    let step = Term::zero_time(format!("{reference} survives if it is elsewhere"), "R-BK-04");
+
+    let Some(place) = &destination.region else {
+        if lost.regions.is_empty() {
+            return step;
+        }
+        let reason = format!("{reference} may be in the lost region");
+        return step.requiring([Backup.unknown(&field, reason, format!("write `{field}`"))]);
+    };
+
+    let need = place_requirement(lost, name, destination, place);
+    let step = step.with_input(&field, place).requiring([need]);
+    let is_blueprint_region = lost.blueprint.regions.iter().any(|region| region.is_called(place));
+    if is_blueprint_region {
+        step
+    } else {
+        step.mark_assumed("no region of the blueprint has this name")
+    }
+}
+
+/// The lag of a bucket's replica: `replicateWithin` if it is set, and otherwise the constant for bucket replication.
+fn bucket_replication_lag<T>(part: &SystemPart<'_, T>, reference: &Reference, destination: &Destination) -> Term {
+    let lag = constant::BUCKET_REPLICATION;
+    let field = path!["backup", reference.parts().1, "replicateWithin"];
+    match destination.replicate_within {
+        Some(time) => Term::new(lag.name, lag.what, Time::up_to(time), lag.source).with_input(&field, time),
+        None => lag.to_term(part.blueprint, reference.as_str()),
+    }
 }

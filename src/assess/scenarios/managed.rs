@@ -6,7 +6,7 @@ use super::hit::Hit;
 use super::system::{RegionRecovery, SystemPart};
 use crate::assess::constants::{self as constant, Constant};
 use crate::assess::derivation::{Derivation, Term};
-use crate::assess::requirement::{RecoveryResource, RequirementStatus};
+use crate::assess::requirement::{RecoveryResource, Requirement, RequirementStatus};
 use crate::assess::survival::backup::provider_backup;
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::offer::{BackupLocation, Replacement};
@@ -48,14 +48,21 @@ fn vendor_term<T>(part: &SystemPart<'_, T>, own: Option<Constant>, general: Cons
     })
 }
 
-/// The times that a vendor states. Without one, the constant for all vendors applies.
+/// The times that a vendor states. Where a field is `None`, the general constant for all vendors applies.
 struct VendorTimes {
+    /// The time until a standby in the same region has taken over.
     failover: Option<Constant>,
+    /// The period of writes that the vendor's latest backup may lack.
     backup_age: Option<Constant>,
+    /// The time until the vendor has replaced an instance that has no standby.
     replacement: Option<Constant>,
+    /// The lag of the vendor's own replication to another region.
     region_lag: Option<Constant>,
 }
 
+/// The table of each vendor's times. [`vendor_term`] applies the blueprint's overrides to them.
+///
+/// The table has no wildcard and no defaults, so a new vendor or field does not compile until its values are chosen.
 const fn vendor_times(vendor: Vendor) -> VendorTimes {
     match vendor {
         Vendor::Rds => VendorTimes {
@@ -132,66 +139,107 @@ pub(crate) fn backup_age<T>(part: &SystemPart<'_, T>, store: &ManagedStore<'_>) 
     term.require_input(&store.retention_field(), store.retention()).into()
 }
 
-/// The loss of machines or zones.
+/// The effect of lost machines or zones on a datastore that a provider runs.
+///
+/// Each lost machine or zone is assumed to take the current primary, so the provider needs one standby for each
+/// failure. For example, a database with `members: 2` fails over after the first failure, but needs a new instance
+/// after the second. A data loss is reported only if the datastore `keeps_data`, which a cache does not.
 pub(crate) fn loss_effect<T>(
     part: &SystemPart<'_, T>,
     store: &ManagedStore<'_>,
     hit: Hit<'_>,
     keeps_data: bool,
 ) -> Effect {
-    let (count, is_zone) = match hit {
-        Hit::Primaries(count) | Hit::Nodes(count) => (count, false),
-        Hit::Zones(zones) => (zones.len(), true),
+    let failures = match hit {
+        Hit::Primaries(count) | Hit::Nodes(count) => count,
+        Hit::Zones(zones) => zones.len(),
     };
-    let lossless = store
-        .vendor
-        .offer()
-        .lossless
-        .map(|fact| Term::zero_time("every acknowledged write survives", fact));
-    let loss = constant::PROVIDER_LOSS
-        .item_term(part.blueprint, &part.item)
-        .or(lossless)
-        .unwrap_or_else(|| part.constant_term(constant::PROVIDER_LOSS));
-    if store.vendor.offer().hides_standbys || store.standby_count() as usize >= count {
-        let is_declared = !store.vendor.offer().hides_standbys && store.vendor != Vendor::Other;
-        let standby = is_declared
-            .then(|| RecoveryResource::Standby.met(&store.standbys_field(), "the provider promotes a standby"));
-        let outage = vendor_failover(part, Some(store.vendor)).requiring(standby.clone());
-        let loss = loss.requiring(standby);
-        let placement = (is_zone && (1..=count).contains(&part.region.spec.zones.len())).then(|| {
-            let at = crate::path!["regions", &part.region.name, "zones"];
-            RecoveryResource::Standby.assumed(
-                &at,
-                "the provider keeps a standby in a zone that the blueprint does not list",
-            )
-        });
-        return Effect::new(outage.requiring(placement)).with_loss(keeps_data.then(|| loss.into()));
+    let offer = store.vendor.offer();
+
+    // If the blueprint cannot show how many instances the vendor runs, the failure counts as a failover.
+    let can_fail_over = offer.hides_standbys || store.standby_count() as usize >= failures;
+    if can_fail_over {
+        let standby = declared_standby(store);
+        let outage = vendor_failover(part, Some(store.vendor))
+            .requiring(standby.clone())
+            .requiring(unlisted_zone_assumption(part.region, hit));
+        let loss = Derivation::from(failover_loss(part, store).requiring(standby));
+        return Effect::new(outage).with_loss(keeps_data.then_some(loss));
     }
-    let outage = if is_zone {
-        part.constant_term(constant::PROVIDER_REPAIR)
-            .with_description("no standby is left, so the store is down until the zone returns or people restore it")
+
+    let repair = provider_repair(part, store, hit);
+    let outage = if matches!(hit, Hit::Zones(_))
+        && let Some(move_to_other_zone) = move_time(part, store, &repair)
+    {
+        // The move includes the restore, if one is needed.
+        move_to_other_zone
+    } else if keeps_data && offer.replacement == Replacement::StartsEmpty {
+        repair.then(restore_time(part))
     } else {
-        vendor_replacement(part, Some(store.vendor))
-            .with_description("no standby is left, so the provider replaces the instance")
+        repair.into()
     };
-    let members = store.standby_count() + u32::from(matches!(store.engine, StoreSpec::Postgres(_)));
-    let replacement = store.vendor.offer().replacement;
-    let loss = match replacement {
-        Replacement::KeepsData => loss.into(),
+
+    let loss = match offer.replacement {
+        Replacement::KeepsData => failover_loss(part, store).into(),
         Replacement::FromBackup | Replacement::StartsEmpty => backup_age(part, store),
     };
-    let outage = outage.with_input(&store.standbys_field(), members);
-    if let Some(moved) = move_time(part, store, &outage).filter(|_| is_zone) {
-        return Effect::new(moved).with_loss(keeps_data.then_some(loss));
+    Effect::new(outage).with_loss(keeps_data.then_some(loss))
+}
+
+/// The data loss if another instance takes over without a restore. A constant for this very datastore overrides the
+/// vendor's statement that no write is lost, but the general constant does not.
+fn failover_loss<T>(part: &SystemPart<'_, T>, store: &ManagedStore<'_>) -> Term {
+    if let Some(stated) = constant::PROVIDER_LOSS.item_term(part.blueprint, &part.item) {
+        return stated;
     }
-    let outage = Derivation::from(outage);
-    let is_restored = keeps_data && replacement == Replacement::StartsEmpty;
-    Effect::new(if is_restored {
-        outage.then(restore_time(part))
-    } else {
-        outage
-    })
-    .with_loss(keeps_data.then_some(loss))
+    match store.vendor.offer().lossless {
+        Some(fact) => Term::zero_time("every acknowledged write survives", fact),
+        None => part.constant_term(constant::PROVIDER_LOSS),
+    }
+}
+
+/// The evidence that the provider promotes a standby. There is none if the vendor is unknown or hides its standbys.
+fn declared_standby(store: &ManagedStore<'_>) -> Option<Requirement> {
+    if store.vendor.offer().hides_standbys || store.vendor == Vendor::Other {
+        return None;
+    }
+    Some(RecoveryResource::Standby.met(&store.standbys_field(), "the provider promotes a standby"))
+}
+
+/// The assumption that a failover needs if every zone that the blueprint lists for the region is lost.
+fn unlisted_zone_assumption(region: &Region, hit: Hit<'_>) -> Option<Requirement> {
+    let Hit::Zones(lost_zones) = hit else {
+        return None;
+    };
+    let listed_zones = &region.spec.zones;
+    let loses_every_listed_zone = !listed_zones.is_empty() && listed_zones.len() <= lost_zones.len();
+    if !loses_every_listed_zone {
+        return None;
+    }
+
+    Some(RecoveryResource::Standby.assumed(
+        &crate::path!["regions", &region.name, "zones"],
+        "the provider keeps a standby in a zone that the blueprint does not list",
+    ))
+}
+
+/// The wait for the provider when no standby is left: until it has repaired the zone or replaced the instance.
+fn provider_repair<T>(part: &SystemPart<'_, T>, store: &ManagedStore<'_>, hit: Hit<'_>) -> Term {
+    let repair = match hit {
+        Hit::Zones(_) => part
+            .constant_term(constant::PROVIDER_REPAIR)
+            .with_description("no standby is left, so the store is down until the zone returns or people restore it"),
+        Hit::Primaries(_) | Hit::Nodes(_) => vendor_replacement(part, Some(store.vendor))
+            .with_description("no standby is left, so the provider replaces the instance"),
+    };
+
+    // PostgreSQL's `members` includes the primary, whereas Redis's `replicasPerShard` does not.
+    let field_value = match store.engine {
+        StoreSpec::Postgres(_) => store.standby_count() + 1,
+        StoreSpec::Redis(_) => store.standby_count(),
+    };
+    // This input must be the last, because `move_time` copies the last input to its own step.
+    repair.with_input(&store.standbys_field(), field_value)
 }
 
 /// Until people have brought a store without a standby back in another zone, if that is sooner than the `repair`.

@@ -113,56 +113,81 @@ fn worst_store_zones(store: &StorePart<'_>, count: usize) -> Effect {
     worst_zones(&region, count > 1, |hit| declared::loss_effect(store, hit))
 }
 
+/// The cases of the scenario `zone-loss`, in this order:
+///
+/// 1. The primary region loses one zone.
+/// 2. A secondary region that serves clients loses one zone. This case is listed only if it is worse for some item.
+/// 3. The primary region loses a second zone, if it has several.
+///
+/// If the primary region has a single zone and the system can fail over to another region, that failover is the only
+/// case. The cases above would report a wait for a repair instead.
 pub(crate) fn zone_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
-    let home = system.blueprint.primary();
-    let zones: Vec<&str> = home.spec.zones.iter().map(String::as_str).collect();
-    // An import declares a reserve wherever it finds a store, although nobody has planned to move there.
-    let has_reserve =
-        !system.blueprint.spec.reserve_regions.is_empty() && system.blueprint.extensions().cluster.is_none();
-    if zones.len() == 1 && (system.blueprint.regions.len() > 1 || has_reserve) {
-        return vec![FaultCase::new(
-            format!("{} loses its only zone", home.name),
-            region::only_zone_effects(system, home),
-        )];
+    let blueprint = system.blueprint;
+    let primary = blueprint.primary();
+    let zone_count = primary.spec.zones.len();
+    let is_imported = blueprint.extensions().cluster.is_some();
+
+    // An import declares a reserve region wherever it finds a datastore, although nobody has planned to move there.
+    let has_planned_reserve = !blueprint.spec.reserve_regions.is_empty() && !is_imported;
+    let has_other_region = blueprint.regions.len() > 1 || has_planned_reserve;
+    if zone_count == 1 && has_other_region {
+        let fault = format!("{} loses its only zone", primary.name);
+        return vec![FaultCase::new(fault, region::only_zone_effects(system, primary))];
     }
-    let effects = |count: usize| {
-        service::pod_effects(system, home, move |pods| worst_pod_zones(pods, count))
-            .chain(map_effects(system.postgres(), move |cluster| {
-                worst_zones(home, count > 1, |hit| postgres::loss_effect(cluster, hit))
-            }))
-            .chain(map_effects(system.redis(), move |store| {
-                worst_zones(redis::home_region(store), count > 1, |hit| {
-                    redis::loss_effect(store, hit)
-                })
-            }))
-            .chain(map_effects(system.standalone_stores(), move |store| {
-                worst_store_zones(store, count)
-            }))
-            .chain(map_effects(
-                system.brokers().filter(move |_| count == 1),
-                super::managed::broker_zone,
-            ))
-    };
-    let second = (zones.len() > 1).then(|| FaultCase::second_failure("a second zone is lost", effects(2)));
-    let mut first = FaultCase::new(format!("one zone of {} is lost", home.name), effects(1));
+
+    let fault = format!("one zone of {} is lost", primary.name);
+    let mut primary_case = FaultCase::new(fault, primary_zone_effects(system, 1));
     // The report on a running cluster has its own advice, which names the objects.
-    if zones.len() == 1 && system.blueprint.extensions().cluster.is_none() {
-        require_second_zone(&mut first, home);
+    if zone_count == 1 && !is_imported {
+        require_second_zone(&mut primary_case, primary);
     }
-    let is_worse = |case: &FaultCase| {
-        case.effects.iter().any(|(item, effect)| {
-            first
-                .effects
-                .get(item)
-                .is_none_or(|known| effect.outage.time > known.outage.time)
-        })
-    };
-    let others: Vec<_> = system.blueprint.regions[1..]
+
+    let secondary_cases: Vec<_> = blueprint.regions[1..]
         .iter()
         .filter_map(|region| secondary_zone(system, region))
-        .filter(is_worse)
+        .filter(|case| is_worse_for_any_item(case, &primary_case))
         .collect();
-    [first].into_iter().chain(others).chain(second).collect()
+
+    let mut cases = vec![primary_case];
+    cases.extend(secondary_cases);
+    if zone_count > 1 {
+        let effects = primary_zone_effects(system, 2);
+        cases.push(FaultCase::second_failure("a second zone is lost", effects));
+    }
+    cases
+}
+
+/// The effect on each item if the primary region loses one or two zones. Each item gets its own worst case, so the
+/// effects need not all come from the same zones. A datastore that runs only elsewhere loses zones of its own region.
+fn primary_zone_effects(system: &System<'_>, lost_zones: usize) -> Vec<(String, Effect)> {
+    let primary = system.blueprint.primary();
+    let twice = lost_zones > 1;
+
+    let mut effects: Vec<_> = service::pod_effects(system, primary, |pods| worst_pod_zones(pods, lost_zones)).collect();
+    for cluster in system.postgres() {
+        let effect = worst_zones(primary, twice, |hit| postgres::loss_effect(&cluster, hit));
+        effects.push((cluster.item, effect));
+    }
+    for store in system.redis() {
+        let effect = worst_zones(redis::home_region(&store), twice, |hit| redis::loss_effect(&store, hit));
+        effects.push((store.item, effect));
+    }
+    for store in system.standalone_stores() {
+        let effect = worst_store_zones(&store, lost_zones);
+        effects.push((store.item, effect));
+    }
+    if lost_zones == 1 {
+        effects.extend(map_effects(system.brokers(), super::managed::broker_zone));
+    }
+    effects
+}
+
+/// Whether `case` gives some item a longer outage than `other` does, or affects an item that `other` does not.
+fn is_worse_for_any_item(case: &FaultCase, other: &FaultCase) -> bool {
+    case.effects.iter().any(|(item, effect)| match other.effects.get(item) {
+        Some(other_effect) => effect.outage.time > other_effect.outage.time,
+        None => true,
+    })
 }
 
 /// Names the real cause where an outage has no end: no count of pods or members helps in a single zone.

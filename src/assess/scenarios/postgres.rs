@@ -219,69 +219,93 @@ impl PatroniPlacement {
         !matches!(hit, Hit::Primaries(_)) && self.etcd.min_remaining(hit) > 0 && !self.etcd.keep_majority(hit)
     }
 
-    /// The repair step, if the cluster cannot recover by itself.
+    /// The manual repair that the cluster needs after the failure. `None` if it recovers by itself.
+    ///
+    /// Clients can write again only with a surviving member, a quorum in etcd, the standbys that the replication mode
+    /// requires, and a router. The first of these that is missing is reported. The members come first, because the
+    /// caller may replace their repair with a restore from a backup.
     fn recovery_blocker(&self, cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Option<Term> {
-        let spec = &cluster.spec;
-        let members = &self.members;
-        let count = if cluster.on_kubernetes() { "members" } else { "hosts" };
-        let stuck = |why, source, field: &str, value: usize| {
-            Some(
-                cluster
-                    .repair_step(why, source)
-                    .with_input(&cluster.field_path(field), value),
-            )
-        };
-        // The machine of a primary takes other parts along only if they share it.
-        let hits =
-            |has_own_hosts: bool| !matches!(hit, Hit::Primaries(_)) || !(cluster.on_kubernetes() || has_own_hosts);
-        let needs_etcd = self.etcd.count() > 0 && (members.max_lost(hit) > 0 || !spec.failover.failsafe);
-        if members.min_remaining(hit) == 0 {
-            stuck("no member is left", "F-K8-12, X-PT-1", count, members.count())
-        } else if needs_etcd && hits(!spec.consensus.hosts.is_empty()) && !self.etcd.keep_majority(hit) {
-            Some(unknown_without_zones(
-                cluster,
-                "consensus",
-                &self.etcd,
-                hit,
-                stuck(
-                    "etcd has no quorum",
-                    "X-PT-5",
-                    &format!("consensus.{count}"),
-                    self.etcd.count(),
-                )?,
-            ))
-        } else if spec.replication == Replication::SynchronousStrict && members.min_remaining(hit) < 2 {
-            stuck(
-                "strict mode blocks writes without a standby",
-                "X-PT-12",
-                count,
-                members.count(),
-            )
-        } else if spec.replication.is_synchronous()
-            && members.max_lost(hit.last_failure()) > spec.synchronous_nodes as usize
-        {
-            let why =
-                "one zone may hold the primary and its synchronous standbys, and Patroni then promotes no standby";
-            Some(unconfirmed_standbys(
-                cluster,
-                why,
-                "X-PT-11",
-                members.max_lost(hit.last_failure()),
-            ))
-        } else {
-            let routers = self
-                .routers
-                .as_ref()
-                .filter(|routers| hits(!spec.router.hosts.is_empty()) && routers.min_remaining(hit) == 0)?;
-            Some(unknown_without_zones(
-                cluster,
-                "router",
-                routers,
-                hit,
-                stuck("no router is left", "X-PT-9", "router.hosts", routers.count())?,
-            ))
+        if self.members.min_remaining(hit) == 0 {
+            return Some(self.member_repair(cluster, "no member is left", "F-K8-12, X-PT-1"));
         }
+
+        self.etcd_blocker(cluster, hit)
+            .or_else(|| self.replication_blocker(cluster, hit))
+            .or_else(|| self.router_blocker(cluster, hit))
     }
+
+    /// A repair step that names the number of members as its input.
+    fn member_repair(&self, cluster: &AssessedPatroni<'_>, reason: &str, source: &str) -> Term {
+        let field = cluster.field_path(member_count_key(cluster));
+        cluster
+            .repair_step(reason, source)
+            .with_input(&field, self.members.count())
+    }
+
+    /// The repair if etcd loses its quorum and Patroni cannot continue without it.
+    fn etcd_blocker(&self, cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Option<Term> {
+        // In failsafe mode, the primary keeps running without etcd, but only while it reaches all members (F-PT-08).
+        let failsafe_applies = cluster.spec.failover.failsafe && self.members.max_lost(hit) == 0;
+        if self.etcd.count() == 0 || failsafe_applies {
+            return None;
+        }
+
+        // The loss of the primary's machine affects etcd only if etcd runs on the database hosts.
+        let runs_separately = cluster.on_kubernetes() || !cluster.spec.consensus.hosts.is_empty();
+        let is_unaffected = runs_separately && matches!(hit, Hit::Primaries(_));
+        if is_unaffected || self.etcd.keep_majority(hit) {
+            return None;
+        }
+
+        let field = cluster.field_path("consensus").key(member_count_key(cluster));
+        let repair = cluster
+            .repair_step("etcd has no quorum", "X-PT-5")
+            .with_input(&field, self.etcd.count());
+        Some(unknown_without_zones(cluster, "consensus", &self.etcd, hit, repair))
+    }
+
+    /// The repair if synchronous replication blocks the writes or the promotion.
+    fn replication_blocker(&self, cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Option<Term> {
+        let spec = &cluster.spec;
+        let keeps_standby = self.members.min_remaining(hit) >= 2;
+        if spec.replication == Replication::SynchronousStrict && !keeps_standby {
+            return Some(self.member_repair(cluster, "strict mode blocks writes without a standby", "X-PT-12"));
+        }
+
+        // Patroni promotes only a synchronous standby. For example, 4 members in 3 zones put 2 members in one zone, and
+        // with `synchronousNodes: 1` these may be the primary and its only synchronous standby. Only the last failure
+        // counts, because Patroni chooses new synchronous standbys between two failures.
+        let lost_at_once = self.members.max_lost(hit.last_failure());
+        if spec.replication.is_synchronous() && lost_at_once > spec.synchronous_nodes as usize {
+            let reason =
+                "one zone may hold the primary and its synchronous standbys, and Patroni then promotes no standby";
+            return Some(unconfirmed_standbys(cluster, reason, "X-PT-11", lost_at_once));
+        }
+        None
+    }
+
+    /// The repair if every host with a router is lost.
+    fn router_blocker(&self, cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Option<Term> {
+        let routers = self.routers.as_ref()?;
+
+        // The loss of the primary's machine affects the routers only if they run on the database hosts.
+        let runs_separately = cluster.on_kubernetes() || !cluster.spec.router.hosts.is_empty();
+        let is_unaffected = runs_separately && matches!(hit, Hit::Primaries(_));
+        if is_unaffected || routers.min_remaining(hit) > 0 {
+            return None;
+        }
+
+        let field = cluster.field_path("router.hosts");
+        let repair = cluster
+            .repair_step("no router is left", "X-PT-9")
+            .with_input(&field, routers.count());
+        Some(unknown_without_zones(cluster, "router", routers, hit, repair))
+    }
+}
+
+/// The key in the blueprint that determines the number of Patroni or etcd members.
+fn member_count_key(cluster: &AssessedPatroni<'_>) -> &'static str {
+    if cluster.on_kubernetes() { "members" } else { "hosts" }
 }
 
 /// If hosts have no zone, nobody knows whether the loss of a zone takes them.

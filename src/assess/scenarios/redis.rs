@@ -130,60 +130,101 @@ fn can_vote(store: &RedisPart<'_>, hit: Hit<'_>) -> bool {
 /// Whether a majority is left that a restored shard can join.
 fn can_rejoin(store: &RedisPart<'_>, hit: Hit<'_>) -> bool {
     let nodes = store.nodes(home_region(store)).into_iter().map(|node| node.zone);
-    can_vote(store, hit) || !store.spec.is_sentinel() && CopyPlacement::in_zones(nodes).keep_majority(hit)
+    can_vote(store, hit) || (!store.spec.is_sentinel() && CopyPlacement::in_zones(nodes).keep_majority(hit))
 }
 
-/// The loss of machines.
+/// The effect of lost machines or zones on a Redis.
+///
+/// The shard that keeps the fewest instances decides. Redis fails over by itself unless [`failover_blocker`] finds an
+/// obstacle. In that case the on-call engineer repairs it, or restores a snapshot if a whole shard is lost.
 pub(crate) fn loss_effect(store: &RedisPart<'_>, hit: Hit<'_>) -> Effect {
     if let Some(managed) = store.blueprint.managed_store(&store.item) {
         return super::managed::loss_effect(store, &managed, hit, backup::keeps_data(store));
     }
-    let spec = &store.spec;
-    let mut shards = vec![Vec::new(); spec.shards() as usize];
-    store
-        .nodes(home_region(store))
-        .into_iter()
-        .for_each(|node| shards[node.shard as usize].push(node.zone));
-    let left = shards
+
+    let survivors = fewest_shard_survivors(store, hit);
+    let loses_shard = survivors == 0;
+    let loss = if loses_shard {
+        whole_shard_loss(store)
+    } else if restarts_empty(store) && matches!(hit, Hit::Primaries(_)) {
+        empty_restart_loss(store)
+    } else {
+        failover_loss(store)
+    };
+
+    let Some(repair) = failover_blocker(store, hit, survivors) else {
+        return Effect::new(failover_time(store)).with_loss(loss);
+    };
+
+    let restore = if loses_shard { shard_restore(store, hit) } else { None };
+    let response = store.time_to_respond(Alarm::new(alert_timing::redis_primary_count(store)));
+    Effect::new(response.then(decision::restore_or_repair(store, restore, repair))).with_loss(loss)
+}
+
+/// The fewest instances, whether primary or replica, that any shard keeps after the failure.
+fn fewest_shard_survivors(store: &RedisPart<'_>, hit: Hit<'_>) -> usize {
+    let mut zones_by_shard = vec![Vec::new(); store.spec.shards() as usize];
+    for node in store.nodes(home_region(store)) {
+        zones_by_shard[node.shard as usize].push(node.zone);
+    }
+
+    zones_by_shard
         .into_iter()
         .map(|zones| CopyPlacement::in_zones(zones).min_remaining(hit))
         .min()
-        .unwrap_or_default();
-    let to = spec.backup.as_ref().map(|backup| backup.to.as_slice());
-    let loss = if left == 0 {
-        backup::snapshot_loss(store).map(|loss| loss.requiring(outlives_machines(store.blueprint, to.unwrap_or(&[]))))
-    } else if restarts_empty(store) && matches!(hit, Hit::Primaries(_)) {
-        let emptied = Term::zero_time(
-            "the primary may restart empty, and its replicas then copy the empty data set",
-            "R-RD-23",
-        )
-        .with_input(&store.field_path("persistence.appendFsync"), "never");
-        let restored = backup::snapshot_loss(store).map(|loss| emptied.then(loss));
-        failover_loss(store)
-            .into_iter()
-            .chain(restored)
-            .max_by_key(|loss| loss.time)
-    } else {
-        failover_loss(store)
+        .unwrap_or_default()
+}
+
+/// The data loss if a shard has no instance left: the age of the last snapshot, which must not be on a lost machine.
+fn whole_shard_loss(store: &RedisPart<'_>) -> Option<Derivation> {
+    let loss = backup::snapshot_loss(store)?;
+    let destinations = match &store.spec.backup {
+        Some(backup) => backup.to.as_slice(),
+        None => &[],
     };
-    let (why, source) = if left == 0 {
-        ("a shard has no copy left", "X-RD-5")
+    Some(loss.requiring(outlives_machines(store.blueprint, destinations)))
+}
+
+/// The data loss if a primary without persistence fails. Either a replica takes over, or the primary restarts first
+/// and replicates its empty data set, which leaves only the last snapshot (R-RD-23). The greater loss counts.
+fn empty_restart_loss(store: &RedisPart<'_>) -> Option<Derivation> {
+    let empty_restart = Term::zero_time(
+        "the primary may restart empty, and its replicas then copy the empty data set",
+        "R-RD-23",
+    )
+    .with_input(&store.field_path("persistence.appendFsync"), "never");
+    let restore_loss = backup::snapshot_loss(store).map(|loss| empty_restart.then(loss));
+
+    failover_loss(store)
+        .into_iter()
+        .chain(restore_loss)
+        .max_by_key(|loss| loss.time)
+}
+
+/// The manual repair if a shard with so many `survivors` cannot accept writes again by itself.
+fn failover_blocker(store: &RedisPart<'_>, hit: Hit<'_>, survivors: usize) -> Option<Term> {
+    let repair = if survivors == 0 {
+        store.repair_step("a shard has no copy left", "X-RD-5")
     } else if !can_vote(store, hit) {
-        ("no majority is left to elect a primary", "X-RD-5, F-RD-18")
-    } else if left <= spec.min_replicas_to_write as usize {
-        ("a primary has fewer replicas than `minReplicasToWrite`", "F-RD-15")
+        store.repair_step("no majority is left to elect a primary", "X-RD-5, F-RD-18")
+    } else if survivors <= store.spec.min_replicas_to_write as usize {
+        // One survivor is the primary, so `minReplicasToWrite: 1` needs 2 survivors.
+        store.repair_step("a primary has fewer replicas than `minReplicasToWrite`", "F-RD-15")
     } else {
-        return Effect::new(failover_time(store)).with_loss(loss);
+        return None;
     };
-    let repair = store
-        .repair_step(why, source)
-        .with_input(&store.field_path("replicasPerShard"), spec.replicas_per_shard);
-    let restore = to
-        .filter(|_| left == 0 && can_rejoin(store, hit))
-        .and_then(|to| restores::replacement_needs(store, home_region(store), hit, to))
-        .map(|needs| store.constant_term(constant::REDIS_RESTORE).requiring(needs).into());
-    let responded = store.time_to_respond(Alarm::new(alert_timing::redis_primary_count(store)));
-    Effect::new(responded.then(decision::restore_or_repair(store, restore, repair))).with_loss(loss)
+    Some(repair.with_input(&store.field_path("replicasPerShard"), store.spec.replicas_per_shard))
+}
+
+/// The restore of a lost shard. `None` without a backup, a majority that the shard can join, or a zone to run it in.
+fn shard_restore(store: &RedisPart<'_>, hit: Hit<'_>) -> Option<Derivation> {
+    let backup = store.spec.backup.as_ref()?;
+    if !can_rejoin(store, hit) {
+        return None;
+    }
+
+    let needs = restores::replacement_needs(store, home_region(store), hit, &backup.to)?;
+    Some(store.constant_term(constant::REDIS_RESTORE).requiring(needs).into())
 }
 
 /// A primary is cut off and goes on taking writes, which are dropped later.

@@ -100,73 +100,113 @@ fn redis_failover(store: &StorePart<'_>, usual: Duration, sentinel_retry: Option
     redis::election_time(store, timers, ["failover.detection", "failover.retry"])
 }
 
-/// Until another member takes writes.
-pub(super) fn failover_time(store: &StorePart<'_>, hit: &StoreHit<'_>) -> Derivation {
-    let name = store.name();
-    let at = store.field_path("failover.time");
-    let stated = store.failover.time;
-    if store.failover_mode() == Some(FailoverMode::Manual) {
-        let what = format!("people promote a replica, because {name} has no automatic failover");
-        let promote = stated_or(
-            store.constant_term(constant::INTERVENTION).with_description(what),
-            &at,
-            stated,
-        );
-        return store.time_to_respond(store.symptom_alarm()).then(promote);
+/// The election among the replicas of a datastore that needs a quorum.
+fn quorum_failover(store: &StorePart<'_>, hit: Hit<'_>) -> Derivation {
+    let election = Derivation::from(store.constant_term(constant::QUORUM_ELECTION));
+    match hit {
+        Hit::Primaries(_) => election,
+        // Kubernetes sends requests to the pods of a lost node until it detects the loss, even after the election.
+        Hit::Nodes(_) | Hit::Zones(_) => election.in_parallel(service::node_detection(store)),
     }
-    let mut operator = helper_losses(store, HelperRole::Operator, hit)
-        .iter()
-        .find(|it| it.left == 0)
-        .map(helper_return);
-    let is_stated = stated.is_some()
+}
+
+fn repmgr_failover(store: &StorePart<'_>) -> Derivation {
+    let field = store.field_path("failover.detection");
+    let time = store.failover.detection;
+    Term::from_field(
+        "detection",
+        "repmgr declares the primary failed",
+        &field,
+        time,
+        DECLARED,
+    )
+    .then(store.constant_term(constant::REPMGR_TAKEOVER))
+}
+
+/// The on-call engineer responds and promotes a replica. `failover.time` covers only the promotion.
+fn manual_failover(store: &StorePart<'_>) -> Derivation {
+    let name = store.name();
+    let description = format!("people promote a replica, because {name} has no automatic failover");
+    let default = store
+        .constant_term(constant::INTERVENTION)
+        .with_description(description);
+    let promotion = stated_or(default, &store.field_path("failover.time"), store.failover.time);
+
+    store.time_to_respond(store.symptom_alarm()).then(promotion)
+}
+
+/// A failover as a single step, whose time the blueprint or the vendor states. It is unknown if neither does.
+fn stated_failover(store: &StorePart<'_>) -> Derivation {
+    let name = store.name();
+    let default = managed::vendor_failover(store, store.vendor())
+        .with_description(format!("another member of {name} takes over"));
+    let mut failover = stated_or(default, &store.field_path("failover.time"), store.failover.time);
+
+    if store.failover_mode().is_some() {
+        let evidence = format!("{name} fails over by itself");
+        failover = failover.requiring([Standby.met(&store.field_path("failover"), evidence)]);
+    }
+    failover.into()
+}
+
+/// Whether the blueprint gives this datastore's failover time, in `failover.time` or as a constant for this item.
+fn has_stated_failover_time(store: &StorePart<'_>) -> bool {
+    store.failover.time.is_some()
         || constant::PROVIDER_FAILOVER
             .item_term(store.blueprint, &store.item)
-            .is_some();
-    let time = match store.run_by.filter(|_| !is_stated) {
-        Some(RunBy::CloudnativePg) => cnpg_failover(store, hit.hit, operator.take()),
+            .is_some()
+}
+
+/// The time until Kubernetes has detected the lost node and replaced the operator. It is zero without a `replacement`.
+fn operator_wait(store: &StorePart<'_>, replacement: Option<Term>) -> Derivation {
+    match replacement {
+        Some(replacement) => service::node_detection(store).then(replacement),
+        None => Derivation::default(),
+    }
+}
+
+/// The time from the loss of the primary until a replica accepts writes.
+///
+/// A manual failover waits for the on-call engineer. An automatic failover first waits for the operator, if the fault
+/// took all its pods. It then takes the time that the blueprint states, or else `failover.delay` plus the time of the
+/// software in `runBy`.
+///
+/// For example, a lost node holds the primary and the only operator pod, and `failover.time` is 30 s. From Kubernetes
+/// 1.32 on, the worst case is 55 s to detect the loss + 330 s to replace the operator + 30 s = 415 s.
+pub(super) fn failover_time(store: &StorePart<'_>, hit: &StoreHit<'_>) -> Derivation {
+    if store.failover_mode() == Some(FailoverMode::Manual) {
+        return manual_failover(store);
+    }
+
+    let mut operator_replacement = helper_losses(store, HelperRole::Operator, hit)
+        .iter()
+        .find(|operator| operator.left == 0)
+        .map(helper_return);
+
+    // A stated time covers the whole failover, so `failover.delay` is not added to it.
+    if has_stated_failover_time(store) {
+        return operator_wait(store, operator_replacement).then(stated_failover(store));
+    }
+
+    let failover = match store.run_by {
+        // CloudNativePG's formula already includes the detection of the lost node. It takes the operator's replacement
+        // as one of its own steps, because `operator_wait` would count the detection a second time.
+        Some(RunBy::CloudnativePg) => cnpg_failover(store, hit.hit, operator_replacement.take()),
         Some(RunBy::Zalando | RunBy::Crunchy | RunBy::Patroni) => patroni_failover(store),
         Some(RunBy::Sentinel) => redis_failover(store, SENTINEL_TIMEOUT, store.failover.retry.or(Some(SENTINEL_RETRY))),
         Some(RunBy::RedisCluster) => redis_failover(store, CLUSTER_TIMEOUT, None),
-        Some(RunBy::Quorum | RunBy::Operator) if store.needs_majority() => {
-            let election = Derivation::from(store.constant_term(constant::QUORUM_ELECTION));
-            match hit.hit {
-                Hit::Primaries(_) => election,
-                Hit::Nodes(_) | Hit::Zones(_) => election.in_parallel(service::node_detection(store)),
-            }
-        }
-        Some(RunBy::Repmgr) => {
-            let at = store.field_path("failover.detection");
-            let time = store.failover.detection;
-            Term::from_field("detection", "repmgr declares the primary failed", &at, time, DECLARED)
-                .then(store.constant_term(constant::REPMGR_TAKEOVER))
-        }
-        Some(_) | None => {
-            let usual = managed::vendor_failover(store, store.vendor());
-            let promoter = store
-                .failover_mode()
-                .map(|_| Standby.met(&store.field_path("failover"), format!("{name} fails over by itself")));
-            stated_or(
-                usual.with_description(format!("another member of {name} takes over")),
-                &at,
-                stated,
-            )
-            .requiring(promoter)
-            .into()
-        }
+        Some(RunBy::Quorum | RunBy::Operator) if store.needs_majority() => quorum_failover(store, hit.hit),
+        Some(RunBy::Repmgr) => repmgr_failover(store),
+        Some(_) | None => stated_failover(store),
     };
-    let delay = store.failover.delay.filter(|_| !is_stated).map(|delay| {
-        Term::from_field(
-            "delay",
-            "the failover delay passes",
-            &store.field_path("failover.delay"),
-            Some(delay),
-            DECLARED,
-        )
-    });
-    let waits = operator
-        .map(|back| service::node_detection(store).then(back))
-        .unwrap_or_default();
-    delay.into_iter().fold(waits, Derivation::then).then(time)
+
+    let mut wait = operator_wait(store, operator_replacement);
+    if let Some(delay) = store.failover.delay {
+        let field = store.field_path("failover.delay");
+        let step = Term::from_field("delay", "the failover delay passes", &field, Some(delay), DECLARED);
+        wait = wait.then(step);
+    }
+    wait.then(failover)
 }
 
 /// The writes that the new primary may lack after so many members are lost at once.
