@@ -8,11 +8,11 @@ use std::rc::Rc;
 use super::case::{Effect, FaultCase};
 use super::probes::probe_effect;
 use super::system::System;
-use crate::assess::callers::{CallNode, ReachedFailure};
+use crate::assess::callers::{CallGraph, CallNode, ReachedFailure};
 use crate::assess::derivation::Derivation;
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::probes::probed_items;
-use crate::blueprint::{ItemRef, Need};
+use crate::blueprint::{Blueprint, ItemRef, Need, Region};
 
 /// With more causes than this, a derivation shows only those that determine its figures.
 const SHOWN: usize = 8;
@@ -60,7 +60,21 @@ pub(crate) struct Impact<'a> {
 }
 
 impl<'a> Impact<'a> {
-    /// Says whether the cause adds anything.
+    /// The impact on an item that the fault hits directly, without the outages of its dependencies.
+    fn direct(item: &'a str, effect: &'a Effect) -> Self {
+        let cause = OutageCause {
+            item,
+            effect: Cow::Borrowed(effect),
+            is_direct: true,
+        };
+        Self {
+            outage: effect.outage.time,
+            own: Some(effect),
+            causes: vec![Rc::new(cause)],
+        }
+    }
+
+    /// Records a cause if it lengthens the outage or adds to its explanation, and returns whether it was recorded.
     fn add_cause(&mut self, cause: &Rc<OutageCause<'a>>) -> bool {
         let total = self.outage.in_parallel(cause.outage().time);
         let adds = total != self.outage
@@ -152,73 +166,97 @@ fn later_causes<'a>(
     later
 }
 
-/// The impact of a fault on everything that it reaches, by item. A caller waits for each critical dependency until
-/// that, one of its fallbacks or its switch works.
+/// The impact of a fault on everything that it reaches, by item.
+///
+/// A service waits for each critical dependency until the dependency itself, one of its fallbacks or its switch works.
+/// Its outage is the longest of these waits and of the fault's direct effect on it. For example, a service is down for
+/// 10 s itself, and needs a database that is down for 60 s. Its outage is 60 s, or 20 s if it has a fallback for that
+/// database which is back after 20 s.
 pub(crate) fn propagate_impacts<'a>(system: &'a System<'_>, case: &'a FaultCase) -> BTreeMap<String, Impact<'a>> {
+    let mut impacts = BTreeMap::new();
+    for (item, effect) in &case.effects {
+        impacts.insert(item.clone(), Impact::direct(item, effect));
+    }
+
+    for (item, inherited) in system.call_graph().names().iter().zip(inherited_impacts(system, case)) {
+        // A switch can wait for a dependency too, but it counts only through the services that rely on it.
+        if inherited.causes.is_empty() || ItemRef::service_name(item).is_none() {
+            continue;
+        }
+        let impact = impacts.entry(item.clone()).or_default();
+        for cause in &inherited.causes {
+            impact.add_cause(cause);
+        }
+    }
+    impacts
+}
+
+/// The impact that each node of the call graph inherits from its dependencies, indexed by node.
+///
+/// The length of every outage is computed first, because it decides whether a client waits for a dependency or uses a
+/// fallback. Only then can each cause be passed on to the clients that wait for it.
+fn inherited_impacts<'a>(system: &'a System<'_>, case: &'a FaultCase) -> Vec<Impact<'a>> {
     let graph = system.call_graph();
-    let place = case
-        .region
-        .as_deref()
-        .and_then(|name| Some((system.blueprint, system.blueprint.region(name)?)));
-    let switches = system.switches.iter().map(|(name, switch)| (name, &switch.effect));
-    let effects = case.effects.iter().rev().chain(&case.outside).chain(switches);
-    let mut causes: Vec<_> = effects
-        .filter_map(|(item, effect)| locate_cause(system, item, Cow::Borrowed(effect)))
-        .collect();
-    let spread = |causes: &[LocatedCause<'_>]| {
-        graph.spread(
-            &Vec::from_iter(causes.iter().map(|(node, cause)| (*node, cause.outage().time))),
-            place,
-        )
-    };
-    let mut reached = spread(&causes);
-    let mut waits = vec![Impact::default(); graph.names().len()];
-    let later = later_causes(system, &causes, &reached);
-    if !later.is_empty() {
-        for (node, cause) in &later {
-            waits[*node].add_cause(cause);
+    let region = case.region.as_deref().and_then(|name| system.blueprint.region(name));
+    let place = region.map(|region| (system.blueprint, region));
+    let mut inherited = vec![Impact::default(); graph.names().len()];
+
+    let mut causes = initial_causes(system, case);
+    let mut outages = longest_outages(graph, &causes, place);
+
+    // The delays of probes and switches follow from these outages and can lengthen them, which needs a second pass.
+    let delays = later_causes(system, &causes, &outages);
+    if !delays.is_empty() {
+        for (node, cause) in &delays {
+            inherited[*node].add_cause(cause);
         }
-        causes.extend(later);
-        reached = spread(&causes);
+        causes.extend(delays);
+        outages = longest_outages(graph, &causes, place);
     }
-    // Of two options that never return, neither is back sooner.
-    let severity = |node: CallNode| Some(reached[node]?.severity.min(Time::open_ended(Bound::Unbounded)));
+
+    // The longest outages go first. In the opposite order, each cause would lengthen the outage of its clients again,
+    // so each would be recorded and passed on to all of them.
     causes.sort_by_key(|(_, cause)| Reverse(cause.outage().time));
-    let mut open = Vec::new();
-    for (start, cause) in &causes {
-        open.push(*start);
-        // A walk ends where it adds nothing, which keeps the cost linear in the number of services.
-        while let Some(node) = open.pop() {
-            open.extend(
-                graph
-                    .waiting_callers(node, place, severity)
-                    .filter(|caller| waits[*caller].add_cause(cause)),
-            );
-        }
-    }
-    let direct = |(item, effect): (&'a String, &'a Effect)| {
-        let cause = OutageCause {
-            item,
-            effect: Cow::Borrowed(effect),
-            is_direct: true,
-        };
-        (
-            item.clone(),
-            Impact {
-                outage: effect.outage.time,
-                own: Some(effect),
-                causes: vec![Rc::new(cause)],
-            },
-        )
-    };
-    let mut all: BTreeMap<String, Impact<'a>> = case.effects.iter().map(direct).collect();
-    for (item, inherited) in graph.names().iter().zip(waits) {
-        if !inherited.causes.is_empty() && ItemRef::service_name(item).is_some() {
-            let impact = all.entry(item.clone()).or_default();
-            for cause in &inherited.causes {
-                impact.add_cause(cause);
+    let severity = |node: CallNode| outages[node].map(comparable_outage);
+    let mut pending = Vec::new();
+    for (origin, cause) in &causes {
+        pending.push(*origin);
+        while let Some(node) = pending.pop() {
+            for client in graph.waiting_callers(node, place, severity) {
+                // The walk stops at a client to which the cause adds nothing. This keeps the cost linear in the number
+                // of services.
+                if inherited[client].add_cause(cause) {
+                    pending.push(client);
+                }
             }
         }
     }
-    all
+    inherited
+}
+
+/// The outages from which the propagation starts: the fault's direct effects, and the time that each switch takes.
+fn initial_causes<'a>(system: &'a System<'_>, case: &'a FaultCase) -> Vec<LocatedCause<'a>> {
+    let switches = system.switches.iter().map(|(name, switch)| (name, &switch.effect));
+    // The later sorts are stable, so this order decides which of two equally long outages is reported as the cause.
+    let effects = case.effects.iter().rev().chain(&case.outside).chain(switches);
+    effects
+        .filter_map(|(item, effect)| locate_cause(system, item, Cow::Borrowed(effect)))
+        .collect()
+}
+
+/// The longest outage that reaches each node of the call graph, indexed by node. A service that has no pods in the
+/// region of `place` does not count as a fallback.
+fn longest_outages(
+    graph: &CallGraph,
+    causes: &[LocatedCause<'_>],
+    place: Option<(&Blueprint, &Region)>,
+) -> Vec<Option<ReachedFailure<Time>>> {
+    let failures = Vec::from_iter(causes.iter().map(|(node, cause)| (*node, cause.outage().time)));
+    graph.spread(&failures, place)
+}
+
+/// The length of an outage, with all unbounded outages made equal. An unbounded time still holds the sum of its known
+/// steps, so of a dependency and a fallback that never return, one would otherwise seem to be back sooner.
+fn comparable_outage(failure: ReachedFailure<Time>) -> Time {
+    failure.severity.min(Time::open_ended(Bound::Unbounded))
 }
