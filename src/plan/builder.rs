@@ -30,13 +30,12 @@ impl<'a> PlanBuilder<'a> {
         keys: &[SecretKeyUse],
         entries: &'a mut StoreEntryPoints,
     ) -> Self {
-        let (components, known, secrets) = Default::default();
         let mut plan = Self {
             blueprint,
             region,
-            components,
-            known,
-            secrets,
+            components: Vec::new(),
+            known: BTreeSet::new(),
+            secrets: BTreeMap::new(),
             entries,
         };
         for key in keys {

@@ -229,16 +229,15 @@ impl Component {
             kind,
             name: name.into(),
         };
-        let (zones, ports, traffic, after, needs) = Default::default();
         Self {
             id,
             origin,
-            zones,
+            zones: Vec::new(),
             runs: Runs::No,
-            ports,
-            traffic,
-            after,
-            needs,
+            ports: Vec::new(),
+            traffic: Traffic::default(),
+            after: Vec::new(),
+            needs: Vec::new(),
             maker: Maker::Tree,
         }
     }

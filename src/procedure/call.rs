@@ -152,16 +152,15 @@ impl CommandCall {
 
     /// Builds a check of this command. `description` states the condition that must hold.
     pub(crate) fn into_check(self, expect: Expect, description: impl Into<String>) -> StepCheck {
-        let (other, check_once, overrulable, writes, standing) = Default::default();
         StepCheck {
             description: description.into(),
             ask: self.with_strict_shell(),
-            other,
+            other: None,
             expect,
-            check_once,
-            overrulable,
-            writes,
-            standing,
+            check_once: false,
+            overrulable: false,
+            writes: false,
+            standing: false,
         }
     }
 }

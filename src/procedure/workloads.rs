@@ -30,12 +30,11 @@ impl<'a> SiteWorkloads<'a> {
         site: &'a RecoverySite,
         is_picked: impl Fn(&Service) -> bool,
     ) -> Self {
-        let (scaled, daemons, schedules) = Default::default();
         let mut all = Self {
             site,
-            scaled,
-            daemons,
-            schedules,
+            scaled: BTreeMap::new(),
+            daemons: Vec::new(),
+            schedules: Vec::new(),
             runs_jobs: false,
         };
         let is_here = |service: &&Service| {

@@ -180,16 +180,15 @@ impl<'a> DamagedRegion<'a> {
         };
         let left = Count::from_span(tally.running, source);
         let before = Count::from_span(CountRange::exact(tally.before), format!("the hosts of {name}"));
-        let (object, unplaced, headroom, capacity) = Default::default();
         Replicas {
             name,
-            object,
+            object: None,
             before,
             running: left.clone(),
             left,
-            unplaced,
-            headroom,
-            capacity,
+            unplaced: None,
+            headroom: None,
+            capacity: None,
         }
     }
 

@@ -31,12 +31,11 @@ pub(super) struct ConnectionSettings {
 
 /// No two needs set the same variable (BP121).
 pub(super) fn build_settings(blueprint: &Blueprint, region: &Region, client: &ServiceClient<'_>) -> ConnectionSettings {
-    let (data, computed, authorities, notes) = Default::default();
     let mut settings = ConnectionSettings {
-        data,
-        computed,
-        authorities,
-        notes,
+        data: ObjectLabels::default(),
+        computed: Vec::new(),
+        authorities: Vec::new(),
+        notes: Vec::new(),
         secrets: client.secret_variables(),
         composed: None,
     };

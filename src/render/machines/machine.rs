@@ -95,7 +95,6 @@ pub(crate) fn collect_machines<'a>(stores: &'a [StoreSetup<'a>]) -> Vec<Inventor
             let at = *known.entry((region, address)).or_insert_with(|| {
                 let name = free_name(store, host, &mut taken);
                 let loopback = address == "localhost" || address.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
-                let (hosts, keys, files, secrets) = Default::default();
                 let unknown = address.ends_with(UNKNOWN_HOST);
                 machines.push(InventoryMachine {
                     name,
@@ -103,10 +102,10 @@ pub(crate) fn collect_machines<'a>(stores: &'a [StoreSetup<'a>]) -> Vec<Inventor
                     region,
                     loopback,
                     unknown,
-                    hosts,
-                    keys,
-                    files,
-                    secrets,
+                    hosts: Vec::new(),
+                    keys: Vec::new(),
+                    files: Vec::new(),
+                    secrets: Vec::new(),
                 });
                 machines.len() - 1
             });

@@ -136,13 +136,12 @@ pub(super) fn group_servers<'a>(
 
 impl<'a> ServerGroup<'a> {
     fn new(writer: &'a StoreServer<'a>) -> Self {
-        let (replicas, sentinels, spec, origins) = Default::default();
         Self {
             writer,
-            replicas,
-            sentinels,
-            spec,
-            origins,
+            replicas: Vec::new(),
+            sentinels: Vec::new(),
+            spec: DeclaredStore::default(),
+            origins: BTreeMap::new(),
         }
     }
 
