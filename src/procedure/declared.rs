@@ -114,8 +114,8 @@ impl StoreMove<'_> {
         ItemRef::Store(self.name)
     }
 
-    /// The step after which another copy of its data takes the writes.
-    fn succession(&self) -> Option<StepId> {
+    /// The id of the step after which a promoted standby or a restored copy accepts the writes, if there is one.
+    fn takeover_id(&self) -> Option<StepId> {
         match self.method {
             StoreMethod::Promote(_) => Some(StepKind::StorePromote.qualified(self.name)),
             StoreMethod::Restore(..) | StoreMethod::Copy => Some(StepKind::StoreRestore.qualified(self.name)),
@@ -151,7 +151,7 @@ impl StoreMove<'_> {
             .is_some_and(|lost| is_promoted || self.standby_key(lost).is_some())
     }
 
-    fn callers_note(&self) -> String {
+    fn clients_note(&self) -> String {
         let services: Vec<&str> = self.store.services.iter().map(|name| name.as_str()).collect();
         match &self.store.url {
             _ if !services.is_empty() => {
@@ -170,11 +170,11 @@ impl StoreMove<'_> {
     }
 }
 
-/// From this step on, a returning region stops nothing.
-pub(super) fn first_succession(builder: &ProcedureBuilder<'_>) -> Option<StepId> {
+/// The id of the first step that promotes or restores an entry of `stores`. It can be a failover's point of no return.
+pub(super) fn first_takeover_id(builder: &ProcedureBuilder<'_>) -> Option<StepId> {
     list_moves(builder.blueprint, builder.intent)
         .iter()
-        .find_map(StoreMove::succession)
+        .find_map(StoreMove::takeover_id)
 }
 
 /// Whether a store takes no writes until people act.
@@ -187,7 +187,7 @@ pub(super) fn awaits_people(builder: &ProcedureBuilder<'_>) -> bool {
 /// Stops the writes to every store that gets another primary.
 pub(super) fn add_stop(builder: &mut ProcedureBuilder<'_>) {
     let mut moves = list_moves(builder.blueprint, builder.intent);
-    moves.retain(|it| it.succession().is_some());
+    moves.retain(|it| it.takeover_id().is_some());
     let Some(first) = moves.first() else { return };
     let items: Vec<String> = moves.iter().map(|it| it.item().to_string()).collect();
     let title = format!("Stop the writes to {} in {}", items.join(", "), first.from);
@@ -215,66 +215,88 @@ pub(super) fn add_takeovers(builder: &mut ProcedureBuilder<'_>) {
     }
 }
 
+/// The manual step that makes a datastore available after the loss or the move, or `None` if nobody has to act.
+///
+/// A step that creates a new primary also says how the clients reach it. A promotion, restore or copy is marked as
+/// irreversible, because the old primary lacks every write that the new primary accepts. An empty cache is not.
 fn takeover_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Option<RecoveryStep> {
-    let item = change.item();
-    let StoreMove {
-        name,
-        store,
-        from,
-        to,
-        method,
-        ..
-    } = change;
-    let is_planned = builder.intent.lost.is_none();
-    let step = match method {
-        StoreMethod::Stay if is_planned && *from == builder.blueprint.primary().name => {
-            let step = builder.manual_step(StepKind::StoreStay.qualified(name), format!("{item} stays in {from}"));
-            let note = "It has no standby in the new primary region. Check that its callers reach it from there.";
-            return Some(step.note(note).non_blocking());
-        }
-        StoreMethod::Stay => return None,
-        // Its pods start with those of all services.
-        StoreMethod::StartEmpty if !store.services.is_empty() => return None,
+    let runs_as_services = !change.store.services.is_empty();
+    let step = match &change.method {
+        StoreMethod::Stay => return left_behind_step(builder, change),
         StoreMethod::GiveUp(need) => return Some(loss_step(builder, change, need)),
-        StoreMethod::StartEmpty => builder
-            .manual_step(
-                StepKind::StoreEmpty.qualified(name),
-                format!("Create {item} in {to}, empty"),
-            )
-            .note("It is a cache. Expect more load behind it until it has filled.")
-            .with_estimate(NEW_DATABASE.to_term(builder.blueprint, &item.to_string()).into()),
-        StoreMethod::Promote(time) => builder
-            .manual_step(change.succession()?, format!("Promote the standby of {item} in {to}"))
-            .note(if is_planned {
-                "Use the store's own tools, and check that it takes a write."
-            } else {
-                "Use the store's own tools. Note the time of its last write first: later ones are lost."
-            })
-            .with_estimate(time.clone()),
-        StoreMethod::Restore(backup, time) => {
-            let place = store
-                .backups
-                .get(backup.as_str())
-                .map(|it| format!(", which is kept {}", it.describe_place()));
-            builder
-                .manual_step(change.succession()?, format!("Restore {item} in {to}"))
-                .note(format!(
-                    "Take the newest copy of the backup {backup}{}.",
-                    place.unwrap_or_default()
-                ))
-                .note("Check the restored data, and note the time of its last write: later ones are lost.")
-                .with_estimate(time.clone())
-        }
-        StoreMethod::Copy => builder
-            .manual_step(change.succession()?, format!("Copy {item} from {from} to {to}"))
-            .note("It has no standby there, and its volumes do not move. Take a last backup, and restore that."),
+        // The pods of this cache start together with all other services, so nobody has to create it.
+        StoreMethod::StartEmpty if runs_as_services => return None,
+        StoreMethod::StartEmpty => empty_cache_step(builder, change),
+        StoreMethod::Promote(time) => promotion_step(builder, change)?.with_estimate(time.clone()),
+        StoreMethod::Restore(backup, time) => restore_step(builder, change, backup)?.with_estimate(time.clone()),
+        StoreMethod::Copy => copy_step(builder, change)?,
     };
-    let step = step.note(change.callers_note()).with_mark(Mark::Writes);
+
+    let step = step.note(change.clients_note()).with_mark(Mark::Writes);
     Some(RecoveryStep {
         again: RepeatPolicy::Once,
-        irreversible: change.succession().is_some(),
+        irreversible: change.takeover_id().is_some(),
         ..step
     })
+}
+
+/// The reminder for a datastore that stays in the old primary region while a planned move takes its clients away.
+fn left_behind_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Option<RecoveryStep> {
+    let is_planned = builder.intent.lost.is_none();
+    let is_left_behind = is_planned && change.from == builder.blueprint.primary().name;
+    if !is_left_behind {
+        return None;
+    }
+
+    let title = format!("{} stays in {}", change.item(), change.from);
+    let step = builder
+        .manual_step(StepKind::StoreStay.qualified(change.name), title)
+        .note("It has no standby in the new primary region. Check that its callers reach it from there.");
+    Some(step.non_blocking())
+}
+
+fn empty_cache_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> RecoveryStep {
+    let item = change.item();
+    let title = format!("Create {item} in {}, empty", change.to);
+    builder
+        .manual_step(StepKind::StoreEmpty.qualified(change.name), title)
+        .note("It is a cache. Expect more load behind it until it has filled.")
+        .with_estimate(NEW_DATABASE.to_term(builder.blueprint, &item.to_string()).into())
+}
+
+fn promotion_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Option<RecoveryStep> {
+    // A planned move loses no writes, because the step from `add_stop` has waited for the standby to catch up.
+    let is_planned = builder.intent.lost.is_none();
+    let note = if is_planned {
+        "Use the store's own tools, and check that it takes a write."
+    } else {
+        "Use the store's own tools. Note the time of its last write first: later ones are lost."
+    };
+
+    let title = format!("Promote the standby of {} in {}", change.item(), change.to);
+    Some(builder.manual_step(change.takeover_id()?, title).note(note))
+}
+
+fn restore_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>, backup_name: &str) -> Option<RecoveryStep> {
+    let place = match change.store.backups.get(backup_name) {
+        Some(backup) => format!(", which is kept {}", backup.describe_place()),
+        None => String::new(),
+    };
+
+    let title = format!("Restore {} in {}", change.item(), change.to);
+    let step = builder
+        .manual_step(change.takeover_id()?, title)
+        .note(format!("Take the newest copy of the backup {backup_name}{place}."))
+        .note("Check the restored data, and note the time of its last write: later ones are lost.");
+    Some(step)
+}
+
+fn copy_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Option<RecoveryStep> {
+    let title = format!("Copy {} from {} to {}", change.item(), change.from, change.to);
+    let step = builder
+        .manual_step(change.takeover_id()?, title)
+        .note("It has no standby there, and its volumes do not move. Take a last backup, and restore that.");
+    Some(step)
 }
 
 /// Holds the run until a person accepts the loss. It has no time, so that other services keep their figures.
@@ -335,7 +357,7 @@ pub(super) fn add_protection(builder: &mut ProcedureBuilder<'_>) {
                     .to_owned(),
             });
         }
-        if intent.lost.is_some() && change.succession().is_some() {
+        if intent.lost.is_some() && change.takeover_id().is_some() {
             step = step.note(format!(
                 "Never start the old primary in {from} as it is. Keep its data aside."
             ));

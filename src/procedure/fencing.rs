@@ -1,6 +1,7 @@
 //! Stops what runs in the lost region, as far as it can be reached.
 
 use super::builder::ProcedureBuilder;
+use super::database::SiteDatabase;
 use super::gitops;
 use super::site::RecoverySite;
 use super::step::{Mark, RecoveryStep, RepeatPolicy, StepAction};
@@ -9,13 +10,14 @@ use super::workloads::SiteWorkloads;
 use crate::assess::region as times;
 use crate::blueprint::{PostgresRole, PostgresRuntime, Region, Service};
 
+/// Adds the steps that stop the writes in the lost region, in this order: PostgreSQL on hosts, PostgreSQL on
+/// Kubernetes, the services and jobs, and whatever else writes to a provider's database.
+///
+/// A region that looks lost may still be running, or may come back. Without a fence, its old primary would accept
+/// writes beside the promoted standby. hagen stops only what runs on Kubernetes, so the other steps are manual.
 pub(super) fn add_fencing(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
-    let mut on_hosts = builder
-        .blueprint
-        .postgres
-        .iter()
-        .filter(|p| p.uses_patroni() && !p.on_kubernetes());
-    if on_hosts.any(|cluster| builder.initial_role(cluster, lost) == Some(PostgresRole::Primary)) {
+    let blueprint = builder.blueprint;
+    if has_primary_on_hosts(builder, lost) {
         let step = builder.manual_step(
             StepKind::FenceHosts,
             format!("Stop the PostgreSQL hosts of {}", lost.region),
@@ -24,53 +26,18 @@ pub(super) fn add_fencing(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySit
             "Power them off, or cut off their network. hagen does not watch them, so make sure that they stay off.",
         ));
     }
-    let clusters: Vec<_> = builder
-        .blueprint
-        .postgres_on_kubernetes()
-        .filter(|p| builder.initial_role(p, lost).is_some())
-        .collect();
-    let returns = builder.intent.rebuilds_in_place();
-    for cluster in clusters {
-        let here = builder.database(cluster, lost);
-        let mut step = RecoveryStep::new(
-            here.step_id(StepKind::FenceTry),
-            format!("Stop {}, if it can be reached", here.title()),
-        )
-        .at_site(lost);
-        step.actions
-            .extend(builder.suspend_command(lost, true).map(StepAction::Try));
-        let step = step
-            .note("If the cluster does not answer, continue. Cut the region off at the provider as soon as you can.")
-            .note(
-                "A returning region elects its old primary again, so repeat this step until that cannot happen. hagen \
-                 does so every 10 s for as long as it runs.",
-            )
-            .note("You can go back only before a promotion. After that, the old primary would be a second primary.")
-            .with_action(StepAction::Try(here.fence_command(true)))
-            .after([here.is_fenced()])
-            .with_estimate(times::stop_time(here.cluster))
-            .superseded_by([if returns {
-                StepKind::NewReady
-            } else {
-                StepKind::FenceEnd
-            }])
-            .cause(match cluster.runtime() {
-                PostgresRuntime::Cnpg => {
-                    "Fencing needs the CloudNativePG operator, which admits the change and counts the ready members. \
-                     If the operator is down, power the nodes off at the provider, and approve."
-                }
-                PostgresRuntime::Patroni | PostgresRuntime::External => {
-                    "Pods on dead nodes stay Terminating. Power those nodes off at the provider, and approve."
-                }
-            });
-        builder.add_step(RecoveryStep {
-            again: RepeatPolicy::Always,
-            undo: Some(here.fence_command(false)),
-            ..step.with_mark(Mark::Stops)
-        });
+
+    for cluster in blueprint.postgres_on_kubernetes() {
+        let runs_in_lost_region = builder.initial_role(cluster, lost).is_some();
+        if runs_in_lost_region {
+            builder.add_step(database_fence_step(builder, builder.database(cluster, lost)));
+        }
     }
+
     stop_workloads(builder, lost);
-    if super::managed::first_promotion(builder).is_some() {
+
+    let promotes_provider_database = super::managed::first_promotion(builder).is_some();
+    if promotes_provider_database {
         let step = builder.manual_step(
             StepKind::FenceProvided,
             format!("Stop the writes to the databases of {}", lost.region),
@@ -79,6 +46,65 @@ pub(super) fn add_fencing(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySit
             "hagen cannot stop a provider's primary. Stop whatever still writes to it, or cut that off, as far as \
              you can reach it.",
         ));
+    }
+}
+
+/// Whether the lost region has the primary of a Patroni cluster that runs outside Kubernetes.
+fn has_primary_on_hosts(builder: &ProcedureBuilder<'_>, lost: &RecoverySite) -> bool {
+    let clusters = builder.blueprint.postgres.iter();
+    clusters
+        .filter(|cluster| cluster.uses_patroni() && !cluster.on_kubernetes())
+        .any(|cluster| builder.initial_role(cluster, lost) == Some(PostgresRole::Primary))
+}
+
+/// The step `fence.try`, which stops a PostgreSQL cluster on Kubernetes in the lost region.
+///
+/// Its commands may fail, and its check also passes if the API server is unreachable. Otherwise a region that is really
+/// down would block the failover. A run repeats the step beside the later steps, because the region may come back.
+fn database_fence_step(builder: &ProcedureBuilder<'_>, database: SiteDatabase<'_>) -> RecoveryStep {
+    let mut step = RecoveryStep::new(
+        database.step_id(StepKind::FenceTry),
+        format!("Stop {}, if it can be reached", database.title()),
+    )
+    .at_site(database.site);
+
+    // The GitOps tool is suspended first, because it could revert the fence and start the database again.
+    if let Some(suspend) = builder.suspend_command(database.site, true) {
+        step = step.with_action(StepAction::Try(suspend));
+    }
+
+    // If the region is rebuilt in place, the fence would also stop the new database. So it ends as soon as the region
+    // is known to hold no old data. Otherwise it lasts until someone confirms that the region cannot start again.
+    let end_of_fence = if builder.intent.rebuilds_in_place() {
+        StepKind::NewReady
+    } else {
+        StepKind::FenceEnd
+    };
+
+    let step = step
+        .note("If the cluster does not answer, continue. Cut the region off at the provider as soon as you can.")
+        .note(
+            "A returning region elects its old primary again, so repeat this step until that cannot happen. hagen \
+             does so every 10 s for as long as it runs.",
+        )
+        .note("You can go back only before a promotion. After that, the old primary would be a second primary.")
+        .with_action(StepAction::Try(database.fence_command(true)))
+        .after([database.is_fenced()])
+        .with_estimate(times::stop_time(database.cluster))
+        .superseded_by([end_of_fence])
+        .cause(match database.cluster.runtime() {
+            PostgresRuntime::Cnpg => {
+                "Fencing needs the CloudNativePG operator, which admits the change and counts the ready members. \
+                 If the operator is down, power the nodes off at the provider, and approve."
+            }
+            PostgresRuntime::Patroni | PostgresRuntime::External => {
+                "Pods on dead nodes stay Terminating. Power those nodes off at the provider, and approve."
+            }
+        });
+    RecoveryStep {
+        again: RepeatPolicy::Always,
+        undo: Some(database.fence_command(false)),
+        ..step.with_mark(Mark::Stops)
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::builder::ProcedureBuilder;
 use super::call::{CommandCall, Expect, StepCheck};
+use super::hold::GitOpsHold;
 use super::intent::RecoveryStage;
 use super::site::{RecoverySite, SiteRole};
 use super::step::{RecoveryStep, StepAction};
@@ -16,6 +17,11 @@ fn live_clusters(builder: &ProcedureBuilder<'_>) -> Vec<RecoverySite> {
         .collect()
 }
 
+/// Adds a step `gitops.hold` for each living region on Kubernetes, starting with the region that will be primary.
+///
+/// The repository still describes the system as it was before the recovery, so a running GitOps tool would revert the
+/// later steps. If `operations.gitops` names the tool, the step suspends it. Otherwise the step checks that neither
+/// Flux nor Argo CD tracks the namespace.
 pub(super) fn add_suspend_steps(builder: &mut ProcedureBuilder<'_>) {
     for site in live_clusters(builder) {
         let step = RecoveryStep::new(
@@ -25,52 +31,62 @@ pub(super) fn add_suspend_steps(builder: &mut ProcedureBuilder<'_>) {
         .at_site(&site)
         .note("A GitOps tool would apply the previous tree again and undo the next steps.");
         let step = match builder.gitops_hold(&site) {
-            Some(hold) => {
-                let advice = match builder.intent.restore {
-                    Some(_) => "If the tool's object is gone, create it suspended.",
-                    None => "If the tool ran in the lost region, make sure that it stays off, and approve.",
-                };
-                let mut step = step
-                    .with_command(hold.command(true))
-                    .after([hold.check_held()])
-                    .cause(advice);
-                if builder
-                    .find_site(SiteRole::Lost)
-                    .is_some_and(|lost| lost.context == hold.hub.context)
-                {
-                    step = step.note("The tool runs in the lost region, so expect this step to need your approval.");
-                }
-                match hold.check_preserved() {
-                    Some(_) => step.cause(
-                        "An ApplicationSet removes the annotation, unless its spec.preservedFields.annotations has it.",
-                    ),
-                    None => step,
-                }
-            }
-            None => {
-                let marks = concat!(
-                    r"--output=jsonpath={.metadata.labels.kustomize\.toolkit\.fluxcd\.io/name}",
-                    r"{.metadata.annotations.argocd\.argoproj\.io/tracking-id}"
-                );
-                let description = "neither Flux nor Argo CD tracks the namespace, and the command prints nothing";
-                let free = site
-                    .kubectl(&["get", "namespace", &site.namespace, marks])
-                    .into_check(Expect::Prints(String::new()), description);
-                let step = step.cause(
-                    "Suspend the tool yourself and approve. If you set operations.gitops, hagen suspends it for you.",
-                );
-                RecoveryStep {
-                    strict: true,
-                    ..step.after([free.check_once().overrulable().required_in_dry_run()])
-                }
-            }
+            Some(hold) => with_suspension(builder, step, &hold),
+            None => with_untracked_check(step, &site),
         };
-        // A failover does not wait for a third region.
-        builder.add_step(RecoveryStep {
-            blocks: site.part == SiteRole::Primary || builder.intent.lost.is_none(),
-            ..step
-        });
+
+        // A failover waits only for the region that takes over, so that a fault in a third region does not lengthen
+        // the outage.
+        let is_failover = builder.intent.lost.is_some();
+        let blocks = site.part == SiteRole::Primary || !is_failover;
+        builder.add_step(RecoveryStep { blocks, ..step });
     }
+}
+
+/// Makes the step suspend the tool, and lists the reasons why that may fail.
+fn with_suspension(builder: &ProcedureBuilder<'_>, step: RecoveryStep, hold: &GitOpsHold) -> RecoveryStep {
+    let advice = match builder.intent.restore {
+        Some(_) => "If the tool's object is gone, create it suspended.",
+        None => "If the tool ran in the lost region, make sure that it stays off, and approve.",
+    };
+    let mut step = step
+        .with_command(hold.command(true))
+        .after([hold.check_held()])
+        .cause(advice);
+
+    let tool_runs_in_lost_region = builder
+        .find_site(SiteRole::Lost)
+        .is_some_and(|lost| lost.context == hold.hub.context);
+    if tool_runs_in_lost_region {
+        step = step.note("The tool runs in the lost region, so expect this step to need your approval.");
+    }
+
+    let may_have_application_set = hold.check_preserved().is_some();
+    if may_have_application_set {
+        step =
+            step.cause("An ApplicationSet removes the annotation, unless its spec.preservedFields.annotations has it.");
+    }
+    step
+}
+
+/// Makes the step check that the namespace has neither Flux's label nor Argo CD's tracking annotation. A dry run
+/// requires this too, so that a tool which the blueprint does not name is found before an incident.
+fn with_untracked_check(step: RecoveryStep, site: &RecoverySite) -> RecoveryStep {
+    let output = concat!(
+        r"--output=jsonpath={.metadata.labels.kustomize\.toolkit\.fluxcd\.io/name}",
+        r"{.metadata.annotations.argocd\.argoproj\.io/tracking-id}"
+    );
+    let description = "neither Flux nor Argo CD tracks the namespace, and the command prints nothing";
+    let untracked = site
+        .kubectl(&["get", "namespace", &site.namespace, output])
+        .into_check(Expect::Prints(String::new()), description);
+
+    // The label or annotation stays even if someone suspends the tool. So the step fails without waiting, and an
+    // approval overrules the check.
+    let step = step
+        .after([untracked.check_once().overrulable().required_in_dry_run()])
+        .cause("Suspend the tool yourself and approve. If you set operations.gitops, hagen suspends it for you.");
+    RecoveryStep { strict: true, ..step }
 }
 
 /// The branch that the tool applies holds the tree of a stage. The lock has the digest of every file.
