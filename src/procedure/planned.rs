@@ -11,42 +11,37 @@ use super::step_id::StepKind;
 use super::{clients, declared, gitops, own, takeover, traffic, volumes};
 use crate::assess::region as times;
 use crate::blueprint::raw::OwnPhase;
-use crate::blueprint::{PostgresRuntime, names};
+use crate::blueprint::{Postgres, PostgresRuntime, names};
 
+/// Adds the steps of a switchover to another region, in this order:
+///
+/// 1. Check the replication, and ask for approval.
+/// 2. Suspend the GitOps tool, and prepare the slots and routers. The old primaries still accept writes, so this does
+///    not lengthen the pause.
+/// 3. Demote each old primary, and wait until its standby has every write. An earlier promotion would lose writes.
+/// 4. Promote the standbys, and move the other datastores and the PVCs.
+/// 5. Point the clients to the new primaries, clean up, and move the public names.
+///
+/// In this file, `old` is a database in the region that is left, and `new` is its standby in the target region.
 pub(crate) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
-    let blueprint = builder.blueprint;
-    // The primary region is the first of the live ones.
-    let Some(site) = builder.find_site(SiteRole::Primary) else {
+    let Some(target) = builder.find_site(SiteRole::Primary) else {
         return;
     };
-    let Some(home) = builder.find_site(SiteRole::Living) else {
+    // The blueprint lists its primary region first, so the first of the other regions is the region that is left.
+    let Some(source) = builder.find_site(SiteRole::Living) else {
         return;
     };
-    let clusters = builder.standby_clusters(&site);
-    let pairs: Vec<_> = clusters
+    let standby_clusters = builder.standby_clusters(&target);
+    let pairs: Vec<_> = standby_clusters
         .iter()
-        .map(|c| (builder.database(c, &home), builder.database(c, &site)))
+        .map(|cluster| (builder.database(cluster, &source), builder.database(cluster, &target)))
         .collect();
+
     for &(old, new) in &pairs {
-        let step = RecoveryStep::new(
-            new.step_id(StepKind::PgHealthy),
-            format!("Check that {} is ready to take over", new.title()),
-        )
-        .at_site(&site);
-        let step = step.after([old.check_writer(), new.check_follows(old), new.has_caught_up(old)]);
-        builder.add_step(
-            step.superseded_by([new.step_id(StepKind::PgDemote)])
-                .cause_with_command("Repair the replication first.", new.logs_command()),
-        );
+        builder.add_step(replication_check_step(old, new));
     }
-    let decide = builder.manual_step(StepKind::DecideMove, format!("Move the primary to {}?", site.region));
-    let decide = decide
-        .note("Writes fail from the step pg.demote until the pools connect to the new primary. Clients must retry.")
-        .note("Tell people about that pause before you approve.");
-    builder.add_step(RecoveryStep {
-        confirm: Some(site.region.clone()),
-        ..decide
-    });
+    builder.add_step(decision_step(builder, &target));
+
     gitops::add_suspend_steps(builder);
     for &(old, new) in &pairs {
         takeover::keep_wal(builder, new);
@@ -54,110 +49,166 @@ pub(crate) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
             builder.add_step(router_step(builder, old, new));
         }
     }
+
     own::add_steps(builder, OwnPhase::Demote);
     declared::add_stop(builder);
     for &(old, new) in &pairs {
-        let step = RecoveryStep::new(
-            old.step_id(StepKind::PgDemote),
-            format!("Demote {} to a standby", old.title()),
-        )
-        .at_site(&home)
+        builder.add_step(demotion_step(old, new));
+        builder.add_step(catch_up_step(old, new));
+    }
+
+    // A promotion cannot be undone, so the promotions have a loop of their own. If a demotion fails or a standby does
+    // not catch up, every database can still be rolled back.
+    for &(old, new) in &pairs {
+        builder.add_step(lossless_promotion_step(old, new));
+    }
+    promote_other_clusters(builder, &target, &standby_clusters);
+    super::managed::promote_other_stores(builder, &target);
+    declared::add_takeovers(builder);
+    volumes::add_steps(builder, &target);
+    own::add_promotions(builder);
+
+    takeover::redirect_clients(builder, &target);
+    for &(old, _) in &pairs {
+        // CloudNativePG keeps no slots for other regions.
+        if !old.cluster.uses_cnpg() {
+            builder.add_step(drop_old_slots_step(old));
+        }
+    }
+    finish_move(builder, &target, &source);
+}
+
+/// The step that checks that `old` accepts writes, and that `new` streams from it and has caught up.
+fn replication_check_step(old: SiteDatabase<'_>, new: SiteDatabase<'_>) -> RecoveryStep {
+    let title = format!("Check that {} is ready to take over", new.title());
+    RecoveryStep::new(new.step_id(StepKind::PgHealthy), title)
+        .at_site(new.site)
+        .after([old.check_writer(), new.check_follows(old), new.has_caught_up(old)])
+        .superseded_by([new.step_id(StepKind::PgDemote)])
+        .cause_with_command("Repair the replication first.", new.logs_command())
+}
+
+/// The manual step that approves the switchover. The approver must type the name of the target region.
+fn decision_step(builder: &ProcedureBuilder<'_>, target: &RecoverySite) -> RecoveryStep {
+    let step = builder
+        .manual_step(StepKind::DecideMove, format!("Move the primary to {}?", target.region))
+        .note("Writes fail from the step pg.demote until the pools connect to the new primary. Clients must retry.")
+        .note("Tell people about that pause before you approve.");
+    RecoveryStep {
+        confirm: Some(target.region.clone()),
+        ..step
+    }
+}
+
+/// The step that makes `old` a standby of `new`, which stops the writes. Its rollback promotes `old` again.
+fn demotion_step(old: SiteDatabase<'_>, new: SiteDatabase<'_>) -> RecoveryStep {
+    let failure_cause = match old.cluster.runtime() {
+        PostgresRuntime::Cnpg => "The operator archives the last WAL before the members start again.",
+        PostgresRuntime::Patroni | PostgresRuntime::External => {
+            "Patroni may be paused, or the shutdown waits for the archive."
+        }
+    };
+
+    let title = format!("Demote {} to a standby", old.title());
+    let step = RecoveryStep::new(old.step_id(StepKind::PgDemote), title)
+        .at_site(old.site)
         .note("You can undo this only before the step pg.promote.")
         .before([new.check_follows(old)])
+        // The checkpoint only shortens the shutdown, so the demotion continues if it fails.
         .with_action(StepAction::Try(old.checkpoint_command()))
         .with_command(old.demote_command(new))
+        // Every instance must answer, because an unreachable instance could still be the primary.
         .after([old.check_standby(old.member_count())])
         .after(old.as_cnpg().map(CnpgDatabase::has_token))
         .with_estimate(times::demotion_time(old.cluster))
-        .superseded_by([new.step_id(StepKind::PgPromote)]);
-        let step = match old.cluster.runtime() {
-            PostgresRuntime::Cnpg => step.cause_with_command(
-                "The operator archives the last WAL before the members start again.",
-                old.logs_command(),
-            ),
-            PostgresRuntime::Patroni | PostgresRuntime::External => step.cause_with_command(
-                "Patroni may be paused, or the shutdown waits for the archive.",
-                old.logs_command(),
-            ),
-        };
-        let undo = Some(old.promote_command());
-        builder.add_step(RecoveryStep {
-            again: RepeatPolicy::Once,
-            undo: undo.clone(),
-            ..step.with_mark(Mark::Stops)
-        });
-        let step = RecoveryStep::new(
-            new.step_id(StepKind::PgFar),
-            format!("Wait until {} has every write", new.title()),
-        )
-        .at_site(&site);
-        let wait = match old.cluster.runtime() {
-            PostgresRuntime::Cnpg => times::pod_start_time(1),
-            PostgresRuntime::Patroni | PostgresRuntime::External => times::restart_time(old.cluster),
-        };
-        let step = step.after([new.has_caught_up(old)]).with_estimate(wait);
-        builder.add_step(RecoveryStep {
-            undo,
-            ..step.superseded_by([new.step_id(StepKind::PgPromote)])
-        });
+        .superseded_by([new.step_id(StepKind::PgPromote)])
+        .cause_with_command(failure_cause, old.logs_command());
+    RecoveryStep {
+        again: RepeatPolicy::Once,
+        undo: Some(old.promote_command()),
+        ..step.with_mark(Mark::Stops)
     }
-    // Until here, every database can still go back.
-    for &(old, new) in &pairs {
-        let promotion = new
-            .as_cnpg()
-            .map_or_else(|| new.promote_command(), |own| own.promotion_after(CnpgDatabase(old)));
-        let guards = [old.check_standby(old.member_count()), new.has_caught_up(old)];
-        builder.add_step(takeover::promotion_step(
-            new,
-            promotion,
-            guards.into_iter().chain(old.as_cnpg().map(CnpgDatabase::has_token)),
-        ));
-    }
-    for cluster in blueprint
-        .postgres
-        .iter()
-        .filter(|cluster| clusters.iter().all(|moved| moved.name != cluster.name))
-    {
-        if super::managed::promote_postgres(builder, builder.database(cluster, &site)) {
-            continue;
-        }
-        let step = takeover::promote_by_hand(builder, builder.database(cluster, &site));
-        builder.add_step(
-            step.note("To lose nothing, stop the old primary cleanly and wait until this region has all its writes."),
-        );
-    }
-    super::managed::promote_other_stores(builder, &site);
-    declared::add_takeovers(builder);
-    volumes::add_steps(builder, &site);
-    own::add_promotions(builder);
-    takeover::redirect_clients(builder, &site);
-    for &(old, _) in pairs.iter().filter(|(old, _)| !old.cluster.uses_cnpg()) {
-        let readers = old.cluster.spec.cross_region.iter().flat_map(|cross| &cross.to);
-        builder.add_step(takeover::drop_slots(
-            old,
-            &readers.map(|region| names::standby_slot(region)).collect::<Vec<_>>(),
-        ));
-    }
-    finish_move(builder, &site, &home);
 }
 
-/// Moves the public names, and leaves both regions to the tree again.
-fn finish_move(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite, home: &RecoverySite) {
-    takeover::start_backups(builder, site);
-    traffic::smoke_tests(builder, site)
-        .into_iter()
-        .for_each(|test| builder.add_step(test));
-    takeover::public_names(builder, site);
-    clients::add_steps(builder, site);
-    if takeover::stops_services_last(builder) {
-        takeover::repoint_other_regions(builder, site);
+/// The step that waits until `new` has replayed all WAL of the demoted primary. No region accepts writes meanwhile, so
+/// this step has the same rollback as the demotion.
+fn catch_up_step(old: SiteDatabase<'_>, new: SiteDatabase<'_>) -> RecoveryStep {
+    let estimate = match old.cluster.runtime() {
+        PostgresRuntime::Cnpg => times::pod_start_time(1),
+        PostgresRuntime::Patroni | PostgresRuntime::External => times::restart_time(old.cluster),
+    };
+
+    let title = format!("Wait until {} has every write", new.title());
+    RecoveryStep::new(new.step_id(StepKind::PgFar), title)
+        .at_site(new.site)
+        .after([new.has_caught_up(old)])
+        .with_estimate(estimate)
+        .superseded_by([new.step_id(StepKind::PgPromote)])
+        .with_undo(old.promote_command())
+}
+
+/// The step that promotes `new`, after checking once more that `old` is demoted and that `new` has all its writes.
+fn lossless_promotion_step(old: SiteDatabase<'_>, new: SiteDatabase<'_>) -> RecoveryStep {
+    // CloudNativePG gets the demotion token of the old primary, and promotes only when the standby has replayed the
+    // checkpoint that the token names (F-CN-131).
+    let promotion = match new.as_cnpg() {
+        Some(cnpg) => cnpg.promotion_after(CnpgDatabase(old)),
+        None => new.promote_command(),
+    };
+
+    let mut guards = vec![old.check_standby(old.member_count()), new.has_caught_up(old)];
+    if let Some(cnpg) = old.as_cnpg() {
+        guards.push(cnpg.has_token());
     }
-    takeover::release_roles(builder, site);
-    takeover::release_roles(builder, home);
+    takeover::promotion_step(new, promotion, guards)
+}
+
+/// Moves the PostgreSQL clusters that are not among `promoted`: with the provider's commands where hagen has them, and
+/// otherwise in a manual step.
+fn promote_other_clusters(builder: &mut ProcedureBuilder<'_>, target: &RecoverySite, promoted: &[&Postgres]) {
+    let blueprint = builder.blueprint;
+    for cluster in &blueprint.postgres {
+        if promoted.iter().any(|other| other.name == cluster.name) {
+            continue;
+        }
+
+        let database = builder.database(cluster, target);
+        if !super::managed::promote_postgres(builder, database) {
+            let step = takeover::promote_by_hand(builder, database)
+                .note("To lose nothing, stop the old primary cleanly and wait until this region has all its writes.");
+            builder.add_step(step);
+        }
+    }
+}
+
+/// The step that drops the slots that the old primary kept for its standbys. Unused slots would fill its disk with WAL.
+fn drop_old_slots_step(old: SiteDatabase<'_>) -> RecoveryStep {
+    let standby_regions = old.cluster.spec.cross_region.iter().flat_map(|cross| &cross.to);
+    let slots: Vec<_> = standby_regions.map(|region| names::standby_slot(region)).collect();
+    takeover::drop_slots(old, &slots)
+}
+
+/// Starts the backups, moves the public names once the smoke tests pass, and removes the promotion tokens, so that both
+/// regions match the rendered output again.
+fn finish_move(builder: &mut ProcedureBuilder<'_>, target: &RecoverySite, source: &RecoverySite) {
+    takeover::start_backups(builder, target);
+
+    for test in traffic::smoke_tests(builder, target) {
+        builder.add_step(test);
+    }
+    takeover::public_names(builder, target);
+    clients::add_steps(builder, target);
+    if takeover::stops_services_last(builder) {
+        takeover::repoint_other_regions(builder, target);
+    }
+
+    takeover::release_roles(builder, target);
+    takeover::release_roles(builder, source);
     own::add_steps(builder, OwnPhase::Finish);
 }
 
-/// A primary's router drops a leader that stops writing, and with it the last WAL. A standby's router does not.
+/// The step that gives the router of `old` the configuration of a standby region. The router of a primary region drops
+/// a leader that stops accepting writes, so the last WAL would not reach `new` after the demotion.
 fn router_step(builder: &ProcedureBuilder<'_>, old: SiteDatabase<'_>, new: SiteDatabase<'_>) -> RecoveryStep {
     let labels = format!(
         "{}={},{}=router",

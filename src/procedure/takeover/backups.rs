@@ -5,11 +5,13 @@ use crate::blueprint::{Postgres, PostgresRole, names};
 use crate::procedure::builder::ProcedureBuilder;
 use crate::procedure::call::Expect;
 use crate::procedure::database::SiteDatabase;
+use crate::procedure::database::cnpg::CnpgDatabase;
 use crate::procedure::site::{RecoverySite, SiteRole};
 use crate::procedure::step::{RecoveryStep, StepAction};
 use crate::procedure::step_id::StepKind;
 use crate::procedure::{cnpg, restore};
 
+/// The names of the CronJob for full backups and of the Job that the recovery creates from it, if there is a CronJob.
 fn backup_job(builder: &ProcedureBuilder<'_>, here: SiteDatabase<'_>) -> Option<(String, String)> {
     let schedule = names::postgres_backup(&here.cluster.name, "full");
     let job = format!("{schedule}-e{}", builder.epoch(builder.first_stage()));
@@ -28,64 +30,87 @@ fn new_writers<'a>(builder: &ProcedureBuilder<'a>, site: &RecoverySite) -> Vec<&
     promoted.chain(restore::clusters_to_restore(builder, site)).collect()
 }
 
-/// Starts their first backups.
+/// Starts a full backup of each cluster that was promoted or restored at a site, if the cluster has backups.
+///
+/// A promoted standby may need another step first: CloudNativePG restarts its instances, and after the loss of a region
+/// a Patroni cluster moves to a new WAL archive. [`await_backups`] later waits for the backups to finish.
 pub(crate) fn start_backups(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     for cluster in new_writers(builder, site) {
-        let here = builder.database(cluster, site);
-        let was_standby = builder.initial_role(cluster, site) == Some(PostgresRole::Standby);
-        let settles = here.as_cnpg().filter(|_| was_standby).map(cnpg::await_restart_step);
-        if let Some(step) = here
-            .as_cnpg()
-            .and_then(|cnpg| cnpg::start_backup_step(builder, cnpg, StepKind::PgBackup, builder.first_stage()))
-        {
-            // The restart would end the backup.
-            let needs = Vec::from_iter(settles.as_ref().map(|settle| settle.id.clone()));
-            settles.into_iter().for_each(|settle| builder.add_step(settle));
-            builder.add_step(RecoveryStep {
-                needs,
-                ..step.superseded_by([here.step_id(StepKind::PgSaved)])
-            });
-            continue;
+        let database = builder.database(cluster, site);
+        match database.as_cnpg() {
+            Some(cnpg_database) => start_cnpg_backup(builder, cnpg_database),
+            None => start_patroni_backup(builder, database),
         }
-        settles.into_iter().for_each(|settle| builder.add_step(settle));
-        let Some((schedule, job)) = backup_job(builder, here) else {
-            continue;
-        };
-        if let Some(has_left) = here
-            .has_left_archive()
-            .filter(|_| builder.intent.lost.is_some() && was_standby)
-        {
-            let step = RecoveryStep::new(
-                here.step_id(StepKind::PgArchive),
-                format!("Move the WAL archive of {} to a new path", here.title()),
-            )
-            .at_site(site);
-            let mut step =
-                step.note("The lost primary may return and write into the old archive. Its backups stay there.");
-            // This waits for a lost bucket, so it comes after the clients. The backup job tries again.
-            step.actions.extend(here.prepare_archive().map(StepAction::Try));
-            builder.add_step(step.after([has_left]).with_estimate(times::mounted_file()));
-        }
-        let exists = site
-            .kubectl(&["get", "job", &job, "--output=name"])
-            .into_check(Expect::Succeeds, "the job exists");
-        let step = RecoveryStep::new(
-            here.step_id(StepKind::PgBackup),
-            format!("Start a full backup of {}", here.title()),
-        )
-        .at_site(site);
-        let create = site.kubectl(&["create", "job", &job, &format!("--from=cronjob/{schedule}")]);
-        builder.add_step(
-            step.before([here.check_writer()])
-                .with_command(create)
-                .after([exists])
-                .superseded_by([here.step_id(StepKind::PgSaved)])
-                .non_blocking(),
-        );
     }
 }
 
-/// Waits for those backups.
+fn was_standby(builder: &ProcedureBuilder<'_>, database: SiteDatabase<'_>) -> bool {
+    builder.initial_role(database.cluster, database.site) == Some(PostgresRole::Standby)
+}
+
+/// Waits for the restart that follows a promotion, even in a cluster without backups, and then creates a Backup.
+fn start_cnpg_backup(builder: &mut ProcedureBuilder<'_>, cnpg_database: CnpgDatabase<'_>) {
+    let CnpgDatabase(database) = cnpg_database;
+
+    // The restart would abort a running backup. Its step does not block, so the backup must wait for it explicitly.
+    let mut needs = Vec::new();
+    if was_standby(builder, database) {
+        let restart = cnpg::await_restart_step(cnpg_database);
+        needs.push(restart.id.clone());
+        builder.add_step(restart);
+    }
+
+    if let Some(step) = cnpg::start_backup_step(builder, cnpg_database, StepKind::PgBackup, builder.first_stage()) {
+        builder.add_step(RecoveryStep {
+            needs,
+            ..step.superseded_by([database.step_id(StepKind::PgSaved)])
+        });
+    }
+}
+
+/// Moves the WAL archive if the cluster replaces a lost primary, and then creates a Job from the backup CronJob.
+fn start_patroni_backup(builder: &mut ProcedureBuilder<'_>, database: SiteDatabase<'_>) {
+    let Some((cron_job, job)) = backup_job(builder, database) else {
+        return;
+    };
+
+    let replaces_lost_primary = builder.intent.lost.is_some() && was_standby(builder, database);
+    if replaces_lost_primary && let Some(step) = move_archive_step(database) {
+        builder.add_step(step);
+    }
+
+    let site = database.site;
+    let create_job = site.kubectl(&["create", "job", &job, &format!("--from=cronjob/{cron_job}")]);
+    let job_exists = site
+        .kubectl(&["get", "job", &job, "--output=name"])
+        .into_check(Expect::Succeeds, "the job exists");
+    let title = format!("Start a full backup of {}", database.title());
+    let step = RecoveryStep::new(database.step_id(StepKind::PgBackup), title)
+        .at_site(site)
+        .before([database.check_writer()])
+        .with_command(create_job)
+        .after([job_exists])
+        .superseded_by([database.step_id(StepKind::PgSaved)]);
+    builder.add_step(step.non_blocking());
+}
+
+/// The step that creates the new pgBackRest repositories, and waits until no member archives to the old path.
+fn move_archive_step(database: SiteDatabase<'_>) -> Option<RecoveryStep> {
+    let has_left_archive = database.has_left_archive()?;
+    let title = format!("Move the WAL archive of {} to a new path", database.title());
+    let mut step = RecoveryStep::new(database.step_id(StepKind::PgArchive), title)
+        .at_site(database.site)
+        .note("The lost primary may return and write into the old archive. Its backups stay there.");
+
+    // This command waits if a bucket was lost with the region, so the step comes after those that move the clients.
+    // The command is allowed to fail, because the backup Job tries again.
+    if let Some(create_repositories) = database.prepare_archive() {
+        step = step.with_action(StepAction::Try(create_repositories));
+    }
+    Some(step.after([has_left_archive]).with_estimate(times::mounted_file()))
+}
+
+/// Waits for the backups that [`start_backups`] has started.
 pub(crate) fn await_backups(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     for cluster in new_writers(builder, site) {
         let here = builder.database(cluster, site);

@@ -18,75 +18,97 @@ fn clients_write(here: SiteDatabase<'_>, primary: &RecoverySite) -> Vec<StepChec
         .collect()
 }
 
-/// Applies the stage in the new primary region and the other living ones, and waits for the services.
+/// Points the clients of the databases to the primaries in `site`, by applying the first stage of the recovery.
+///
+/// The files of Patroni hosts come first, in a manual step. If `site` runs Kubernetes, the stage is then applied there
+/// and in the other living regions, and the last step waits for the services of `site` to scale up.
 pub(crate) fn redirect_clients(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
-    let blueprint = builder.blueprint;
-    let stage = builder.first_stage();
-    if blueprint
-        .postgres
+    let clusters = &builder.blueprint.postgres;
+    let has_patroni_hosts = clusters
         .iter()
-        .any(|cluster| cluster.uses_patroni() && !cluster.on_kubernetes())
-    {
-        let step = builder.manual_step(
-            StepKind::HostsFiles,
-            format!("Install the files of {}/ on the hosts", stage.name()),
-        );
-        builder.add_step(
-            step.note(format!(
-                "{}/README.md lists the files. The pools then connect to the new primary.",
-                stage.name()
-            ))
-            .with_mark(Mark::Writes),
-        );
+        .any(|cluster| cluster.uses_patroni() && !cluster.on_kubernetes());
+    if has_patroni_hosts {
+        builder.add_step(host_files_step(builder));
     }
     if !site.on_kubernetes {
         return;
     }
-    let databases: Vec<_> = blueprint
+
+    builder.add_step(primary_region_step(builder, site));
+
+    // If the stage scales the services of the old primary region to zero, applying it there now would cut off the
+    // clients that DNS still sends there. The planned move then adds these steps after the DNS change.
+    if !stops_services_last(builder) {
+        repoint_other_regions(builder, site);
+    }
+
+    if builder.has_component(Kind::Service) {
+        builder.add_step(scale_up_step(builder, site));
+    }
+}
+
+/// The manual step that installs the files of the stage on the hosts outside Kubernetes.
+fn host_files_step(builder: &ProcedureBuilder<'_>) -> RecoveryStep {
+    let stage = builder.first_stage().name();
+    builder
+        .manual_step(
+            StepKind::HostsFiles,
+            format!("Install the files of {stage}/ on the hosts"),
+        )
+        .note(format!(
+            "{stage}/README.md lists the files. The pools then connect to the new primary."
+        ))
+        .with_mark(Mark::Writes)
+}
+
+/// The step `pg.clients`, which applies the stage in the primary region and checks that clients can write there.
+///
+/// Each connection pool is assumed to replace one pod at a time, in 30 s (X-RC-3), so the largest pool sets the
+/// estimate. For example, pools of 2 and 3 replicas take 3 × 30 s = 90 s. Without a pool, the estimate is 30 s.
+fn primary_region_step(builder: &ProcedureBuilder<'_>, site: &RecoverySite) -> RecoveryStep {
+    let databases: Vec<_> = builder
+        .blueprint
         .postgres_on_kubernetes()
         .map(|cluster| builder.database(cluster, site))
         .collect();
-    let pools = databases
+    let largest_pool = databases
         .iter()
-        .filter(|db| db.cluster.has_pool())
-        .map(|db| u64::from(db.cluster.spec.pool.replicas));
-    let note = if !databases.is_empty() && databases.iter().all(|db| db.cluster.uses_cnpg()) {
+        .filter(|database| database.cluster.has_pool())
+        .map(|database| u64::from(database.cluster.spec.pool.replicas))
+        .max();
+
+    let uses_only_cnpg = !databases.is_empty() && databases.iter().all(|database| database.cluster.uses_cnpg());
+    let note = if uses_only_cnpg {
         "This points the region's services to the database in the same region, which restarts them. It needs no \
          DNS change."
     } else {
         "This points the region's clients to the database in the same region, and turns on its backups. It needs \
          no DNS change."
     };
-    let step = RecoveryStep::new(
-        StepKind::PgClients,
-        format!("Configure {} as the primary region", site.region),
-    )
-    .note(note)
-    .before(databases.iter().map(|db| db.check_writer()));
-    let step = builder
-        .with_apply(step, site, stage, None)
-        .after(databases.iter().flat_map(|db| clients_write(*db, site)));
-    builder.add_step(
-        step.with_estimate(times::pod_start_time(pools.max().unwrap_or(1)))
-            .superseded_by([StepKind::OldOpen])
-            .with_mark(Mark::Writes),
-    );
-    if !stops_services_last(builder) {
-        repoint_other_regions(builder, site);
-    }
-    if builder.has_component(Kind::Service) {
-        let step = RecoveryStep::new(
-            StepKind::SvcSize,
-            format!("Wait for the services of {} to scale up", site.region),
-        )
+
+    let title = format!("Configure {} as the primary region", site.region);
+    let step = RecoveryStep::new(StepKind::PgClients, title)
+        .note(note)
+        .before(databases.iter().map(|database| database.check_writer()));
+    builder
+        .with_apply(step, site, builder.first_stage(), None)
+        .after(databases.iter().flat_map(|database| clients_write(*database, site)))
+        .with_estimate(times::pod_start_time(largest_pool.unwrap_or(1)))
+        .superseded_by([StepKind::OldOpen])
+        .with_mark(Mark::Writes)
+}
+
+/// The step that waits until every service of the region has rolled out, with at least its minimum of pods.
+fn scale_up_step(builder: &ProcedureBuilder<'_>, site: &RecoverySite) -> RecoveryStep {
+    let title = format!("Wait for the services of {} to scale up", site.region);
+    let step = RecoveryStep::new(StepKind::SvcSize, title)
         .at_site(site)
         .after([site.check_available("service", "every service has")])
-        .with_estimate(times::scale_up_time(blueprint, &site.region))
+        .with_estimate(times::scale_up_time(builder.blueprint, &site.region))
         .cause("Pending pods need more nodes or quota. Images may be in a registry of the lost region.");
-        builder.add_step(RecoveryStep {
-            progress: site.diagnostic_commands(),
-            ..step.with_mark(Mark::Serves)
-        });
+    RecoveryStep {
+        progress: site.diagnostic_commands(),
+        ..step.with_mark(Mark::Serves)
     }
 }
 
@@ -95,7 +117,7 @@ pub(crate) fn stops_services_last(builder: &ProcedureBuilder<'_>) -> bool {
     builder.intent.lost.is_none() && builder.has_cold_standby()
 }
 
-/// Leads the other living regions to the primary region.
+/// Makes the standbys and clients of the other living regions follow the primary region.
 pub(crate) fn repoint_other_regions(builder: &mut ProcedureBuilder<'_>, primary: &RecoverySite) {
     let blueprint = builder.blueprint;
     let stage = builder.first_stage();
@@ -144,7 +166,7 @@ pub(crate) fn repoint_other_regions(builder: &mut ProcedureBuilder<'_>, primary:
     }
 }
 
-/// Ends what steps have set by themselves in the Clusters of the operator.
+/// Removes the promotion tokens that earlier steps may have set in the CloudNativePG Clusters of a region.
 pub(crate) fn release_roles(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     let Some(primary) = builder.find_site(SiteRole::Primary) else {
         return;

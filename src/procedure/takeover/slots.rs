@@ -56,7 +56,7 @@ pub(crate) fn drop_slots(here: SiteDatabase<'_>, slots: &[String]) -> RecoverySt
     .non_blocking()
 }
 
-/// Creates the slots of the living regions that will follow this one. Under the operator they stream without one.
+/// Creates the slots of the living regions that will follow this database. CloudNativePG streams without such slots.
 pub(crate) fn keep_wal(builder: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>) {
     let others = builder.sites_with_roles(&[SiteRole::Living]);
     let others = others
