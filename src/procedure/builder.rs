@@ -40,38 +40,21 @@ pub(crate) struct ProcedureBuilder<'a> {
 }
 
 impl<'a> ProcedureBuilder<'a> {
+    /// Creates a builder without steps, and gives each region its role in the recovery.
+    ///
+    /// The existing regions keep the order of the plan, and the new region comes last. A region that is rebuilt in
+    /// place is listed twice, as lost and as new, because the recovery both fences and builds it.
     pub(crate) fn new(plan: &'a Plan<'a>, intent: &'a Intent, inputs: &'a Inputs<'a>) -> Self {
         let blueprint = plan.blueprint;
-        let site = |here: &RegionPlan<'_>, part| {
-            let Region { name, spec } = here.region;
-            RecoverySite {
-                region: name.clone(),
-                part,
-                on_kubernetes: here.on_kubernetes,
-                // The current context cannot be right for two regions.
-                context: spec.kube_context.clone().unwrap_or_else(|| name.clone()),
-                namespace: blueprint.namespace.clone(),
-                system: blueprint.name.clone(),
-                zones: if blueprint.has_zone_labels(here.region) {
-                    spec.zones.clone()
-                } else {
-                    Vec::new()
-                },
-                cluster_id: spec.cluster_id.clone(),
+        let mut regions = Vec::new();
+        for region_plan in &plan.regions {
+            // The restore of a database involves only the primary region.
+            if intent.restore.is_none() || region_plan.region.is_primary() {
+                let role = site_role(intent, &region_plan.region.name);
+                regions.push(recovery_site(blueprint, region_plan, role));
             }
-        };
-        let part = |name: &String| match Some(name) {
-            name if name == intent.lost.as_ref() => SiteRole::Lost,
-            name if name == intent.to.as_ref() => SiteRole::Primary,
-            _ => SiteRole::Living,
-        };
-        let is_concerned = |here: &&RegionPlan<'_>| intent.restore.is_none() || here.region.is_primary();
-        let regions = plan
-            .regions
-            .iter()
-            .filter(is_concerned)
-            .map(|here| site(here, part(&here.region.name)))
-            .collect();
+        }
+
         let mut builder = Self {
             plan,
             blueprint,
@@ -81,36 +64,31 @@ impl<'a> ProcedureBuilder<'a> {
             steps: Vec::new(),
             regions,
         };
-        if let Some(new) = &intent.new
-            && let Some(model) = builder.new_region()
-        {
-            let mut new_site = RecoverySite {
-                region: new.name.clone(),
-                ..site(model, SiteRole::New)
-            };
-            if inputs
-                .joining
-                .is_some_and(|joining| !joining.blueprint.has_zone_labels(model.region))
-            {
-                new_site.zones.clear();
-            }
-            if inputs.joining.is_none() {
-                let written = blueprint
-                    .spec
-                    .reserve_regions
-                    .get(&new.name)
-                    .and_then(|reserve| reserve.kube_context.clone());
-                new_site.context = written.unwrap_or_else(|| {
-                    if blueprint.is_run_by_providers() {
-                        new.name.clone()
-                    } else {
-                        format!("{}-CONTEXT", new.name)
-                    }
-                });
-            }
+        if let Some(new_site) = builder.new_site() {
             builder.regions.push(new_site);
         }
         builder
+    }
+
+    /// The site of the region that the recovery builds, if there is one.
+    fn new_site(&self) -> Option<RecoverySite> {
+        let name = &self.intent.new.as_ref()?.name;
+        let model = self.new_region()?;
+        let mut site = RecoverySite {
+            region: name.clone(),
+            ..recovery_site(self.blueprint, model, SiteRole::New)
+        };
+
+        if let Some(joining) = self.inputs.joining {
+            // The blueprint from before the recovery may not describe the new region, so the stage is asked as well.
+            if !joining.blueprint.has_zone_labels(model.region) {
+                site.zones.clear();
+            }
+        } else {
+            // The model is an existing region, whose context would send the commands to the wrong cluster.
+            site.context = assumed_context(self.blueprint, name);
+        }
+        Some(site)
     }
 
     /// The plan of the new region, or of the region that it is modelled on.
@@ -438,6 +416,52 @@ impl<'a> ProcedureBuilder<'a> {
             }
         }
         step
+    }
+}
+
+/// The role of an existing region. `Primary` is the region that is primary after the recovery.
+fn site_role(intent: &Intent, region: &str) -> SiteRole {
+    if intent.lost.as_deref() == Some(region) {
+        SiteRole::Lost
+    } else if intent.to.as_deref() == Some(region) {
+        SiteRole::Primary
+    } else {
+        SiteRole::Living
+    }
+}
+
+/// Collects what the commands and checks of a recovery need to know about a region.
+fn recovery_site(blueprint: &Blueprint, region_plan: &RegionPlan<'_>, role: SiteRole) -> RecoverySite {
+    let Region { name, spec } = region_plan.region;
+    RecoverySite {
+        region: name.clone(),
+        part: role,
+        on_kubernetes: region_plan.on_kubernetes,
+        // The default is the name of the region, because kubectl's current context cannot be right for two regions.
+        context: spec.kube_context.clone().unwrap_or_else(|| name.clone()),
+        namespace: blueprint.namespace.clone(),
+        system: blueprint.name.clone(),
+        // If the nodes have no zone labels, a check for a node in each zone could never pass.
+        zones: if blueprint.has_zone_labels(region_plan.region) {
+            spec.zones.clone()
+        } else {
+            Vec::new()
+        },
+        cluster_id: spec.cluster_id.clone(),
+    }
+}
+
+/// The kubeconfig context of a new region that has no plan yet, as in a runbook. Unless a reserve region sets the
+/// context, it is a placeholder for the reader to replace, or just the region's name if providers run everything.
+fn assumed_context(blueprint: &Blueprint, region: &str) -> String {
+    if let Some(reserve) = blueprint.spec.reserve_regions.get(region)
+        && let Some(context) = &reserve.kube_context
+    {
+        context.clone()
+    } else if blueprint.is_run_by_providers() {
+        region.to_owned()
+    } else {
+        format!("{region}-CONTEXT")
     }
 }
 
