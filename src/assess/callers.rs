@@ -122,7 +122,7 @@ impl CallGraph {
     /// The worst failure of each node: its own, or that of the best option of one of its dependencies.
     ///
     /// The worst failures go first, so each node is settled once, even if services call each other.
-    pub(crate) fn spread<T: Ord + Copy>(
+    pub(crate) fn propagate<T: Ord + Copy>(
         &self,
         failures: &[(CallNode, T)],
         place: Option<(&Blueprint, &Region)>,

@@ -56,7 +56,7 @@ impl StageObjects<'_> {
 
     /// The objects that the region runs before the stage.
     fn former_directory(self) -> Option<String> {
-        (self.site.part != SiteRole::New).then(|| match self.stage {
+        (self.site.role != SiteRole::New).then(|| match self.stage {
             RecoveryStage::Alone | RecoveryStage::Moved | RecoveryStage::Settled => {
                 format!("{FORMER}/{}/kubernetes", self.site.region)
             }
@@ -114,7 +114,7 @@ impl StageObjects<'_> {
     }
 
     pub(super) fn apply_command(self) -> CommandCall {
-        if self.site.part == SiteRole::New {
+        if self.site.role == SiteRole::New {
             self.server_side("apply")
         } else {
             self.change_command(&[])
@@ -124,7 +124,7 @@ impl StageObjects<'_> {
     pub(super) fn check_applied(self) -> StepCheck {
         let name = self.stage.name();
         // A GitOps tool adds its labels and the team's patches, so its objects never equal the stage.
-        if self.site.part == SiteRole::New && self.gitops.is_none() {
+        if self.site.role == SiteRole::New && self.gitops.is_none() {
             return self
                 .server_side("diff")
                 .into_check(Expect::Applied, format!("the objects equal the stage {name}"));

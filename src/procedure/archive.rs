@@ -44,7 +44,7 @@ pub(super) fn add_replay_step(builder: &mut ProcedureBuilder<'_>, here: SiteData
     if let count @ 1.. = count_lost_archives(here, lost) {
         step = step.with_estimate(times::lost_archive_time(here.cluster, count as u64));
     }
-    let step = if here.site.part == SiteRole::Primary {
+    let step = if here.site.role == SiteRole::Primary {
         step.superseded_by([here.step_id(StepKind::PgPromote)])
     } else {
         step.non_blocking()
@@ -60,7 +60,7 @@ pub(super) fn add_resume_steps(builder: &mut ProcedureBuilder<'_>) {
     if builder.intent.lost.is_none() {
         return;
     }
-    for site in builder.sites_with_roles(&[SiteRole::Primary, SiteRole::Living]) {
+    for site in builder.sites_with_roles(&[SiteRole::Primary, SiteRole::Secondary]) {
         for cluster in builder.standby_clusters(&site) {
             let here = builder.database(cluster, &site);
             let replay = site.step_id(here.step_id(StepKind::PgReplay));

@@ -104,15 +104,15 @@ impl<'a> ProcedureBuilder<'a> {
         plan.regions.iter().find(|here| here.region.name == *name)
     }
 
-    pub(crate) fn find_site(&self, part: SiteRole) -> Option<RecoverySite> {
-        self.sites_with_roles(&[part]).into_iter().next()
+    pub(crate) fn find_site(&self, role: SiteRole) -> Option<RecoverySite> {
+        self.sites_with_roles(&[role]).into_iter().next()
     }
 
-    /// The regions that have these parts, in the order of the parts.
-    pub(crate) fn sites_with_roles(&self, parts: &[SiteRole]) -> Vec<RecoverySite> {
-        parts
+    /// The regions that have these roles, in the order of the roles.
+    pub(crate) fn sites_with_roles(&self, roles: &[SiteRole]) -> Vec<RecoverySite> {
+        roles
             .iter()
-            .flat_map(|part| self.regions.iter().filter(move |site| site.part == *part))
+            .flat_map(|role| self.regions.iter().filter(move |site| site.role == *role))
             .cloned()
             .collect()
     }
@@ -184,7 +184,7 @@ impl<'a> ProcedureBuilder<'a> {
             let stops = self.steps.iter().filter(|earlier| earlier.is_own_stop());
             step.before.extend(stops.flat_map(|earlier| earlier.after.clone()));
         }
-        if step.people.is_none() {
+        if !step.is_manual() {
             // Postconditions also run once before the step.
             let commands = times::command_time(step.calls().count() + step.after.len());
             step.expected = if step.expected.source.is_empty() {
@@ -193,7 +193,7 @@ impl<'a> ProcedureBuilder<'a> {
                 step.expected.then(commands)
             };
         }
-        step.approval |= step.people.is_some() && step.after.is_empty();
+        step.approval |= step.is_manual() && step.after.is_empty();
         let limit = |expected: &Estimate| expected.seconds.map_or(UNKNOWN_LIMIT, |seconds| 2 * seconds + 30);
         step.limit = step.limit.max(limit(&step.expected));
         if let Some((time, input)) = constants::find_override(self.blueprint, &step.constant_key()) {
@@ -223,14 +223,19 @@ impl<'a> ProcedureBuilder<'a> {
         let step = RecoveryStep::new(id, title);
         let expected = Estimate::from_field(None, &constants::override_path(&step.constant_key()));
         RecoveryStep {
-            people: Some(first.map_or_else(|| "on-call".to_owned(), ToString::to_string)),
+            assignee: Some(first.map_or_else(|| "on-call".to_owned(), ToString::to_string)),
             expected,
             ..step
         }
     }
 
     /// A manual step that takes about as long in every system.
-    pub(crate) fn clerical_step(&self, kind: StepKind, title: String, usual: constants::Constant) -> RecoveryStep {
+    pub(crate) fn estimated_manual_step(
+        &self,
+        kind: StepKind,
+        title: String,
+        usual: constants::Constant,
+    ) -> RecoveryStep {
         self.manual_step(kind, title)
             .with_estimate(usual.to_term(self.blueprint, "").into())
     }
@@ -307,7 +312,7 @@ impl<'a> ProcedureBuilder<'a> {
         );
         // A GitOps tool would apply all waves at once, past the guards between them.
         let resume = self.suspend_command(site, false).filter(|_| labels.is_none());
-        let is_running = site.part != SiteRole::New;
+        let is_running = site.role != SiteRole::New;
         let prepare = (is_running && resume.is_some()).then(|| Box::new(objects.change_command(&["--hand-over"])));
         // hagen derives the other stages alone, so all their changes are planned. This one has the user's corrections.
         let mild = (is_running && stage == RecoveryStage::Joining).then(|| self.low_risk(site));
@@ -402,14 +407,14 @@ impl<'a> ProcedureBuilder<'a> {
         for site in self
             .regions
             .iter()
-            .filter(|site| site.on_kubernetes && site.part != SiteRole::New)
+            .filter(|site| site.on_kubernetes && site.role != SiteRole::New)
         {
             let Some(hold) = self.gitops_hold(site) else { break };
             if step.site == Some(site.key()) && step.calls().any(|call| *call == hold.command(true)) {
                 step = step.with_undo(hold.command(false));
             }
-            let promotes = step.irreversible && step.people.is_none() && self.phase == Phase::Failover;
-            if promotes && site.part == SiteRole::Primary {
+            let promotes = step.irreversible && !step.is_manual() && self.phase == Phase::Failover;
+            if promotes && site.role == SiteRole::Primary {
                 let advice = "If the GitOps tool runs again, stop what resumed it, and suspend it once more.";
                 step.before.insert(0, hold.check_held());
                 step = step.cause_with_command(advice, hold.command(true));
@@ -426,7 +431,7 @@ fn site_role(intent: &Intent, region: &str) -> SiteRole {
     } else if intent.to.as_deref() == Some(region) {
         SiteRole::Primary
     } else {
-        SiteRole::Living
+        SiteRole::Secondary
     }
 }
 
@@ -435,7 +440,7 @@ fn recovery_site(blueprint: &Blueprint, region_plan: &RegionPlan<'_>, role: Site
     let Region { name, spec } = region_plan.region;
     RecoverySite {
         region: name.clone(),
-        part: role,
+        role,
         on_kubernetes: region_plan.on_kubernetes,
         // The default is the name of the region, because kubectl's current context cannot be right for two regions.
         context: spec.kube_context.clone().unwrap_or_else(|| name.clone()),

@@ -160,7 +160,7 @@ impl CommandCall {
             check_once: false,
             overrulable: false,
             writes: false,
-            standing: false,
+            required_in_dry_run: false,
         }
     }
 }
@@ -184,7 +184,8 @@ pub(crate) struct StepCheck {
     /// The command may write, so a dry run skips it.
     pub writes: bool,
     /// Must also hold in normal operation; otherwise a dry run fails.
-    pub standing: bool,
+    #[serde(rename = "standing")]
+    pub required_in_dry_run: bool,
 }
 
 impl StepCheck {
@@ -203,7 +204,10 @@ impl StepCheck {
     }
 
     pub(crate) fn required_in_dry_run(self) -> Self {
-        Self { standing: true, ..self }
+        Self {
+            required_in_dry_run: true,
+            ..self
+        }
     }
 
     pub(crate) fn overrulable(self) -> Self {
@@ -223,7 +227,8 @@ pub(crate) enum Expect {
     /// The same for a program of the user, whose output may hold secrets and is not kept.
     Passes,
     /// Nothing answers, or a server says that it is unavailable.
-    Silent,
+    #[serde(rename = "silent")]
+    Unreachable,
     Prints(String),
     PrintsNot(String),
     PrintsOneOf(Vec<String>),
@@ -277,5 +282,6 @@ pub(crate) enum Members {
     /// So many answer, and each has replayed what the other cluster had a moment before.
     CaughtUp(usize),
     /// None that answers takes writes or holds another database than the other cluster.
-    NoStranger,
+    #[serde(rename = "noStranger")]
+    NoSecondDatabase,
 }

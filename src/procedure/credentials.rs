@@ -20,7 +20,7 @@ pub(crate) fn credential_checks(builder: &ProcedureBuilder<'_>) -> Vec<StepCheck
     let mut checks = Vec::new();
     let sites = builder.kubernetes_sites();
     for site in &sites {
-        if matches!(site.part, SiteRole::Primary | SiteRole::Living) {
+        if matches!(site.role, SiteRole::Primary | SiteRole::Secondary) {
             checks.extend(kubernetes_checks(builder, site));
         }
     }
@@ -36,7 +36,7 @@ pub(crate) fn credential_checks(builder: &ProcedureBuilder<'_>) -> Vec<StepCheck
         checks.push(query.into_check(Expect::Succeeds, "the global Prometheus answers"));
     }
 
-    for site in sites.iter().filter(|site| site.part != SiteRole::New) {
+    for site in sites.iter().filter(|site| site.role != SiteRole::New) {
         if let Some(hold) = builder.gitops_hold(site) {
             checks.extend(hold.check_preserved());
         }
@@ -51,7 +51,7 @@ fn kubernetes_checks(builder: &ProcedureBuilder<'_>, site: &RecoverySite) -> Vec
         check_permission(site, "create", "leases"),
         check_permission(site, "update", "leases"),
     ];
-    if site.part == SiteRole::Primary {
+    if site.role == SiteRole::Primary {
         // The primary region also keeps the journal in a ConfigMap, and runs Jobs such as the first backup.
         checks.extend([
             check_permission(site, "create", "configmaps"),

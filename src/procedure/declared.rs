@@ -234,7 +234,7 @@ fn takeover_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Opti
 
     let step = step.note(change.clients_note()).with_mark(Mark::Writes);
     Some(RecoveryStep {
-        again: RepeatPolicy::Once,
+        repeat_policy: RepeatPolicy::Once,
         irreversible: change.takeover_id().is_some(),
         ..step
     })

@@ -18,7 +18,7 @@ const UNTIL: &str = "hagen_drill_until_timestamp_seconds";
 fn push_metrics(
     builder: &ProcedureBuilder<'_>,
     mut step: RecoveryStep,
-    parts: &[SiteRole],
+    roles: &[SiteRole],
     metrics: &str,
 ) -> Option<RecoveryStep> {
     let address = builder.blueprint.spec.prometheus()?.exporters.pushgateway.as_deref()?;
@@ -36,13 +36,13 @@ fn push_metrics(
         _ => None,
     };
     // The Pushgateway of a system without clusters and hosts outlives its regions.
-    let parts = if builder.blueprint.is_run_by_providers() && builder.intent.to.is_none() {
+    let roles = if builder.blueprint.is_run_by_providers() && builder.intent.to.is_none() {
         &[SiteRole::Lost]
     } else {
-        parts
+        roles
     };
     let calls = builder
-        .sites_with_roles(parts)
+        .sites_with_roles(roles)
         .into_iter()
         .map(|site| match service.filter(|_| site.on_kubernetes) {
             Some((name, space)) => {
@@ -66,8 +66,8 @@ pub(super) fn add_announcement(builder: &mut ProcedureBuilder<'_>) {
         mode: Mode::Drill,
         ..builder.manual_step(StepKind::DrillAnnounce, "Tell everybody on call that a drill begins")
     };
-    let parts = [SiteRole::Primary, SiteRole::Living, SiteRole::Lost];
-    builder.add_step(push_metrics(builder, step, &parts, &format!("{UNTIL} {{later}}\n")).unwrap_or(by_hand));
+    let roles = [SiteRole::Primary, SiteRole::Secondary, SiteRole::Lost];
+    builder.add_step(push_metrics(builder, step, &roles, &format!("{UNTIL} {{later}}\n")).unwrap_or(by_hand));
 }
 
 pub(super) fn add_result(builder: &mut ProcedureBuilder<'_>) {
@@ -76,7 +76,7 @@ pub(super) fn add_result(builder: &mut ProcedureBuilder<'_>) {
         names::METRIC_DRILL
     );
     let step = RecoveryStep::new(StepKind::DrillRecord, "Record the drill and its outage").non_blocking();
-    if let Some(step) = push_metrics(builder, step, &[SiteRole::Primary, SiteRole::Living], &metrics) {
+    if let Some(step) = push_metrics(builder, step, &[SiteRole::Primary, SiteRole::Secondary], &metrics) {
         builder.add_step(step);
     }
 }
@@ -86,7 +86,7 @@ pub(super) fn add_end(builder: &mut ProcedureBuilder<'_>) {
     if let Some(step) = push_metrics(
         builder,
         step,
-        &[SiteRole::Primary, SiteRole::Living],
+        &[SiteRole::Primary, SiteRole::Secondary],
         &format!("{UNTIL} {{now}}\n"),
     ) {
         builder.add_step(step);

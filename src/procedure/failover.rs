@@ -198,7 +198,7 @@ fn api_server_witness(lost: &RecoverySite) -> Option<StepCheck> {
         .kubectl(&["get", "--raw=/readyz", &request_timeout])
         .with_timeout(times::SILENCE + 1);
     let description = format!("the API server of {} does not answer", lost.region);
-    Some(request.into_check(Expect::Silent, description))
+    Some(request.into_check(Expect::Unreachable, description))
 }
 
 /// The check that the load balancer of the lost region does not serve. The first DNS record supplies the host and the
@@ -210,14 +210,14 @@ fn load_balancer_witness(builder: &ProcedureBuilder<'_>, lost: &RecoverySite) ->
     // The request connects directly to the load balancer, because the public name may already lead to another region.
     let request = edge::health_request(records.first()?, Some(balancer.dns_name.as_str()));
     let description = format!("the load balancer of {} does not serve", lost.region);
-    Some(request.into_check(Expect::Silent, description))
+    Some(request.into_check(Expect::Unreachable, description))
 }
 
 /// The checks that no standby on Kubernetes streams from the lost region. Every living region is asked, because a third
 /// region may still reach a primary from which the region that takes over is cut off.
 fn standby_witnesses(builder: &ProcedureBuilder<'_>, lost: &RecoverySite) -> Vec<StepCheck> {
     let mut checks = Vec::new();
-    for site in builder.sites_with_roles(&[SiteRole::Primary, SiteRole::Living]) {
+    for site in builder.sites_with_roles(&[SiteRole::Primary, SiteRole::Secondary]) {
         for cluster in builder.standby_clusters(&site) {
             // A standby streams from the primary region, so it can tell nothing about a lost secondary region.
             if builder.initial_role(cluster, lost) == Some(PostgresRole::Primary) {
@@ -349,7 +349,7 @@ fn add_standby_promotion(builder: &mut ProcedureBuilder<'_>, standby: SiteDataba
 
     // If a third region is already promoted, this promotion would create a second primary. If a third region is
     // ahead, this promotion would lose the writes that only that region has received.
-    for site in builder.sites_with_roles(&[SiteRole::Living]) {
+    for site in builder.sites_with_roles(&[SiteRole::Secondary]) {
         if builder.initial_role(standby.cluster, &site).is_none() {
             continue;
         }
@@ -417,7 +417,7 @@ fn note_position(standby: SiteDatabase<'_>, lost: &RecoverySite) -> RecoveryStep
     }
 
     RecoveryStep {
-        again: RepeatPolicy::Once,
+        repeat_policy: RepeatPolicy::Once,
         ..step
     }
 }

@@ -102,7 +102,7 @@ fn database_fence_step(builder: &ProcedureBuilder<'_>, database: SiteDatabase<'_
             }
         });
     RecoveryStep {
-        again: RepeatPolicy::Always,
+        repeat_policy: RepeatPolicy::Always,
         undo: Some(database.fence_command(false)),
         ..step.with_mark(Mark::Stops)
     }
@@ -146,7 +146,7 @@ fn stop_workloads(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
         .into_iter()
         .fold(step, RecoveryStep::with_undo);
     builder.add_step(RecoveryStep {
-        again: RepeatPolicy::Always,
+        repeat_policy: RepeatPolicy::Always,
         ..step.non_blocking()
     });
 }

@@ -11,7 +11,7 @@ use crate::blueprint::raw::GitOps;
 
 fn live_clusters(builder: &ProcedureBuilder<'_>) -> Vec<RecoverySite> {
     builder
-        .sites_with_roles(&[SiteRole::Primary, SiteRole::Living])
+        .sites_with_roles(&[SiteRole::Primary, SiteRole::Secondary])
         .into_iter()
         .filter(|site| site.on_kubernetes)
         .collect()
@@ -38,7 +38,7 @@ pub(super) fn add_suspend_steps(builder: &mut ProcedureBuilder<'_>) {
         // A failover waits only for the region that takes over, so that a fault in a third region does not lengthen
         // the outage.
         let is_failover = builder.intent.lost.is_some();
-        let blocks = site.part == SiteRole::Primary || !is_failover;
+        let blocks = site.role == SiteRole::Primary || !is_failover;
         builder.add_step(RecoveryStep { blocks, ..step });
     }
 }
@@ -146,7 +146,7 @@ pub(super) fn add_resume_steps(builder: &mut ProcedureBuilder<'_>, stage: Recove
     for site in builder
         .kubernetes_sites()
         .into_iter()
-        .filter(|site| site.part != SiteRole::Lost)
+        .filter(|site| site.role != SiteRole::Lost)
     {
         let Some(hold) = builder.gitops_hold(&site) else {
             continue;

@@ -171,9 +171,8 @@ impl Procedure {
 
     /// The time before the first step of the outage, and the steps up to the last one with one of these marks.
     fn steps_until(&self, marks: &[Mark], is_drill: bool) -> Option<(Estimate, Vec<&RecoveryStep>)> {
-        let is_needed = |step: &RecoveryStep| {
-            step.people.is_some() && self.steps.iter().any(|later| later.needs.contains(&step.id))
-        };
+        let is_needed =
+            |step: &RecoveryStep| step.is_manual() && self.steps.iter().any(|later| later.needs.contains(&step.id));
         let steps: Vec<&RecoveryStep> = self
             .steps_of(is_drill)
             .filter(|step| step.blocks || is_needed(step))

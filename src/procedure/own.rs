@@ -28,7 +28,7 @@ impl StepRegions {
         // In a planned move, the former primary region is the first of the living ones.
         let from = builder
             .find_site(SiteRole::Lost)
-            .or_else(|| builder.find_site(SiteRole::Living))?;
+            .or_else(|| builder.find_site(SiteRole::Secondary))?;
         let new = builder.find_site(SiteRole::New);
         let to = builder.find_site(SiteRole::Primary).or_else(|| new.clone())?;
         Some(Self {
@@ -222,7 +222,7 @@ fn own_step(builder: &ProcedureBuilder<'_>, own: &OwnStep, name: &str, regions: 
     match own.phase {
         OwnPhase::Fence => step.superseded_by([StepKind::PgClients, StepKind::NewName, StepKind::FenceEnd]),
         OwnPhase::Promote => RecoveryStep {
-            again: RepeatPolicy::Once,
+            repeat_policy: RepeatPolicy::Once,
             irreversible: true,
             ..step
         },

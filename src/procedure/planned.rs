@@ -28,7 +28,7 @@ pub(crate) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
         return;
     };
     // The blueprint lists its primary region first, so the first of the other regions is the region that is left.
-    let Some(source) = builder.find_site(SiteRole::Living) else {
+    let Some(source) = builder.find_site(SiteRole::Secondary) else {
         return;
     };
     let standby_clusters = builder.standby_clusters(&target);
@@ -124,7 +124,7 @@ fn demotion_step(old: SiteDatabase<'_>, new: SiteDatabase<'_>) -> RecoveryStep {
         .superseded_by([new.step_id(StepKind::PgPromote)])
         .cause_with_command(failure_cause, old.logs_command());
     RecoveryStep {
-        again: RepeatPolicy::Once,
+        repeat_policy: RepeatPolicy::Once,
         undo: Some(old.promote_command()),
         ..step.with_mark(Mark::Stops)
     }

@@ -54,7 +54,7 @@ pub(crate) fn copy_probes(blueprint: &Blueprint, procedure: &Procedure) -> Vec<C
         procedure
             .sites
             .iter()
-            .find(|site| site.region == name && site.part != SiteRole::New)
+            .find(|site| site.region == name && site.role != SiteRole::New)
     };
     let survives = |region: &&Region| !region.is_primary() && procedure.intent.lost.as_ref() != Some(&region.name);
     let mut probes = Vec::new();

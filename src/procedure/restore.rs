@@ -19,7 +19,7 @@ pub(crate) fn restores_itself(cluster: &Postgres) -> bool {
 
 /// The clusters that do so at a site.
 pub(super) fn clusters_to_restore<'a>(builder: &ProcedureBuilder<'a>, site: &RecoverySite) -> Vec<&'a Postgres> {
-    let has_no_copy = |cluster: &Postgres| match site.part {
+    let has_no_copy = |cluster: &Postgres| match site.role {
         SiteRole::New => builder.intent.to.is_none(),
         _ => builder.initial_role(cluster, site).is_none(),
     };
@@ -110,7 +110,7 @@ fn readiness_step(
 
 /// The stage whose files restore a cluster at a site.
 pub(crate) fn restoring_stage(site: &RecoverySite) -> RecoveryStage {
-    if site.part == SiteRole::New {
+    if site.role == SiteRole::New {
         RecoveryStage::Joining
     } else {
         RecoveryStage::Alone
@@ -203,7 +203,7 @@ pub(super) fn restore_step(builder: &ProcedureBuilder<'_>, here: SiteDatabase<'_
         .with_apply(step, here.site, stage, Some(&waves::database_selector(here.cluster)))
         .after([here.check_writer()]);
     RecoveryStep {
-        again: RepeatPolicy::Once,
+        repeat_policy: RepeatPolicy::Once,
         irreversible: true,
         ..step
     }

@@ -12,9 +12,12 @@ use crate::blueprint::names;
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum SiteRole {
     Lost,
-    /// The primary afterwards. Holds the lease and the journal.
+    /// The existing region that is primary after the recovery. It holds the lease and the journal.
     Primary,
-    Living,
+    /// Any other existing region that is not lost. In a planned move, that includes the old primary region.
+    #[serde(rename = "living")]
+    Secondary,
+    /// The region that the recovery builds.
     New,
 }
 
@@ -23,7 +26,8 @@ pub(crate) enum SiteRole {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct RecoverySite {
     pub region: String,
-    pub part: SiteRole,
+    #[serde(rename = "part")]
+    pub role: SiteRole,
     pub on_kubernetes: bool,
     pub context: String,
     pub namespace: String,
@@ -45,7 +49,7 @@ pub(crate) fn jsonpath_per_item(template: &str) -> String {
 impl RecoverySite {
     /// The site's name in steps. Distinguishes a new region from a lost one of the same name.
     pub(crate) fn key(&self) -> String {
-        if self.part == SiteRole::New {
+        if self.role == SiteRole::New {
             format!("the new {}", self.region)
         } else {
             self.region.clone()
@@ -54,7 +58,7 @@ impl RecoverySite {
 
     /// The id of a step that each living region has.
     pub(super) fn step_id(&self, id: impl Into<StepId>) -> StepId {
-        if self.part == SiteRole::Primary {
+        if self.role == SiteRole::Primary {
             id.into()
         } else {
             id.into().qualified(&self.region)

@@ -144,6 +144,7 @@ pub(crate) struct FailureCause {
     pub look: Option<CommandCall>,
 }
 
+/// One step of a recovery. Stored plans contain it, so the serialised names of its fields never change.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct RecoveryStep {
@@ -160,7 +161,8 @@ pub(crate) struct RecoveryStep {
     pub credentials: Vec<String>,
     pub mode: Mode,
     /// The contact who decides or performs the step; `None` if it is automated.
-    pub people: Option<String>,
+    #[serde(rename = "people")]
+    pub assignee: Option<String>,
     /// Whether it is done only when somebody approves it.
     pub approval: bool,
     /// The text that must be typed to approve the step.
@@ -168,11 +170,13 @@ pub(crate) struct RecoveryStep {
     /// The step is not needed if this holds before it begins.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unless: Option<Box<StepCheck>>,
+    /// The preconditions, which must pass before the actions run.
     pub before: Vec<StepCheck>,
     #[serde(rename = "do")]
     pub actions: Vec<StepAction>,
+    /// The postconditions, which show that the step is done.
     pub after: Vec<StepCheck>,
-    /// For how many seconds the checks after must hold without a break.
+    /// The hold time: for how many seconds the postconditions must pass without a break.
     pub hold: u64,
     /// Whether a failed postcondition ends the step at once, without waiting.
     pub strict: bool,
@@ -183,7 +187,8 @@ pub(crate) struct RecoveryStep {
     pub expected: Estimate,
     /// The seconds after which it fails.
     pub limit: u64,
-    pub again: RepeatPolicy,
+    #[serde(rename = "again")]
+    pub repeat_policy: RepeatPolicy,
     pub undo: Option<CommandCall>,
     /// The commands that follow `undo`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -194,7 +199,8 @@ pub(crate) struct RecoveryStep {
     /// Earlier steps that it waits for although they do not block.
     pub needs: Vec<StepId>,
     /// Later steps that replace what it did. Once one of them has happened, this step is past.
-    pub until: Vec<StepId>,
+    #[serde(rename = "until")]
+    pub superseded_by: Vec<StepId>,
     pub mark: Option<Mark>,
 }
 
@@ -212,7 +218,7 @@ impl RecoveryStep {
             self.title.clone()
         };
         let mut term = self.expected.to_term(&self.id, &what);
-        if self.people.is_some() {
+        if self.is_manual() {
             return term.by_people();
         }
         let assumed = constants::built_in(&self.constant_key(), term.time, Basis::Guess, "");
@@ -233,7 +239,7 @@ impl RecoveryStep {
             site: None,
             credentials: Vec::new(),
             mode: Mode::Always,
-            people: None,
+            assignee: None,
             approval: false,
             confirm: None,
             unless: None,
@@ -246,13 +252,13 @@ impl RecoveryStep {
             causes: Vec::new(),
             expected: Estimate::up_to(0, ""),
             limit: 0,
-            again: RepeatPolicy::Safe,
+            repeat_policy: RepeatPolicy::Safe,
             undo: None,
             also_undo: Vec::new(),
             irreversible: false,
             blocks: true,
             needs: Vec::new(),
-            until: Vec::new(),
+            superseded_by: Vec::new(),
             mark: None,
         }
     }
@@ -282,6 +288,11 @@ impl RecoveryStep {
             .cloned()
             .chain(self.by_hand.first().map(|_| BY_HAND.to_owned()))
             .chain(commands)
+    }
+
+    /// Whether a person decides or performs it.
+    pub(crate) const fn is_manual(&self) -> bool {
+        self.assignee.is_some()
     }
 
     /// Whether it comes from `operations.recovery.steps`.
@@ -349,7 +360,7 @@ impl RecoveryStep {
     }
 
     pub(super) fn superseded_by(mut self, later: impl IntoIterator<Item = impl Into<StepId>>) -> Self {
-        self.until.extend(later.into_iter().map(Into::into));
+        self.superseded_by.extend(later.into_iter().map(Into::into));
         self
     }
 

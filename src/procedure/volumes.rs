@@ -124,7 +124,7 @@ fn volume_step(builder: &ProcedureBuilder<'_>, moved: &MovedVolume<'_>, to: &str
                 .into(),
         );
     RecoveryStep {
-        again: RepeatPolicy::Once,
+        repeat_policy: RepeatPolicy::Once,
         ..step
     }
 }

@@ -71,7 +71,7 @@ pub(super) fn list_databases(builder: &ProcedureBuilder<'_>) -> Vec<WatchedDatab
         return Vec::new();
     };
     let blueprint = builder.blueprint;
-    let living = builder.sites_with_roles(&[SiteRole::Primary, SiteRole::Living]);
+    let living = builder.sites_with_roles(&[SiteRole::Primary, SiteRole::Secondary]);
     let scenario = Some(Scenario::RegionLoss);
     let watch = |cluster: &Postgres| {
         let was_primary = builder.initial_role(cluster, &lost)? == PostgresRole::Primary;

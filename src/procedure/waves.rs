@@ -149,13 +149,13 @@ fn redis_restore_decision(
     }
 
     // The restore adds to the outage only in the region that takes over, and not in a region built beside a survivor.
-    let takes_over = builder.intent.to.is_none() || site.part == SiteRole::Primary;
+    let takes_over = builder.intent.to.is_none() || site.role == SiteRole::Primary;
     if takes_over {
         let restore_time = REDIS_RESTORE.to_term(blueprint, &ItemRef::Redis(&store.name).to_string());
         step = step.with_estimate(restore_time.into());
     }
     Some(RecoveryStep {
-        again: RepeatPolicy::Once,
+        repeat_policy: RepeatPolicy::Once,
         ..step
     })
 }

@@ -143,7 +143,7 @@ impl RecoveryJournal {
 
     /// The state of a step, in words.
     pub(crate) fn describe_state(&self, step: &RecoveryStep) -> String {
-        match (self.latest_entry(&step.id).map(|entry| entry.event), &step.people) {
+        match (self.latest_entry(&step.id).map(|entry| entry.event), &step.assignee) {
             (Some(JournalEvent::Done | JournalEvent::Found), _) if self.has_event(&step.id, JournalEvent::Skipped) => {
                 "skipped"
             }

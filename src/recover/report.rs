@@ -188,7 +188,7 @@ fn active_periods(step: &RecoveryStep, journal: &RecoveryJournal) -> Vec<(u64, u
     for entry in journal.step_entries(&step.id) {
         match entry.event {
             JournalEvent::Began => open = open.or(Some(entry.at)),
-            JournalEvent::Waits if step.people.is_some() => open = open.or(Some(entry.at)),
+            JournalEvent::Waits if step.is_manual() => open = open.or(Some(entry.at)),
             JournalEvent::Approved if step.approval => all.extend(open.take().map(|from| (from, entry.at))),
             JournalEvent::Failed | JournalEvent::Done | JournalEvent::Found => {
                 all.extend(open.take().map(|from| (from, entry.at)))
@@ -238,7 +238,7 @@ fn milestone_times(
             || marked().any(|step| journal.has_event(&step.id, JournalEvent::Approved))
             || outage_began(procedure, journal).is_some_and(|(_, start)| start == OutageStart::RunStarted),
         people: achieved
-            .zip(within(&|step| step.people.is_none()))
+            .zip(within(&|step| !step.is_manual()))
             .map(|(all, machine)| all.saturating_sub(machine)),
         witnesses: within(&|step| step.mark == Some(Mark::Witnesses)),
     }
@@ -285,7 +285,7 @@ impl StepTiming {
         Self {
             id: step.id.to_string(),
             state: journal.describe_state(step),
-            people: step.people.clone(),
+            people: step.assignee.clone(),
             expected,
             measured,
             slow,

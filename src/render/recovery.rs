@@ -393,7 +393,7 @@ fn step_view(step: &RecoveryStep) -> RecoveryStepView {
     fact(step.irreversible, "You cannot undo it.");
     fact(
         !step.actions.is_empty(),
-        if step.again == RepeatPolicy::Once {
+        if step.repeat_policy == RepeatPolicy::Once {
             "Do it once."
         } else {
             "You can repeat it."
@@ -415,13 +415,13 @@ fn step_view(step: &RecoveryStep) -> RecoveryStepView {
         id: step.id.to_string(),
         title: step.title.clone(),
         phase: None,
-        is_decision: step.people.is_some()
+        is_decision: step.is_manual()
             && step
                 .id
                 .kind()
                 .is_some_and(|it| it.is_question() || it == StepKind::DecideGate),
         is_own: step.is_own(),
-        who: step.people.clone().unwrap_or_else(|| "hagen".to_owned()),
+        who: step.assignee.clone().unwrap_or_else(|| "hagen".to_owned()),
         expected: step.expected.to_string(),
         facts: facts.join(" "),
         notes: step.notes.clone(),

@@ -37,7 +37,7 @@ pub(super) fn find_unread_references(blueprint: &Blueprint, graph: &CallGraph) -
         }
     }
     let direct: BTreeSet<_> = starts.iter().map(|(node, ())| *node).collect();
-    for (node, reached) in graph.spread(&starts, None).into_iter().enumerate() {
+    for (node, reached) in graph.propagate(&starts, None).into_iter().enumerate() {
         let Some(reached) = reached.filter(|_| !direct.contains(&node)) else {
             continue;
         };

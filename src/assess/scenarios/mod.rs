@@ -26,6 +26,7 @@ mod outside;
 mod place;
 mod postgres;
 mod probes;
+mod propagation;
 mod redis;
 mod region;
 mod relocation;
@@ -33,7 +34,6 @@ mod rescheduling;
 mod reserve;
 mod restores;
 mod service;
-mod spread;
 mod storage;
 mod switch;
 mod system;
@@ -43,10 +43,10 @@ mod worst_case;
 
 pub(crate) use case::FaultCase;
 pub(crate) use chosen::{ChosenCase, chosen_cases};
+pub(crate) use propagation::{Impact, propagate_impacts, transitive_callers};
 pub(crate) use region::region_case;
 pub(crate) use reserve::all_regions_case;
 pub(crate) use restores::damage_case;
-pub(crate) use spread::{Impact, propagate_impacts, transitive_callers};
 pub(crate) use system::{EVERY_REGION, PlanSource, RegionRecovery, StepWork, System};
 
 use crate::assess::state::{Load, Loss};

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::limits::capacity_limits;
 use super::model::{Limit, RegionState, Serving, State, Survival};
 use super::question::{Load, Loss};
-use super::serving::{ServingByName, own_states, spread_to_callers, stuck_records};
+use super::serving::{ServingByName, own_states, propagate_to_clients, stuck_records};
 use super::site::DamagedRegion;
 use crate::assess::callers::CallGraph;
 use crate::blueprint::{ItemRef, Region};
@@ -97,7 +97,7 @@ impl<'a> Aftermath<'a> {
             let mut parts = Vec::new();
             let mut unplaced = None;
             if !lost {
-                spread_to_callers(site, graph, &writers, &mut items);
+                propagate_to_clients(site, graph, &writers, &mut items);
                 parts = site.replica_counts(factor);
                 unplaced = site.unplaced_pods();
             }

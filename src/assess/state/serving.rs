@@ -19,7 +19,7 @@ pub(super) type ServingByName = BTreeMap<String, Serving>;
 ///
 /// Each item is first evaluated by its own pods or hosts. A service is then degraded if its route to a dependency is
 /// broken within the region. That step comes last because it reads the states of the mesh and the datastores.
-/// `spread_to_callers` adds the failures of the dependencies themselves.
+/// `propagate_to_clients` adds the failures of the dependencies themselves.
 pub(super) fn own_states(site: &DamagedRegion<'_>) -> ServingByName {
     let mut states = stores::store_states(site);
     for (workload, scheduling) in site.workload_outcomes() {
@@ -104,7 +104,7 @@ fn degrade_by_links(site: &DamagedRegion<'_>, items: &mut ServingByName) {
 }
 
 /// Passes each failure on to the callers. Those of PostgreSQL need the `writers`, wherever they run.
-pub(super) fn spread_to_callers(
+pub(super) fn propagate_to_clients(
     site: &DamagedRegion<'_>,
     graph: &CallGraph,
     writers: &ServingByName,
@@ -123,7 +123,7 @@ pub(super) fn spread_to_callers(
     for (name, reached) in graph
         .names()
         .iter()
-        .zip(graph.spread(&failures, Some((site.blueprint, site.plan.region))))
+        .zip(graph.propagate(&failures, Some((site.blueprint, site.plan.region))))
     {
         if let Some((item, reached)) = items.get_mut(name).zip(reached)
             && let Some(dependency) = reached.dependency

@@ -199,7 +199,7 @@ fn creation_steps(
 /// Checks that a service is ready in the target region. A dry run requires that only if it is already deployed there.
 fn check_service_ready(change: &ClientMove<'_>, service: &Service) -> StepCheck {
     StepCheck {
-        standing: change.is_deployed(service),
+        required_in_dry_run: change.is_deployed(service),
         ..change.check_ready(service).check_once().overrulable()
     }
 }
@@ -267,7 +267,7 @@ fn draining_steps(change: &ClientMove<'_>) -> Vec<RecoveryStep> {
                 .into_check(Expect::PrintsNot(region.to_owned()), description);
             let step = RecoveryStep::new(id, format!("Remove {region} from the backends of {}", service.name))
                 .before([StepCheck {
-                    standing: change.serves(service, change.to),
+                    required_in_dry_run: change.serves(service, change.to),
                     ..stays.clone()
                 }])
                 .before([change.check_ready(service).overrulable()])

@@ -178,7 +178,7 @@ impl<'a> SiteDatabase<'a> {
             "has no member that is writable or whose system identifier differs from that in {}",
             to.site.region
         );
-        self.check_members(Members::NoStranger, &statement)
+        self.check_members(Members::NoSecondDatabase, &statement)
             .compared_with(to.member_status())
     }
 

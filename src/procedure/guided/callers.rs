@@ -61,7 +61,7 @@ pub(super) fn dependent_workloads(blueprint: &Blueprint, cluster: &Postgres) -> 
         return all;
     };
 
-    let reached = graph.spread(&[(database, ())], None);
+    let reached = graph.propagate(&[(database, ())], None);
     for service in &blueprint.services {
         let node = graph.node(&ItemRef::Service(&service.name).to_string());
         if node.is_some_and(|node| reached[node].is_some()) {

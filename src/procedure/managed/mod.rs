@@ -84,7 +84,7 @@ pub(super) fn restore_backup_replica(builder: &ProcedureBuilder<'_>, here: SiteD
         })
         .note(runbook_hint(store));
     Some(RecoveryStep {
-        again: RepeatPolicy::Once,
+        repeat_policy: RepeatPolicy::Once,
         irreversible: true,
         ..step.with_mark(Mark::Writes)
     })
@@ -186,7 +186,7 @@ fn add_manual_promotion(
         .note(instruction)
         .note(runbook_hint(store));
     builder.add_step(RecoveryStep {
-        again: RepeatPolicy::Once,
+        repeat_policy: RepeatPolicy::Once,
         irreversible: true,
         ..step.with_mark(Mark::Writes)
     });
@@ -225,7 +225,7 @@ fn add_automated_promotion(
         runbook_hint(store)
     ));
     builder.add_step(RecoveryStep {
-        again: RepeatPolicy::Once,
+        repeat_policy: RepeatPolicy::Once,
         irreversible: true,
         ..step.with_mark(Mark::Writes)
     });

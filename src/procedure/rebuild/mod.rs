@@ -85,7 +85,7 @@ fn runs_store(model: &RegionPlan<'_>, section: &str, name: &str) -> bool {
 /// Applies the stage `joining`, which includes the new region, to each surviving region on Kubernetes.
 fn admit_new_region(builder: &mut ProcedureBuilder<'_>, new: &RecoverySite) {
     for site in builder
-        .sites_with_roles(&[SiteRole::Primary, SiteRole::Living])
+        .sites_with_roles(&[SiteRole::Primary, SiteRole::Secondary])
         .iter()
         .filter(|site| site.on_kubernetes)
     {
@@ -93,12 +93,12 @@ fn admit_new_region(builder: &mut ProcedureBuilder<'_>, new: &RecoverySite) {
             site.step_id(StepKind::OldOpen),
             format!("Prepare {} for the new region {}", site.region, new.region),
         );
-        if site.part == SiteRole::Primary {
+        if site.role == SiteRole::Primary {
             step = step.before(
                 builder
                     .blueprint
                     .postgres_on_kubernetes()
-                    .map(|p| builder.database(p, site).check_writer()),
+                    .map(|cluster| builder.database(cluster, site).check_writer()),
             );
         } else {
             step.needs.push(StepKind::PgFollow.qualified(&site.region));
@@ -107,7 +107,7 @@ fn admit_new_region(builder: &mut ProcedureBuilder<'_>, new: &RecoverySite) {
             .with_apply(step, site, RecoveryStage::Joining, None)
             .with_estimate(times::pod_start_time(1));
         builder.add_step(RecoveryStep {
-            blocks: site.part == SiteRole::Primary,
+            blocks: site.role == SiteRole::Primary,
             ..step
         });
     }

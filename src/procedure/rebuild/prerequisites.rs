@@ -43,9 +43,11 @@ pub(super) fn add_prerequisite_steps(builder: &mut ProcedureBuilder<'_>, site: &
 /// The review of the new region's overlay, with a note for each value that hagen had to guess.
 fn review_step(builder: &ProcedureBuilder<'_>, site: &RecoverySite) -> RecoveryStep {
     let title = format!("Review the blueprint of {}", site.region);
-    let mut step = builder.clerical_step(StepKind::NewName, title, BLUEPRINT_REVIEW).note(
-        "Read overlays/joining.yaml. To correct a value, write it into an overlay and plan again with --with FILE.",
-    );
+    let mut step = builder
+        .estimated_manual_step(StepKind::NewName, title, BLUEPRINT_REVIEW)
+        .note(
+            "Read overlays/joining.yaml. To correct a value, write it into an overlay and plan again with --with FILE.",
+        );
     for guess in builder.inputs.guessed {
         step = step.note(format!("Guessed: {guess}"));
     }
@@ -74,7 +76,7 @@ fn with_kubernetes_cluster(builder: &ProcedureBuilder<'_>, step: RecoveryStep, s
 fn operators_step(builder: &ProcedureBuilder<'_>, site: &RecoverySite, model: &RegionPlan<'_>) -> RecoveryStep {
     let title = format!("Install the operators in {}", site.region);
     let mut step = builder
-        .clerical_step(StepKind::NewOperators, title, OPERATOR_INSTALL)
+        .estimated_manual_step(StepKind::NewOperators, title, OPERATOR_INSTALL)
         .at_site(site)
         .after([waves::check_apis(site, RecoveryStage::Joining)])
         .after(waves::storage_classes(builder, site));
@@ -113,7 +115,7 @@ fn secrets_step(builder: &ProcedureBuilder<'_>, site: &RecoverySite, model: &Reg
 
     let title = format!("Create the Secrets in {}", site.region);
     let mut step = builder
-        .clerical_step(StepKind::NewSecrets, title, SECRET_CREATION)
+        .estimated_manual_step(StepKind::NewSecrets, title, SECRET_CREATION)
         .at_site(site)
         .note(format!("Create the namespace first. {values}"))
         .after([secrets_exist]);

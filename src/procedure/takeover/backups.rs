@@ -26,7 +26,7 @@ fn new_writers<'a>(builder: &ProcedureBuilder<'a>, site: &RecoverySite) -> Vec<&
     let promoted = builder
         .standby_clusters(site)
         .into_iter()
-        .filter(|_| site.part == SiteRole::Primary);
+        .filter(|_| site.role == SiteRole::Primary);
     promoted.chain(restore::clusters_to_restore(builder, site)).collect()
 }
 

@@ -44,7 +44,7 @@ pub(crate) fn promotion_step(
     }
 
     RecoveryStep {
-        again: RepeatPolicy::Once,
+        repeat_policy: RepeatPolicy::Once,
         irreversible: true,
         ..with_failure_causes(step, standby)
     }
@@ -83,7 +83,7 @@ pub(crate) fn promote_by_hand(builder: &ProcedureBuilder<'_>, database: SiteData
 
     // Roles are looked up by the name of the region. A region that is rebuilt under its old name has lost its data,
     // so its former role does not count.
-    let role = if database.site.part == SiteRole::New {
+    let role = if database.site.role == SiteRole::New {
         None
     } else {
         builder.initial_role(database.cluster, database.site)
@@ -112,7 +112,7 @@ pub(crate) fn promote_by_hand(builder: &ProcedureBuilder<'_>, database: SiteData
         step = builder.with_restore_time(step, database.cluster);
     }
     RecoveryStep {
-        again: RepeatPolicy::Once,
+        repeat_policy: RepeatPolicy::Once,
         irreversible: true,
         ..step.with_mark(Mark::Writes)
     }

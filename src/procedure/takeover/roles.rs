@@ -122,7 +122,7 @@ pub(crate) fn repoint_other_regions(builder: &mut ProcedureBuilder<'_>, primary:
     let blueprint = builder.blueprint;
     let stage = builder.first_stage();
     for site in builder
-        .sites_with_roles(&[SiteRole::Living])
+        .sites_with_roles(&[SiteRole::Secondary])
         .iter()
         .filter(|site| site.on_kubernetes)
     {

@@ -58,7 +58,7 @@ pub(crate) fn drop_slots(here: SiteDatabase<'_>, slots: &[String]) -> RecoverySt
 
 /// Creates the slots of the living regions that will follow this database. CloudNativePG streams without such slots.
 pub(crate) fn keep_wal(builder: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>) {
-    let others = builder.sites_with_roles(&[SiteRole::Living]);
+    let others = builder.sites_with_roles(&[SiteRole::Secondary]);
     let others = others
         .iter()
         .filter(|site| builder.initial_role(here.cluster, site).is_some());

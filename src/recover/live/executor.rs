@@ -176,7 +176,8 @@ impl CommandExecutor {
                 {
                     return CheckResult::No(format!("it ended with status {status}{}", quote_output(&ran)));
                 }
-                let counts_silence = matches!(check.expect, Expect::Silent | Expect::Fenced(_)) && is_silence(&ran);
+                let counts_silence =
+                    matches!(check.expect, Expect::Unreachable | Expect::Fenced(_)) && is_silence(&ran);
                 match counts_silence
                     .then(|| self.host.find_obstacle(&check.ask.words, &ran))
                     .flatten()

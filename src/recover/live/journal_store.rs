@@ -128,7 +128,7 @@ impl<'a> JournalStore<'a> {
             .procedure
             .sites
             .iter()
-            .find(|site| site.part == SiteRole::Primary)
+            .find(|site| site.role == SiteRole::Primary)
     }
 
     /// Reads the local copy again.

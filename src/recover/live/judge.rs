@@ -177,7 +177,7 @@ pub(crate) fn evaluate_output(expect: &Expect, ran: &ProcessOutput, other: &str)
 fn evaluate_failure(expect: &Expect, ran: &ProcessOutput, other: &str) -> CheckResult {
     let has_exited = matches!(ran.exit, ProcessExit::Status(_));
     match expect {
-        Expect::Silent | Expect::Fenced(_) if is_silence(ran) => CheckResult::Yes,
+        Expect::Unreachable | Expect::Fenced(_) if is_silence(ran) => CheckResult::Yes,
         // What a user's program prints may contain secrets, so its exit status is reported instead.
         Expect::Passes => match ran.exit {
             ProcessExit::Status(status) => CheckResult::No(format!("it ended with status {status}")),
@@ -186,7 +186,7 @@ fn evaluate_failure(expect: &Expect, ran: &ProcessOutput, other: &str) -> CheckR
         Expect::Applied => evaluate_failed_diff(ran),
         // This check also runs before a standby is created, when there is no pod to query. An API server that is
         // unreachable or denies access says nothing about the pods, so the result stays unknown in those cases.
-        Expect::Members(wanted @ Members::NoStranger) if has_exited && was_admitted(ran) => {
+        Expect::Members(wanted @ Members::NoSecondDatabase) if has_exited && was_admitted(ran) => {
             evaluate_members(wanted, ran.stdout.trim(), other)
         }
         _ => CheckResult::Unknown(failure_reason(ran)),
@@ -222,7 +222,7 @@ fn evaluate_success(expect: &Expect, stdout: &str, other: &str) -> CheckResult {
     let pass_or_quote = |passes| pass_if(passes, quote_stdout(stdout));
     match expect {
         Expect::Succeeds | Expect::Passes | Expect::Applied => CheckResult::Yes,
-        Expect::Silent => CheckResult::No("it answers".to_owned()),
+        Expect::Unreachable => CheckResult::No("it answers".to_owned()),
         Expect::Prints(text) => pass_or_quote(stdout.eq_ignore_ascii_case(text)),
         Expect::PrintsNot(text) => pass_or_quote(trimmed_lines(stdout).all(|line| line != text)),
         Expect::PrintsOneOf(texts) => pass_or_quote(texts.iter().any(|text| stdout.eq_ignore_ascii_case(text))),
@@ -464,7 +464,7 @@ fn check_members(wanted: &Members, here: &[MemberStatus], there: &[MemberStatus]
             return CheckResult::Unknown(format!("no standby leader answers ({counts})"));
         }
         Members::CutOff(host) => return pass_if(!streams(host), "it still receives WAL"),
-        Members::Follow(_) | Members::CaughtUp(_) | Members::NoStranger => {}
+        Members::Follow(_) | Members::CaughtUp(_) | Members::NoSecondDatabase => {}
     }
     let Some(source) = there.iter().max_by_key(|member| member.position) else {
         return CheckResult::Unknown("no member of the other region answers".to_owned());

@@ -170,7 +170,7 @@ fn check_may_become_holder(site: &RecoverySite, change: Change<'_>, holder: Opti
         (Change::TakeOver, _) | (Change::Take, None) => Ok(()),
         // Only the Lease of the target region must be held without a break. Another region may have been unreachable
         // when this run tried to take its Lease.
-        (Change::Claim, None) if site.part != SiteRole::Primary => Ok(()),
+        (Change::Claim, None) if site.role != SiteRole::Primary => Ok(()),
         (Change::Take, Some(holder)) => Err(Denied::Held(format!(
             "the recovery is being run by {holder}, who holds the Lease in {}; stop that run, follow it with \
              `status --watch`, or use `run --take-over`",
@@ -198,7 +198,7 @@ fn merge_claims(own: Claim, existing: Option<Claim>) -> Claim {
 /// After its promotion, a run goes on although somebody holds another region's lease. That run stops at the claim.
 fn is_dispensable(store: &JournalStore<'_>, site: &RecoverySite, lease: &Value, change: Change<'_>) -> bool {
     change == Change::Take
-        && site.part != SiteRole::Primary
+        && site.role != SiteRole::Primary
         && !is_holder(store, lease)
         && active_holder(store, lease).is_some()
         && Claim::read(store, lease).is_none()
@@ -237,11 +237,11 @@ fn update_lease(store: &JournalStore<'_>, site: &RecoverySite, change: Change<'_
 /// the names, so one of two that start together gets them all.
 fn find_sites<'a>(store: &JournalStore<'a>, step: Option<&RecoveryStep>) -> Vec<&'a RecoverySite> {
     let all = &store.saved.procedure.sites;
-    let answers = store.executor.parallel_map(all, |site| match site.part {
+    let answers = store.executor.parallel_map(all, |site| match site.role {
         SiteRole::Primary => true,
         SiteRole::New => false,
         SiteRole::Lost if step.is_none_or(|step| step.site != Some(site.key())) => false,
-        SiteRole::Living | SiteRole::Lost => identity::identify_cluster(store, site).is_ok(),
+        SiteRole::Secondary | SiteRole::Lost => identity::identify_cluster(store, site).is_ok(),
     });
     let mut sites: Vec<_> = all
         .iter()
@@ -271,7 +271,7 @@ fn known_sites<'a>(store: &JournalStore<'a>) -> Vec<&'a RecoverySite> {
 /// Updates a lease, and lets the run go on where it can do without that one.
 fn update_if_needed(store: &JournalStore<'_>, site: &RecoverySite, change: Change<'_>) -> Result<Value, Denied> {
     match update_lease(store, site, change) {
-        result if site.part == SiteRole::Primary => return result,
+        result if site.role == SiteRole::Primary => return result,
         Err(Denied::Unreachable(why)) if change == Change::Claim && !store.lock_state().takes_over => {
             return Err(Denied::Unreachable(anyhow!(
                 "{} answered, but its Lease cannot be written: {why}. If nobody else is recovering this system, use \
@@ -300,7 +300,7 @@ fn may_have_promoted(store: &JournalStore<'_>) -> bool {
         .iter()
         .filter(|step| is_promotion(step))
         .any(|step| {
-            let sent = if step.people.is_some() {
+            let sent = if step.is_manual() {
                 JournalEvent::Waits
             } else {
                 JournalEvent::Acts
@@ -325,7 +325,7 @@ pub(crate) fn acquire_lease(store: &JournalStore<'_>, by_force: bool) -> Result<
 
 /// Only the lease of the surviving region is held without a break. Another may have run out while its region was away.
 fn keep_lease(store: &JournalStore<'_>, site: &RecoverySite, seen: &str) -> Result<(), Denied> {
-    let change = if site.part == SiteRole::Primary {
+    let change = if site.role == SiteRole::Primary {
         Change::Renew(seen)
     } else {
         Change::Take
@@ -353,7 +353,7 @@ pub(crate) fn confirm_lease(store: &JournalStore<'_>, step: &RecoveryStep) -> Re
     let sites = find_sites(store, Some(step));
     for site in &sites {
         // A run that gives up the other side holds its lease there, and was out of reach at the start.
-        if site.part == SiteRole::Lost && store.lock_state().takes_over {
+        if site.role == SiteRole::Lost && store.lock_state().takes_over {
             update_if_needed(store, site, Change::TakeOver)?;
         } else {
             keep_lease(store, site, "")?;

@@ -98,12 +98,12 @@ impl Rehearsal<'_> {
             .procedure
             .sites
             .iter()
-            .filter(|site| is_dry_run || site.part != SiteRole::New)
+            .filter(|site| is_dry_run || site.role != SiteRole::New)
         {
             let found = identity::identify_cluster(self.store, site);
             absent.extend(found.is_err().then(|| site.key()));
             let is_lost = || {
-                site.part == SiteRole::Lost
+                site.role == SiteRole::Lost
                     && judge::is_silence(&self.store.executor.run(&site.epoch_query().with_timeout(6)))
             };
             report(match found {
@@ -115,7 +115,7 @@ impl Rehearsal<'_> {
                     ),
                     CheckResult::Yes,
                 ),
-                Err(CheckResult::Unknown(why)) if is_dry_run && (site.part == SiteRole::New || is_lost()) => {
+                Err(CheckResult::Unknown(why)) if is_dry_run && (site.role == SiteRole::New || is_lost()) => {
                     ReadyTopic::Access.note(site.key(), Some(why))
                 }
                 Err(seen) => ReadyTopic::Access.judge(format!("the cluster of {} is identified", site.key()), seen),
@@ -171,7 +171,7 @@ impl Rehearsal<'_> {
             .filter(|check| !check.writes)
             .collect();
         let results = executor.parallel_map(&checks, |check| {
-            if check.standing && is_open {
+            if check.required_in_dry_run && is_open {
                 Some(topic.judge(&check.description, executor.run_check(check)))
             } else if check.ask.beside_blueprint && step.after.contains(check) {
                 Some(self.ask_own_check(step, check))
@@ -179,7 +179,8 @@ impl Rehearsal<'_> {
                 let seen = executor.run_check(check);
                 Some(ReadyTopic::Step.note(&check.description, seen.failure_message().map(without_output)))
             } else {
-                (step.mark == Some(Mark::Witnesses) && check.expect == Expect::Silent).then(|| self.ask_witness(check))
+                (step.mark == Some(Mark::Witnesses) && check.expect == Expect::Unreachable)
+                    .then(|| self.ask_witness(check))
             }
         });
         let mut results: Vec<ReadyResult> = results.into_iter().flatten().collect();
@@ -188,7 +189,7 @@ impl Rehearsal<'_> {
         // These steps change a database that is not restored yet.
         let is_early = step.id.kind() == Some(StepKind::PgForget) || step.phase == Phase::Replace;
         let can_try = is_open && !is_early && step.unless.is_none();
-        if can_try && !sites.any(|site| site.part == SiteRole::New && Some(site.key()) == step.site) {
+        if can_try && !sites.any(|site| site.role == SiteRole::New && Some(site.key()) == step.site) {
             results.extend(step.actions.iter().flat_map(|action| self.try_action(topic, action)));
         }
         results

@@ -185,9 +185,9 @@ struct DelayedRetry {
 impl RunProgress<'_> {
     /// Whether the step should be attempted in this pass.
     fn is_due(&self, store: &JournalStore<'_>, step: &RecoveryStep) -> bool {
-        // A step with `until` must stay true up to that later step, so every pass checks it. For example, the
+        // A step that a later step supersedes must stay true until then, so every pass checks it. For example, the
         // witnesses are asked again after the decision to fail over, however long that decision took.
-        let is_settled = self.completed.contains(&step.id) && step.until.is_empty();
+        let is_settled = self.completed.contains(&step.id) && step.superseded_by.is_empty();
         let is_delayed = self.is_delayed(store, step);
         let has_prerequisites = step.needs.iter().all(|id| self.completed.contains(id));
         !is_settled && !is_delayed && has_prerequisites

@@ -19,14 +19,17 @@ pub(super) fn active_fences<'a>(store: &JournalStore<'a>) -> Vec<&'a RecoverySte
     let journal = store.read_journal();
     let is_kept = |step: &&RecoveryStep| {
         journal.completion_entry(&step.id).is_some()
-            && step.until.iter().all(|later| journal.completion_entry(later).is_none())
+            && step
+                .superseded_by
+                .iter()
+                .all(|later| journal.completion_entry(later).is_none())
     };
     store
         .saved
         .procedure
         .steps
         .iter()
-        .filter(|step| step.again == RepeatPolicy::Always)
+        .filter(|step| step.repeat_policy == RepeatPolicy::Always)
         .filter(is_kept)
         .collect()
 }
@@ -146,7 +149,7 @@ fn workload_state(store: &JournalStore<'_>, step: &RecoveryStep, poll: &WitnessP
     if poll.probes.iter().all(|(_, reach)| *reach != Reach::Answers) {
         let doubt = poll.probes.iter().find_map(|(_, reach)| match reach {
             Reach::Unknown(why) => Some(why.clone()),
-            Reach::Silent | Reach::Answers => None,
+            Reach::Unreachable | Reach::Answers => None,
         });
         return doubt.map_or(LostRegionState::Unreachable, LostRegionState::Unknown);
     }

@@ -40,7 +40,7 @@ pub(super) fn promotion_step<'a>(procedure: &'a Procedure, database: &WatchedDat
 
 /// Whether a step has happened that replaces this one.
 pub(super) fn is_past(step: &RecoveryStep, journal: &RecoveryJournal) -> bool {
-    step.until
+    step.superseded_by
         .iter()
         .any(|id| journal.has_event(id, JournalEvent::Acts) || journal.completion_entry(id).is_some())
 }
@@ -64,7 +64,7 @@ pub(super) fn ask_witnesses<'a>(store: &JournalStore<'a>, least_seconds: u64) ->
     let procedure: &'a Procedure = &store.saved.procedure;
     let executor = &store.executor;
     let checks = procedure.witness_step().into_iter().flat_map(|step| &step.after);
-    let probes: Vec<&StepCheck> = checks.filter(|check| check.expect == Expect::Silent).collect();
+    let probes: Vec<&StepCheck> = checks.filter(|check| check.expect == Expect::Unreachable).collect();
     let fences = procedure
         .databases
         .iter()
@@ -93,7 +93,7 @@ pub(super) fn ask_witnesses<'a>(store: &JournalStore<'a>, least_seconds: u64) ->
         _ if is_api_up && check.ask.words.first().is_some_and(|program| program == "kubectl") => Reach::Answers,
         Reply::Output(ran) if judge::is_answer(&ran) => Reach::Answers,
         Reply::Output(ran) => Reach::Unknown(judge::failure_reason(&ran)),
-        Reply::Silence(_) => Reach::Silent,
+        Reply::Silence(_) => Reach::Unreachable,
         Reply::Obstacle(why) => Reach::Unknown(why),
     };
     let probes = probes
@@ -152,7 +152,7 @@ fn doubt_silence(store: &JournalStore<'_>, replies: &mut [Reply]) {
         .procedure
         .sites
         .iter()
-        .find(|site| site.part == SiteRole::Primary);
+        .find(|site| site.role == SiteRole::Primary);
     let control = survivor.map(|site| {
         (
             site,
@@ -206,7 +206,7 @@ fn old_state(store: &JournalStore<'_>, database: &WatchedDatabase, reading: Fenc
         .procedure
         .sites
         .iter()
-        .find(|site| site.part == SiteRole::Lost);
+        .find(|site| site.role == SiteRole::Lost);
     if let Some(Err(CheckResult::No(why) | CheckResult::Unknown(why))) =
         lost.map(|site| identity::identify_cluster(store, site))
     {

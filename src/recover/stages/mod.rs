@@ -225,7 +225,7 @@ fn stage_fields(view: &Loaded, intent: &Intent, stage: RecoveryStage, notes: &mu
     if let Some(lost) = lost {
         match new_region {
             Some(new) => region::replace_region(&mut edit, lost, new, stage),
-            None => region::give_up(&mut edit, lost),
+            None => region::mark_lost(&mut edit, lost),
         }
     }
     let reuses_region_name = new_region.is_some() && intent.reuses_name(blueprint);

@@ -53,7 +53,7 @@ pub(crate) fn promote_region(edit: &mut StageEditor<'_>, to: &Region) {
 }
 
 /// Marks a region as lost.
-pub(crate) fn give_up(edit: &mut StageEditor<'_>, lost: &Region) {
+pub(crate) fn mark_lost(edit: &mut StageEditor<'_>, lost: &Region) {
     let at = format!("regions.{}", lost.name);
     edit.set_derived(
         &format!("{at}.lost"),

@@ -445,7 +445,7 @@ fn print_summary(root: &Path, procedure: &Procedure, overlays: &Overlays, output
     }
     let named = root.display().to_string();
     let steps = procedure.steps_of(false).count();
-    let people = procedure.steps_of(false).filter(|step| step.people.is_some()).count();
+    let people = procedure.steps_of(false).filter(|step| step.is_manual()).count();
     output.note(&format!(
         "{named}: {steps} steps, {people} of them manual; its README.md lists them"
     ));

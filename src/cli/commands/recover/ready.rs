@@ -288,7 +288,7 @@ fn compare_region(
 fn judge_survivor_room(store: &JournalStore<'_>, blueprint: &Blueprint) -> Result<Option<ReadyResult>, Failure> {
     let procedure = &store.saved.procedure;
     let unknown = |why: &str| ReadyTopic::Room.judge("another region has room", CheckResult::Unknown(why.to_owned()));
-    let Some(site) = procedure.sites.iter().find(|site| site.part == SiteRole::Primary) else {
+    let Some(site) = procedure.sites.iter().find(|site| site.role == SiteRole::Primary) else {
         return Ok(match procedure.intent.to {
             None => Some(unknown(
                 "the blueprint has no standby region, so only a drill can show that",

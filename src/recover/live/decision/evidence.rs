@@ -14,7 +14,7 @@ const SAMPLE_DELAY: u64 = 120_000;
 /// The answer of an address in the lost region.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Reach {
-    Silent,
+    Unreachable,
     Answers,
     Unknown(String),
 }

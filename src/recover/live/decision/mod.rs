@@ -160,7 +160,7 @@ impl Evidence<'_> {
                     check: (*check).to_owned(),
                     why: why.clone(),
                 }),
-                Reach::Silent | Reach::Answers => None,
+                Reach::Unreachable | Reach::Answers => None,
             });
         let copies = self
             .pending()

@@ -69,10 +69,10 @@ pub(crate) fn check_operator_versions(
 
 /// Whether the region exists, and has a Cluster now or after the failover.
 fn needs_operator(blueprint: &Blueprint, site: &RecoverySite) -> bool {
-    match site.part {
+    match site.role {
         SiteRole::New => false,
         SiteRole::Primary => true,
-        SiteRole::Lost | SiteRole::Living => blueprint
+        SiteRole::Lost | SiteRole::Secondary => blueprint
             .region(&site.region)
             .is_some_and(|region| blueprint.cnpg_clusters_in(region).next().is_some()),
     }

@@ -32,7 +32,7 @@ pub(crate) fn judge_tools(executor: &CommandExecutor, saved: &SavedPlan, steps: 
         .procedure
         .sites
         .iter()
-        .filter(|site| matches!(site.part, SiteRole::Primary | SiteRole::Living))
+        .filter(|site| matches!(site.role, SiteRole::Primary | SiteRole::Secondary))
     {
         results.extend(judge_kubectl(
             &site.region,

@@ -44,7 +44,7 @@ impl Stepper<'_> {
             return self.finish_step(step, JournalEvent::Done);
         }
 
-        if step.people.is_some() {
+        if step.is_manual() {
             return self.await_manual_step(step, &postconditions);
         }
 
@@ -60,7 +60,9 @@ impl Stepper<'_> {
             Some(Proposal::Fence(Some(database_index))) => self.fence_database(step, database_index),
             // Requests to an unreachable region would only time out and prolong the outage. Skipping them is safe
             // for a fence that the watcher repeats, because the watcher sets it as soon as the region returns.
-            Some(Proposal::Fence(None)) if step.again == RepeatPolicy::Always && self.was_just_unreachable() => {
+            Some(Proposal::Fence(None))
+                if step.repeat_policy == RepeatPolicy::Always && self.was_just_unreachable() =>
+            {
                 self.finish_step(step, JournalEvent::Found)
             }
             Some(Proposal::Fence(None) | Proposal::TrustFence(_) | Proposal::Promote(_)) | None => {
@@ -82,7 +84,7 @@ impl Stepper<'_> {
         // A check that reads the wrong cluster could pass by mistake. The lost cluster usually does not answer, so it
         // is identified only when it is about to get a command.
         if let Some(site) = self.step_site(step)
-            && site.part != SiteRole::Lost
+            && site.role != SiteRole::Lost
         {
             self.identify_once(site)?;
         }
@@ -238,5 +240,5 @@ fn should_run_commands(step: &RecoveryStep, journal: &RecoveryJournal) -> bool {
         .actions
         .iter()
         .any(|action| matches!(action, StepAction::Apply { .. }));
-    !applies_stage && step.again != RepeatPolicy::Once
+    !applies_stage && step.repeat_policy != RepeatPolicy::Once
 }

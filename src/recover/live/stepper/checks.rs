@@ -56,7 +56,7 @@ impl Stepper<'_> {
     /// Whether the live system shows the result of a later step that replaces this step. The journal does not know
     /// about such a step if it was done by hand.
     pub(super) fn is_superseded(&self, step: &RecoveryStep) -> bool {
-        step.until
+        step.superseded_by
             .iter()
             .filter_map(|id| self.store.saved.procedure.step(id))
             .any(|later_step| self.has_visible_result(later_step))
@@ -81,7 +81,7 @@ impl Stepper<'_> {
 
         // During a hold time, a check that has passed may fail again. For a manual step, the engineer needs the whole
         // list of what is missing. So both evaluate every check each time.
-        let is_purely_manual = step.people.is_some() && step.actions.is_empty();
+        let is_purely_manual = step.is_manual() && step.actions.is_empty();
         if step.hold > 0 || is_purely_manual {
             let mut results = executor.parallel_map(checks, |check| (*check, executor.run_check(check)));
             results.retain(|(_, result)| *result != CheckResult::Yes);

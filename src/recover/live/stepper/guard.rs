@@ -108,7 +108,7 @@ impl<'a> Stepper<'a> {
             step.phase == Phase::Failover || procedure.intent.to.is_none() && !procedure.intent.rebuilds_in_place();
         if step.mark == Some(Mark::Witnesses) {
             Some(Proposal::DeclareLost)
-        } else if step.again == RepeatPolicy::Always || step.id.kind() == Some(StepKind::FenceOwn) {
+        } else if step.repeat_policy == RepeatPolicy::Always || step.id.kind() == Some(StepKind::FenceOwn) {
             Some(Proposal::Fence(
                 databases.position(|database| database.fence == step.id),
             ))
@@ -325,7 +325,7 @@ impl<'a> Stepper<'a> {
         let text = describe_objections(objections);
 
         // A manual step can be approved as soon as the journal shows it as waiting, which is too early here.
-        if step.people.is_none() {
+        if !step.is_manual() {
             self.record_state(step, JournalEvent::Waits, &text, &[])?;
         }
         self.print_status(step, "waits", &text);
@@ -394,7 +394,7 @@ impl<'a> Stepper<'a> {
             && now.abs_diff(poll.at) < MAX_POLL_AGE_MILLIS
             && observed.silent_since.is_some()
             && observed.sightings.is_empty()
-            && poll.probes.iter().all(|(_, reach)| *reach == Reach::Silent)
+            && poll.probes.iter().all(|(_, reach)| *reach == Reach::Unreachable)
     }
 
     /// Runs the step that fences a database in the lost region.

@@ -183,7 +183,7 @@ impl<'a> Stepper<'a> {
         };
         self.record_state(step, event, text, checks)?;
         let mut lines = vec![
-            step.people
+            step.assignee
                 .as_ref()
                 .map_or_else(|| step.title.clone(), |who| format!("{who}: {}", step.title)),
         ];

@@ -234,7 +234,7 @@ impl<'a> FindingWriter<'a> {
     /// The items among `waiting` that the failure of others reaches.
     fn find_callers(&self, failed: &BTreeSet<&str>, waiting: &BTreeSet<&str>) -> Vec<&str> {
         let starts = Vec::from_iter(failed.iter().filter_map(|item| Some((self.graph.node(item)?, ()))));
-        let reached = self.graph.spread(&starts, None).into_iter().zip(self.graph.names());
+        let reached = self.graph.propagate(&starts, None).into_iter().zip(self.graph.names());
         let reached = reached.filter(|(how, item)| how.is_some() && waiting.contains(item.as_str()));
         words::unique(
             reached

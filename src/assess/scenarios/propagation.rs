@@ -252,7 +252,7 @@ fn longest_outages(
     place: Option<(&Blueprint, &Region)>,
 ) -> Vec<Option<ReachedFailure<Time>>> {
     let failures = Vec::from_iter(causes.iter().map(|(node, cause)| (*node, cause.outage().time)));
-    graph.spread(&failures, place)
+    graph.propagate(&failures, place)
 }
 
 /// The length of an outage, with all unbounded outages made equal. An unbounded time still holds the sum of its known
