@@ -12,8 +12,8 @@ use super::site::{RecoverySite, SiteRole};
 /// that no Argo CD ApplicationSet would undo the suspension of a region's Application.
 pub(crate) fn credential_checks(builder: &ProcedureBuilder<'_>) -> Vec<StepCheck> {
     if builder.blueprint.is_run_by_providers() {
-        // Such a recovery applies no stage. Its steps have their own checks that are required in a dry run, and those
-        // use the providers' credentials.
+        // If providers run everything, the recovery applies no stage. Its steps have their own checks that are required
+        // in a dry run, and those use the providers' credentials.
         return Vec::new();
     }
 

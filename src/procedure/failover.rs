@@ -61,8 +61,9 @@ fn add_data_steps(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite, survi
 fn add_serving_steps(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite, survivor: &RecoverySite) {
     takeover::redirect_clients(builder, survivor);
 
-    // The smoke tests must pass before DNS moves the clients. If health checks have already moved the clients,
-    // waiting would protect nobody, so the tests come last and do not block.
+    // If a Route 53 change or the user's own steps move the clients, the smoke tests must pass first. If health checks
+    // have already moved the clients, waiting would protect nobody, so the tests come last and do not block. They also
+    // come last if the blueprint has neither such records nor such steps.
     let tests_precede_dns = dns_waits_for_step(builder);
     if tests_precede_dns {
         for test in traffic::smoke_tests(builder, survivor) {
@@ -233,6 +234,7 @@ fn standby_witnesses(builder: &ProcedureBuilder<'_>, lost: &RecoverySite) -> Vec
 /// The step that supersedes `see.lost`. Until that step acts, a lost region that comes back stops the failover at
 /// `see.lost`. Afterwards another region has begun to take over, and stopping there would leave the failover half done.
 ///
+/// It is not always the first irreversible step: a manual promotion, or that of a provider's replica, may come earlier.
 /// The first case that applies decides:
 ///
 /// 1. No region survives: the step that applies the first objects in the new region.

@@ -18,7 +18,8 @@ use crate::blueprint::{Postgres, PostgresRuntime, names};
 /// 1. Check the replication, and ask for approval.
 /// 2. Suspend the GitOps tool, and prepare the slots and routers. The old primaries still accept writes, so this does
 ///    not lengthen the pause.
-/// 3. Demote each old primary, and wait until its standby has every write. An earlier promotion would lose writes.
+/// 3. Demote each old primary on Kubernetes, and wait until its standby has every write. An earlier promotion would
+///    lose writes.
 /// 4. Promote the standbys, and move the other datastores and the PVCs.
 /// 5. Point the clients to the new primaries, clean up, and move the public names.
 ///
@@ -58,7 +59,8 @@ pub(crate) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
     }
 
     // A promotion cannot be undone, so the promotions have a loop of their own. If a demotion fails or a standby does
-    // not catch up, every database can still be rolled back.
+    // not catch up, each of these databases can still be rolled back. A provider's databases move only after these
+    // promotions.
     for &(old, new) in &pairs {
         builder.add_step(lossless_promotion_step(old, new));
     }

@@ -12,7 +12,7 @@ use crate::blueprint::names;
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum SiteRole {
     Lost,
-    /// The existing region that is primary after the recovery. It holds the lease and the journal.
+    /// The existing region that is primary after the recovery. It holds the journal.
     Primary,
     /// Any other existing region that is not lost. In a planned move, that includes the old primary region.
     #[serde(rename = "living")]

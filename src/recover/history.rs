@@ -92,7 +92,8 @@ impl HistoryEvent {
         let started = report.started?;
         let took = report.duration();
 
-        // A restore drill measures only the time to make the restored copy. That is not an outage, so no RTO applies.
+        // A restore drill measures only the time to make the restored copy. That is only part of an outage, so the
+        // history shows no target for it.
         let target = if report.kind == RunKind::RestoreDrill {
             None
         } else {

@@ -23,8 +23,8 @@ struct DestinationLoss {
 
 /// Two cases for each backup destination: its loss, and damaged data as a second failure on top of that loss.
 ///
-/// The loss alone causes no outage, because no request waits for a backup. Only the second case shows which datastores
-/// have no other backup to restore.
+/// The loss alone causes no immediate outage, because no request waits for a backup. The scenario `full-disk` covers
+/// the WAL that piles up. Only the second case shows which datastores have no other backup to restore.
 pub(crate) fn destination_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
     let mut cases = Vec::new();
     for name in system.blueprint.spec.backup.keys() {

@@ -18,7 +18,8 @@ const MAX_BACK_OFF_MILLIS: u64 = 300_000;
 /// The outage of a service whose probe checks a dependency that has this `outage`. `None` if the probe adds nothing.
 ///
 /// The probe fails in all pods at once, and passes again up to one period after the dependency is back (X-K8-11). A
-/// liveness or startup probe also kills the containers, which must then start again first.
+/// liveness probe also kills the containers, which must then start again first. A startup probe affects only the
+/// containers that start during the outage, and hagen assumes that all of them do.
 ///
 /// For example, a liveness probe with a period of 10 s and a threshold of 6 fails after 50 s at the earliest, so it
 /// adds nothing to a database outage of 40 s. If the database is down for 60 s and a container starts in 30 s, the

@@ -171,7 +171,7 @@ impl PlacedLoss<'_> {
     /// For example, 2 of 6 pods survive. The remaining nodes have room for 3 more, but other displaced pods may take
     /// the room of all but 1. Then 3 to 5 pods run.
     fn running_pods(&self, outcome: &SchedulingOutcome, limits: &[PodLimit]) -> CountRange {
-        // Kubernetes does not replace the lost pods of such a workload without a manual step.
+        // Kubernetes does not replace some lost pods without a manual step, such as those of a StatefulSet.
         if self.workload.is_held {
             return outcome.left;
         }

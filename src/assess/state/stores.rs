@@ -126,8 +126,9 @@ fn check_etcd(store: &mut Serving, cluster: &Postgres, members: Tally, etcd: Tal
 
 /// Checks whether synchronous replication blocks writes, and then whether it prevents a failover.
 ///
-/// For example, a cluster has 3 instances and `synchronousNodes: 1`, so each commit is on at least 2 instances. The
-/// loss of 1 leaves an instance with every commit. The loss of 2 may take the primary and its synchronous standby.
+/// For example, a cluster has 3 instances and `synchronousNodes: 1`, so each commit is on at least 2 instances while a
+/// synchronous standby is connected. The loss of 1 leaves an instance with every commit. The loss of 2 may take the
+/// primary and its synchronous standby.
 fn check_synchronous_standbys(store: &mut Serving, cluster: &Postgres, instances: Tally) {
     if cluster.spec.replication == Replication::SynchronousStrict {
         store.degrade_to(

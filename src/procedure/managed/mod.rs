@@ -134,9 +134,10 @@ fn add_promotion(
         None
     };
 
-    // Even if the provider demotes the old primary, the outage begins with the first promotion, because the services
-    // keep the former address until they are moved. A later datastore needs its own stop only if hagen's command leaves
-    // the old primary writable.
+    // The first datastore gets a step that stops the writes and marks the start of the outage, unless an earlier step
+    // has done so. That applies even if the provider demotes the old primary, because the services keep the former
+    // address until they are moved. A later datastore needs its own stop only if hagen's command leaves the old primary
+    // writable.
     let outage_has_begun = builder.steps.iter().any(|step| step.mark == Some(Mark::Stops));
     let leaves_old_primary = promotion
         .as_ref()

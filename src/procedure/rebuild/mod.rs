@@ -116,6 +116,7 @@ fn admit_new_region(builder: &mut ProcedureBuilder<'_>, new: &RecoverySite) {
 /// Applies all remaining objects once the databases have their data, and waits until the workloads are available.
 ///
 /// The estimate is one pod start plus the scale-up. With the default start time, that is 30 s + 2 × 30 s = 90 s.
+/// `add_step` adds the time of the step's commands.
 fn add_last_wave(
     builder: &mut ProcedureBuilder<'_>,
     site: &RecoverySite,

@@ -190,7 +190,8 @@ fn add_seed_steps(builder: &mut ProcedureBuilder<'_>, standby: SiteDatabase<'_>,
 /// The step refuses to start if an instance in the new region is writable or has another system identifier, because
 /// that instance is a second database and not a replica.
 ///
-/// The estimate is one copy and two pod starts. For 6000 MiB at 100 MiB/s, that is 60 s + 2 × 30 s = 120 s.
+/// The estimate is one copy and two pod starts. For 6000 MiB at 100 MiB/s, that is 60 s + 2 × 30 s = 120 s. `add_step`
+/// adds the time of the step's commands.
 fn seed_step(builder: &ProcedureBuilder<'_>, standby: SiteDatabase<'_>, source: SiteDatabase<'_>) -> RecoveryStep {
     let site = standby.site;
     let cluster = standby.cluster;
@@ -265,8 +266,8 @@ fn check_zone_spread(database: SiteDatabase<'_>) -> Option<StepCheck> {
 /// The time until the instances after the first have the data: one copy and one pod start. CloudNativePG clones one
 /// instance after the other, so there each instance after the second adds one copy and two pod starts.
 ///
-/// With 3 instances and a copy that takes 60 s, the estimate is 60 s + 30 s = 90 s under Patroni, and
-/// 90 s + 60 s + 2 × 30 s = 210 s under CloudNativePG.
+/// With 3 instances and a copy that takes 60 s, this time is 60 s + 30 s = 90 s under Patroni, and 90 s + 60 s + 2 ×
+/// 30 s = 210 s under CloudNativePG.
 fn catch_up_time(standby: SiteDatabase<'_>) -> Estimate {
     let cluster = standby.cluster;
     let mut time = times::copy_time(cluster).then(times::pod_start_time(1));

@@ -136,7 +136,8 @@ fn remaining_dns_time(builder: &ProcedureBuilder<'_>, records: &[Record<'_>]) ->
 struct DnsGates {
     /// While such an object exists, clients go to the old primary region, even if that region is down.
     hold_urls: Vec<String>,
-    /// While such an object exists and the hold is gone, clients avoid the old primary region, even if it is healthy.
+    /// While such an object exists and the hold is gone, clients avoid the old primary region unless no other region is
+    /// healthy.
     shut_out_urls: Vec<String>,
 }
 

@@ -65,6 +65,7 @@ fn host_files_step(builder: &ProcedureBuilder<'_>) -> RecoveryStep {
 ///
 /// Each connection pool is assumed to replace one pod at a time, in 30 s (X-RC-3), so the largest pool sets the
 /// estimate. For example, pools of 2 and 3 replicas take 3 × 30 s = 90 s. Without a pool, the estimate is 30 s.
+/// `add_step` adds the time of the step's commands.
 fn primary_region_step(builder: &ProcedureBuilder<'_>, site: &RecoverySite) -> RecoveryStep {
     let databases: Vec<_> = builder
         .blueprint

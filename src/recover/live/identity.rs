@@ -80,9 +80,9 @@ pub(crate) fn identify_cluster(store: &JournalStore<'_>, site: &RecoverySite) ->
 
 /// Whether the surviving region is at the epoch of the plan, or at a later one that this recovery has led it to.
 ///
-/// Every recovery raises the epoch of the namespace: by 1, or by 2 if it builds a new region. A plan that does not know
-/// of an earlier recovery could restore an archive that is no longer written to. For example, a plan that starts from
-/// epoch 4 and builds a new region ends at epoch 6. The cases are tested in this order:
+/// A recovery that applies a stage raises the epoch of the namespace: by 1, or by 2 if it builds a new region. A plan
+/// that does not know of an earlier recovery could restore an archive that is no longer written to. For example, a plan
+/// that starts from epoch 4 and builds a new region ends at epoch 6. The cases are tested in this order:
 ///
 /// ```text
 /// region's epoch  result

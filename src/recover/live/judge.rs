@@ -178,7 +178,8 @@ fn evaluate_failure(expect: &Expect, ran: &ProcessOutput, other: &str) -> CheckR
     let has_exited = matches!(ran.exit, ProcessExit::Status(_));
     match expect {
         Expect::Unreachable | Expect::Fenced(_) if is_silence(ran) => CheckResult::Yes,
-        // What a user's program prints may contain secrets, so its exit status is reported instead.
+        // A team's own check answers with its exit status. In a run, `run_check` handles that case first and adds the
+        // masked output.
         Expect::Passes => match ran.exit {
             ProcessExit::Status(status) => CheckResult::No(format!("it ended with status {status}")),
             _ => CheckResult::No(ran.stderr.clone()),

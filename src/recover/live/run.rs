@@ -22,7 +22,8 @@ use crate::recover::saved::{PLAN, SavedPlan};
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(10);
 /// With `--wait`: the time between two passes over the steps.
 const PASS_INTERVAL: Duration = Duration::from_secs(30);
-/// With `--wait`: how long a failed step waits for its next try, unless it is approved or skipped.
+/// With `--wait`: how long a failed non-blocking or strict step waits for its next try, unless it is approved or
+/// skipped.
 const RETRY_DELAY: Duration = Duration::from_secs(300);
 
 pub(crate) struct RecoveryRunOptions<'a> {
@@ -178,8 +179,8 @@ struct RunProgress<'a> {
 struct DelayedRetry {
     /// In monotonic time.
     failed_at: Duration,
-    /// How often the step had been approved or skipped by then. A new answer ends the delay.
-    answers: usize,
+    /// How often the step had been approved or skipped by then. A new approval or skip ends the delay.
+    approvals: usize,
 }
 
 impl RunProgress<'_> {
@@ -197,14 +198,14 @@ impl RunProgress<'_> {
         let Some(retry) = self.delayed.get(&step.id) else {
             return false;
         };
-        store.host().elapsed(retry.failed_at) < RETRY_DELAY && retry.answers == count_answers(store, Some(&step.id))
+        store.host().elapsed(retry.failed_at) < RETRY_DELAY && retry.approvals == count_approvals(store, Some(&step.id))
     }
 }
 
 /// Goes through the requested steps once, or with `--wait` until all of them are complete.
 ///
-/// Every pass starts at the first step, so that a step which has waited for a long time is not followed by a promotion
-/// on outdated checks.
+/// Every pass starts at the first step, because some completed steps must stay true, such as the witness step and the
+/// fences. Otherwise a long wait for an approval could be followed by a promotion on outdated checks.
 fn run_steps(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<RecoveryOutcome, Halt> {
     let store = stepper.store;
     let all_steps: Vec<&RecoveryStep> = store.saved.procedure.steps_of(options.is_drill).collect();
@@ -213,7 +214,7 @@ fn run_steps(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<
 
     loop {
         // Counted before the pass, so that an approval which arrives during the pass starts the next pass at once.
-        let answers = count_answers(store, None);
+        let approvals = count_approvals(store, None);
         run_pass(stepper, &requested, &mut progress)?;
 
         // A run that `--until` or `--phase` limits can be done while the recovery is not finished.
@@ -230,7 +231,7 @@ fn run_steps(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<
             return Ok(RecoveryOutcome::Open);
         }
 
-        await_next_pass(stepper, answers)?;
+        await_next_pass(stepper, approvals)?;
     }
 }
 
@@ -264,7 +265,7 @@ fn run_pass<'a>(stepper: &Stepper<'_>, steps: &[&'a RecoveryStep], progress: &mu
                 Err(Halt::Failed(..)) if !step.blocks || step.strict => {
                     let retry = DelayedRetry {
                         failed_at: store.host().monotonic_time(),
-                        answers: count_answers(store, Some(&step.id)),
+                        approvals: count_approvals(store, Some(&step.id)),
                     };
                     progress.delayed.insert(&step.id, retry);
                 }
@@ -293,7 +294,7 @@ fn may_stay_open(step: &RecoveryStep, options: &RecoveryRunOptions<'_>) -> bool 
 }
 
 /// How many approvals and skips the journal has for one step, or for all steps.
-fn count_answers(store: &JournalStore<'_>, step_id: Option<&str>) -> usize {
+fn count_approvals(store: &JournalStore<'_>, step_id: Option<&str>) -> usize {
     let journal = store.read_journal();
     journal
         .0
@@ -304,10 +305,10 @@ fn count_answers(store: &JournalStore<'_>, step_id: Option<&str>) -> usize {
 }
 
 /// Sleeps until the next pass is due, or until a step is approved or skipped.
-fn await_next_pass(stepper: &Stepper<'_>, known_answers: usize) -> Result<(), Halt> {
+fn await_next_pass(stepper: &Stepper<'_>, known_approvals: usize) -> Result<(), Halt> {
     let store = stepper.store;
     let began = store.host().monotonic_time();
-    while store.host().elapsed(began) < PASS_INTERVAL && count_answers(store, None) == known_answers {
+    while store.host().elapsed(began) < PASS_INTERVAL && count_approvals(store, None) == known_approvals {
         stepper.check_lease_held()?;
         if is_replanned(store) {
             return Err(Halt::Replanned);

@@ -39,7 +39,7 @@ pub(super) fn promotion_step<'a>(procedure: &'a Procedure, database: &WatchedDat
 }
 
 /// Whether a step has happened that replaces this one.
-pub(super) fn is_past(step: &RecoveryStep, journal: &RecoveryJournal) -> bool {
+pub(super) fn is_superseded_in_journal(step: &RecoveryStep, journal: &RecoveryJournal) -> bool {
     step.superseded_by
         .iter()
         .any(|id| journal.has_event(id, JournalEvent::Acts) || journal.completion_entry(id).is_some())
@@ -54,7 +54,12 @@ fn promotion_progress(
         Some(step) if journal.completion_entry(&step.id).is_some() => PromotionProgress::Done,
         Some(step) if journal.has_event(&step.id, JournalEvent::Acts) => PromotionProgress::Begun,
         // The primary stays where it is, and the others have let the lost standby go.
-        None if procedure.witness_step().is_some_and(|step| is_past(step, journal)) => PromotionProgress::Done,
+        None if procedure
+            .witness_step()
+            .is_some_and(|step| is_superseded_in_journal(step, journal)) =>
+        {
+            PromotionProgress::Done
+        }
         _ => PromotionProgress::Open,
     }
 }

@@ -261,7 +261,8 @@ fn change_primary_region(edit: &mut StageEditor<'_>, intent: &Intent, target: &R
     region::promote_region(edit, target);
 
     let is_failover = intent.lost.is_some();
-    // In both cases the former primary region stays in use, and its new role must not delete its Memorystore instances.
+    // After a planned move or a rebuild in place, the former primary region stays in use, and its new role must not
+    // delete its Memorystore instances.
     if !is_failover || intent.rebuilds_in_place() {
         managed::keep_reserve_instances(edit, target);
     }

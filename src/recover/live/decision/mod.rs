@@ -33,15 +33,16 @@ pub(crate) struct Evidence<'a> {
     pub approved: BTreeMap<&'a str, u64>,
     /// When a person stated that the stores which hagen cannot stop are fenced.
     pub fenced_by_hand: Option<u64>,
-    /// How long the silence has lasted, and how long it must.
-    pub held: u64,
-    pub hold: u64,
+    /// For how long no witness has shown a sign of life.
+    pub silence: u64,
+    /// How long that silence must last: `operations.recovery.witness`.
+    pub required_silence: u64,
     /// The expected time from an outage to the start of a run.
     pub notice: u64,
     /// A drill fails over from a healthy region on purpose.
     pub is_drill: bool,
     /// Whether the failover has passed the step after which a returning region no longer ends it.
-    pub is_committed: bool,
+    pub is_past_point_of_no_return: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -55,8 +56,9 @@ pub(crate) enum Decision {
 
 /// Decides whether a proposal may go ahead, must wait, or needs the on-call engineer.
 ///
-/// Only the objections with the earliest [`Remedy`] are reported. Otherwise the engineer could be asked to accept a
-/// loss that more waiting would avoid, or to fence a primary that no standby can replace.
+/// Only the objections with the earliest [`Remedy`] are reported, and with `Overrule` also the data loss. Otherwise the
+/// engineer could be asked to accept a loss that more waiting would avoid, or to fence a primary that no standby can
+/// replace.
 pub(crate) fn decide(proposal: Proposal, evidence: &Evidence<'_>) -> Decision {
     let mut objections = evidence.objections_to(proposal);
     let Some(first_remedy) = objections.iter().map(Objection::remedy).min() else {
@@ -81,7 +83,7 @@ impl Evidence<'_> {
     /// Every objection to a proposal that no approval covers.
     fn objections_to(&self, proposal: Proposal) -> Vec<Objection> {
         let databases = &self.poll.databases;
-        let is_failover_complete = self.is_committed && self.pending().next().is_none();
+        let has_replaced_all_primaries = self.is_past_point_of_no_return && self.pending().next().is_none();
         match proposal {
             Proposal::TrustFence(index) => self.against_fence(&databases[index]).into_iter().collect(),
             // After the promotion, a sign of life is the reason for a fence, and no longer a reason against it. Only
@@ -89,7 +91,7 @@ impl Evidence<'_> {
             Proposal::Fence(Some(index)) if databases[index].is_replaced() => {
                 self.unexpected_primaries(&databases[index])
             }
-            Proposal::Fence(None) if is_failover_complete => databases
+            Proposal::Fence(None) if has_replaced_all_primaries => databases
                 .iter()
                 .flat_map(|database| self.unexpected_primaries(database))
                 .collect(),
@@ -99,7 +101,8 @@ impl Evidence<'_> {
         }
     }
 
-    /// A promotion needs the evidence for the failover, and an effective fence on every old primary.
+    /// A promotion needs the evidence for the failover, and every old primary that is not yet replaced must count as
+    /// fenced.
     ///
     /// That includes the other databases. The first promotion cannot be undone, so it must not happen while another
     /// database is unable to follow.
@@ -188,8 +191,8 @@ impl Evidence<'_> {
                     .map(Objection::Unsettled),
             );
             all.push(Objection::Early {
-                held: self.held,
-                wanted: self.hold,
+                held: self.silence,
+                wanted: self.required_silence,
             });
         }
         all.retain(|objection| self.approval_time(objection).is_none());
@@ -202,7 +205,7 @@ impl Evidence<'_> {
         if poll.streaming_copy().is_some() {
             return Some(SignOfLife::Streams(name));
         }
-        (self.history(poll)?.advanced? + self.hold >= self.poll.at).then_some(SignOfLife::Writes(name))
+        (self.history(poll)?.advanced? + self.required_silence >= self.poll.at).then_some(SignOfLife::Writes(name))
     }
 
     fn unexpected_primaries(&self, poll: &DatabasePoll<'_>) -> Vec<Objection> {
@@ -312,7 +315,7 @@ impl Evidence<'_> {
     }
 
     /// Objects unless the database in the lost region counts as fenced. Being unreachable is enough only while nothing
-    /// suggests that it may still take writes behind a network partition.
+    /// suggests that it may still take writes behind a network partition, or once it has been replaced.
     fn against_fence(&self, poll: &DatabasePoll<'_>) -> Option<Objection> {
         // A lost standby takes no writes, and after a promotion there is nothing left to hold back.
         let is_silence_enough = !self.may_be_alive() || poll.database.primary.is_some() || poll.is_replaced();
@@ -335,8 +338,8 @@ impl Evidence<'_> {
         })
     }
 
-    /// Objects unless a person has confirmed the fence of the datastores that hagen cannot stop. A confirmation from
-    /// before the last new sign of life does not count.
+    /// After a sign of life outside a drill, objects unless a person has confirmed the fence of the datastores that
+    /// hagen cannot stop. A confirmation from before the last new sign of life does not count.
     fn against_manual_fence(&self) -> Option<Objection> {
         let seen = self
             .observed

@@ -25,7 +25,8 @@ pub(crate) enum Objection {
         held: u64,
         wanted: u64,
     },
-    /// Nothing could take the place of the lost region's database.
+    /// Nothing could take the place of the lost region's database. The run waits for that to change, and no approval
+    /// overrules it.
     NoSuccessor {
         copy: String,
         why: String,
@@ -152,7 +153,7 @@ impl Objection {
     /// The condition that is wanted, and what was seen instead.
     ///
     /// Values that change with each poll, such as a lag, belong in the second text. The journal gets a new entry
-    /// whenever the first text changes.
+    /// whenever the first text of the first objection changes.
     pub(crate) fn describe(&self) -> (String, String) {
         match self {
             Self::Alive(Sighting { sign, at, detail }) => (

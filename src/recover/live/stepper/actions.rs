@@ -65,7 +65,8 @@ impl Stepper<'_> {
         )
     }
 
-    /// Checks the preconditions and runs the commands, but does not send an irreversible command twice.
+    /// Checks the preconditions and runs the commands, but does not resend an irreversible command that the journal
+    /// shows as accepted.
     ///
     /// A promotion takes time to show its result, and a run may be killed in between. The journal tells the next run
     /// how far the killed run came:
@@ -77,7 +78,7 @@ impl Stepper<'_> {
 
         // Waiting instead of acting makes sense only if a postcondition can show the result.
         let sends_once = step.irreversible && !step.after.is_empty();
-        // A recorded failure means that the result did not come, so the commands may be sent again after it.
+        // After a recorded failure the commands may be sent again, or the step could never be retried.
         let since_failure: Vec<&JournalEntry> = journal
             .step_entries(&step.id)
             .rev()

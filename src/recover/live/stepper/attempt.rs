@@ -9,7 +9,7 @@ use crate::procedure::step_id::StepKind;
 use crate::recover::journal::{JournalEvent, NOT_NEEDED, RecoveryJournal};
 use crate::recover::live::decision::Proposal;
 use crate::recover::live::executor::CheckResult;
-use crate::recover::live::witnesses::is_past;
+use crate::recover::live::witnesses::is_superseded_in_journal;
 
 impl Stepper<'_> {
     /// Completes a step, or returns the reason why it cannot be completed now.
@@ -20,11 +20,13 @@ impl Stepper<'_> {
     /// 1. The journal shows that the attempt has ended, that a later step has replaced this step, or that the step is
     ///    done and has nothing left to check.
     /// 2. The step is manual, so hagen waits for it.
-    /// 3. The step declares the region lost or fences it, so the witnesses decide whether it is complete.
+    /// 3. The step declares the region lost or fences a database there, so the witnesses decide whether it is complete.
     ///
-    /// Every other step, including a promotion, continues in [`Self::attempt_automated_step`].
+    /// Every other step, including a promotion, continues in [`Self::attempt_automated_step`]. A step ends as `Done` if
+    /// it did its work, and as `Found` if there was no work for it to do.
     pub(super) fn attempt_step(&self, step: &RecoveryStep) -> Result<(), Halt> {
-        // Approvals and evidence end with their attempt. A run that continued would act without them.
+        // Approvals and evidence end with their attempt. A run that continued would act without them. Events of the
+        // whole attempt have an empty step id.
         let journal = self.store.read_journal();
         if !journal.has_event("", JournalEvent::Started) {
             return Err(Halt::Refused(
@@ -34,7 +36,7 @@ impl Stepper<'_> {
 
         // This comes before any check of the live system. The later step has changed what this step did, so the checks
         // would fail, and repeating the commands would undo the later step.
-        if is_past(step, &journal) {
+        if is_superseded_in_journal(step, &journal) {
             return self.finish_step(step, JournalEvent::Found);
         }
 
@@ -58,8 +60,9 @@ impl Stepper<'_> {
         match self.proposal(step) {
             Some(Proposal::DeclareLost) => self.await_region_loss(step),
             Some(Proposal::Fence(Some(database_index))) => self.fence_database(step, database_index),
-            // Requests to an unreachable region would only time out and prolong the outage. Skipping them is safe
-            // for a fence that the watcher repeats, because the watcher sets it as soon as the region returns.
+            // This is the fence of the services and jobs. Requests to an unreachable region would only time out and
+            // prolong the outage. If the region returns during the run, the watcher sets the fence or warns that it may
+            // not.
             Some(Proposal::Fence(None))
                 if step.repeat_policy == RepeatPolicy::Always && self.was_just_unreachable() =>
             {
@@ -73,8 +76,8 @@ impl Stepper<'_> {
 
     /// Runs the commands of a step unless its result is already there, and then waits for that result.
     ///
-    /// The postconditions are checked before the commands as well as after them. Otherwise a run that was killed just
-    /// after a promotion would send the promotion again.
+    /// The postconditions are checked before the commands as well as after them. Otherwise the step would repeat work
+    /// that an earlier run or the on-call engineer has already done.
     fn attempt_automated_step(
         &self,
         step: &RecoveryStep,
@@ -102,11 +105,11 @@ impl Stepper<'_> {
         if has_result && !needs_hold_time {
             return self.finish_step(step, completion_event(step, journal));
         }
-        if self.is_superseded(step) {
+        if self.is_superseded_in_system(step) {
             return self.finish_step(step, JournalEvent::Found);
         }
 
-        // A strict step does not wait, so without commands nothing can change its result.
+        // A strict step fails at the first wrong answer, unless it has commands that could change that answer.
         let cannot_succeed = step.strict && step.actions.is_empty() && failing.has_definite_failure();
         // hagen does not stop a workload whose state it cannot read.
         if cannot_succeed || failing.has_unreadable_fence() {
@@ -191,8 +194,9 @@ impl Stepper<'_> {
             return Err(Halt::Waits(objections, overrulable));
         }
 
-        // A manual promotion can cause a split brain just as an automated one can. So the engineer is asked to
-        // promote or to fence only when hagen would be allowed to do it.
+        // A manual promotion can cause a split brain just as an automated one can. So the engineer is asked to promote
+        // or to fence only when hagen would be allowed to do it. For a step that the team has defined, that includes
+        // its preconditions.
         if step.irreversible || self.proposal(step).is_some() {
             if step.is_own() {
                 self.check_preconditions(step)?;

@@ -55,7 +55,7 @@ impl FailingChecks<'_> {
 impl Stepper<'_> {
     /// Whether the live system shows the result of a later step that replaces this step. The journal does not know
     /// about such a step if it was done by hand.
-    pub(super) fn is_superseded(&self, step: &RecoveryStep) -> bool {
+    pub(super) fn is_superseded_in_system(&self, step: &RecoveryStep) -> bool {
         step.superseded_by
             .iter()
             .filter_map(|id| self.store.saved.procedure.step(id))

@@ -15,7 +15,7 @@ use crate::recover::journal::{JournalEntry, JournalEvent, RecoveryJournal};
 use crate::recover::live::decision::evidence::{DEAD_STREAM_MILLIS, LostRegionState, Reach, WitnessPoll};
 use crate::recover::live::decision::objection::Objection;
 use crate::recover::live::decision::{Decision, Evidence, Proposal, decide};
-use crate::recover::live::witnesses::{ask_witnesses, end_hung_receivers, is_past, promotion_step};
+use crate::recover::live::witnesses::{ask_witnesses, end_hung_receivers, is_superseded_in_journal, promotion_step};
 use crate::recover::observed::{EVIDENCE, Observations};
 use crate::recover::report::format_millis;
 
@@ -146,16 +146,21 @@ impl<'a> Stepper<'a> {
             poll,
             observed,
             approved: claims.collect(),
+            // `None` sorts first, so there is a time only if every manual fence is approved. The oldest counts.
             fenced_by_hand: stated.min().flatten(),
-            held: 0,
-            hold: procedure.witness_step().map_or(0, |step| step.hold * 1000),
+            // `decide_on` sets this, because only a decision needs it.
+            silence: 0,
+            required_silence: procedure.witness_step().map_or(0, |step| step.hold * 1000),
             notice: procedure.notice.seconds.unwrap_or(0) * 1000,
             is_drill: journal.is_drill(),
-            is_committed: procedure.witness_step().is_some_and(|step| is_past(step, journal)),
+            is_past_point_of_no_return: procedure
+                .witness_step()
+                .is_some_and(|step| is_superseded_in_journal(step, journal)),
         }
     }
 
-    /// Asks all witnesses, and keeps what they show. The lost region gets at least so many seconds to answer.
+    /// Asks all witnesses, and keeps what they show. The lost region gets at least `least_seconds` to answer; with 0,
+    /// each check keeps its own timeout.
     pub(crate) fn poll_witnesses(&self, least_seconds: u64) -> anyhow::Result<WitnessPoll<'a>> {
         let poll = ask_witnesses(self.store, least_seconds);
         let now = self.store.host().monotonic_time();
@@ -170,14 +175,24 @@ impl<'a> Stepper<'a> {
             let before = journaled_evidence(observed, &journal);
             let is_heard = poll.add_to(observed);
             let evidence = self.evidence(&poll, observed, &journal);
-            let began = silence
-                .filter(|(_, last)| now.saturating_sub(*last) < LONGEST_GAP)
-                .map_or(now, |it| it.0);
-            *silence = (!is_heard && !evidence.lacks_witness()).then_some((began, now));
-            let held = now.saturating_sub(began).as_millis() as u64;
-            if silence.is_some() && held >= evidence.hold && observed.sightings.is_empty() {
-                observed.silent_since.get_or_insert(poll.at.saturating_sub(held));
+
+            // The region may have been alive during a long pause between two polls, so the silence starts again.
+            let began = match *silence {
+                Some((began, last_poll_time)) if now.saturating_sub(last_poll_time) < LONGEST_GAP => began,
+                _ => now,
+            };
+            // A witness that could not be asked is no evidence of an outage, so it breaks the silence too.
+            let is_silent = !is_heard && !evidence.lacks_witness();
+            *silence = is_silent.then_some((began, now));
+
+            // A silence confirms the loss only if the region has shown no sign of life in this whole attempt.
+            let silent_millis = now.saturating_sub(began).as_millis() as u64;
+            if is_silent && silent_millis >= evidence.required_silence && observed.sightings.is_empty() {
+                observed
+                    .silent_since
+                    .get_or_insert(poll.at.saturating_sub(silent_millis));
             }
+
             *last_poll = Some(poll.clone());
             (before != journaled_evidence(observed, &journal)).then(|| to_values(observed))
         };
@@ -204,11 +219,11 @@ impl<'a> Stepper<'a> {
         let journal = self.store.read_journal();
         let witnesses = &self.lock_state().witnesses;
         let nothing = Observations::default();
-        let held = witnesses
+        let silence = witnesses
             .silence
             .map_or(0, |(began, last)| last.saturating_sub(began).as_millis() as u64);
         let evidence = self.evidence(poll, witnesses.observed.as_ref().unwrap_or(&nothing), &journal);
-        decide(proposal, &Evidence { held, ..evidence })
+        decide(proposal, &Evidence { silence, ..evidence })
     }
 
     fn decide_on_last_poll(&self, proposal: Proposal) -> Option<Decision> {
@@ -309,8 +324,9 @@ impl<'a> Stepper<'a> {
     /// How long a step waits for the witnesses to allow its proposal.
     ///
     /// The wait for a fence to take effect has the limit of its own step. Any other proposal may have to wait for a
-    /// whole new silence, so it gets the limit of the witness step. That is raised to twice the 35 s for which a
-    /// standby can show the stream of a dead primary: a limit of 60 s becomes 70 s, and a limit of 300 s stays.
+    /// whole new silence, so it gets the limit of the witness step. That is raised to twice the time for which a
+    /// standby can show the stream of a dead primary, which is 35 s plus 2 s of clock skew: a limit of 60 s becomes
+    /// 74 s, and a limit of 300 s stays.
     fn decision_timeout_seconds(&self, step: &RecoveryStep, proposal: Proposal) -> u64 {
         if matches!(proposal, Proposal::TrustFence(_)) {
             return step.limit;
@@ -413,7 +429,7 @@ impl<'a> Stepper<'a> {
             Decision::Go => return self.finish_step(step, JournalEvent::Found),
             Decision::Stop(objections) | Decision::Wait(objections) => objections,
         };
-        if self.is_superseded(step) {
+        if self.is_superseded_in_system(step) {
             return self.finish_step(step, JournalEvent::Found);
         }
 
