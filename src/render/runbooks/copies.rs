@@ -23,7 +23,7 @@ struct CopiesPage<'a> {
 pub(super) fn guide_link(blueprint: &Blueprint) -> Option<Guide> {
     (!coverage::data_copies(blueprint).is_empty()).then(|| Guide {
         link: "copies.md".to_owned(),
-        title: "The copies and their alerts".to_owned(),
+        title: "Replicas, backups and their alerts".to_owned(),
         symptom: Some("A replica, a mirror or a backup may be behind, with or without an alert.".to_owned()),
         scenarios: storage::replicated_buckets(&blueprint.spec)
             .take(1)

@@ -29,7 +29,7 @@ const PAGES: [HostedPage; 6] = [
     HostedPage {
         name: "vercel",
         template: "runbooks/hosted/vercel.md.tera",
-        title: "Vercel: roll back, change a variable, or sit out an outage",
+        title: "Vercel: roll back, change a variable, or wait out an outage",
         symptom: Some("The site on Vercel fails."),
         scenarios: &[
             scenario::DEPLOYMENT,
@@ -74,7 +74,7 @@ const PAGES: [HostedPage; 6] = [
     HostedPage {
         name: "own-backups",
         template: "runbooks/hosted/own-backups.md.tera",
-        title: "Your own dumps and copies",
+        title: "Your own dumps and backups",
         symptom: None,
         scenarios: &[scenario::BACKUPS, scenario::CORRUPTION, scenario::DRILL],
         applies: |blueprint| !exports::all_exports(blueprint).is_empty(),

@@ -102,12 +102,12 @@ pub(super) fn guide_links(blueprint: &Blueprint) -> Vec<Guide> {
             guide("overload", "give it more capacity", &[scenario::OVERLOAD]),
         ]);
         if matches!(store.engine, StoreSpec::Postgres(_)) {
-            guides.push(guide("full-storage", "make room", &[scenario::DISK]));
+            guides.push(guide("full-storage", "add disk space", &[scenario::DISK]));
         }
         if !store.replica_regions().is_empty() {
             guides.push(guide(
                 "a-copy-is-behind",
-                "a copy is behind",
+                "a replica is behind",
                 &[scenario::REPLICA, scenario::PARTITION],
             ));
         }

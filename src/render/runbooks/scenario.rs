@@ -47,7 +47,7 @@ scenarios! {
     CERTIFICATE, stores, "expired-certificate", "A certificate expires",
         "TLS handshakes fail: \"certificate has expired\", \"certificate verify failed\".";
     DISK, stores, "full-disk", "A disk is full", "A disk fills, or a log says \"No space left on device\".";
-    PRIMARY, stores, "primary-lost", "The primary is lost", "A data store refuses writes, or has failed over.";
+    PRIMARY, stores, "primary-lost", "The primary is lost", "A datastore refuses writes, or has failed over.";
     REPLICA, stores, "replica-lost", "A replica is lost or behind",
     "Writes work, but a replica is down or returns old data.";
     CORRUPTION, stores, "data-corruption", "Data is wrong or gone", "Data was deleted, overwritten or damaged.";

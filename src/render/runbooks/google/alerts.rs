@@ -51,7 +51,7 @@ fn runbook_links(blueprint: &Blueprint, subject: &GoogleAlertSubject) -> Vec<(St
         }
         GoogleAlertSubject::Service(name) => (format!("{name} on Cloud Run"), format!("cloud-run-{name}")),
         GoogleAlertSubject::Store(name) => (format!("{name} on Memorystore"), format!("memorystore-{name}")),
-        GoogleAlertSubject::Bucket(_) => ("The copies and their alerts".to_owned(), "copies".to_owned()),
+        GoogleAlertSubject::Bucket(_) => ("Replicas, backups and their alerts".to_owned(), "copies".to_owned()),
         GoogleAlertSubject::Host(_) => ("The global load balancer".to_owned(), "google-balancer".to_owned()),
         GoogleAlertSubject::Switch(name) => (format!("Switch {name}"), format!("switch-{name}")),
         GoogleAlertSubject::Counter(_) => ("The system runs degraded".to_owned(), "degraded".to_owned()),

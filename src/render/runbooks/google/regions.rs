@@ -145,7 +145,7 @@ pub(super) fn guide_links(blueprint: &Blueprint) -> Vec<Guide> {
         .spec
         .reserve_regions
         .keys()
-        .map(|name| ("reserve", name, "must be built, with its part on Cloud Run."));
+        .map(|name| ("reserve", name, "must be built, including its Cloud Run services."));
     let guide = |(kind, name, symptom)| Guide {
         link: format!("google-{kind}-{name}.md"),
         title: format!("Cloud Run in {name}"),
