@@ -113,7 +113,7 @@ impl BlockReview<'_> {
                 self.refuse(
                     &at,
                     &title,
-                    "remove it here; write another value in the service's `env` or `secrets`",
+                    "remove it here; to change the value, set it in the service's `env` or `secrets`",
                 );
             } else if variable["valueFrom"].is_object() && !str_or_empty(&variable["value"]).is_empty() {
                 self.reject(&at, "this variable has two values", "keep `value` or `valueFrom`");
@@ -131,10 +131,10 @@ impl BlockReview<'_> {
         }
         for (index, source) in container.list("envFrom").iter().enumerate() {
             if source["configMapRef"]["name"].is_string() == source["secretRef"]["name"].is_string() {
-                let fix = "write one `secretRef` or `configMapRef` with a `name` in each item";
+                let fix = "give each item one `secretRef` or `configMapRef` with a `name`";
                 self.reject(
                     &at.key("envFrom").index(index),
-                    "this item does not have one source",
+                    "this item must have exactly one source",
                     fix,
                 );
             }
@@ -227,14 +227,14 @@ impl BlockReview<'_> {
                 .any(|key| action.get(key).is_some_and(|it| it["port"].is_null()));
             if handlers.len() != 1 || lacks_port {
                 let fix = if is_main {
-                    "write a probe of the same kind in the service's `probes`; the block only adds to it"
+                    "define a probe of the same kind in the service's `probes`; the `kubernetes` block only adds to that probe"
                 } else {
-                    "write one of `httpGet`, `tcpSocket`, `grpc` and `exec`"
+                    "set one of `httpGet`, `tcpSocket`, `grpc` and `exec`"
                 };
-                self.reject(&at, "this does not say exactly one thing to ask or run", fix);
+                self.reject(&at, "this probe or hook needs exactly one complete handler", fix);
             } else if let Some(name) = handlers[0]["port"].as_str().filter(|name| !ports.contains(name)) {
                 let title = format!("this container has no port called `{}`", name.escape_debug());
-                self.reject(&at, &title, "write the number of the port, without quotes");
+                self.reject(&at, &title, "use the port number, without quotes");
             }
         }
     }
@@ -250,7 +250,7 @@ impl BlockReview<'_> {
                     .filter(|key| container[key].is_object())
                 {
                     let fix = "remove it, or make the container a sidecar with `restartPolicy: Always`";
-                    self.reject(&at.key(key), "an init container has no probes and no hooks", fix);
+                    self.reject(&at.key(key), "an init container cannot have probes or lifecycle hooks", fix);
                 }
             } else if self.merge.blueprint.spec.platform.kubernetes.minor() < NATIVE_SIDECARS {
                 let title = "a native sidecar needs Kubernetes 1.29";
@@ -289,10 +289,10 @@ impl BlockReview<'_> {
                 .iter()
                 .filter(|(_, it)| it["defaultMode"].as_u64() > Some(0o777))
             {
-                let fix = "write an octal mode with a leading zero, as in `0644`";
+                let fix = "use an octal mode with a leading zero, as in `0644`";
                 self.reject(
                     &at.key(source).key("defaultMode"),
-                    "this decimal number is no file mode",
+                    "this decimal number is not a valid file mode",
                     fix,
                 );
             }
@@ -312,7 +312,7 @@ impl BlockReview<'_> {
                 read => read.iter().any(|key| !keys.contains(*key)),
             };
             if reference.kind == ReferencedKind::ConfigMap && reference.name == name && is_foreign {
-                let title = format!("hagen writes the service's variables to the ConfigMap `{name}`, over yours");
+                let title = format!("hagen writes the service's variables to the ConfigMap `{name}`, which would overwrite yours");
                 self.refuse(
                     &reference.at,
                     &title,

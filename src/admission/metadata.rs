@@ -117,7 +117,7 @@ impl BlockReview<'_> {
                     "use a key such as `example.com/owner`",
                 );
             } else if RELEASE_ANNOTATIONS.contains(&key.as_str()) && owner != MetadataOwner::Pod {
-                let fix = "remove it; `job.before` orders a release";
+                let fix = "remove it; use `job.before` to set the order within a release";
                 self.refuse(&at.key(key), "hagen decides when and how this object is applied", fix);
             } else if is_own_key(key) || own.is_some_and(|own| own != value) {
                 self.refuse(&at.key(key), &format!("hagen sets the annotation `{key}`"), "remove it");

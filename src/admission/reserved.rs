@@ -50,7 +50,7 @@ const DERIVED_IN_PROBES: [(&str, &str); 10] = [
 const HARMFUL: [(&str, &str, &str); 7] = [
     (
         "spec.paused",
-        "a paused Deployment takes no release and no failover",
+        "a paused Deployment does not roll out the changes of a release or a failover",
         "remove `paused`",
     ),
     (
@@ -60,8 +60,8 @@ const HARMFUL: [(&str, &str, &str); 7] = [
     ),
     (
         "spec.jobTemplate.spec.suspend",
-        "these runs would never start",
-        "write `spec: {suspend: true}` instead",
+        "the Jobs of this schedule would never start",
+        "set `spec: {suspend: true}` instead",
     ),
     (
         "pod.nodeName",
@@ -75,13 +75,13 @@ const HARMFUL: [(&str, &str, &str); 7] = [
     ),
     (
         "pod.schedulingGates",
-        "a replaced pod would wait until somebody removes its gate",
+        "a replacement pod would wait until its scheduling gate is removed",
         "remove `schedulingGates`",
     ),
     (
         "pod.ephemeralContainers",
         "a workload cannot have ephemeral containers",
-        "write sidecars in `pod.containers`",
+        "add sidecars to `pod.containers`",
     ),
 ];
 
@@ -139,7 +139,7 @@ impl BlockReview<'_> {
             self.refuse(
                 &dotted_path(field),
                 &title,
-                &format!("remove it, and write `{own}` in the service"),
+                &format!("remove it, and set `{own}` in the service"),
             );
         }
     }
@@ -153,8 +153,8 @@ impl BlockReview<'_> {
         }
         let hook = path!["container", "lifecycle", "preStop"];
         if self.is_written(&hook) && service.spec.port != 0 && service.spec.shutdown.drain.secs() > 0 {
-            let fix = "write `shutdown.drain: 0s`, wait in your own hook, and allow for it in `shutdown.grace`";
-            self.refuse(&hook, "this hook would replace the wait for the load balancers", fix);
+            let fix = "set `shutdown.drain: 0s`, wait in your own hook, and allow for it in `shutdown.grace`";
+            self.refuse(&hook, "this hook would replace the preStop delay, which gives load balancers time to remove the pod", fix);
         }
         let account = path!["pod", "serviceAccountName"];
         if self.is_written(&account) && service.spec.workload_identity.is_some() {

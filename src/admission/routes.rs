@@ -136,7 +136,7 @@ impl BlockReview<'_> {
             self.refuse(
                 at,
                 &title,
-                "give each region its own, under `regions.NAME.routeMetadata` in the block",
+                "give each region its own ARN, under `regions.NAME.routeMetadata` in the `kubernetes` block",
             );
         }
     }

@@ -12,7 +12,7 @@ impl BlockReview<'_> {
         for (index, toleration) in self.merge.fields.pod.list("tolerations").iter().enumerate() {
             let at = path!["pod", "tolerations"].index(index);
             if tolerates_node_loss(toleration) {
-                let fix = "name the `key` of your own taint; the service's `toleration` sets the time on a lost node";
+                let fix = "name the `key` of your own taint; the service's `toleration` sets how long pods stay bound to a lost node";
                 self.refuse(&at, "this toleration also matches a lost node", fix);
             } else if toleration["operator"] == "Exists" && !str_or_empty(&toleration["value"]).is_empty() {
                 self.reject(
@@ -23,7 +23,7 @@ impl BlockReview<'_> {
             } else if toleration["tolerationSeconds"].is_number() && toleration["effect"] != "NoExecute" {
                 self.reject(
                     &at.key("tolerationSeconds"),
-                    "only the effect `NoExecute` takes a time",
+                    "`tolerationSeconds` requires the effect `NoExecute`",
                     "remove it",
                 );
             }
@@ -58,7 +58,7 @@ impl BlockReview<'_> {
                 region.name,
                 zones.join(", ")
             );
-            let fix = "select a node pool by a label of its own, or move this to `regions.NAME.pod` in the block";
+            let fix = "select a node pool by a label of its own, or move this to `regions.NAME.pod` in the `kubernetes` block";
             self.refuse(&path!["pod", condition.field], &title, fix);
         }
     }
@@ -83,11 +83,11 @@ impl BlockReview<'_> {
         }
         let region = self.merge.region;
         if region.is_primary() && region.spec.zones.iter().filter_map(|zone| counts.get(zone)).max() == Some(&0) {
-            let title = format!("no node of {} takes these pods", region.name);
+            let title = format!("no node of {} is eligible for these pods", region.name);
             self.reject(
                 &path!["eligibleNodes"],
                 &title,
-                "count the nodes of each zone that has some",
+                "set the node count for each zone that has eligible nodes",
             );
         }
     }

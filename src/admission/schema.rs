@@ -105,12 +105,12 @@ fn describe_violation(service: &Service, part: &str, at: Path, violation: &Viola
         Breach::Type { found, expected, .. } => {
             let hint = match violation.node {
                 Value::Null => "if you need none, remove it",
-                Value::Bool(_) | Value::Number(_) => "a text needs quotes",
+                Value::Bool(_) | Value::Number(_) => "a string needs quotes",
                 Value::String(_) | Value::Array(_) | Value::Object(_) => "check the quotes, indentation and each `-`",
             };
             (
                 format!("`{at}` must be {expected}, not {found}"),
-                format!("write {expected}; {hint}"),
+                format!("use {expected}; {hint}"),
             )
         }
         Breach::Choice(choices) => (
@@ -121,7 +121,7 @@ fn describe_violation(service: &Service, part: &str, at: Path, violation: &Viola
             ),
         ),
         // These schemas have no other pattern.
-        Breach::Pattern(_) => (invalid, "write a quantity such as `500m`, `2` or `512Mi`".to_owned()),
+        Breach::Pattern(_) => (invalid, "use a quantity such as `500m`, `2` or `512Mi`".to_owned()),
         Breach::Constraint(message) => (
             format!("{invalid}: {message}"),
             "look it up with `kubectl explain`".to_owned(),

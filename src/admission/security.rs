@@ -60,7 +60,7 @@ impl BlockReview<'_> {
             let problem = Diagnostic::error("BP643", place, title)
                 .because("the API server would accept the workload, and then refuse each of its pods")
                 .fix(format!(
-                    "write `platform.podSecurity: {}`, or {other_fix}",
+                    "set `platform.podSecurity: {}`, or {other_fix}",
                     violation.needs.name()
                 ));
             self.problems.push(problem);
@@ -76,15 +76,15 @@ impl BlockReview<'_> {
             } else {
                 path!["pod", "securityContext"]
             };
-            let fix = "write `runAsNonRoot: false` beside it, or `security.profile: image`";
+            let fix = "set `runAsNonRoot: false` beside it, or `security.profile: image`";
             self.reject(
                 &at.key("runAsUser"),
-                "the kubelet starts no root user under `runAsNonRoot`",
+                "the kubelet does not start a container as root under `runAsNonRoot`",
                 fix,
             );
         }
         if context["privileged"] == true && context["allowPrivilegeEscalation"] == false {
-            let fix = "write `allowPrivilegeEscalation: true` beside it";
+            let fix = "set `allowPrivilegeEscalation: true` beside it";
             self.reject(
                 &at.key("privileged"),
                 "a privileged container cannot forbid privilege escalation",

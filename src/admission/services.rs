@@ -33,7 +33,7 @@ impl BlockReview<'_> {
         } else if spec["externalTrafficPolicy"].is_string() {
             self.reject(
                 &path!["service", "externalTrafficPolicy"],
-                "this Service has no outside address",
+                "this Service has no external address",
                 "remove it",
             );
         }
@@ -70,15 +70,15 @@ impl BlockReview<'_> {
         if is_taken || !is_dns_label(name) || service.service_address().0 != name {
             self.reject(
                 at,
-                "this name is taken, invalid or regional",
-                "give the Service one name of its own",
+                "this name is taken, is invalid or differs between regions",
+                "give the Service a unique name that is the same in all regions",
             );
         } else if service.is_public() || self.merge.blueprint.spec.edge.mesh.is_some() {
             let title = format!("hagen's routes lead to a Service called `{}`", service.name);
             self.refuse(
                 at,
                 &title,
-                "remove `name`, and keep your own Service for the callers that use it",
+                "remove `name`, and keep your own Service for the clients that use it",
             );
         }
     }
@@ -103,15 +103,15 @@ impl BlockReview<'_> {
         let Some((name, number)) = own else {
             if service.is_confined() {
                 let fix =
-                    "remove it, and write `port` and `servicePort`, or `ports`; each may be the port of a sidecar";
+                    "remove it, and set `port` and `servicePort`, or `ports`; each may be the port of a sidecar";
                 self.refuse(
                     at,
                     "the service has no such port, so no NetworkPolicy would open it",
                     fix,
                 );
             } else if target.is_none() || port["name"].is_null() {
-                let fix = "give it a `name`, and list its target in `container.ports`";
-                self.reject(at, "this port has no name, or no container declares its target", fix);
+                let fix = "give it a `name`, and list its target port in `container.ports`";
+                self.reject(at, "this port has no name, or no container declares its target port", fix);
             }
             return;
         };
@@ -120,7 +120,7 @@ impl BlockReview<'_> {
             self.refuse(
                 &at.key("targetPort"),
                 &title,
-                "remove it, and write `port` and `servicePort` in the service",
+                "remove it, and set `port` and `servicePort` in the service",
             );
         }
         let is_used = (service.is_public() && number == service.spec.port) || service.scraped_port() == Some(number);
