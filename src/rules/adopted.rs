@@ -36,9 +36,9 @@ const FIXES: [(&str, &str); 4] = [
     ("K8015", "give liveness `timeout: 5s` and `failures: 3` or more"),
     (
         "K8017",
-        "write `startup: {period: 10s, failures: 30}`: it costs nothing if startup is fast",
+        "set `startup: {period: 10s, failures: 30}`: it costs nothing if startup is fast",
     ),
-    ("K8020", "write `drain: 10s`, and add that time to `grace`"),
+    ("K8020", "set `drain: 10s`, and add that time to `grace`"),
     ("K8021", "make `grace` at least 30 s longer than `drain`"),
 ];
 

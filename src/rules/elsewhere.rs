@@ -36,7 +36,7 @@ impl Why {
             Self::Language => "hagen rejects a blueprint with this mistake",
             Self::Renderer => "only hagen could make this mistake, and its tests prevent that",
             Self::Document => "it needs input that hagen does not read yet",
-            Self::Assessment => "it compares a derived time with a target",
+            Self::Assessment => "it compares a derived time with an objective",
             Self::Open => "not built yet",
         }
     }

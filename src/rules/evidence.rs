@@ -229,7 +229,7 @@ pub(super) fn apply_common_limits(view: &View<'_>, findings: &mut [Diagnostic]) 
         } else if is_error && !scripts.contains(&span.file) && is_placeholder(view.span_text(span)) {
             view.mark_doubted(found, "the value looks like a placeholder that something fills in");
         } else if is_error && *is_branched || finding_spans(found).any(is_conditional) {
-            view.mark_doubted(found, "a condition of the template decides which lines are there");
+            view.mark_doubted(found, "a condition in the template decides which lines are rendered");
         }
     }
 }

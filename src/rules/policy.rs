@@ -161,7 +161,7 @@ pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
                     Place::Value(path!["policy", "waive"].index(index).key("until")),
                     format!("`{}` is not a valid date", written.until.escape_debug()),
                 )
-                .fix("write the last day on which the waiver applies: `2027-06-30`"),
+                .fix("set it to the last day on which the waiver applies: `2027-06-30`"),
             );
         }
     }

@@ -80,9 +80,9 @@ pub(crate) fn check_owned(
     }
     for (finding, more) in seen.into_values().filter(|(_, more)| *more > 0) {
         let files = if more == 1 {
-            "once more".to_owned()
+            "in 1 more place".to_owned()
         } else {
-            format!("{more} times more")
+            format!("in {more} more places")
         };
         findings[finding].primary.text.push_str(&format!(", and {files}"));
     }
@@ -253,7 +253,7 @@ fn relocate_finding(
     let mut finding = Diagnostic {
         primary: Label {
             place: Place::Value(cause.clone()),
-            text: format!("{prefix}it shows in {}:{}", at.artifact.path, at.line),
+            text: format!("{prefix}found in the rendered file {}:{}", at.artifact.path, at.line),
         },
         related: Vec::new(),
         edit: None,

@@ -55,7 +55,7 @@ pub(super) fn unresolved_finding(rule: &Rule, reference: &UnresolvedName<'_>, ef
         )
         .because(effect)
         .fix(format!(
-            "write the name of an existing {kind} of the same namespace in `{}`",
+            "set `{}` to the name of an existing {kind} in the same namespace",
             name.field
         ));
     doubted(finding, "it may be defined outside these files")
@@ -90,22 +90,22 @@ pub(super) fn check_spread(rule: &Rule, store: &DataStore<'_>, has_zones: impl F
         MemberSpread::Together => rule
             .finding(
                 spread.place(),
-                format!("all members of `{name}` are bound to one {unit}"),
+                format!("all instances of `{name}` are bound to one {unit}"),
             )
             .fix(format!(
-                "change `{}` so that the members run in several zones",
+                "change `{}` so that the instances run in several zones",
                 spread.field
             )),
         MemberSpread::Unconstrained if matters() => rule
             .finding_as(
                 Level::Warning,
                 spread.place(),
-                format!("all members of `{name}` may share one {unit}"),
+                format!("all instances of `{name}` may share one {unit}"),
             )
             .fix(format!("spread them over {zones} with `{}`", spread.field)),
         MemberSpread::Unconstrained | MemberSpread::Preferred | MemberSpread::Required => return None,
     };
-    Some(finding.because(format!("the loss of that {unit} leaves no member that could take over")))
+    Some(finding.because(format!("the loss of that {unit} leaves no instance that could take over")))
 }
 
 /// The size of the volume that holds the write-ahead log.

@@ -179,7 +179,7 @@ fn invalid_waiver_error(span: Span, rule: &str, why: &str) -> Diagnostic {
     Diagnostic::error("BP172", Place::Span(span), format!("this waiver has no effect: {why}"))
         .because("a waiver needs a reason, an owner and an end date, so that it is not forgotten")
         .fix(format!(
-            "write `# hagen: waive {rule} reason=\"…\" owner=TEAM until=2027-06-30` on the line, or on a separate \
+            "add `# hagen: waive {rule} reason=\"…\" owner=TEAM until=2027-06-30` on the line, or on a separate \
              line above it"
         ))
 }

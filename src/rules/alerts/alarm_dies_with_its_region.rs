@@ -58,7 +58,7 @@ fn find_unmonitored_region_loss(blueprint: &Blueprint, findings: &mut Vec<Diagno
                 .fix(if blueprint.has_existing_alertmanager() {
                     "name each region's Prometheus in `monitoring.prometheus.endpoints`"
                 } else {
-                    "name each region's Prometheus in `monitoring.prometheus.endpoints`, or write `operations.deadMan`"
+                    "name each region's Prometheus in `monitoring.prometheus.endpoints`, or set `operations.deadMan`"
                 }),
             );
         }

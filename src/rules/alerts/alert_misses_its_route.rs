@@ -6,7 +6,7 @@
 //! Prometheus that loads the rules has no Alertmanager.
 //!
 //! # Why it matters
-//! The alert fires, but those who should act on it are not told.
+//! The alert fires, but the team that should act on it is not notified.
 //!
 //! # Example
 //! ```yaml
@@ -92,8 +92,8 @@ fn check_severities<'a>(view: &View<'a>, routing: &AlertRouting<'a>, findings: &
                 .iter()
                 .any(|end| end.loudness == Loudness::Pager || end.matchers.iter().any(|own| own.label == "alertname"));
         let title = match severity {
-            "" if is_unknown => format!("`{}` has no `severity`, by which the routes select", alert.name),
-            _ if is_unknown => format!("no route knows the severity `{severity}` of `{}`", alert.name),
+            "" if is_unknown => format!("`{}` has no `severity`, which the routes match on", alert.name),
+            _ if is_unknown => format!("no route names the severity `{severity}` of `{}`", alert.name),
             "warning" if is_dropped => "warnings match no route, and the default receiver sends nothing".to_owned(),
             _ => continue,
         };
@@ -111,7 +111,7 @@ fn check_severities<'a>(view: &View<'a>, routing: &AlertRouting<'a>, findings: &
         let mut found = RULE
             .finding(Place::Span(written.span), title)
             .label("the first such alert")
-            .also(Place::Span(receiver.span), "gets it instead")
+            .also(Place::Span(receiver.span), "this receiver gets the alert instead")
             .because("a route takes an alert only if its labels match exactly")
             .fix(format!(
                 "add a route, or use a severity that has one: {}",

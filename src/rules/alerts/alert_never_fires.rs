@@ -4,7 +4,7 @@
 //! A comparison that no value meets, such as an error ratio above 1, `up < 0` or `count(…) == 0`. A pattern after `=`
 //! instead of `=~`. A quantile over buckets whose label `le` is aggregated away. A rate over a window that is no longer
 //! than every scrape interval in prometheus.yml. A metric of cloudwatch_exporter without an `offset`, while the
-//! exporter dates its samples back. An alert with `for` whose label holds a `$value` that varies.
+//! exporter backdates its samples. An alert with `for` whose label contains a `$value` that varies.
 //!
 //! # Why it matters
 //! Prometheus loads the rule and shows it as healthy, but not even a total outage fires it.
@@ -222,8 +222,8 @@ impl ResultAnalysis<'_> {
             .as_secs();
         let age = scraping.sample_age(&series.name).filter(|age| *age >= reach.max(1))?;
         Some(EmptyResult {
-            cause: format!("cloudwatch_exporter dates its samples {age} s back, and the query looks back {reach} s"),
-            fix: "write `set_timestamp: false` in the exporter's configuration, or add an `offset` of its delay",
+            cause: format!("cloudwatch_exporter backdates its samples by {age} s, and the query looks back {reach} s"),
+            fix: "use `set_timestamp: false` in the exporter's configuration, or add an `offset` of its delay",
             doubt: scraping
                 .ignores_timestamps
                 .then_some("the job with `honor_timestamps: false` may be the exporter's"),
@@ -245,7 +245,7 @@ fn check_matchers(series: &Series) -> Option<EmptyResult> {
             "`=` compares `{}` with the literal text `{}`",
             matcher.label, matcher.value
         ),
-        fix: "write `=~` for a regular expression",
+        fix: "use `=~` for a regular expression",
         doubt: None,
     })
 }

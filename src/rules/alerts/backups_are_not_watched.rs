@@ -1,9 +1,9 @@
 //! No alert detects failed or overdue backups.
 //!
 //! # What it finds
-//! An override disables an alert on the WAL archive or on backup age. Or a job takes snapshots, dumps or copies, but no
-//! Pushgateway is configured to receive its result. Patroni's backup age comes from pgbackrest_exporter, which may run
-//! without being declared.
+//! An override disables an alert on the WAL archive or on backup age. Or a job takes snapshots, dumps or backups of
+//! buckets or secrets, but no Pushgateway is configured to receive its result. Patroni's backup age comes from
+//! pgbackrest_exporter, which may run without being declared.
 //! The rule skips a blueprint without `monitoring`. In files: WAL is archived (`archive_mode` in postgresql.conf or Patroni's
 //! parameters), pgBackRest has a repository, or a CronJob's name indicates a backup. The files contain alerting rules,
 //! but none monitors the archive, or none monitors the backups or the last success of a CronJob.
@@ -55,7 +55,7 @@ const BACKUP_ALERTS: [(&str, &str); 9] = [
     ("PostgresFullBackupOverdue", "that backups are overdue"),
     ("PostgresIncrementalBackupOverdue", "that backups are overdue"),
     ("RedisSnapshotOverdue", "that snapshots are overdue"),
-    ("OwnBackupStale", "that dumps and copies are overdue"),
+    ("OwnBackupStale", "that dumps and backups of buckets or secrets are overdue"),
 ];
 
 fn find_unmonitored_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
@@ -75,7 +75,7 @@ fn find_unmonitored_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
             .because(
                 "without the alert, you discover a missing backup only when you need to restore (F-PG-12, F-PG-16)",
             )
-            .fix("leave `enabled` out"),
+            .fix("remove `enabled`"),
         );
     }
     if monitoring.exporters.pushgateway.is_some() {
@@ -85,7 +85,7 @@ fn find_unmonitored_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
         let backups = match set.method {
             Method::RedisSnapshot => "snapshots of Redis",
             Method::Dump => "dumps of PostgreSQL",
-            Method::ObjectCopy | Method::SecretCopy => "copies of",
+            Method::ObjectCopy | Method::SecretCopy => "backups of",
             // These push no metrics.
             Method::Pgbackrest | Method::Barman | Method::MemorystoreExport => continue,
         };
@@ -100,7 +100,7 @@ fn find_unmonitored_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
                 "no Pushgateway is configured",
             )
             .because("the job's pod exits, so only pushed metrics can show the age of the backup (F-PG-16)")
-            .fix("name `monitoring.exporters.pushgateway: HOST:PORT`"),
+            .fix("set `monitoring.exporters.pushgateway: HOST:PORT`"),
         );
     }
 }

@@ -3,14 +3,15 @@
 //! # What it finds
 //! The blueprint has `monitoring`, but neither cert-manager (`edge.tls.issuer`), which has metrics for the certificates it
 //! manages, nor blackbox_exporter (`monitoring.exporters.blackbox`), which probes the served ones. The rule checks public hosts
-//! on Kubernetes behind a Gateway or nginx, and data stores with `tls`. Hosts need blackbox_exporter, because cert-manager does
-//! not manage their certificates. AWS renews the certificates of an ALB. The rule also reports an override that disables one of
-//! the alerts. In files: there is a cert-manager Certificate or an Ingress with `tls` for a name that is not local, and there are
-//! alerting rules, but none monitors certificate expiry. Alerts in the values of a Helm chart count, and so do checks of Gatus.
+//! on Kubernetes behind a Gateway or nginx, and datastores with `tls`. Hosts need blackbox_exporter, because
+//! cert-manager does not manage their certificates. AWS renews the certificates of an ALB. The rule also reports an
+//! override that disables one of the alerts. In files: there is a cert-manager Certificate or an Ingress with `tls` for
+//! a name that is not local, and there are alerting rules, but none monitors certificate expiry. Alerts in the values
+//! of a Helm chart count, and so do checks of Gatus.
 //!
 //! # Why it matters
-//! Health checks do not validate certificates, so a region with an expired certificate stays in DNS. In a data store, an expired
-//! certificate stops replication. A failover does not help, because all members use the same one.
+//! Health checks do not validate certificates, so a region with an expired certificate stays in DNS. In a datastore, an
+//! expired certificate stops replication. A failover does not help, because all instances use the same certificate.
 //!
 //! # Example
 //! ```yaml
@@ -19,7 +20,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `monitoring: {exporters: {blackbox: HOST:PORT}}` to probe the served certificates. On Kubernetes,
+//! Set `monitoring: {exporters: {blackbox: HOST:PORT}}` to probe the served certificates. On Kubernetes,
 //! `edge: {tls: {issuer: NAME}}` at least reveals certificates that were not renewed.
 //!
 //! # Source
@@ -65,7 +66,7 @@ fn find_unmonitored_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagn
     {
         if own.enabled == Some(false) {
             let at = path!["monitoring", "alerts", name, "enabled"];
-            findings.push(expiry_finding(at, "no alert fires before certificates expire").fix("leave `enabled` out"));
+            findings.push(expiry_finding(at, "no alert fires before certificates expire").fix("remove `enabled`"));
         }
     }
     let has_blackbox = monitoring.exporters.blackbox.is_some();
@@ -108,8 +109,7 @@ fn find_unmonitored_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagn
             "no alert fires before the certificate of PostgreSQL `{}` expires",
             cluster.name
         );
-        let fix = "let cert-manager keep it, and name its issuer in `edge.tls.issuer`; or watch its date elsewhere \
-                   and waive this";
+        let fix = "let cert-manager manage it, and name its issuer in `edge.tls.issuer`; or monitor its expiry elsewhere and waive this finding";
         findings.push(expiry_finding(path!["postgres", cluster.name, "tls"], &title).fix(fix));
     }
     for redis in blueprint
@@ -139,7 +139,7 @@ fn missing_exporter_finding(at: Path, title: String) -> Diagnostic {
             Place::Key(path!["monitoring", "exporters", "blackbox"]),
             "no blackbox_exporter is configured",
         )
-        .fix("name `monitoring.exporters.blackbox: HOST:PORT`, with its module tls_connect for data stores")
+        .fix("set `monitoring.exporters.blackbox: HOST:PORT`, with its module tls_connect for datastores")
 }
 
 fn find_unmonitored_certificates_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {

@@ -4,12 +4,12 @@
 //! The blueprint has `monitoring`, and `operations.escalation` has mail or chat but no contact with a pager
 //! (`pagerduty`). If mail and chat are missing too, BP221 reports it. In files, the rule follows critical alerts
 //! through the routes of Alertmanager: those of the rule files, and those that the routes expect. It reports each
-//! receiver at which one ends with only mail, chat or nothing, as when a team's route comes before that of the pager. A
-//! webhook is accepted, because it may lead to a pager.
+//! receiver that gets a critical alert but sends only mail, chat messages or nothing, as when a team's route comes
+//! before the pager's route. A webhook is accepted, because it may lead to a pager.
 //!
 //! # Why it matters
-//! A message sent at night is not read until the morning. A recovery that needs an operator can then take any time, regardless of
-//! the objective.
+//! A message sent at night is not read until the morning. A recovery that has a manual step can then take any time,
+//! regardless of the objective.
 //!
 //! # Example
 //! ```yaml
@@ -112,8 +112,7 @@ fn find_critical_alerts_without_pager_in_files(files: &View<'_>, findings: &mut 
                 .finding(Place::Span(name.span), "critical alerts do not reach a pager")
                 .label("gets critical alerts, and has no pager")
                 .because(
-                    "a message sent at night is not read until the morning, which delays every recovery that needs an \
-                     operator (X-HU-1)",
+                    "a message sent at night is not read until the morning, which delays every recovery that has a manual step (X-HU-1)",
                 );
             found = match pager {
                 Some(pager) => found.also(Place::Span(pager.span), "they do not reach this pager").fix(
@@ -130,7 +129,7 @@ fn find_critical_alerts_without_pager_in_files(files: &View<'_>, findings: &mut 
             } else if alert.is_none() {
                 files.mark_doubted(&mut found, "the files show no critical alert that takes this route");
             } else if pager.is_none() && end.loudness == Loudness::Message {
-                files.mark_doubted(&mut found, "the mailbox or the chat may wake somebody");
+                files.mark_doubted(&mut found, "the mailbox or the chat may page the on-call engineer");
             }
             findings.push(found);
         }

@@ -19,8 +19,8 @@
 //! ```
 //!
 //! # Fix
-//! Write `sum(rate(http_requests_total{status=~"5.."}[5m])) / sum(rate(http_requests_total[5m])) > 0.05`. Better still, alert on
-//! the burn rate of an objective (AL008).
+//! Use `sum(rate(http_requests_total{status=~"5.."}[5m])) / sum(rate(http_requests_total[5m])) > 0.05`. Better still,
+//! alert on the burn rate of an objective (AL008).
 //!
 //! # Source
 //! R-AL-03 (tried with promtool).

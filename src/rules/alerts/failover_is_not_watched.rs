@@ -4,7 +4,7 @@
 //! An override turns off an alert on a precondition of failover: the leader, standbys that follow, the quorum of etcd, slots that
 //! keep WAL, the shards and primaries of Redis, the router that knows the primary. Alerts that hagen does not render for a
 //! blueprint cannot be turned off (BP090). In files: a configuration of Patroni, of etcd, of a Redis Cluster or of Sentinel,
-//! together with alerting rules that do not monitor its leader, its members or its quorum.
+//! together with alerting rules that do not monitor its leader, its instances or its quorum.
 //!
 //! # Why it matters
 //! After the first failure the system still serves requests, but it has no redundancy for a second one. Only these alerts show
@@ -44,7 +44,7 @@ const FAILOVER_ALERTS: [(&str, &str); 17] = [
     ),
     ("EtcdQuorumLost", "that etcd has lost its quorum"),
     ("HaproxyPrimaryMissing", "that the router knows no primary"),
-    ("PatroniMemberMissing", "that a member is gone"),
+    ("PatroniMemberMissing", "that a Patroni member is missing"),
     ("PostgresLeaderMissing", "that there is no leader"),
     ("PostgresSlotInactive", "that an inactive slot retains WAL"),
     (
@@ -81,7 +81,7 @@ fn find_unmonitored_failover(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
             )
             .label("turned off")
             .because("without the alert, you discover the problem only during a failover (R-AL-10)")
-            .fix("leave `enabled` out, and write a longer `for` if the alert is noisy"),
+            .fix("remove `enabled`, and set a longer `for` if the alert is noisy"),
         );
     }
 }
@@ -134,7 +134,7 @@ fn find_unmonitored_failover_in_files(files: &View<'_>, findings: &mut Vec<Diagn
                  (R-AL-10)",
             )
             .fix(format!(
-                "add alerts on its leader, its members and its lag, using `{}…`",
+                "add alerts on its leader, its instances and its lag, using `{}…`",
                 metrics[0]
             )),
         );

@@ -4,7 +4,7 @@
 //! In Alertmanager's configuration, as a file or in a ConfigMap or Secret: a field that no release since 0.5 has, at the top, in
 //! `global`, in a route, an inhibition, a receiver or one of its notifications. The rule skips template placeholders.
 //! It also skips files that SOPS has encrypted and Grafana's own Alertmanager. The finding is a warning where the file
-//! may hold the values of a chart or role, or the `spec` of an AlertmanagerConfig (`slackConfigs`).
+//! may contain the values of a chart or role, or the `spec` of an AlertmanagerConfig (`slackConfigs`).
 //!
 //! # Why it matters
 //! Alertmanager rejects the whole file if one field is unknown. On a reload, it keeps the old configuration. On the next restart,
@@ -125,13 +125,13 @@ fn check_fields(node: &Node, part: &str, all: &FieldsBySection, findings: &mut V
 fn suggest_fix(field: &str, part: &str, all: &FieldsBySection) -> String {
     // Common guesses for email fields.
     match (part, field) {
-        ("email_configs", "subject") => return "write `headers: {Subject: …}`".to_owned(),
-        ("email_configs", "body" | "message") => return "write `text`, or `html`".to_owned(),
+        ("email_configs", "subject") => return "set `headers: {Subject: …}`".to_owned(),
+        ("email_configs", "body" | "message") => return "use `text`, or `html`".to_owned(),
         _ => {}
     }
     let has = |part: &&str| all.get(part).is_some_and(|fields| fields.contains(&field));
     if let Some(near) = all.get(part).and_then(|fields| nearest(field, fields.iter().copied())) {
-        format!("write `{near}`")
+        format!("use `{near}`")
     } else if let Some(other) = ["global", "route", "receivers", "inhibit_rules"]
         .iter()
         .find(|part| has(part))

@@ -6,8 +6,8 @@
 //! The finding is an info if the alert picks pods by the start of their names.
 //!
 //! # Why it matters
-//! The pod of a successful Job stays not ready until it is deleted. Every backup and migration fires the alert, so people ignore
-//! it when a service really fails.
+//! The pod of a successful Job stays not ready until it is deleted. Every backup and migration fires the alert, so the
+//! on-call engineer ignores it when a service really fails.
 //!
 //! # Example
 //! ```yaml
@@ -15,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `… and on (namespace, pod) kube_pod_status_phase{phase="Running"} == 1`.
+//! Add `… and on (namespace, pod) kube_pod_status_phase{phase="Running"} == 1`.
 //!
 //! # Source
 //! R-AL-07 (tried with promtool).

@@ -49,7 +49,7 @@ fn find_broad_inhibitions(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 && takes_all(&target, &PAGING_SEVERITIES)
                 && !takes_all(&source, &PAGING_SEVERITIES)
             {
-                ("a lesser alert mutes critical alerts", "swap the source and the target")
+                ("a less severe alert mutes critical alerts", "swap the source and the target")
             } else if is_unscoped
                 && target.iter().all(|matcher| matcher.label == "severity")
                 && heartbeats
@@ -57,7 +57,7 @@ fn find_broad_inhibitions(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     .any(|labels| fit_all(&source, labels) == LabelFit::Always)
             {
                 (
-                    "an alert that always fires mutes others for good",
+                    "an alert that always fires mutes other alerts permanently",
                     "exclude that alert from the source",
                 )
             } else if is_unscoped && source.iter().all(|matcher| matcher.label == "severity") {
@@ -70,7 +70,7 @@ fn find_broad_inhibitions(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             };
             findings.push(
                 RULE.finding(Place::Span(first.node.span), title)
-                    .because("while the source fires, Alertmanager sends no notification for the targets")
+                    .because("while the source fires, Alertmanager sends no notification for the target alerts")
                     .fix(fix),
             );
         }

@@ -60,12 +60,12 @@ fn find_dropped_labels(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 .fix(match kept {
                     Kept::By(labels) if !labels.is_empty() => {
                         format!(
-                            "write `{name} by ({}, {gone})`, or leave the label out of the text",
+                            "use `{name} by ({}, {gone})`, or leave the label out of the text",
                             labels.join(", ")
                         )
                     }
                     Kept::Without(_) => format!("leave `{gone}` out of `without`, or out of the text"),
-                    _ => format!("write `{name} by ({gone})`, or leave the label out of the text"),
+                    _ => format!("use `{name} by ({gone})`, or leave the label out of the text"),
                 });
             if is_stock(alert) {
                 lower(

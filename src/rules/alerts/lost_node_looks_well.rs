@@ -14,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `kube_node_status_condition{condition="Ready",status="true"} == 0`.
+//! Use `kube_node_status_condition{condition="Ready",status="true"} == 0`.
 //!
 //! # Source
 //! R-AL-22 (measured).
@@ -49,7 +49,7 @@ fn find_alerts_missing_lost_nodes(files: &View<'_>, findings: &mut Vec<Diagnosti
             )
             .label("`false` only")
             .because("the condition of an unreachable node is `unknown` (R-AL-22)")
-            .fix("write `kube_node_status_condition{condition=\"Ready\",status=\"true\"} == 0`"),
+            .fix("use `kube_node_status_condition{condition=\"Ready\",status=\"true\"} == 0`"),
         );
     }
 }

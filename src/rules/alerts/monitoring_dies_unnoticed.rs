@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `operations: {deadMan: {urlFile: FILE}}`. The file holds the address of a heartbeat service that runs elsewhere.
+//! Set `operations: {deadMan: {urlFile: FILE}}`. The file contains the address of a heartbeat service that runs elsewhere.
 //!
 //! # Source
 //! R-AL-12 (practice of Prometheus).
@@ -49,7 +49,7 @@ fn find_missing_dead_man_switch(blueprint: &Blueprint, findings: &mut Vec<Diagno
         )
         .rests_on(path!["operations", "deadMan"])
         .because("a Prometheus that is down fires no alerts, so the system looks healthy (R-AL-12)")
-        .fix("write `operations: {deadMan: {urlFile: FILE}}`, a file that holds the address of a heartbeat service"),
+        .fix("set `operations: {deadMan: {urlFile: FILE}}`, a file that contains the address of a heartbeat service"),
     );
 }
 

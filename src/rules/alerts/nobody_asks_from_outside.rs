@@ -16,8 +16,8 @@
 //! ```
 //!
 //! # Fix
-//! Write `monitoring: {exporters: {blackbox: blackbox-exporter.monitoring:9115}}`. Every public host is then probed by its name
-//! and at each region's load balancer.
+//! Set `monitoring: {exporters: {blackbox: blackbox-exporter.monitoring:9115}}`. Every public host is then probed by
+//! its name and at each region's load balancer.
 //!
 //! # Source
 //! R-AL-15.
@@ -66,6 +66,6 @@ fn find_missing_external_probes(blueprint: &Blueprint, findings: &mut Vec<Diagno
                 "when DNS, a certificate or a load balancer fails, requests do not arrive, so no metric counts them \
                  (R-AL-15)",
             )
-            .fix("name `monitoring.exporters.blackbox: HOST:PORT`"),
+            .fix("set `monitoring.exporters.blackbox: HOST:PORT`"),
     );
 }

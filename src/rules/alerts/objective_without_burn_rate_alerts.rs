@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `metrics: {requests: http_requests_total, code: status}`, with the counter that the service exposes.
+//! Set `metrics: {requests: http_requests_total, code: status}`, with the counter that the service exposes.
 //!
 //! # Source
 //! F-PR-06: the SRE workbook, Alerting on SLOs.
@@ -64,7 +64,7 @@ fn find_objectives_without_alerts(blueprint: &Blueprint, findings: &mut Vec<Diag
                 "each burn rate detects a different problem: the fast one an outage, the slow one a gradual loss \
                  of the error budget (F-PR-06)",
             )
-            .fix("leave `enabled` out"),
+            .fix("remove `enabled`"),
         );
     }
     if blueprint.spec.edge.mesh.is_some() {
@@ -93,7 +93,7 @@ fn find_objectives_without_alerts(blueprint: &Blueprint, findings: &mut Vec<Diag
                  counter (F-PR-06)",
             )
             .fix(if service.is_scraped {
-                "write `metrics: {requests: COUNTER, code: LABEL}` as the service exposes them"
+                "set `metrics: {requests: COUNTER, code: LABEL}` as the service exposes them"
             } else {
                 "remove its availability objective, or measure it elsewhere and waive this"
             }),

@@ -1,16 +1,16 @@
 //! The replication lag alert pages only after the RPO is exceeded.
 //!
 //! # What it finds
-//! The RPO of a PostgreSQL cluster depends on the lag of a standby (asynchronous replication, or a copy in another region), and
-//! the alert cannot protect it. An override of `ReplicationLag` or `CrossRegionReplicationLag` disables the alert, sets a
-//! severity other than critical, or sets a threshold with `above + page ≥ RPO`. Or paging alone takes as long as the RPO. Paging
-//! takes two intervals, the `for` duration in whole intervals, 10 s of grouping and 30 s of delivery. Without an override, hagen
-//! derives a threshold that fits if one exists. PG006 and PG038 cover an RPO of 0. The rule skips the archive alerts, whose
-//! comments in the rule files state what they guarantee.
+//! The RPO of a PostgreSQL cluster depends on the lag of a standby (asynchronous replication, or a standby cluster in
+//! another region), and the alert cannot protect it. An override of `ReplicationLag` or `CrossRegionReplicationLag`
+//! disables the alert, sets a severity other than critical, or sets a threshold with `above + page ≥ RPO`. Or paging
+//! alone takes as long as the RPO. Paging takes two intervals, the `for` duration in whole intervals, 10 s of grouping
+//! and 30 s of delivery. Without an override, hagen derives a threshold that fits if one exists. PG006 and PG038 cover
+//! an RPO of 0. The rule skips the archive alerts, whose comments in the rule files state what they guarantee.
 //!
 //! # Why it matters
-//! Only an operator can limit the lag of asynchronous replication. If the alert is late, the lag can exceed the RPO. Unreplicated
-//! data is then lost with the region.
+//! Only manual intervention can limit the lag of asynchronous replication. If the alert is late, the lag can exceed the
+//! RPO. Unreplicated data is then lost with the region.
 //!
 //! # Example
 //! ```yaml
@@ -111,7 +111,7 @@ fn check_lag_alert(monitoring: &Monitoring, alert: &str, rpo: Duration, cluster:
                 format!("no alert fires when `{}` lags beyond its RPO", cluster.name),
             )
             .because("without the alert the lag can grow without limit (R-PG-33)")
-            .fix("leave `enabled` out"),
+            .fix("remove `enabled`"),
         );
     }
     if own.severity.is_some_and(|severity| severity != Severity::Critical) {
@@ -122,7 +122,7 @@ fn check_lag_alert(monitoring: &Monitoring, alert: &str, rpo: Duration, cluster:
                 format!("no alert pages before `{}` lags beyond its RPO", cluster.name),
             )
             .because("a warning is not read until the morning, and the lag can grow without limit meanwhile (R-AL-05)")
-            .fix("leave `severity` out")
+            .fix("remove `severity`")
             .edit(at.key("severity"), "critical"),
         );
     }
@@ -155,7 +155,7 @@ fn check_lag_alert(monitoring: &Monitoring, alert: &str, rpo: Duration, cluster:
     ));
     Some(if left > 0 {
         finding.fix(format!(
-            "write `above: {}` or less, or leave it out",
+            "set `above: {}` or less, or leave it out",
             Duration::from_secs(left)
         ))
     } else {

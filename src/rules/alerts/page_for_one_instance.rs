@@ -1,19 +1,20 @@
 //! An alert pages when only one of several instances fails.
 //!
 //! # What it finds
-//! An override in `monitoring.alerts` that sets `critical` on an alert about one pod, node, member or replica of several:
-//! `PodNotReady`, `NodeNotReady`, `TargetDown`, `RedisNodeDown` and similar alerts. In hand-written rule files and PrometheusRule
-//! objects: an alert with `severity: critical` or `page` that compares `up`, or an exporter metric such as `redis_up` or `pg_up`,
-//! with 0 for each instance, without an aggregation over them and without a matcher of one `instance`. This applies only if the
-//! rules show that there are several instances: the alert calls it a node, member or replica, or another alert counts them.
+//! An override in `monitoring.alerts` that sets `critical` on an alert about one of several pods, nodes, instances or
+//! replicas: `PodNotReady`, `NodeNotReady`, `TargetDown`, `RedisNodeDown` and similar alerts. In hand-written rule
+//! files and PrometheusRule objects: an alert with `severity: critical` or `page` that compares `up`, or an exporter
+//! metric such as `redis_up` or `pg_up`, with 0 for each instance, without an aggregation over them and without a
+//! matcher of one `instance`. This applies only if the rules show that there are several instances: the alert calls it
+//! a node, member or replica, or another alert counts them.
 //! An alert on the plain `up` is an info unless it selects targets and its name calls them nodes, members or the like: a job may
 //! have one target, and unrelated targets do not replace each other. `critical` is an info too if other alerts have `page`.
 //! So is an alert that no other alert counts and whose name only says `instance` or `worker`.
 //!
 //! # Why it matters
-//! Replicas exist so that one can fail without harm. People learn to ignore pages for problems that resolve themselves, and then
-//! miss a real outage. User-visible failures have their own alerts: `ServiceDown`, `ErrorBudgetBurn14x`, `PostgresLeaderMissing`,
-//! `RedisSlotsNotServed`.
+//! Replicas exist so that one can fail without harm. On-call engineers learn to ignore pages for problems that resolve
+//! themselves, and then miss a real outage. User-visible failures have their own alerts: `ServiceDown`,
+//! `ErrorBudgetBurn14x`, `PostgresLeaderMissing`, `RedisSlotsNotServed`.
 //!
 //! # Example
 //! ```yaml
@@ -49,15 +50,15 @@ pub(crate) static RULE: Rule = Rule {
 const INSTANCE_ALERTS: [(&str, &str); 11] = [
     ("EtcdMemberMissing", "an etcd member"),
     ("NodeNotReady", "a node"),
-    ("PatroniMemberMissing", "a PostgreSQL member"),
-    ("PgbouncerMissing", "a pool"),
+    ("PatroniMemberMissing", "a PostgreSQL instance"),
+    ("PgbouncerMissing", "a connection pooler"),
     ("PodNotReady", "a pod"),
-    ("PostgresServerDown", "a PostgreSQL member"),
+    ("PostgresServerDown", "a PostgreSQL instance"),
     ("RedisNodeDown", "a Redis node"),
     ("RedisReplicaLinkDown", "a Redis replica"),
     ("RedisReplicaMissing", "a Redis replica"),
     ("ServiceReplicasMissing", "a pod"),
-    ("TargetDown", "a target"),
+    ("TargetDown", "a scrape target"),
 ];
 
 fn find_single_instance_pages(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
@@ -82,7 +83,7 @@ fn find_single_instance_pages(blueprint: &Blueprint, findings: &mut Vec<Diagnost
                 "{what} can fail without affecting users, and user-visible failures have their own alerts \
                  (R-AL-02)"
             ))
-            .fix("leave `severity` out, or write `warning`")
+            .fix("remove `severity`, or set it to `warning`")
             .edit(at, "warning"),
         );
     }
@@ -119,14 +120,14 @@ fn find_single_instance_pages_in_files(files: &View<'_>, findings: &mut Vec<Diag
                  (R-AL-02)",
             )
             .fix(
-                "write `severity: warning`, and page on the number of remaining instances or on the burn rate of an \
+                "set `severity: warning`, and page on the number of remaining instances or on the burn rate of an \
                  objective",
             );
         if up == "up" && !selects_pool(alert) {
             lower(
                 &mut found,
                 Level::Info,
-                "the rules do not show that these targets replace each other",
+                "the rules do not show that these scrape targets can replace each other",
             );
         } else if is_vague(alert) && !is_counted(alert, up, &counted) {
             lower(&mut found, Level::Info, "the program may have only one instance");

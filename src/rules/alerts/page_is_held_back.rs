@@ -1,13 +1,13 @@
-//! The page for an outage is held back.
+//! The page for an outage is delayed.
 //!
 //! # What it finds
 //! A critical alert on a target that is down, on a missing leader or on replication lag has a `for`, or a group
 //! `interval`, of 30 minutes or more. Or the only route that pages for critical alerts has a `group_wait` of 10 minutes
 //! or more, or time intervals in which it is muted. The rule reads hand-written files; in a blueprint, AL005 and TG001
-//! compare these times with the targets.
+//! compare these times with the objectives.
 //!
 //! # Why it matters
-//! The whole delay is added to every recovery that needs a person.
+//! The whole delay is added to every recovery that has a manual step.
 //!
 //! # Example
 //! ```yaml
@@ -55,7 +55,7 @@ fn find_delayed_pages(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             findings.push(delay_finding(
                 node,
                 format!("`{}` pages only after {time}", alert.name),
-                "write `5m` or less",
+                "set it to `5m` or less",
             ));
         }
     }
@@ -80,7 +80,7 @@ fn find_delayed_pages(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 fn check_route<'a>(routing: &AlertRouting<'a>, route: &AlertRoute<'a>, findings: &mut Vec<Diagnostic>) {
     let wait = routing.ancestry(route).find_map(|own| own.node.get("group_wait"));
     if let Some((node, time)) = wait.and_then(|node| long_time(node, LONG_WAIT_MINUTES)) {
-        let fix = "write `group_wait: 30s` in the route of the pager";
+        let fix = "set `group_wait: 30s` in the route of the pager";
         findings.push(delay_finding(
             node,
             format!("critical alerts wait {time} before they page"),
@@ -107,6 +107,6 @@ fn long_time(node: &Node, minutes: u64) -> Option<(&Node, String)> {
 
 fn delay_finding(node: &Node, title: String, fix: &str) -> Diagnostic {
     RULE.finding(Place::Span(node.span), title)
-        .because("a recovery that needs a person begins only with the page (X-HU-1)")
+        .because("a manual recovery cannot begin until the on-call engineer is paged (X-HU-1)")
         .fix(fix)
 }

@@ -1,14 +1,15 @@
 //! Response and decision times use up the whole RTO.
 //!
 //! # What it finds
-//! A recovery needs an operator, and `page + respondWithin + decision ≥ RTO`, which leaves no time for the work (X-HU-3). The
-//! rule checks the loss of a region if a standby must be promoted manually or a record is gated. It also checks data corruption,
-//! which needs a restore from a backup. It uses the first contact of the escalation. The time until somebody
-//! responds is that of `hagen assess`. TG001 reports an RTO that is used up only by a slower page: one for data corruption, or one
-//! with a longer `for` than the default. The rule reports nothing if one of the times is not set (RB001).
+//! A recovery has a manual step, and `page + respondWithin + decision ≥ RTO`, which leaves no time for the work
+//! (X-HU-3). The rule checks the loss of a region if a standby must be promoted manually or a record is gated. It also
+//! checks data corruption, which needs a restore from a backup. It uses the first contact of the escalation. The time
+//! until the on-call engineer responds is calculated as in `hagen assess`. TG001 reports an RTO that is used up only by
+//! a slower page: one for data corruption, or one with a longer `for` than the default. The rule reports nothing if one
+//! of the times is not set (RB001).
 //!
 //! # Why it matters
-//! The objective is missed before the operator types the first command. No configuration can compensate for that.
+//! The objective is missed before the on-call engineer types the first command. No configuration can compensate for that.
 //!
 //! # Example
 //! ```yaml
@@ -168,7 +169,7 @@ fn check_response_time(
         )
         .label(format!("{:#} to decide", decide.0))
         .also(Place::Value(respond.1.clone()), format!("{:#} to respond", respond.0))
-        .also(Place::Value(rto.1), format!("the objective: {:#}", rto.0))
+        .also(Place::Value(rto.1), format!("the RTO: {:#}", rto.0))
         .because(format!(
             "{paged}{:#} to respond + {:#} to decide = {sum:#} ≥ {:#}: no time is left for the recovery itself \
              (X-HU-3)",

@@ -14,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `histogram_quantile(0.99, sum by (le) (rate(http_request_duration_seconds_bucket[5m])))`.
+//! Use `histogram_quantile(0.99, sum by (le) (rate(http_request_duration_seconds_bucket[5m])))`.
 //!
 //! # Source
 //! Prometheus documentation, histograms and summaries; functions (`histogram_quantile`).
@@ -47,7 +47,7 @@ fn find_quantiles_without_rate(files: &View<'_>, findings: &mut Vec<Diagnostic>)
             )
             .label("no `rate`")
             .because("bucket counters only grow, so earlier requests hide the current slow ones")
-            .fix(format!("write `rate({series}[5m])` inside the quantile")),
+            .fix(format!("use `rate({series}[5m])` inside the quantile")),
         );
     }
 }

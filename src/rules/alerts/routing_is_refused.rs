@@ -74,7 +74,7 @@ fn check_route(
 ) {
     let literal_at = |key: &str| literal_text(route.node.get(key)?);
     if let Some((node, name)) = literal_at("receiver").filter(|(_, name)| !routing.receivers.contains_key(name)) {
-        let near = nearest(name, routing.receivers.keys().copied()).map(|near| format!("write `{near}`"));
+        let near = nearest(name, routing.receivers.keys().copied()).map(|near| format!("use `{near}`"));
         let fix = near.as_deref().unwrap_or("define it under `receivers`");
         findings.push(refusal(node, format!("there is no receiver `{name}`"), fix));
     }
@@ -99,7 +99,7 @@ fn check_route(
             findings.push(refusal(
                 node,
                 format!("`{key}` cannot be `{text}`"),
-                "write a duration such as `5m` or `4h`",
+                "use a duration such as `5m` or `4h`",
             ));
         }
     }
@@ -111,13 +111,13 @@ fn check_route(
         findings.push(refusal(
             route.node,
             "the root route has no receiver",
-            "add `receiver`; write `\"null\"` in quotes",
+            "add `receiver`; put `\"null\"` in quotes",
         ));
     }
     if let Some(node) = route.matchers.iter().map(|matcher| matcher.node).chain(times()).next() {
         findings.push(refusal(
             node,
-            "the root route must take every alert",
+            "the root route must match every alert",
             "move this to a route under `routes`",
         ));
     }
@@ -125,7 +125,7 @@ fn check_route(
 
 fn check_matcher(matcher: &AlertMatcher<'_>) -> Option<Diagnostic> {
     let fix = if matcher.operator.is_empty() || matcher.value.starts_with('=') && matcher.value.contains('"') {
-        "write `label=\"value\"`; the operators are `=`, `!=`, `=~` and `!~`"
+        "use `label=\"value\"`; the operators are `=`, `!=`, `=~` and `!~`"
     } else {
         matcher
             .has_invalid_pattern()

@@ -162,7 +162,7 @@ impl RuleFileCheck<'_, '_> {
                 self.report(
                     limit.span,
                     "`limit` is not a number",
-                    "write a whole number without quotes",
+                    "use a whole number without quotes",
                     None,
                 );
             }
@@ -228,7 +228,7 @@ impl RuleFileCheck<'_, '_> {
                 self.report(
                     entry.key_span,
                     title,
-                    "remove it, or write `alert` for `record`",
+                    "remove it, or replace `record` with `alert`",
                     self.vmalert_doubt(),
                 );
             }
@@ -274,7 +274,7 @@ impl RuleFileCheck<'_, '_> {
                 continue;
             }
             let fix = match nearest(key, known.iter().copied()) {
-                Some(near) => format!("write `{near}`"),
+                Some(near) => format!("use `{near}`"),
                 None if RULE_FIELDS.contains(&key) => "move it into a rule".to_owned(),
                 None if GROUP_FIELDS.contains(&key) => "move it into a group".to_owned(),
                 None if known == RULE_FIELDS => "indent it below `labels` or `annotations`, or remove it".to_owned(),
@@ -310,7 +310,7 @@ impl RuleFileCheck<'_, '_> {
             self.report(
                 item.span,
                 format!("an item of `{key}` is not a map"),
-                "write its fields as `key: value`",
+                "list its fields as `key: value`",
                 None,
             );
         }
@@ -326,7 +326,7 @@ impl RuleFileCheck<'_, '_> {
         };
         if text.is_none() {
             let title = format!(
-                "`{}` is {}, but must be a text",
+                "`{}` is {}, but must be a string",
                 entry.key.escape_debug(),
                 entry.value.describe()
             );
@@ -354,7 +354,7 @@ impl RuleFileCheck<'_, '_> {
                 .parse::<f64>()
                 .is_ok();
             let title = format!("`{}` is not a Prometheus duration", text.escape_debug());
-            let fix = format!("write `{}` as `5m` or `1h30m`", entry.key);
+            let fix = format!("set `{}` to a duration such as `5m` or `1h30m`", entry.key);
             self.report(
                 entry.value.span,
                 title,
@@ -369,7 +369,7 @@ impl RuleFileCheck<'_, '_> {
             return;
         };
         let Some(entries) = pairs.value.map() else {
-            let fix = "write `name: value` on each line, with a space and without `-`";
+            let fix = "put `name: value` on each line, with a space and without `-`";
             return self.report(pairs.key_span, format!("`{key}` is not a map"), fix, None);
         };
         for entry in entries {
@@ -394,11 +394,11 @@ impl RuleFileCheck<'_, '_> {
         if self.is_expanded_first(entry.key_span.file, text) {
             return;
         }
-        let suggest = |near: Option<&str>, other: &str| near.map_or(other.to_owned(), |near| format!("write `{near}`"));
+        let suggest = |near: Option<&str>, other: &str| near.map_or(other.to_owned(), |near| format!("use `{near}`"));
         let (problem, fix, doubt) = match fault {
             TemplateFault::Syntax(problem) => (problem.to_owned(), "correct the Go template".to_owned(), None),
             TemplateFault::Variable(name) => {
-                let fix = suggest(nearest(name, VARIABLES), "write `$labels.NAME` or `$value`");
+                let fix = suggest(nearest(name, VARIABLES), "use `$labels.NAME` or `$value`");
                 (
                     format!("the variable `{name}` is not defined"),
                     fix,
@@ -417,7 +417,7 @@ impl RuleFileCheck<'_, '_> {
                     .then_some("the name may be a variable that Jinja replaces"));
                 let fix = suggest(
                     near,
-                    "use a template function of Prometheus; it has none of those of Helm",
+                    "use a Prometheus template function; Helm's functions are not available",
                 );
                 (format!("the function `{name}` is not defined"), fix, doubt)
             }

@@ -82,7 +82,7 @@ fn find_unrecorded_series(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             if let Some(other) = without_window(name).and_then(|family| families.get(family)) {
                 findings.push(finding().also(Place::Span(other.span), "recorded for another window"));
             } else if let Some(other) = partial_names(name).find_map(|key| renamed.get(&key)) {
-                let mut found = finding().fix(format!("record it, or write `{other}`, which no rule uses"));
+                let mut found = finding().fix(format!("record it, or use `{other}`, which no rule uses"));
                 files.mark_doubted(&mut found, "a rule file elsewhere may record the series");
                 findings.push(found);
             }

@@ -9,7 +9,7 @@
 //!
 //! # Why it matters
 //! A disconnected standby has replayed all that it received, so it shows a lag of 0 (measured with 84 MB missing). The primary no
-//! longer has a row for it, so there is nothing to compare. The copy falls further behind, unnoticed until you need it.
+//! longer has a row for it, so there is nothing to compare. The standby falls further behind, unnoticed until you need it.
 //!
 //! # Example
 //! ```yaml

@@ -18,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `up{job="api"} == 0 or absent(up{job="api"})`, or `count(up{job="api"} == 1) < 3 or absent(up{job="api"})` with the
+//! Use `up{job="api"} == 0 or absent(up{job="api"})`, or `count(up{job="api"} == 1) < 3 or absent(up{job="api"})` with the
 //! required number of instances.
 //!
 //! # Source

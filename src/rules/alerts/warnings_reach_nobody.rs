@@ -2,7 +2,7 @@
 //!
 //! # What it finds
 //! The blueprint has `monitoring` and a pager, but neither mail nor chat. If the pager is missing too, BP221 reports
-//! it. The routes of an existing Alertmanager are not judged.
+//! it. The routes of an existing Alertmanager are not checked.
 //!
 //! # Why it matters
 //! Only critical alerts go to the pager. A filling disk or an overdue test restore is a warning, so nobody hears of it
@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `operations.slack` and `operations.channels.incidents`, or `operations.smtp` and an `email` for a contact of
+//! Set `operations.slack` and `operations.channels.incidents`, or `operations.smtp` and an `email` for a contact of
 //! the escalation. Cloud Monitoring needs only the `email`.
 //!
 //! # Source
@@ -50,7 +50,7 @@ fn find_undelivered_warnings(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
     let [_, mailbox] = recipients(operations);
     let fix = match blueprint.spec.monitoring_backend() {
         Some(MonitoringBackend::Prometheus) if !paging::has_mail_or_chat(operations) => {
-            "write `slack: {urlFile: FILE}` and `channels: {incidents: \"#NAME\"}` in `operations`, or `smtp` and a \
+            "set `slack: {urlFile: FILE}` and `channels: {incidents: \"#NAME\"}` in `operations`, or `smtp` and a \
              contact's `email`"
         }
         Some(MonitoringBackend::CloudMonitoring) if mailbox.is_none() => "give one of these contacts an `email`",

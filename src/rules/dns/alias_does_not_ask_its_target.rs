@@ -4,7 +4,7 @@
 //! An alias with `Failover`, `GeoLocation`, `Region` (latency) or `Weight` has `EvaluateTargetHealth: false` and no
 //! `HealthCheckId`. The rule skips records with a weight of 0 and last-resort records: a `SECONDARY` and the default location.
 //! The finding is a warning for latency records, and for CloudFront, whose health Route 53 cannot evaluate. In the
-//! rendered tree, `verify` rejects such a record.
+//! rendered output, `verify` rejects such a record.
 //! It is also a warning for a weighted or geolocation record, which may be meant only to split traffic.
 //!
 //! # Why it matters
@@ -56,12 +56,12 @@ fn find_aliases_that_ignore_health(files: &View<'_>, findings: &mut Vec<Diagnost
             .is_some_and(|name| normalize_name(name.value).ends_with(".cloudfront.net"));
         let fix = if edge {
             format!(
-                "create a health check for the CloudFront origin and write its id as `{}`; Route 53 cannot evaluate \
+                "create a health check for the CloudFront origin and set `{}` to its id; Route 53 cannot evaluate \
                  CloudFront itself",
                 record.origin.spell("HealthCheckId", "health_check_id")
             )
         } else {
-            format!("write {}", record.origin.assignment(evaluates.field, true))
+            format!("set {}", record.origin.assignment(evaluates.field, true))
         };
         let mut finding = RULE
             .finding(

@@ -84,7 +84,7 @@ fn zone_mismatch(load_balancer_name: &BalancerName, id: &str, origin: DnsOrigin<
                     word(*kind)
                 ),
                 format!(
-                    "write {}",
+                    "set {}",
                     origin.assignment(origin.spell("HostedZoneId", "zone_id"), format!("{known:?}"))
                 ),
             )),

@@ -67,7 +67,7 @@ fn find_unmonitored_records(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
             );
             format!("enable `{ALERT}`")
         } else {
-            format!("write `monitoring.exporters.blackbox`, which adds the alert `{ALERT}`")
+            format!("set `monitoring.exporters.blackbox`, which adds the alert `{ALERT}`")
         };
         findings.push(
             finding

@@ -55,7 +55,7 @@ fn find_create_actions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             )
             .label("fails if the record exists")
             .because("CREATE rejects an existing record, and one rejected change fails the whole batch (F-DN-11)")
-            .fix("write `\"Action\": \"UPSERT\"`");
+            .fix("set `\"Action\": \"UPSERT\"`");
         if name.starts_with('_') {
             lower(&mut found, Level::Info, "a validation record is created only once");
         } else if node_at(change, &["ResourceRecordSet", "SetIdentifier"]).is_none() {

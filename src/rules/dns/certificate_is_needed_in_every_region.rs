@@ -88,7 +88,7 @@ fn find_manual_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
             } else if blueprint.shares_gateway() {
                 "have the Gateway's owner install it in every cluster, and check it in each drill"
             } else {
-                "write `edge.tls.issuer`, or put the Secret into every cluster and check it in each drill"
+                "set `edge.tls.issuer`, or put the Secret into every cluster and check it in each drill"
             }),
     );
 }

@@ -85,7 +85,7 @@ fn check_limits(check: &ZoneHealthCheck<'_>) -> Option<Diagnostic> {
             format!("Route 53 refuses the health check {}", check.label()),
         )
         .because(format!("`{}` must be {allowed} (F-DN-01)", setting.field))
-        .fix(format!("write {}", check.origin.assignment(setting.field, usual))),
+        .fix(format!("set {}", check.origin.assignment(setting.field, usual))),
     )
 }
 
@@ -109,7 +109,7 @@ fn check_protocol(files: &View<'_>, check: &ZoneHealthCheck<'_>) -> Option<Diagn
         .finding(kind.place(), format!("the health check {} {fault}", check.label()))
         .also(port.place(), "the port")
         .because(why)
-        .fix(format!("write {wanted}, and request the service's readiness path"));
+        .fix(format!("set {wanted}, and request the service's readiness path"));
     files.mark_doubted(&mut finding, "the port may serve another protocol than usual");
     Some(finding)
 }

@@ -10,7 +10,7 @@
 //!
 //! # Why it matters
 //! A check of the name itself follows the failover, turns healthy and sends the clients back. A check of another
-//! endpoint keeps a failed region in the answers, and removes a healthy one.
+//! endpoint keeps a failed region in the DNS answers, and removes a healthy one.
 //!
 //! # Example
 //! ```json
@@ -153,7 +153,7 @@ fn own_name_finding(record: &ZoneRecord<'_>, check: &ZoneHealthCheck<'_>) -> Opt
         .also(record.check?.place(), "the record's check")
         .because("after a failover the check reaches the other endpoint, turns healthy and sends clients back")
         .fix(format!(
-            "set `{}` of {} to a name of this record's endpoint alone",
+            "set `{}` of {} to a name that resolves only to this record's endpoint",
             endpoint.field,
             check.label()
         )),
@@ -170,7 +170,7 @@ fn other_endpoint_finding(record: &ZoneRecord<'_>, check: &ZoneHealthCheck<'_>) 
         )
         .label("not the record's target")
         .also(target.place(), "the record's target")
-        .because("the record stays in the answers while its own endpoint is down")
+        .because("the record stays in the DNS answers while its own endpoint is down")
         .fix(format!(
             "give the record a check whose `{}` leads to `{wanted}`",
             endpoint.field

@@ -58,7 +58,7 @@ fn find_records_without_health_checks(files: &View<'_>, findings: &mut Vec<Diagn
             .also(Place::Span(values), "returned even when it is down")
             .because("without a health check, Route 53 cannot detect that the endpoint is down (F-DN-04)")
             .fix(format!(
-                "create a health check for the endpoint, and write its id as `{field}`"
+                "create a health check for the endpoint, and set `{field}` to its id"
             ));
         doubt_traffic_split(files, &mut finding, record);
         if record.role().is_none() {

@@ -68,7 +68,7 @@ fn find_apex_cnames(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     "a CNAME allows no other record of its name, and the apex of a zone always has SOA and NS \
                      (F-DN-09)",
                 )
-                .fix("write an alias record of type A (and AAAA) instead"),
+                .fix("use an alias record of type A (and AAAA) instead"),
         );
     }
 }

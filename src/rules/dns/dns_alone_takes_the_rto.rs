@@ -90,7 +90,7 @@ fn check_record(blueprint: &Blueprint, record: &Record<'_>, rto: &DeclaredTarget
     }
     let at = path!["dns", "records", record.label, "health"];
     let fix = if rto.value.secs() >= usual {
-        format!("write `interval: 10s, failures: 3`: 3 × 10 s + {CHECK_TIMEOUT} s + {ttl} s = {usual} s")
+        format!("set `interval: 10s, failures: 3`: 3 × 10 s + {CHECK_TIMEOUT} s + {ttl} s = {usual} s")
     } else {
         format!(
             "even `interval: 10s, failures: 1` takes {} s: raise the RTO for region loss",
@@ -101,7 +101,7 @@ fn check_record(blueprint: &Blueprint, record: &Record<'_>, rto: &DeclaredTarget
         RULE.finding(
             Place::Value(at.key("interval")),
             format!(
-                "DNS alone takes {takes:#} to leave a lost region, and the RTO is {:#}",
+                "DNS alone takes {takes:#} to fail over from a lost region, and the RTO is {:#}",
                 rto.value
             ),
         )
@@ -149,7 +149,7 @@ fn find_slow_dns_failover_in_files(files: &View<'_>, findings: &mut Vec<Diagnost
             .label(format!("{} failures in a row", failures.value))
             .because("clients go to the failed endpoint for that time, and then for the TTL (X-DN-1, X-DN-2)")
             .fix(format!(
-                "write {}; a new check can also have {interval}",
+                "set {}; a new check can also have {interval}",
                 check.origin.assignment(failures.field, 3)
             ));
         if !zones.is_used(check) {
@@ -192,7 +192,7 @@ fn check_ttl<'a>(files: &View<'a>, record: &ZoneRecord<'a>) -> Option<Diagnostic
                 "the TTL adds to {before} that Route 53 needs to notice the outage (F-DN-08, X-DN-2)"
             ))
             .fix(format!(
-                "write {} or less",
+                "set {} or less",
                 owner.origin.assignment(ttl.field, LONGEST_TTL)
             )),
     )

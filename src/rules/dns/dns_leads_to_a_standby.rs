@@ -63,7 +63,7 @@ fn find_failover_to_standbys(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
             )
             .because("the services there still connect to the primary database in the failed region (R-DN-15)")
             .fix(
-                "write `failover: gated` and `gate: {host: gate.example.org, path: /open}`, so that operators \
+                "set `failover: gated` and `gate: {host: gate.example.org, path: /open}`, so that operators \
                  promote the database before clients arrive",
             ),
         );

@@ -71,7 +71,7 @@ fn find_unmonitored_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagn
                     "Route 53 does not validate certificates; when one expires, every client fails while every region \
                      counts as healthy (F-DN-02)",
                 )
-                .fix("write `monitoring.exporters.blackbox`, which adds the alert `CertificateExpiresSoon`"),
+                .fix("set `monitoring.exporters.blackbox`, which adds the alert `CertificateExpiresSoon`"),
         );
     }
 }

@@ -60,7 +60,7 @@ fn find_records_without_failover(blueprint: &Blueprint, findings: &mut Vec<Diagn
                  of TTL (F-DN-13, X-DN-3)",
             )
             .fix(
-                "write `routing: failover`; `failover: gated` with `gate: {host: gate.example.org, path: /open}` \
+                "set `routing: failover`; `failover: gated` with `gate: {host: gate.example.org, path: /open}` \
                  leaves the decision to operators",
             ),
         );

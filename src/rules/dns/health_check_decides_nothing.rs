@@ -83,7 +83,7 @@ fn find_disabled_or_inverted_checks(files: &View<'_>, findings: &mut Vec<Diagnos
                  (F-DN-03)",
             )
             .fix(format!(
-                "write {}; if this is a gate, host it elsewhere than the service and put `gate` in its `{}`",
+                "set {}; if this is a gate, host it elsewhere than the service and put `gate` in its `{}`",
                 check.origin.assignment(inverted.field, false),
                 check.origin.spell("CallerReference", "reference_name")
             ));
@@ -101,7 +101,7 @@ fn check_disabled(check: &ZoneHealthCheck<'_>) -> Option<Diagnostic> {
         )
         .label("counts as healthy")
         .because("a disabled check counts as healthy even when its endpoint is down (F-DN-03)")
-        .fix(format!("write {}", check.origin.assignment(disabled.field, false))),
+        .fix(format!("set {}", check.origin.assignment(disabled.field, false))),
     )
 }
 
@@ -134,9 +134,9 @@ fn check_missing_data(check: &ZoneHealthCheck<'_>) -> Option<Diagnostic> {
     Some(
         RULE.finding_as(Level::Warning, status.place(), title)
             .label("the status without data")
-            .because("a lost region sends no metrics, so its records stay in the answers")
+            .because("a lost region sends no metrics, so its records stay in the DNS answers")
             .fix(format!(
-                "write {}",
+                "set {}",
                 check.origin.assignment(status.field, "\"Unhealthy\"")
             )),
     )

@@ -14,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! Write one `PRIMARY` and one `SECONDARY` record with the same name and type.
+//! Create one `PRIMARY` and one `SECONDARY` record with the same name and type.
 //!
 //! # Source
 //! F-DN-04, F-DN-10.

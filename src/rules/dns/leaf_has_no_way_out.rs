@@ -68,7 +68,7 @@ fn find_locations_without_failover(blueprint: &Blueprint, findings: &mut Vec<Dia
                 format!("{} regions", blueprint.regions.len()),
             )
             .because("Route 53 falls back only to a larger location, not to a neighbouring region (F-DN-05, X-DN-4)")
-            .fix("write `failover: automatic`, or `gated` if operators must first promote a database"),
+            .fix("set `failover: automatic`, or `gated` if operators must first promote a database"),
         );
     }
 }

@@ -152,7 +152,7 @@ fn check_values(record: &ZoneRecord<'_>, findings: &mut Vec<Diagnostic>) {
             ),
             "TXT" | "SPF" if needs_quotes && !text.starts_with('"') => (
                 format!("the text `{name}` is not quoted"),
-                "write `\"\\\"…\\\"\"`: the quotes belong to the value",
+                "use `\"\\\"…\\\"\"`: the quotes belong to the value",
             ),
             "CNAME" if text.parse::<IpAddr>().is_ok() => (
                 format!("a CNAME must point to a name, but `{name}` is an address"),
@@ -184,9 +184,9 @@ fn suggest_address_fix(text: &str, kind: &str) -> &'static str {
         Ok(_) if kind == "A" => "change the type to AAAA",
         Ok(_) => "change the type to A",
         Err(_) if text.chars().any(|c| c.is_ascii_alphabetic()) => {
-            "write the address; a name needs a CNAME or an alias"
+            "use an IP address; a name needs a CNAME or an alias"
         }
-        Err(_) => "write the address",
+        Err(_) => "use an IP address",
     }
 }
 

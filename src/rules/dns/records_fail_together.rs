@@ -85,7 +85,7 @@ fn check_records<'a>(files: &View<'a>, records: &[ZoneRecord<'a>]) -> Option<Dia
     let report = |title: String| {
         RULE.finding(same.place(), title)
             .also(target.place(), "the other record")
-            .because("the outage of one record's target is also that of the other")
+            .because("when one record's target is down, the other record's target is down too")
             .fix(format!("point `{}` to the endpoint in the other region", same.field))
     };
     if has_one_target && matches!(first.routing.value, RecordRouting::Failover(_) | RecordRouting::Latency) {

@@ -60,7 +60,7 @@ fn find_missing_deletion_protection(files: &View<'_>, findings: &mut Vec<Diagnos
                 "deletion protection is off by default; a new load balancer gets a different name, and DNS still \
                  points to the old one (F-LB-05, R-LB-04)",
             )
-            .fix(format!("write `{ATTRIBUTE}=true` into `{}`", balancer.attributes_key()));
+            .fix(format!("add `{ATTRIBUTE}=true` to `{}`", balancer.attributes_key()));
         let hostname = external_dns::annotations("hostname");
         let is_followed = |member: &Object<'_>| hostname.iter().any(|key| balancer_annotation(*member, key).is_some());
         if !files.is_complete() && balancer.members.iter().all(is_followed) {

@@ -100,7 +100,7 @@ fn find_routes_above_idle_timeout(blueprint: &Blueprint, findings: &mut Vec<Diag
             .also(Place::Value(place.clone()), "selects the load balancer")
             .because(why)
             .fix(format!(
-                "write `timeout: {most}` or less, or send response data at shorter intervals"
+                "set `timeout: {most}` or less, or send response data at shorter intervals"
             )),
         );
     }
@@ -141,7 +141,7 @@ fn find_routes_above_idle_timeout_in_files(files: &View<'_>, findings: &mut Vec<
                     "the Gateway's load balancer drops a connection that is idle for {idle:#} (R-LB-07)"
                 ))
                 .fix(format!(
-                    "write `{idle}` or less, or send response data at shorter intervals"
+                    "set it to `{idle}` or less, or send response data at shorter intervals"
                 )),
             );
         }

@@ -54,7 +54,7 @@ fn find_missing_tls_1_3(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 )
                 .label("no TLS 1.3")
                 .because("only an ELBSecurityPolicy with TLS13 in its name supports TLS 1.3 (R-LB-06)")
-                .fix("write `ELBSecurityPolicy-TLS13-1-2-2021-06`"),
+                .fix("use `ELBSecurityPolicy-TLS13-1-2-2021-06`"),
             );
         }
     }

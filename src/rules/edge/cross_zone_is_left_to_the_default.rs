@@ -74,9 +74,9 @@ fn find_missing_cross_zone_settings(files: &View<'_>, findings: &mut Vec<Diagnos
                  R-LB-08)",
             )
             .fix(if balancer.may_be_built_in() {
-                format!("write `{NLB}cross-zone-load-balancing-enabled: \"true\"`")
+                format!("set `{NLB}cross-zone-load-balancing-enabled: \"true\"`")
             } else {
-                format!("write `{ATTRIBUTE}=true` into `{}`", balancer.attributes_key())
+                format!("add `{ATTRIBUTE}=true` to `{}`", balancer.attributes_key())
             });
         if let Some(entry) = misspelled {
             found = found.also(Place::Span(entry.key_span), "no controller reads this name");

@@ -93,7 +93,7 @@ fn check_delay(files: &View<'_>, group: &AwsTargetGroup<'_>, findings: &mut Vec<
             "{delay} s > {grace} s, so connections break while they are still draining (R-LB-03, X-K8-9)"
         ))
         .fix(format!(
-            "write `{ATTRIBUTE}={}` into the target-group-attributes, or raise the pods' grace period",
+            "set `{ATTRIBUTE}={}` in the target-group-attributes, or raise the pods' grace period",
             grace.saturating_sub(5).max(1)
         ));
     if text.is_none() {

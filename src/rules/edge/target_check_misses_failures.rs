@@ -10,7 +10,7 @@
 //!
 //! # Why it matters
 //! A failed target keeps its share of the requests. If the check fails on every target, the load balancer uses all of
-//! them, and Route 53 takes the region for unhealthy.
+//! them, and Route 53 treats the region as unhealthy.
 //!
 //! # Example
 //! ```yaml
@@ -104,7 +104,7 @@ fn check_codes(group: &AwsTargetGroup<'_>) -> Option<Diagnostic> {
     accepts_errors.then(|| {
         check_finding(group, at, "counts server errors as healthy")
             .because(why)
-            .fix("write `200-399`")
+            .fix("set it to `200-399`")
     })
 }
 
@@ -145,7 +145,7 @@ fn check_path(files: &View<'_>, group: &AwsTargetGroup<'_>) -> Option<Diagnostic
     let service = group.service?.name().escape_debug();
     let mut finding = check_finding(group, at, &format!("checks a path that no probe of `{service}` uses"))
         .label(format!("the readiness probe requests `{ready}`"))
-        .because("if the path does not exist, all targets count as unhealthy and get requests alike (F-LB-04)")
+        .because("if the path does not exist, all targets count as unhealthy and the load balancer sends requests to all of them (F-LB-04)")
         .fix(format!(
             "set `healthcheck-path` to `{ready}`; an annotation on the Service applies to it alone"
         ));

@@ -57,7 +57,7 @@ fn find_missing_zonal_shift(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 "zonal shift is off by default, so AWS rejects the command that removes an impaired zone (F-LB-05, \
                  F-DN-16, R-LB-05)",
             )
-            .fix(format!("write `{ATTRIBUTE}=true` into `{}`", balancer.attributes_key()));
+            .fix(format!("add `{ATTRIBUTE}=true` to `{}`", balancer.attributes_key()));
         if let Some(reason) = balancer.attribute_doubt() {
             files.mark_doubted(&mut found, reason);
         }

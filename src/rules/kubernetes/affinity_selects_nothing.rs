@@ -1,4 +1,4 @@
-//! An anti-affinity term or spread constraint selects none of the workload's pods.
+//! An anti-affinity term or topology spread constraint selects none of the workload's pods.
 //!
 //! # What it finds
 //! A pod anti-affinity term whose selector has the workload's name as a value, but no requirement that matches a label
@@ -107,7 +107,7 @@ fn find_unmatched_placement_selectors(files: &View<'_>, findings: &mut Vec<Diagn
                     if (misses_own_pods(selector, workload, &all) || excludes_own_pods(selector, workload))
                         && !may_match_later(files, selector, workload)
                     {
-                        findings.push(mismatch_finding(workload, selector, "spread"));
+                        findings.push(mismatch_finding(workload, selector, "topology spread constraint"));
                     }
                 }
             }
@@ -156,13 +156,13 @@ fn missing_selector_finding(workload: &ManifestWorkload<'_>, constraint: &Node) 
         RULE.finding(
             Place::Span(key.span),
             format!(
-                "the spread of `{}` selects none of its pods",
+                "the topology spread constraint of `{}` selects none of its pods",
                 object_label(workload.object)
             ),
         )
         .label("`labelSelector` is missing")
         .because("a constraint without labelSelector counts no pods, so it does not spread them (R-K8-06)")
-        .fix("write the labels of the template in `labelSelector.matchLabels`"),
+        .fix("use the template's labels in `labelSelector.matchLabels`"),
     )
 }
 
@@ -180,10 +180,10 @@ fn mismatch_finding(workload: &ManifestWorkload<'_>, selector: &Node, what: &str
         Some(labels) => found
             .label("does not match the template's labels")
             .also(Place::Span(labels.span), "the labels of its pods")
-            .fix("write the labels of the template in the selector"),
+            .fix("use the template's labels in the selector"),
         None => found
             .label("the template has no labels")
-            .fix("write these labels in `template.metadata.labels` and in the selector of the workload"),
+            .fix("add these labels to `template.metadata.labels` and to the selector of the workload"),
     }
 }
 
@@ -242,8 +242,8 @@ fn check_topology_key(workload: &ManifestWorkload<'_>, term: &Node) -> Option<Di
     );
     Some(
         RULE.finding_as(Level::Warning, Place::Span(node.span), title)
-            .because("without that label, a hard spread places no pod and other terms keep none apart")
-            .fix(format!("write `{meant}`")),
+            .because("without that label, a hard topology spread constraint lets no pod be scheduled, and other terms do not keep pods apart")
+            .fix(format!("use `{meant}`")),
     )
 }
 

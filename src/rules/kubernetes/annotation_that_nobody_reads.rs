@@ -3,7 +3,8 @@
 //! # What it finds
 //! An Ingress annotation with the prefix `nginx.ingress.kubernetes.io/` that no ingress-nginx release since 1.0 reads.
 //! `annotations.txt` lists the known names, including those that a later release dropped (OpenTracing, InfluxDB, the global rate
-//! limit). The finding is an info if nothing is lost: WebSockets need no annotation, or the right one stands beside the wrong one.
+//! limit). The finding is an info if nothing is lost: WebSockets need no annotation, or the correct annotation is
+//! present too.
 //!
 //! On any object or pod template, the rule also reports a near miss of an annotation that protects pods or data, such
 //! as `karpenter.sh/do-not-disrupt`, `helm.sh/resource-policy` or `backup.velero.io/backup-volumes`.
@@ -111,7 +112,7 @@ fn find_misspelt_annotations(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             RULE.finding(Place::Span(entry.key_span), title)
                 .label("has no effect")
                 .because("the controller silently ignores unknown annotations (R-K8-30)")
-                .fix(format!("write `{intended}`")),
+                .fix(format!("use `{intended}`")),
         );
     }
 }

@@ -4,8 +4,8 @@
 //! An object with an API version that no supported release serves, such as `extensions/v1beta1` or `policy/v1beta1`. The finding
 //! names the release that removed it and the replacement.
 //! It is a warning if a JSON patch for this kind replaces `/apiVersion`, or if the object was exported from a cluster, which
-//! therefore served it. The same holds if the newest release that the files ask an installer for (`kubernetesVersion: 1.15.4`)
-//! serves the version.
+//! therefore served it. It is also a warning if the newest release in an installer's configuration
+//! (`kubernetesVersion: 1.15.4`) serves the version.
 //!
 //! # Why it matters
 //! The API server rejects the object with `no matches for kind`. A running cluster has already converted it, so you notice only
@@ -75,7 +75,7 @@ fn find_removed_api_versions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             ))
             .fix(gone.replacement.map_or_else(
                 || gone.note.to_owned(),
-                |instead| format!("write `apiVersion: {instead}`{}", gone.note),
+                |instead| format!("set `apiVersion: {instead}`{}", gone.note),
             ));
         if files.workloads().has_patched_version(object) {
             files.mark_doubted(&mut found, "a patch may replace the version");

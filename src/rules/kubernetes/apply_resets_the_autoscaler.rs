@@ -9,7 +9,7 @@
 //! The finding is a warning if an apply removes one pod at most.
 //! If one Kustomize overlay sets `replicas` to a number, the rule reports that line. It skips
 //! other patches of the field.
-//! It is also a warning if a Kustomization lists only one of the two objects, and for a data store with one pod.
+//! It is also a warning if a Kustomization lists only one of the two objects, and for a datastore with one pod.
 //! It is an info for an object that was exported from a cluster, because the autoscaler itself wrote that count.
 //!
 //! # Why it matters
@@ -127,8 +127,8 @@ fn reset_finding(
             .fix("set the autoscaler's minimum instead of this count, and remove `replicas` from the base");
     }
     if replicas == 1 && is_store(workload) {
-        files.mark_doubted(&mut found, "one pod is right for a store that does not replicate");
-        found = found.fix("remove the autoscaler, unless the store's pods form a cluster");
+        files.mark_doubted(&mut found, "one pod is right for a datastore that does not replicate");
+        found = found.fix("remove the autoscaler, unless the datastore's pods form a cluster");
     }
     if node_at(workload.object.node, &["status", "observedGeneration"]).is_some() {
         lower(

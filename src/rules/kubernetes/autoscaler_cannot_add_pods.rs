@@ -46,7 +46,7 @@ fn find_frozen_autoscalers(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 format!("autoscaler `{}` can never add a pod", object_label(scaler.object)),
             )
             .label(label)
-            .because("the same pods must carry a peak, or the load of a lost zone")
+            .because("the existing pods must carry a peak, or the load of a lost zone")
             .fix(fix);
         doubt_if_patched(files, scaler.object, &scaler.bound_keys(), &mut found);
         findings.push(found);

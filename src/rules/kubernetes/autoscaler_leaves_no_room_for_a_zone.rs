@@ -13,8 +13,8 @@
 //!
 //! # Why it matters
 //! Above 100 % of its request, a pod gets only its node's spare CPU. The autoscaler does not help: it counts pods without metrics
-//! as using 0 % and concludes that there are enough. Kubernetes replaces the lost pods only after it gives up on their nodes and
-//! finds room elsewhere. Every other service needs nodes at the same moment.
+//! as using 0 % and concludes that there are enough. Kubernetes replaces the lost pods only after it evicts them from
+//! the unreachable nodes and finds room elsewhere. Every other service needs nodes at the same moment.
 //!
 //! # Example
 //! ```yaml

@@ -6,9 +6,9 @@
 //! default in the namespace and pod-level requests count as requests. Absolute targets (`averageValue`) need no
 //! request.
 //!
-//! hagen cannot see what an admission controller adds. The finding is a warning for a data store.
+//! hagen cannot see what an admission controller adds. The finding is a warning for a datastore.
 //!
-//! A field that a patch writes in every Kustomize build is not missing.
+//! A field counts as present if a patch sets it in every Kustomize build.
 //!
 //! KEDA's `cpu` and `memory` triggers count as such metrics.
 //!
@@ -87,7 +87,7 @@ fn check_metric(
             .unwrap_or(container);
         // Extra pods of a data store rarely form a cluster, so the missing request may be protecting it.
         let (level, or) = if is_store(workload) {
-            (Level::Warning, ", or remove this data store's autoscaler")
+            (Level::Warning, ", or remove this datastore's autoscaler")
         } else {
             (RULE.level, "")
         };
@@ -111,7 +111,7 @@ fn check_metric(
             )
             .because("the autoscaler ignores the metric if any container of the pod has no request (F-K8-06)")
             .fix(format!(
-                "write `resources.requests.{resource}` in every container of the pod{or}"
+                "set `resources.requests.{resource}` in every container of the pod{or}"
             )),
         );
     }

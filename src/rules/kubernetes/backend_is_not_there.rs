@@ -7,8 +7,9 @@
 //! warning.
 //!
 //! It is an error if the reference is a near miss of an object in the files, and otherwise a warning, because the
-//! target may be defined elsewhere. A Helm release or an operator's resource accounts for the names and labels that
-//! contain its own name. The rule needs the files to show that namespace, and skips `kube-system` and the like.
+//! target may be defined elsewhere. A name or label that contains the name of a Helm release or of an operator's
+//! resource is assumed to come from that release or resource. The rule checks only namespaces whose contents are in the
+//! files, and skips `kube-system` and the like.
 //!
 //! The rule also reports an Istio subset that the host's DestinationRule lacks, or that has no pods.
 //!
@@ -228,12 +229,12 @@ fn check_port(files: &View<'_>, backend: &Backend<'_>, named: &[Object<'_>]) -> 
     let fix = match target.and_then(|port| text_at(port, &["port"])) {
         Some(port) => {
             format!(
-                "write {}: {} is the `targetPort` of that port",
+                "use {}: {} is the `targetPort` of that port",
                 port.escape_debug(),
                 wanted.escape_debug()
             )
         }
-        None => format!("write a port that it has: {}", has.join(", ")),
+        None => format!("use a port that the Service has: {}", has.join(", ")),
     };
     let mut found = RULE
         .finding(

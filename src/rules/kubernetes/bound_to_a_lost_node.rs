@@ -7,7 +7,7 @@
 //! The rule skips services without an RTO. If you omit `toleration`, hagen derives a value that fits. An RTO that even
 //! a zero toleration misses is left to the assessment.
 //!
-//! In files: a Deployment tolerates an unreachable or unready node for longer than the default of 300 s, or for ever.
+//! In files: a Deployment tolerates an unreachable or unready node for longer than the default of 300 s, or forever.
 //!
 //! # Why it matters
 //! Kubernetes creates the replacement only when the toleration expires. Traffic moves to the other pods sooner, but the capacity
@@ -91,7 +91,7 @@ fn find_long_tolerations(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
                 "{detection:#} to detect the loss + {toleration:#} + {start:#} to start = {sum:#} > {rto:#} (X-K8-5)"
             ))
             .fix(if left.secs() > 0 {
-                format!("remove `toleration`, or write `{left}` or less")
+                format!("remove `toleration`, or set it to `{left}` or less")
             } else {
                 "remove `toleration`; hagen then derives `0s`, because the RTO leaves no time".to_owned()
             })
@@ -127,7 +127,7 @@ fn find_long_tolerations_in_files(files: &View<'_>, findings: &mut Vec<Diagnosti
                 "no time limit"
             })
             .because("a pod is replaced only when it no longer tolerates the taint of its lost node (X-K8-5)")
-            .fix("tolerate only named taints, and those of a lost node with `tolerationSeconds: 60` or less"),
+            .fix("tolerate only named taints, and tolerate the taints of a lost node with `tolerationSeconds: 60` or less"),
         );
     }
 }

@@ -59,7 +59,7 @@ const PREMISES: &[Premise] = &[
     Premise::Fields(&["maxUnavailable", "minAvailable", "minReplicas", "selector"]),
 ];
 
-const FIX: &str = "write `maxUnavailable: 1`, and run one pod more than must stay available";
+const FIX: &str = "set `maxUnavailable: 1`, and run one pod more than must stay available";
 
 fn find_budgets_that_block_drains(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let all = workloads(files);
@@ -88,7 +88,7 @@ fn find_budgets_that_block_drains(files: &View<'_>, findings: &mut Vec<Diagnosti
         } else if !files.is_complete() && guards_one_pod(*budget, &picked) {
             files.mark_doubted(
                 &mut found,
-                "Kubernetes documents this budget for a single pod that people move by hand",
+                "Kubernetes documents this budget for a single pod that is moved manually",
             );
         }
         findings.push(found);
@@ -184,7 +184,7 @@ fn find_overlapping_budgets(
             let mut found = RULE
                 .finding(
                     second.place(),
-                    format!("two budgets select the pods of `{}`", object_label(workload.object)),
+                    format!("two PodDisruptionBudgets select the pods of `{}`", object_label(workload.object)),
                 )
                 .label("the second one")
                 .also(first.place(), "the first one")
@@ -220,11 +220,11 @@ fn check_absolute_block(budget: Object<'_>) -> Option<Diagnostic> {
     let all = written("minAvailable").filter(|(_, share)| matches!(share, IntOrPercent::Percent(100..)));
     let (node, label) = zero
         .map(|(node, _)| (node, "no pod may be evicted"))
-        .or(all.map(|(node, _)| (node, "all must stay")))?;
+        .or(all.map(|(node, _)| (node, "all pods must stay available")))?;
     Some(
         RULE.finding(
             Place::Span(node.span),
-            format!("budget `{}` allows no eviction", object_label(budget)),
+            format!("PodDisruptionBudget `{}` allows no eviction", object_label(budget)),
         )
         .label(label)
         .because("a node that runs one of its pods can never be drained (X-K8-10)")
@@ -320,12 +320,12 @@ fn check_min_available(budget: Object<'_>, least: Vec<ManifestReplicas>) -> Opti
     let found = RULE
         .finding(
             Place::Span(node.span),
-            format!("budget `{}` allows no eviction", object_label(budget)),
+            format!("PodDisruptionBudget `{}` allows no eviction", object_label(budget)),
         )
         .label(if left == count {
-            "all of them must stay".to_owned()
+            "all of them must stay available".to_owned()
         } else {
-            format!("{left} must stay")
+            format!("{left} must stay available")
         })
         .because(format!(
             "{count} healthy − {left} required leaves no pod to evict, so the drain of their nodes never ends \

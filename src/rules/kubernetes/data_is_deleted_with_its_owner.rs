@@ -1,7 +1,7 @@
 //! Deleting one object also deletes data.
 //!
 //! # What it finds
-//! - A claim, volume, namespace or operator's data store has Argo CD's `Prune=false` without `Delete=false` or
+//! - A PVC, volume, namespace or operator's datastore has Argo CD's `Prune=false` without `Delete=false` or
 //!   `Delete=confirm`.
 //! - A StatefulSet's `persistentVolumeClaimRetentionPolicy` says `Delete`.
 //! - A StorageClass says `reclaimPolicy: Delete`, and a database has its volumes there.
@@ -18,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `Prune=false,Delete=false`, and `Retain` in the two policies.
+//! Set `Prune=false,Delete=false`, and `Retain` in the two policies.
 //!
 //! # Source
 //! Argo CD documentation, Sync Options; Kubernetes documentation, StatefulSets, "PersistentVolumeClaim retention".
@@ -76,13 +76,13 @@ fn find_cascading_deletions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             RULE.finding(
                 policy,
                 format!(
-                    "database volumes of class `{}` are deleted with their claims",
+                    "database volumes of class `{}` are deleted with their PVCs",
                     object_label(class)
                 ),
             )
             .label("deletes the disk")
             .also(database.place(), "keeps its data there")
-            .because("deleting a claim or its namespace by mistake leaves only the backups")
+            .because("deleting a PVC or its namespace by mistake leaves only the backups")
             .fix("use a class with `reclaimPolicy: Retain`, and set that policy on the existing volumes"),
         );
     }
@@ -126,10 +126,10 @@ fn check_retention(set: Object<'_>) -> Option<Diagnostic> {
     Some(
         RULE.finding(
             place,
-            format!("{event} `{}` deletes its volume claims", object_label(set)),
+            format!("{event} `{}` deletes its PVCs", object_label(set)),
         )
-        .label("the claims go with the pods")
+        .label("the PVCs are deleted with the pods")
         .because("the pods come back with empty volumes")
-        .fix("write `Retain`, unless the data can be rebuilt"),
+        .fix("set it to `Retain`, unless the data can be rebuilt"),
     )
 }

@@ -2,13 +2,13 @@
 //!
 //! # What it finds
 //! A database, broker or search engine has its data directory on an `emptyDir`, on no volume, or on a `VOLUME` of its
-//! image that hides the claim. `hagen assess --from` recognises the same servers. Redis and Valkey count only if they are
-//! told to keep an append-only file, or mount a lasting volume elsewhere. A store of an operator in the catalog gets a
-//! warning if its storage is ephemeral.
+//! image that hides the PVC. `hagen assess --from` recognises the same servers. Redis and Valkey count only if they are
+//! told to keep an append-only file, or mount a persistent volume elsewhere. A datastore of an operator in the catalog
+//! gets a warning if its storage is ephemeral.
 //!
-//! The finding is an error for PostgreSQL, MySQL, MariaDB and MongoDB. It is a warning if other pods may have a copy, if
-//! only ports and mounts suggest the engine, or if the files do not prove where the data lies. It is an info for an
-//! engine that usually runs in memory, and for a node that may only route to others with volumes.
+//! The finding is an error for PostgreSQL, MySQL, MariaDB and MongoDB. It is a warning if other pods may have a replica
+//! of the data, if only ports and mounts suggest the engine, or if the files do not prove where the data lies. It is an
+//! info for an engine that usually runs in memory, and for a node that may only route to others with volumes.
 //!
 //! # Why it matters
 //! An `emptyDir` is deleted with its pod. After a node drain, an eviction or a rollout, the database is empty. Data outside any
@@ -63,13 +63,13 @@ fn check_listed_store(store: &DataStore<'_>) -> Option<Diagnostic> {
         .volume
         .filter(|volume| volume.value == StoreVolume::Ephemeral && store.runner == StoreRunner::Listed)?;
     let title = format!(
-        "the members of `{}` have no persistent volume",
+        "the instances of `{}` have no persistent volume",
         store.name.escape_debug()
     );
     Some(
         RULE.finding_as(Level::Warning, volume.place(), title)
-            .because("a pod that is replaced starts empty, and all data is gone if all pods are")
-            .fix(format!("change `{}` so that each member gets a claim", volume.field)),
+            .because("a pod that is replaced starts empty, and all data is lost if all pods are lost")
+            .fix(format!("change `{}` so that each instance gets a PVC", volume.field)),
     )
 }
 
@@ -107,7 +107,7 @@ fn find_databases_without_volumes(files: &View<'_>, findings: &mut Vec<Diagnosti
                     "it may only route to the nodes that have volumes",
                 );
             } else if server.engine.runs_in_memory {
-                lower(&mut finding, Level::Info, "this engine usually keeps nothing");
+                lower(&mut finding, Level::Info, "this engine usually persists no data");
             }
             findings.push(finding);
         }
@@ -135,7 +135,7 @@ fn check_server(files: &View<'_>, workload: &ManifestWorkload<'_>, server: &Serv
         Some(entry) => RULE
             .finding(Place::Span(entry.key_span), title)
             .label("deleted with the pod")
-            .because("a drain, an eviction or a rollout deletes the pod and its emptyDir"),
+            .because("a node drain, an eviction or a rollout deletes the pod and its emptyDir"),
         None => RULE
             .finding(Place::Span(main.container.get("image")?.span), title)
             .label("no volume for its data")
@@ -145,8 +145,8 @@ fn check_server(files: &View<'_>, workload: &ManifestWorkload<'_>, server: &Serv
         .mount_path
         .map_or_else(|| "the data directory".to_owned(), |path| format!("`{path}`"));
     let mut finding = finding.fix(match pod.kind {
-        _ if pod.lasting_volumes().count() > 0 => format!("mount a claim at exactly {directory}"),
-        "StatefulSet" => format!("add `volumeClaimTemplates`, and mount the claim at {directory}"),
+        _ if pod.lasting_volumes().count() > 0 => format!("mount a PVC at exactly {directory}"),
+        "StatefulSet" => format!("add `volumeClaimTemplates`, and mount the PVC at {directory}"),
         _ => "make it a StatefulSet with `volumeClaimTemplates`".to_owned(),
     });
     let is_single = workload.max_replicas().is_some_and(|most| most.count == 1);
@@ -155,7 +155,7 @@ fn check_server(files: &View<'_>, workload: &ManifestWorkload<'_>, server: &Serv
     } else if let Some(doubt) = data.doubt {
         files.mark_doubted(&mut finding, doubt);
     } else if !(engine.is_database && engine.locks_data && (is_single || engine.is_plain_image(main.image()))) {
-        lower(&mut finding, Level::Warning, "the data may have a copy elsewhere");
+        lower(&mut finding, Level::Warning, "the data may also exist elsewhere");
     }
     Some(finding)
 }

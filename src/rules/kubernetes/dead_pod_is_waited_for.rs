@@ -87,7 +87,7 @@ fn check_timeout(
             "a request to a lost node waits for the connect timeout on each of {tries} tries: up to {} s (R-K8-32)",
             seconds.saturating_mul(tries)
         ))
-        .fix("write 2 to 5, or remove it to get the default of 5");
+        .fix("set a value from 2 to 5, or remove it to get the default of 5");
     if !files.is_complete() && seconds <= 2 * DEFAULT_TIMEOUT {
         lower(&mut found, Level::Info, "the timeout is close to the default");
     }

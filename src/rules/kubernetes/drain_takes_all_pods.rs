@@ -9,13 +9,13 @@
 //! `maxUnavailable` that, rounded up, reaches the minimum number of selected pods. Labels that only a running cluster
 //! sets, such as a database role, are assumed to match.
 //!
-//! The finding is an info if the workload is not a data store and has neither probes nor resources: add those first
+//! The finding is an info if the workload is not a datastore and has neither probes nor resources: add those first
 //! (K8103, K8104). The output of `kubectl get all` is skipped, because it never lists budgets.
 //!
 //! A missing budget is reported for StatefulSets and for workloads behind a Service or route. A budget for etcd,
 //! ZooKeeper, Consul or Sentinel must keep a majority.
 //!
-//! A workload whose number of pods a Kustomize patch sets is judged with `--build`.
+//! A workload whose number of pods a Kustomize patch sets is checked with `--build`.
 //!
 //! # Why it matters
 //! Cluster upgrades drain one node after another, and node autoscalers drain nodes to scale down. The budget makes them wait for
@@ -102,7 +102,7 @@ fn find_unprotected_pods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
                 "the budget allows healthy − (pods − maxUnavailable) = {least} − max(0, {least} − {disruption}) = \
                  {least} evictions at once (X-K8-10)"
             ))
-            .fix("write `disruption: 1`")
+            .fix("set `disruption: 1`")
             .edit(at.key("disruption"), 1),
         );
     }
@@ -165,7 +165,7 @@ fn find_unprotected_pods_in_files(files: &View<'_>, findings: &mut Vec<Diagnosti
             .label("no PodDisruptionBudget selects its pods")
             .also(least.place, least.label)
             .because("without a budget, Kubernetes allows every eviction, even when the other pods are down (F-K8-08)")
-            .fix("write a PodDisruptionBudget with `maxUnavailable: 1` that selects the labels of its template");
+            .fix("add a PodDisruptionBudget with `maxUnavailable: 1` that selects the labels of its template");
         if workload
             .required_anti_affinity()
             .any(|term| workload.is_selected_by_term(term))
@@ -211,25 +211,25 @@ fn check_permissive_budget(
         return Some(
             RULE.finding(
                 Place::Span(node.span),
-                format!("budget `{}` lets node drains break the quorum", object_label(budget)),
+                format!("PodDisruptionBudget `{}` lets node drains break the quorum", object_label(budget)),
             )
             .label(format!("{gone} of {count} may be evicted at once"))
-            .because("the remaining members are no majority (X-K8-10)")
-            .fix("write `maxUnavailable: 1`"),
+            .because("the remaining pods are not a majority (X-K8-10)")
+            .fix("set `maxUnavailable: 1`"),
         );
     }
     let mut found = RULE
         .finding(
             Place::Span(node.span),
             format!(
-                "budget `{}` lets a node drain evict all pods at once",
+                "PodDisruptionBudget `{}` lets a node drain evict all pods at once",
                 object_label(budget)
             ),
         )
         .label(if may_go.is_some() {
             format!("{gone} may be evicted at once")
         } else {
-            "no pod has to stay".to_owned()
+            "no pod has to stay available".to_owned()
         });
     for least in picked {
         found = found.also(least.place, least.label);
@@ -244,7 +244,7 @@ fn check_permissive_budget(
             .because(format!(
                 "the budget allows healthy − desired = {sum} = {count} evictions at once (X-K8-10)"
             ))
-            .fix("write `maxUnavailable: 1`"),
+            .fix("set `maxUnavailable: 1`"),
     )
 }
 

@@ -1,4 +1,4 @@
-//! A node autoscaler may evict a Job that has no second try.
+//! A node autoscaler may evict a Job that is never retried.
 //!
 //! # What it finds
 //! A Job has `backoffLimit: 0`, and the files have a Karpenter NodePool that consolidates busy nodes, or the Cluster
@@ -72,8 +72,8 @@ fn find_evictable_jobs(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 Place::Span(limit.span),
                 format!("an eviction fails the Job `{}` halfway", object_label(job)),
             )
-            .label("no second try")
-            .also(autoscaler.place(), "evicts running pods to save nodes")
+            .label("no retries")
+            .also(autoscaler.place(), "evicts running pods to consolidate nodes")
             .because("an evicted pod counts as a failure of the Job")
             .fix(format!("annotate the pod template with `{key}: \"{value}\"`"));
         doubt_if_patched(

@@ -59,7 +59,7 @@ fn find_contradictions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     rejection(
                         node,
                         format!("the `{key}` of `{name}` needs several successes"),
-                        "write `successThreshold: 1`",
+                        "set `successThreshold: 1`",
                     )
                 };
                 report(pods.object, &[key], threshold.map(finding));
@@ -85,7 +85,7 @@ fn find_contradictions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         };
         let found = zero("maxUnavailable")
             .and(zero("maxSurge"))
-            .map(|node| rejection(node, title(), "write `maxSurge: 1`"));
+            .map(|node| rejection(node, title(), "set `maxSurge: 1`"));
         report(workload.object, &["strategy"], found);
     }
     for budget in objects_of_kind(files, "PodDisruptionBudget") {
@@ -93,7 +93,7 @@ fn find_contradictions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let [most, least] = keys.map(|key| node_at(budget.node, &["spec", key]).filter(|node| !node.is_null()));
         let title = || {
             format!(
-                "budget `{}` has both `minAvailable` and `maxUnavailable`",
+                "PodDisruptionBudget `{}` has both `minAvailable` and `maxUnavailable`",
                 object_label(budget)
             )
         };
@@ -124,7 +124,7 @@ fn check_limit(name: &str, container: &Node, resource: &str) -> Option<Diagnosti
                 format!("the memory limit of `{name}` is in thousandths of a byte"),
             )
             .because("`m` means milli, and no container starts with so little memory")
-            .fix(format!("write `{number}Mi`")),
+            .fix(format!("use `{number}Mi`")),
         );
     }
     let request = node_at(container, &["resources", "requests", resource])?;

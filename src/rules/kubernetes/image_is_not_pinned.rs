@@ -3,7 +3,7 @@
 //! # What it finds
 //! A container or init container of a workload or CronJob uses an image with the tag `latest`, or with neither tag nor
 //! digest. The first use of an image is a warning, and further uses are infos. In a blueprint, validation
-//! rejects such an image for a data store and for a release's Job (BP646).
+//! rejects such an image for a datastore and for a release's Job (BP646).
 //!
 //! The rule skips standalone Pods and Jobs, which run only once, and names with placeholders (`${TAG}`, `{{
 //! .Values.image }}`). It skips images that a Kustomization in the files lists under `images` or that Skaffold builds.
@@ -346,7 +346,7 @@ fn check_image(object: Object<'_>, image: &Node, replaced: &[&str], files: &View
         .because(format!(
             "{why}; a rollback or rebuild does not restore the previous image (R-K8-02)"
         ))
-        .fix("write a release tag and its digest"),
+        .fix("use a release tag and its digest"),
     )
 }
 

@@ -64,7 +64,7 @@ fn find_ingresses_without_class(files: &View<'_>, findings: &mut Vec<Diagnostic>
             )
             .label("uses the cluster's default class")
             .because("another cluster may have a different default class, or none (R-K8-29)")
-            .fix("write `spec.ingressClassName`"),
+            .fix("set `spec.ingressClassName`"),
         );
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! # What it finds
 //! `shutdown.grace` is set and is shorter than `drain` plus the longest request. The longest request is the largest of
-//! the route's timeout, the timeouts in the service's `needs`, and its callers' timeouts. If none of these is set, the
+//! the route's timeout, the timeouts in the service's `needs`, and its clients' timeouts. If none of these is set, the
 //! rule reports nothing.
 //!
 //! In files: `terminationGracePeriodSeconds` (default 30 s) is shorter than the `preStop` sleep plus the longest
@@ -12,7 +12,8 @@
 //!
 //! The rule ignores nginx's default of one minute. It also ignores timeouts above ten minutes: those are for streams,
 //! which clients reopen. The finding is a warning, because few requests use the full timeout. In hand-written files it
-//! is an info for a workload with one pod. The timeout of an Ingress is only a ceiling, so it leaves a doubt.
+//! is an info for a workload with one pod. The timeout of an Ingress is only a ceiling, so the finding notes that
+//! requests may be shorter.
 //!
 //! Without a timeout, the rule reports a sleep that fills the grace period, and a grace period of one second or less.
 //!
@@ -102,10 +103,10 @@ fn find_short_grace_periods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
             )
             .also(place, format!("{whose} {longest:#}"))
             .because(format!(
-                "drain {drain:#} + longest request {longest:#} = {needed:#} > {grace:#} (X-K8-9)"
+                "preStop delay {drain:#} + longest request {longest:#} = {needed:#} > {grace:#} (X-K8-9)"
             ))
             .fix(format!(
-                "remove `grace`, or write `{}` or more",
+                "remove `grace`, or set it to `{}` or more",
                 Duration::from_secs(needed.secs() + 5)
             )),
         );
@@ -126,14 +127,14 @@ fn longest_request_source(blueprint: &Blueprint, service: &Service) -> Option<(P
     }
     if let Some(need) = service.needs.iter().find(|need| need.spec.timeout == Some(longest)) {
         let place = at.key("needs").key(&need.reference).key("timeout");
-        return Some((Place::Value(place), "it waits"));
+        return Some((Place::Value(place), "a call to a dependency may take"));
     }
     let reference = ItemRef::Service(&service.name).to_string();
     blueprint.callers.get(&reference)?.iter().find_map(|caller| {
         let caller = blueprint.services.get(*caller)?;
         let need = caller.spec.needs.get(reference.as_str())?;
         let place = path!["services", caller.name, "needs", reference, "timeout"];
-        (need.timeout == Some(longest)).then_some((Place::Value(place), "a caller waits"))
+        (need.timeout == Some(longest)).then_some((Place::Value(place), "a client waits"))
     })
 }
 
@@ -172,7 +173,7 @@ fn find_short_grace_periods_in_files(files: &View<'_>, findings: &mut Vec<Diagno
                     Place::Span(node.span),
                     format!("`{}` gets no time to shut down", object_label(workload.object)),
                 )
-                .because("each rollout and drain cuts off running requests and writes (X-K8-9)")
+                .because("each rollout and node drain cuts off running requests and writes (X-K8-9)")
                 .fix("remove it to get the default of 30 s")
             }));
             findings.extend(slept.filter(|(seconds, _)| *seconds >= grace).map(|(seconds, hook)| {
@@ -186,7 +187,7 @@ fn find_short_grace_periods_in_files(files: &View<'_>, findings: &mut Vec<Diagno
                         "the grace period of {grace} s includes the hook, so no time is left to shut down (X-K8-9)"
                     ))
                     .fix(format!(
-                        "write `terminationGracePeriodSeconds: {}` or more",
+                        "set `terminationGracePeriodSeconds: {}` or more",
                         seconds + 30
                     ))
             }));
@@ -227,14 +228,14 @@ fn find_short_grace_periods_in_files(files: &View<'_>, findings: &mut Vec<Diagno
             .because(format!(
                 "preStop {drain} s + longest request {longest} s = {needed} s > {grace} s (X-K8-9)"
             ))
-            .fix(format!("write `terminationGracePeriodSeconds: {}` or more", needed + 5));
+            .fix(format!("set `terminationGracePeriodSeconds: {}` or more", needed + 5));
         if services.iter().any(|name| Some(name) != services.first()) {
             files.mark_doubted(&mut found, "the Ingress has one timeout for several Services");
         } else if !files.is_complete() && workload.max_replicas().is_some_and(|most| most.count == 1) {
             lower(
                 &mut found,
                 Level::Info,
-                "a workload with one pod loses requests in each drain anyway",
+                "a workload with one pod loses requests in each node drain anyway",
             );
         } else if route.object.kind() == "Ingress" && !files.is_complete() {
             files.mark_doubted(

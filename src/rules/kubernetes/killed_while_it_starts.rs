@@ -92,7 +92,7 @@ fn find_short_startup_limits(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
                 "{delay} s + {failures} × {period} s = {startup_limit} s, and startup takes up to {start:#} (X-K8-1)"
             ))
             .fix(format!(
-                "write `startup: {{period: {period}s, failures: {needed}}}` or more"
+                "set `startup: {{period: {period}s, failures: {needed}}}` or more"
             ));
         if written.is_some() {
             finding = finding
@@ -163,7 +163,7 @@ fn find_short_startup_limits_in_files(files: &View<'_>, findings: &mut Vec<Diagn
                     "{delay} s + {failures} × {period} s = {startup_limit} s; {why} (X-K8-1)"
                 ))
                 .fix(format!(
-                    "write a `startupProbe` with `periodSeconds: {}` and `failureThreshold: {}`: it costs nothing if \
+                    "use a `startupProbe` with `periodSeconds: {}` and `failureThreshold: {}`: it costs nothing if \
                      startup is fast",
                     STARTUP.period, STARTUP.failures
                 ));

@@ -66,7 +66,7 @@ fn check_kind(object: Object<'_>) -> Option<Diagnostic> {
         return Some(finding(
             place("apiVersion")?,
             "wrong case".to_owned(),
-            format!("write `apiVersion: {version}`"),
+            format!("set `apiVersion: {version}`"),
         ));
     };
     if kinds.contains(&kind) {
@@ -80,14 +80,14 @@ fn check_kind(object: Object<'_>) -> Option<Diagnostic> {
         return Some(finding(
             place("apiVersion")?,
             label,
-            format!("write `apiVersion: {home}`"),
+            format!("set `apiVersion: {home}`"),
         ));
     }
     near.map(|near| (near, place("kind"))).and_then(|(near, place)| {
         Some(finding(
             place?,
             format!("`{written}` has {near}"),
-            format!("write `kind: {near}`"),
+            format!("set `kind: {near}`"),
         ))
     })
 }

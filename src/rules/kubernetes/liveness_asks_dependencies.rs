@@ -3,11 +3,12 @@
 //! # What it finds
 //! `probes.liveness.asks` names a dependency, or a service with `needs` uses the same path for liveness and readiness.
 //! Readiness may check dependencies, but liveness must not. A service without `needs` may use one path for both. So may
-//! one whose liveness says `asks: []`, unless its readiness asks something.
+//! a service whose liveness probe has `asks: []`, unless its readiness probe checks a dependency.
 //!
-//! In files, it is a warning if the probe connects to another host. It is one too if a variable gives the container a
-//! store and the path usually checks it: Spring Boot's full `/actuator/health`, a readiness path (`/ready`, `/readyz`)
-//! or a path for a store (`/health/db`). The name of a path alone is no evidence.
+//! In files, it is a warning if the probe connects to another host. It is also a warning if an environment variable
+//! points the container to a datastore and the probe's path usually checks that datastore: Spring Boot's full
+//! `/actuator/health`, a readiness path (`/ready`, `/readyz`) or a path for a datastore (`/health/db`). The name of a
+//! path alone is no evidence.
 //!
 //! # Why it matters
 //! An outage of the dependency restarts every pod. A restart fixes a hung process, but not a database. All pods return at once,
@@ -110,7 +111,7 @@ fn check_shared_path(blueprint: &Blueprint, service: &Service) -> Option<Diagnos
             "if `{live}` checks a dependency for readiness, an outage of that dependency also restarts every pod \
              (X-K8-11)"
         ))
-        .fix("give liveness its own path, or write `asks: []` in both probes if this one checks only the process"),
+        .fix("give liveness its own path, or set `asks: []` in both probes if this path checks only the process"),
     )
 }
 

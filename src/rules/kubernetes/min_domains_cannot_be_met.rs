@@ -1,4 +1,4 @@
-//! A spread constraint's `minDomains` is too high or not allowed.
+//! A topology spread constraint's `minDomains` is too high or not allowed.
 //!
 //! # What it finds
 //! `minDomains` is set on a constraint that is not `DoNotSchedule`. The API server rejects this.
@@ -71,7 +71,7 @@ fn check_soft_constraint(workload: &ManifestWorkload<'_>, constraint: &Node) -> 
     Some(
         found
             .because("a soft constraint cannot have `minDomains`, so the API server rejects the whole object (F-K8-09)")
-            .fix("remove `minDomains`, or write `whenUnsatisfiable: DoNotSchedule`"),
+            .fix("remove `minDomains`, or set `whenUnsatisfiable: DoNotSchedule`"),
     )
 }
 
@@ -106,6 +106,6 @@ fn check_zone_count(workload: &ManifestWorkload<'_>, constraint: &Node) -> Optio
             "with {left} of {ZONES} zones, the smallest pod count is treated as 0, so only {left} × {skew} pods start \
              (F-K8-09)"
         ))
-        .fix(format!("write `minDomains: {left}`, or remove it")),
+        .fix(format!("set `minDomains: {left}`, or remove it")),
     )
 }

@@ -1,4 +1,4 @@
-//! A ServiceMonitor or PodMonitor gives Prometheus no target.
+//! A ServiceMonitor or PodMonitor gives Prometheus no scrape target.
 //!
 //! # What it finds
 //! No Prometheus in the files selects the monitor. Or no Service or pod that it selects has a port of the name that it
@@ -41,7 +41,7 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(find_idle_monitors),
 };
 
-const REASON: &str = "without a target there are no metrics, so no alert about it can fire";
+const REASON: &str = "without a scrape target there are no metrics, so no alert about the workload can fire";
 
 /// A Service, or the pods of a workload.
 struct MonitorTarget<'a> {
@@ -107,7 +107,7 @@ fn find_idle_monitors(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     .finding(Place::Span(written.span), format!("{subject} selects nothing"))
                     .also(namesake.place(), "has other labels, or is in another namespace")
                     .fix("make `selector` match its labels, and `namespaceSelector` its namespace");
-                report(found, Some("a chart or an operator may create a target"));
+                report(found, Some("a chart or an operator may create a scrape target"));
             }
         }
     }

@@ -4,7 +4,7 @@
 //! A Deployment or StatefulSet in which no container has requests or limits. A LimitRange default in the namespace and
 //! pod-level requests count as requests. K8011 covers workloads that an autoscaler scales on resource usage.
 //!
-//! A field that a patch writes in every Kustomize build is not missing.
+//! A field counts as present if a patch sets it in every Kustomize build.
 //!
 //! The finding is an info for a single pod without probes, unless it is a database.
 //!
@@ -95,7 +95,7 @@ fn find_missing_requests(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             found
                 .because("the scheduler reserves nothing for a pod without requests, and a full node evicts it first")
                 .fix(
-                    "write `resources.requests` to match the real usage, and set the memory limit to the memory \
+                    "set `resources.requests` to match the real usage, and set the memory limit to the memory \
                      request",
                 ),
         );

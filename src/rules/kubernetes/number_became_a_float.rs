@@ -1,9 +1,9 @@
 //! A template turned an integer into a float.
 //!
 //! # What it finds
-//! A ConfigMap, container argument or environment variable holds an integer in the form `2.147483648e+09`. Helm writes numbers
-//! with seven or more digits this way. The rule checks only lines that consist of a name and this value. It skips YAML and JSON,
-//! whose parsers may accept the form.
+//! A ConfigMap, container argument or environment variable contains an integer in the form `2.147483648e+09`. Helm
+//! writes numbers with seven or more digits this way. The rule checks only lines that consist of a name and this value.
+//! It skips YAML and JSON, whose parsers may accept the form.
 //!
 //! # Why it matters
 //! Most programs reject an exponent in an integer. They fail to start, sometimes only at their next restart, long after the
@@ -111,7 +111,7 @@ fn check_text(files: &FileSet, object: Object<'_>, node: &Node, text: &str) -> O
         .label(format!("should be {number}"))
         .because("most programs reject an exponent in an integer and fail to start")
         .fix(format!(
-            "quote the number in the values, or write `{{{{ int64 … }}}}` in the template: it must come out as \
+            "quote the number in the values, or use `{{{{ int64 … }}}}` in the template: it must come out as \
              {number}"
         )),
     )

@@ -253,7 +253,7 @@ fn value_doubt(violation: &ObjectViolation<'_>) -> Option<&'static str> {
         }
         Breach::Type { .. } | Breach::Pattern(_) if is_word && is_capitals => Some("the value may be a placeholder"),
         Breach::Type { .. } if is_word && matches!(node.input_value(), Some(InputValue::Bool(_))) => {
-            Some("kubectl reads this word as true or false, but other clients may read a text")
+            Some("kubectl reads this word as true or false, but other clients may read it as a string")
         }
         _ => None,
     }
@@ -279,7 +279,7 @@ fn describe_violation(object: Object<'_>, violation: &ObjectViolation<'_>) -> Di
         Breach::Unknown(hint) => {
             reason = "kubectl rejects the object, and with other clients the field has no effect";
             let fix = match hint {
-                Some(FieldHint::Spelling(near)) => format!("write `{near}`"),
+                Some(FieldHint::Spelling(near)) => format!("use `{near}`"),
                 Some(FieldHint::Place(place)) => format!("check the indentation: the field belongs at `{place}`"),
                 None => format!("remove it, or {explain}"),
             };
@@ -292,22 +292,22 @@ fn describe_violation(object: Object<'_>, violation: &ObjectViolation<'_>) -> Di
         Breach::Type { found, expected, .. } => {
             let fix = match node.input_value() {
                 Some(InputValue::Map | InputValue::List(_)) => "check the indentation and each `-`",
-                _ => "quotes make a value a text",
+                _ => "a value in quotes is a string",
             };
             (
                 format!("`{key}` of {subject} is {found}, but must be {expected}"),
-                format!("write {expected}; {fix}"),
+                format!("use {expected}; {fix}"),
             )
         }
         Breach::Choice(choices) => {
             let all = || choices.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
-            let near = nearest_choice(node, choices).map(|near| format!("write `{near}`"));
-            (invalid, near.unwrap_or_else(|| format!("write one of {}", all())))
+            let near = nearest_choice(node, choices).map(|near| format!("use `{near}`"));
+            (invalid, near.unwrap_or_else(|| format!("use one of {}", all())))
         }
         Breach::Pattern(pattern) if pattern.contains("[KMGTPE]i") => {
-            (invalid, "write a quantity such as `500m`, `2` or `512Mi`".to_owned())
+            (invalid, "use a quantity such as `500m`, `2` or `512Mi`".to_owned())
         }
-        Breach::Pattern(pattern) => (invalid, format!("write a value that matches `{pattern}`")),
+        Breach::Pattern(pattern) => (invalid, format!("use a value that matches `{pattern}`")),
         Breach::Constraint(message) => (format!("{invalid}: {message}"), explain),
     };
     let place = match violation.key {

@@ -68,7 +68,7 @@ fn find_spreads_that_count_old_pods(files: &View<'_>, findings: &mut Vec<Diagnos
                 "the scheduler places new pods in zones with few old pods, so most new pods may end up in one zone",
             )
             .fix(format!(
-                "write `matchLabelKeys: [{}]` in this constraint",
+                "set `matchLabelKeys: [{}]` in this constraint",
                 workload.revision_label()
             )),
         );

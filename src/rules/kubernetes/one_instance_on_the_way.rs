@@ -1,12 +1,12 @@
 //! A request depends on a single instance, or on a single zone.
 //!
 //! # What it finds
-//! The rule checks everything on the request path: public services, the services that they call, and their data stores.
-//! It includes data stores that no service needs, because their clients are elsewhere. It skips managed services,
+//! The rule checks everything on the request path: public services, the services that they call, and their datastores.
+//! It includes datastores that no service needs, because their clients are elsewhere. It skips managed services,
 //! `external` and services that no request reaches. In the primary region it reports:
 //!
-//! - a service with one pod, or with no zone spread;
-//! - a PostgreSQL cluster, pool or router with one instance, or with all hosts in one zone;
+//! - a service with one pod, or with no topology spread constraint over zones;
+//! - a PostgreSQL cluster, connection pooler or router with one instance, or with all hosts in one zone;
 //! - a Redis without replicas, unless it is only a cache or a message channel;
 //! - the region itself, if it has one zone.
 //!
@@ -22,10 +22,10 @@
 //!
 //! The Services that such a workload names in its environment are on the path too.
 //!
-//! An autoscaler with a minimum of zero is reported as well, and so is a missing zone spread if another workload of the
-//! namespace has one. A `ReadWriteMany` volume is no excuse for a single pod.
+//! An autoscaler with a minimum of zero is reported as well, and so is a missing topology spread constraint over zones
+//! if another workload of the namespace has one. A single pod with a `ReadWriteMany` volume is not exempt.
 //!
-//! A workload whose number of pods a Kustomize patch sets is judged with `--build`.
+//! A workload whose number of pods a Kustomize patch sets is checked with `--build`.
 //!
 //! # Why it matters
 //! A single instance is down whenever its node, zone or process is down. Every rollout and node drain causes an outage.
@@ -93,7 +93,7 @@ pub(super) fn find_single_points_of_failure(plan: &Plan<'_>, findings: &mut Vec<
                 format!("everything in {} is in one zone", region.name),
             )
             .label(format!("only `{zone}`"))
-            .because("losing that zone takes down the region, regardless of the number of pods and members (R-K8-24)")
+            .because("losing that zone takes down the region, regardless of the number of pods and datastore instances (R-K8-24)")
             .fix(if blueprint.has_zone_labels(region) {
                 "list the zones of the region's nodes; use three if a quorum must survive"
             } else {
@@ -177,8 +177,8 @@ fn check_service(service: &Service, region: &Region, findings: &mut Vec<Diagnost
         let finding = single_point_finding(
             place.clone(),
             format!("requests depend on the only pod of `{}`", service.name),
-            "the service is down while the pod is replaced after a node loss, a drain or a crash",
-            "write `min: 3`, or at least 2",
+            "the service is down while the pod is replaced after a node loss, a node drain or a crash",
+            "set `min: 3`, or at least 2",
         );
         let fits = service.spec.replicas.max.is_none_or(|max| max >= 3);
         findings.push(if fits { finding.edit(place, 3) } else { finding });
@@ -188,7 +188,7 @@ fn check_service(service: &Service, region: &Region, findings: &mut Vec<Diagnost
                 at.key("spread").key("zone"),
                 format!("the pods of `{}` may all be in one zone", service.name),
                 "nothing spreads them, and the scheduler prefers nodes that already have the image",
-                "write `zone: hard`, or remove the field",
+                "set `zone: hard`, or remove the field",
             )
             .edit(at.key("spread").key("zone"), "hard"),
         );
@@ -202,7 +202,7 @@ fn check_postgres(cluster: &Postgres, plan: &RegionPlan<'_>, findings: &mut Vec<
     if !spec.is_self_hosted() {
         return;
     }
-    let three = "run three members in three zones";
+    let three = "run three instances in three zones";
     let parts = |kind| plan.components_of(&at).filter(move |part| part.id.kind == kind);
     let instances = |kind| parts(kind).map(Component::instances).sum::<usize>();
     let members = instances(Part::Member);
@@ -214,7 +214,7 @@ fn check_postgres(cluster: &Postgres, plan: &RegionPlan<'_>, findings: &mut Vec<
         };
         findings.push(single_point_finding(
             place,
-            format!("PostgreSQL `{name}` has one member"),
+            format!("PostgreSQL `{name}` has one instance"),
             "no standby can take over",
             three,
         ));
@@ -222,11 +222,11 @@ fn check_postgres(cluster: &Postgres, plan: &RegionPlan<'_>, findings: &mut Vec<
     if cluster.on_kubernetes() {
         if instances(Part::Pool) == 1 {
             let place = at.key("pool").key("replicas");
-            let why = "if the pool's node fails, clients cannot reach the healthy primary";
+            let why = "if the pooler's node fails, clients cannot reach the healthy primary";
             findings.push(
                 single_point_finding(
                     place.clone(),
-                    format!("PostgreSQL `{name}` has one pool"),
+                    format!("PostgreSQL `{name}` has one connection pooler"),
                     why,
                     "run three, one per zone",
                 )
@@ -240,7 +240,7 @@ fn check_postgres(cluster: &Postgres, plan: &RegionPlan<'_>, findings: &mut Vec<
         let why = "losing that zone takes down the cluster";
         findings.push(single_point_finding(
             at.key("hosts"),
-            format!("all members of PostgreSQL `{name}` are in one zone"),
+            format!("all instances of PostgreSQL `{name}` are in one zone"),
             why,
             three,
         ));
@@ -250,7 +250,7 @@ fn check_postgres(cluster: &Postgres, plan: &RegionPlan<'_>, findings: &mut Vec<
             at.key("router").key("hosts"),
             format!("one host routes all clients to PostgreSQL `{name}`"),
             "if that host fails, clients cannot reach the healthy primary",
-            "list two hosts in two zones, or remove `hosts` to run a router on every member's host; \
+            "list two hosts in two zones, or remove `hosts` to run a router on every PostgreSQL host; \
              `virtualAddress` then gives them one address",
         ));
     }
@@ -269,7 +269,7 @@ fn check_redis(redis: &Redis, region: &Region, findings: &mut Vec<Diagnostic>) {
                 place.clone(),
                 format!("the shards of Redis `{}` have no replicas", redis.name),
                 "if a node fails, its keys are unavailable until the same node returns",
-                "write `replicasPerShard: 1`",
+                "set `replicasPerShard: 1`",
             )
             .edit(place, 1),
         );
@@ -301,7 +301,7 @@ fn find_single_points_of_failure_in_files(files: &View<'_>, findings: &mut Vec<D
         findings.push(
             found
                 .because(
-                    "the service is down while the pod is replaced after a node loss, a drain or a crash (R-K8-24)",
+                    "the service is down while the pod is replaced after a node loss, a node drain or a crash (R-K8-24)",
                 )
                 .fix("run at least two pods, in two zones"),
         );

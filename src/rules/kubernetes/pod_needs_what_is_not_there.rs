@@ -3,7 +3,7 @@
 //! # What it finds
 //! A pod requires a key that its ConfigMap or Secret in the files does not have. For a Secret that is a warning,
 //! because keys are often added outside the repository.
-//! It is also a warning if a ConfigMap, Secret, claim, ServiceAccount, PriorityClass, StorageClass or a StatefulSet's
+//! It is also a warning if a ConfigMap, Secret, PVC, ServiceAccount, PriorityClass, StorageClass or a StatefulSet's
 //! Service is not in the files, but one with nearly that name is. Other missing objects are not reported, because they
 //! are often created by hand.
 //!

@@ -1,12 +1,13 @@
 //! Some pods cannot start, because of their volumes or their nodes.
 //!
 //! # What it finds
-//! - Several pods mount a claim that `claims` limits to one pod, one node or one zone, and nothing keeps them there.
+//! - Several pods mount a PVC that `claims` limits to one pod, one node or one zone, and nothing keeps them there.
 //! - A host port or a required anti-affinity allows one pod on each node or in each zone, and there are too few.
 //! - A pod with its sidecars requests more than one node has, or the pods of a node pool more than the pool has.
 //!
-//! The finding is a warning if only the autoscaler's maximum is too much, if several workloads share the claim, or if
-//! the workload is adopted. The rule needs `claims`, `eligibleNodes` or `regions.*.nodes`, and guesses none of them.
+//! The finding is a warning if only the autoscaler's maximum is too much, if several workloads share the PVC, or if
+//! the workload is adopted. The rule needs `claims`, `eligibleNodes` or `regions.*.nodes`, and assumes no defaults for
+//! them.
 //!
 //! # Why it matters
 //! Such pods stay Pending or wait for their volume, even without a failure. The service has fewer pods than it
@@ -177,7 +178,7 @@ impl<'a> StartingPods<'a> {
         Some(StartLimit {
             pods: 1,
             at: path!["claims", volume.name],
-            why: format!("only {place} can mount the claim `{}`", volume.name),
+            why: format!("only {place} can mount the PVC `{}`", volume.name),
             fix: "run one pod, or use a `ReadWriteMany` volume that spans the zones",
         })
     }
@@ -236,7 +237,7 @@ impl<'a> StartingPods<'a> {
             if limit.pods < self.least { "min" } else { "max" }
         ];
         RULE.finding_as(level, Place::Value(count), title)
-            .label(format!("a sure place for {} of {}", limit.pods, self.most))
+            .label(format!("only {} of {} pods can be relied on to start", limit.pods, self.most))
             .also(Place::Key(limit.at), "the limit")
             .because(limit.why)
             .fix(limit.fix)
@@ -266,7 +267,7 @@ fn check_pool(pool: &[&StartingPods<'_>]) -> Option<Diagnostic> {
         .label(format!("{} services select it", pool.len()))
         .also(Place::Key(path!["regions", region.name, "nodes"]), "the size of a node")
         .because(format!(
-            "their minimum pods request {needed} nodes, and the pool has {count}"
+            "at their minimum replica counts they need {needed} nodes, and the pool has {count}"
         ))
         .fix("add nodes and count them in `eligibleNodes`, or lower the requests")
     })
@@ -294,14 +295,14 @@ fn find_shared_claims(all: &[StartingPods<'_>], findings: &mut Vec<Diagnostic>) 
                 continue;
             }
             let title = format!(
-                "`{}` may wait for a volume that `{}` holds",
+                "`{}` may wait for a volume that `{}` has mounted",
                 pods.service.name, holder.service.name
             );
             findings.push(
                 RULE.finding_as(Level::Warning, Place::Key(path!["services", pods.service.name]), title)
                     .also(Place::Key(volume.field_path("accessMode")), "the limit")
                     .because(format!(
-                        "both mount the claim `{}`, and nothing puts them on one node",
+                        "both mount the PVC `{}`, and nothing puts them on one node",
                         volume.name
                     ))
                     .fix(

@@ -5,9 +5,9 @@
 //! minimum pods of all services exceed the capacity that remains after the loss of one zone. The rule skips regions
 //! without `nodes`.
 //!
-//! It counts services with their sidecars, PostgreSQL members and pools, and Redis nodes on Kubernetes. It does not count routers, etcd,
-//! exporters, mesh proxies or system pods, so the real demand is higher. Data store members are bound to their zone and
-//! do not move when it fails.
+//! It counts services with their sidecars, PostgreSQL instances and connection poolers, and Redis nodes on Kubernetes.
+//! It does not count routers, etcd, exporters, mesh proxies or system pods, so the real demand is higher. Datastore
+//! instances are bound to their zone and do not move when it fails.
 //!
 //! In files: the workloads of a namespace exceed its ResourceQuota. It is a warning if they do so only at their
 //! autoscalers' maximum.
@@ -102,7 +102,7 @@ fn find_insufficient_node_capacity(blueprint: &Blueprint, findings: &mut Vec<Dia
                         region.name
                     ))
                     .because(format!(
-                        "services at their maximum request {} {unit} and data stores request {}: {} of {} \
+                        "services at their maximum request {} {unit} and datastores request {}: {} of {} \
                          (R-K8-14)",
                         shown(most),
                         shown(stores),
@@ -130,7 +130,7 @@ fn find_insufficient_node_capacity(blueprint: &Blueprint, findings: &mut Vec<Dia
                         format!("{} of {zones} are left", zones - 1),
                     )
                     .because(format!(
-                        "services at their minimum request {} {unit} and the remaining data stores request {}; \
+                        "services at their minimum request {} {unit} and the remaining datastores request {}; \
                          {}/{zones} of {} is {} (R-K8-14)",
                         shown(least),
                         shown(bound),
@@ -138,7 +138,7 @@ fn find_insufficient_node_capacity(blueprint: &Blueprint, findings: &mut Vec<Dia
                         shown(all),
                         shown(left)
                     ))
-                    .fix("add nodes until the remaining zones can hold all these pods"),
+                    .fix("add nodes until the remaining zones can run all these pods"),
                 );
             }
         }

@@ -1,8 +1,9 @@
 //! The pods of a service may share one node.
 //!
 //! # What it finds
-//! `spread.node` is `none`, and either the minimum pod count exceeds the number of zones or the zone spread is not
-//! hard. Two pods may then run on one node. With one pod per zone, the zone spread already separates them.
+//! `spread.node` is `none`, and either the minimum pod count exceeds the number of zones or the topology spread
+//! constraint over zones is not hard. Two pods may then run on one node. With one pod per zone, that constraint already
+//! separates them.
 //!
 //! In files: a Deployment or StatefulSet always runs two or more pods and spreads them only over something other than
 //! nodes or zones, such as regions. The scheduler spreads over nodes by default, but any explicit constraint replaces
@@ -74,7 +75,7 @@ fn find_missing_node_spreads(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
                 } else {
                     "no zone or node constraint keeps the pods apart, so all may run on one node (F-K8-09)".to_owned()
                 })
-                .fix("write `node: soft`")
+                .fix("set `node: soft`")
                 .edit(at.key("spread").key("node"), "soft"),
         );
     }
@@ -100,7 +101,7 @@ fn find_missing_node_spreads_in_files(files: &View<'_>, findings: &mut Vec<Diagn
                      (F-K8-09)",
                 )
                 .fix(
-                    "write a topologySpreadConstraint over kubernetes.io/hostname with maxSkew 1 and ScheduleAnyway, \
+                    "add a topologySpreadConstraint over kubernetes.io/hostname with maxSkew 1 and ScheduleAnyway, \
                      or preferred anti-affinity",
                 ),
         );

@@ -13,12 +13,12 @@
 //! Variables for a browser (`VITE_…`, `REACT_APP_…`, `VUE_APP_…`) are not calls. A pod that may reach only port 6443,
 //! the API server, needs no DNS.
 //!
-//! It also reports a route to pods that no ingress controller may reach, and a store of an operator whose port a caller
-//! may not use.
+//! It also reports a route to pods that no ingress controller may reach, and an operator-managed datastore whose port a
+//! client may not use.
 //!
 //! Labels of namespaces outside the files, address ranges and a mesh in ambient mode count as allowing the traffic. The
-//! finding states a doubt if other APIs or Kyverno add policies, or if several workloads get the address from one
-//! ConfigMap.
+//! finding is marked as uncertain if other APIs or Kyverno add policies, or if several workloads get the address from
+//! one ConfigMap.
 //!
 //! # Why it matters
 //! A NetworkPolicy that selects no pod protects nothing. Blocked packets are dropped silently: DNS lookups fail after five
@@ -371,7 +371,7 @@ fn find_blocked_calls(
                 call.service.name().escape_debug()
             ))
             .fix(format!(
-                "allow TCP {number} as egress from the caller and as ingress to the called pods"
+                "allow TCP {number} as egress from the client and as ingress to the called pods"
             ));
         if shared.get(&origin(call.at)).is_some_and(|callers| callers.len() > 1) {
             files.mark_doubted(
@@ -495,7 +495,7 @@ fn find_blocked_stores(files: &View<'_>, policies: &NetworkPolicyIndex<'_>, find
                     .label("restricts egress")
                     .also(pods.object.place(), "its environment has that address")
                     .because(format!("no egress rule opens TCP {number} (R-K8-39)"))
-                    .fix(format!("allow TCP {number} as egress to the pods of the store")),
+                    .fix(format!("allow TCP {number} as egress to the pods of the datastore")),
                 );
             }
         }

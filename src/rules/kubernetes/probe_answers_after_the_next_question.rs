@@ -11,7 +11,7 @@
 //! In files, TCP probes are exempt because the kernel answers them. So are readiness probes: a failure only stops
 //! traffic briefly, as intended.
 //!
-//! The finding is a warning for a data store, or if a pause under 10 s is enough, as with `failureThreshold: 1`.
+//! The finding is a warning for a datastore, or if a pause under 10 s is enough, as with `failureThreshold: 1`.
 //! Otherwise it is an info, and only for workloads with external traffic.
 //!
 //! # Why it matters
@@ -141,8 +141,8 @@ fn check_liveness_timeout(container_name: &str, container: &Node) -> Option<Diag
                 probe.place_of("failureThreshold"),
                 format!("one failed liveness probe restarts `{container_name}`"),
             )
-            .because("under load one slow answer kills the container, and its share slows the others (F-K8-04)")
-            .fix("write `failureThreshold: 3` or more"),
+            .because("under load one slow answer kills the container, and its share of the load then slows the other pods (F-K8-04)")
+            .fix("set `failureThreshold: 3` or more"),
         );
     }
     if !needs_response || timings.timeout > 1 {
@@ -167,7 +167,7 @@ fn check_liveness_timeout(container_name: &str, container: &Node) -> Option<Diag
             "a busy node or a garbage collection pause exceeds the default of 1 s; the container is killed {when} \
              (F-K8-04)"
         ))
-        .fix("write `timeoutSeconds: 5`");
+        .fix("set `timeoutSeconds: 5`");
     if soonest >= PAUSE_SECS && !needs_exclusive_data(container) {
         found.level = Level::Info;
     }

@@ -1,12 +1,12 @@
 //! The readiness probe checks a dependency that all pods share.
 //!
 //! # What it finds
-//! `probes.readiness.asks` names a data store, service or external service. A `fallback`, a switch or `critical: false`
+//! `probes.readiness.asks` names a datastore, service or external service. A `fallback`, a switch or `critical: false`
 //! does not help, because an unready pod gets no requests. hagen cannot see what a path really checks, so it uses only
 //! this declaration. If the probe passes while the dependency is down, leave it out of `asks`.
 //!
-//! In files, it is a warning if the probe connects to another host, or if its path names a store (`/health/db`) and a
-//! variable gives the container one.
+//! In files, it is a warning if the probe connects to another host, or if its path names a datastore (`/health/db`) and
+//! an environment variable points the container to a datastore.
 //!
 //! # Why it matters
 //! When the dependency fails, all pods become unready within seconds. The load balancer has no healthy target: it sends to all of
@@ -87,7 +87,7 @@ fn find_shared_readiness_dependencies_in_files(files: &View<'_>, findings: &mut 
                     ),
                 )
                 .label("names another system")
-                .because("all pods fail the probe together, so even requests that do not need it fail (X-K8-11)")
+                .because("all pods fail the probe together, so even requests that do not need the dependency fail (X-K8-11)")
                 .fix("check only the process, and let requests that need the dependency fail or degrade");
             files.mark_doubted(&mut found, "the files do not show when the check fails");
             findings.push(found);

@@ -92,7 +92,7 @@ fn find_missing_readiness_probes(files: &View<'_>, findings: &mut Vec<Diagnostic
             .also(sender, label)
             .because(why)
             .fix(format!(
-                "write `readinessProbe: {{tcpSocket: {{port: {}}}}}`, or `httpGet` with a readiness path",
+                "add `readinessProbe: {{tcpSocket: {{port: {}}}}}`, or `httpGet` with a readiness path",
                 port.unwrap_or("PORT").escape_debug()
             ));
         found.level = if matters { Level::Warning } else { Level::Info };
@@ -121,7 +121,7 @@ fn check_service(service: Object<'_>) -> Option<Diagnostic> {
                 object_label(service)
             ),
         )
-        .because("it ignores readiness probes, so starting, stopping and broken pods get their share")
+        .because("it ignores readiness probes, so starting, stopping and broken pods get requests too")
         .fix("remove `publishNotReadyAddresses`, and give peers a headless Service that has it")
     })
 }

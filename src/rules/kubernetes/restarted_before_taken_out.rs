@@ -123,7 +123,7 @@ fn find_early_restarts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 ready.latest_failure()
             ))
             .fix(format!(
-                "write `failures: {failures}` for liveness, or probe readiness more often"
+                "set `failures: {failures}` for liveness, or probe readiness more often"
             ));
         findings.push(if written {
             finding.edit(at.key(here).key("failures"), failures)
@@ -191,7 +191,7 @@ fn check_probe_order(container_name: &str, ready: ProbeEntry<'_>, live: ProbeEnt
             liveness.failures, liveness.period, liveness.timeout, readiness.failures, readiness.period
         ))
         .fix(format!(
-            "write `failureThreshold: {needed}` for liveness, or probe readiness more often"
+            "set `failureThreshold: {needed}` for liveness, or probe readiness more often"
         )),
     )
 }

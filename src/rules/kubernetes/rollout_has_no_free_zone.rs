@@ -24,7 +24,7 @@
 //! ```
 //!
 //! # Fix
-//! Set `maxSurge: 0` and `maxUnavailable: 1`, or replace the anti-affinity with a zone spread.
+//! Set `maxSurge: 0` and `maxUnavailable: 1`, or replace the anti-affinity with a topology spread constraint over zones.
 //!
 //! # Source
 //! X-K8-8, F-K8-07: Kubernetes, Deployments, rolling update.
@@ -110,8 +110,8 @@ fn check_rollout(workload: &ManifestWorkload<'_>) -> Option<Diagnostic> {
     Some(
         found
             .because(format!(
-                "each of {ZONES} zones holds a pod, and a new one needs a zone of its own: {ends} (X-K8-8)"
+                "each of {ZONES} zones already runs a pod, and a new pod needs a zone of its own: {ends} (X-K8-8)"
             ))
-            .fix("write `maxSurge: 0` and `maxUnavailable: 1`, or replace the anti-affinity with a zone spread"),
+            .fix("set `maxSurge: 0` and `maxUnavailable: 1`, or replace the anti-affinity with a topology spread constraint over zones"),
     )
 }

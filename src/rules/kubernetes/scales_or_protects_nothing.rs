@@ -6,8 +6,9 @@
 //! Or a PodDisruptionBudget has no selector (a warning), or one that matches no pod.
 //!
 //! It is an error if the reference is a near miss of an object in the files, and otherwise a warning, because the
-//! target may be defined elsewhere. A Helm release or an operator's resource accounts for the names and labels that
-//! contain its own name. The rule needs the files to show that namespace, and skips `kube-system` and the like.
+//! target may be defined elsewhere. A name or label that contains the name of a Helm release or of an operator's
+//! resource is assumed to come from that release or resource. The rule checks only namespaces whose contents are in the
+//! files, and skips `kube-system` and the like.
 //!
 //! # Why it matters
 //! The API server accepts both objects. The autoscaler never scales, which you notice under load. The budget protects nothing,
@@ -128,7 +129,7 @@ fn find_missing_targets(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 )
                 .label("wrong API group")
                 .because("the autoscaler looks for this kind in this group and finds none (R-K8-38)")
-                .fix(format!("write `apiVersion: {home}/{version}`")),
+                .fix(format!("set `apiVersion: {home}/{version}`")),
             );
         }
     }
@@ -152,7 +153,7 @@ fn missing_target_finding(
         .into_iter()
         .find(|own| *own != owner.kind() && !names.find(own, namespace, name).is_empty());
     let fix = match (other_kind, names.nearest(kind, namespace, name)) {
-        (Some(kind), _) => format!("write `kind: {kind}` and its `apiVersion`"),
+        (Some(kind), _) => format!("set `kind: {kind}` and its `apiVersion`"),
         (None, Some(near)) => format!("did you mean `{}`?", near.escape_debug()),
         (None, None) => format!("name the {kind} to scale"),
     };
@@ -202,7 +203,7 @@ fn check_budget(files: &View<'_>, references: &References<'_, '_>, budget: Objec
             )
             .label("no spec.selector")
             .because("a budget without a selector covers no pod (R-K8-38)")
-            .fix("write `spec.selector.matchLabels` with the workload's labels")
+            .fix("set `spec.selector.matchLabels` to the workload's labels")
         });
     };
     references.check_selector(budget, Selector::Labels(&entry.value), || {
@@ -211,7 +212,7 @@ fn check_budget(files: &View<'_>, references: &References<'_, '_>, budget: Objec
             format!("`{name}` protects nothing: its selector matches no pod"),
         )
         .because(format!(
-            "no pod template in namespace `{}` has these labels, so a drain may evict all pods at once (R-K8-38)",
+            "no pod template in namespace `{}` has these labels, so a node drain may evict all pods at once (R-K8-38)",
             namespace.escape_debug()
         ))
     })

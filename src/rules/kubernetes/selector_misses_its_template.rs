@@ -85,7 +85,7 @@ fn check_selector(object: Object<'_>, template: &Node) -> Option<Diagnostic> {
                 .label("`spec.selector` is missing")
                 .because("the API server rejects a workload without a selector (F-K8-07)")
                 .fix(format!(
-                    "write `selector: {{matchLabels: {{{}}}}}`{also}",
+                    "add `selector: {{matchLabels: {{{}}}}}`{also}",
                     written.escape_debug()
                 )),
         );
@@ -101,7 +101,7 @@ fn check_selector(object: Object<'_>, template: &Node) -> Option<Diagnostic> {
             )
             .label("would match every pod in the namespace")
             .because("the API server rejects a workload with an empty selector (F-K8-07)")
-            .fix("write the labels of the template below `matchLabels`"),
+            .fix("add the template's labels to `matchLabels`"),
         );
     }
     // A placeholder on one side may get the value of the other.
@@ -123,7 +123,7 @@ fn check_selector(object: Object<'_>, template: &Node) -> Option<Diagnostic> {
             format!("{kind} `{name}` does not select its own pods"),
         )
         .because("the API server rejects a selector that does not match the template's labels (F-K8-07)")
-        .fix("write the same labels in `selector.matchLabels` and `template.metadata.labels`");
+        .fix("use the same labels in `selector.matchLabels` and `template.metadata.labels`");
     Some(
         match node_at(template, &["metadata", "labels"]).filter(|node| !node.is_null()) {
             Some(node) => found

@@ -5,11 +5,13 @@
 //! count as present.
 //!
 //! It is an error if the reference is a near miss of an object in the files, and otherwise a warning, because the
-//! target may be defined elsewhere. A Helm release or an operator's resource accounts for the names and labels that
-//! contain its own name. The rule needs the files to show that namespace, and skips `kube-system` and the like.
+//! target may be defined elsewhere. A name or label that contains the name of a Helm release or of an operator's
+//! resource is assumed to come from that release or resource. The rule checks only namespaces whose contents are in the
+//! files, and skips `kube-system` and the like.
 //!
 //! # Why it matters
-//! The Service has no endpoints, and Kubernetes reports no error. Callers time out or get 503 although every pod is healthy.
+//! The Service has no endpoints, and Kubernetes reports no error. Clients time out or get 503 although every pod is
+//! healthy.
 //!
 //! # Example
 //! ```yaml
@@ -66,7 +68,7 @@ fn find_services_without_pods(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
         };
         let is_headless = text_at(service.node, &["spec", "clusterIP"]) == Some("None");
         if !files.is_complete() && is_headless && service_ports(service).next().is_none() {
-            files.mark_doubted(&mut found, "the Service has no port, so it may have no callers");
+            files.mark_doubted(&mut found, "the Service has no port, so it may have no clients");
         } else if is_set_by_a_script(files, selector) {
             files.mark_doubted(&mut found, "a script gives running pods such a label");
         }

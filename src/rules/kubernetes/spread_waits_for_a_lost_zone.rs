@@ -1,4 +1,4 @@
-//! A hard zone spread keeps a lost zone's pods from starting elsewhere.
+//! A hard topology spread constraint keeps a lost zone's pods from starting elsewhere.
 //!
 //! # What it finds
 //! A Deployment has a zone spread constraint with `whenUnsatisfiable: DoNotSchedule` and without `nodeTaintsPolicy:
@@ -76,7 +76,7 @@ fn find_spreads_that_count_lost_zones(files: &View<'_>, findings: &mut Vec<Diagn
                     "the lost zone counts as 0 pods while its nodes are registered, so maxSkew {skew} limits the other \
                      {left} of {ZONES} zones to {skew} each (F-K8-15)"
                 ))
-                .fix("write `nodeTaintsPolicy: Honor`"),
+                .fix("set `nodeTaintsPolicy: Honor`"),
             );
         }
     }

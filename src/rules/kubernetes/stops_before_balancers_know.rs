@@ -12,7 +12,7 @@
 //! A single pod is exempt, because it is down during its replacement anyway. Admin consoles, recognised by their images
 //! (Kibana, pgAdmin), are exempt.
 //!
-//! A field that a patch writes in every Kustomize build is not missing.
+//! A field counts as present if a patch sets it in every Kustomize build.
 //!
 //! # Why it matters
 //! Kubernetes signals a pod to stop and removes it from the endpoints at the same time. Requests still arrive until every proxy,
@@ -104,7 +104,7 @@ fn find_short_drains(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 "Kubernetes stops the pod and removes its endpoints at the same time, so requests still arrive for \
                  some seconds; {drain:#} is less than {MIN_DRAIN:#} (X-K8-9)"
             ))
-            .fix("remove `drain` to get the default of 10 s, or write `5s` to `15s`"),
+            .fix("remove `drain` to get the default of 10 s, or set it to between `5s` and `15s`"),
         );
     }
 }
@@ -136,7 +136,7 @@ fn find_short_drains_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
                 Place::Span(hook.node.span),
                 format!("sleeps for less than {MIN_DRAIN:#}"),
             ),
-            (None, Some(node)) => (Place::Span(node.span), "no `preStop` before it".to_owned()),
+            (None, Some(node)) => (Place::Span(node.span), "a grace period, but no `preStop`".to_owned()),
             (None, None) => (workload.object.place(), "no `preStop`".to_owned()),
         };
         // The grace period includes the sleep, and in-flight requests need part of it too.
@@ -164,7 +164,7 @@ fn find_short_drains_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
                  some seconds (X-K8-9)",
             )
             .fix(format!(
-                "write `lifecycle: {{preStop: {{sleep: {{seconds: {SLEEP_SECS}}}}}}}`{longer}; an image with a shell \
+                "add `lifecycle: {{preStop: {{sleep: {{seconds: {SLEEP_SECS}}}}}}}`{longer}; an image with a shell \
                  may run `sleep {SLEEP_SECS}` instead"
             )),
         );

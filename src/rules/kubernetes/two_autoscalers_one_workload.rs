@@ -80,7 +80,7 @@ fn find_competing_autoscalers(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
                 .label("changes the request")
                 .also(metric.place, "a percentage of that request")
                 .because("a higher request lowers the utilization, so pods are removed while the load grows")
-                .fix("write `updateMode: \"Off\"`, or leave this resource out of `controlledResources`"),
+                .fix("set `updateMode: \"Off\"`, or leave this resource out of `controlledResources`"),
         );
     }
 }
@@ -99,7 +99,7 @@ fn conflict_finding(files: &View<'_>, first: Scaler<'_>, second: Scaler<'_>) -> 
             pair[0].place(),
             format!("{} `{}` has the same target", pair[0].kind(), object_label(pair[0])),
         )
-        .because("Kubernetes stops scaling pods that two autoscalers select, and KEDA refuses to be the second")
+        .because("Kubernetes stops scaling pods that two autoscalers select, and KEDA refuses to add a second autoscaler")
         .fix("keep one autoscaler, and give it the metrics of both");
     let [is_listed, other_is_listed] = pair.map(|object| files.places().is_built(object.node.span.file));
     if is_listed != other_is_listed {

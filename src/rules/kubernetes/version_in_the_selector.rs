@@ -1,12 +1,12 @@
 //! A workload's selector has a label that changes with each release.
 //!
 //! # What it finds
-//! `app.kubernetes.io/version`, `helm.sh/chart`, `version` or `chart` holds a release number such as `2.0.1`, in a
+//! `app.kubernetes.io/version`, `helm.sh/chart`, `version` or `chart` contains a release number such as `2.0.1`, in a
 //! workload's selector or in labels that a Kustomization adds to selectors. The name of a track, such as `v2` or
 //! `stable`, is not reported.
 //!
 //! # Why it matters
-//! A selector cannot be changed. The next release, or a rollback, is rejected until somebody deletes the workload.
+//! A selector cannot be changed. The next release, or a rollback, is rejected until you delete the workload.
 //!
 //! # Example
 //! ```yaml
@@ -15,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! Keep the label out of selectors. In a Kustomization, write it under `labels` with `includeTemplates: true`.
+//! Keep the label out of selectors. In a Kustomization, put it under `labels` with `includeTemplates: true`.
 //!
 //! # Source
 //! Kubernetes documentation, Deployments, "Label selector updates".

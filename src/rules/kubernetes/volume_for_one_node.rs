@@ -7,15 +7,15 @@
 //!
 //! Pods that are pinned to one node, or that a required affinity keeps together, may share its volume.
 //!
-//! Claims that are not in the files, or whose volumes are directories of one node, are exempt. If an overlay sets
+//! PVCs that are not in the files, or whose volumes are directories of one node, are exempt. If an overlay sets
 //! `replicas` above one, the finding is a warning.
 //!
 //! The finding is an info if the class or a matching PersistentVolume is a file share or lies on one node, or if the
 //! pods must run beside those of another workload.
 //!
 //! # Why it matters
-//! A pod on another node waits as long as the first pod holds the volume. A rollout then never ends, because the old pod stays
-//! until the new one is ready. Two databases on the same node write to the same files or refuse to start.
+//! A pod on another node waits as long as the first pod has the volume mounted. A rollout then never ends, because the
+//! old pod stays until the new one is ready. Two databases on the same node write to the same files or refuse to start.
 //!
 //! # Example
 //! ```yaml
@@ -94,9 +94,9 @@ fn find_shared_single_node_volumes(files: &View<'_>, findings: &mut Vec<Diagnost
                 .also(most.place, most.label)
                 .because("a pod on another node never starts: it waits until the first pod releases the volume")
                 .fix(if store {
-                    "run one pod: several instances of a data store corrupt shared files"
+                    "run one pod: several instances of a datastore corrupt shared files"
                 } else {
-                    "make it a StatefulSet with `volumeClaimTemplates`, or claim the volume as ReadWriteMany"
+                    "make it a StatefulSet with `volumeClaimTemplates`, or use a ReadWriteMany PVC"
                 });
             if is_patched {
                 files.mark_doubted(&mut found, "only an overlay runs that many pods");
@@ -176,8 +176,8 @@ fn stuck_rollout_finding(workload: &ManifestWorkload<'_>, single: &SingleNodeCla
         "on another node the new pod waits for the volume, and the old one stays until the new one is ready (F-K8-07)"
     })
     .fix(if workload.object.is_rollout() {
-        "write `strategy: {canary: {maxSurge: 0, maxUnavailable: 1}}`"
+        "set `strategy: {canary: {maxSurge: 0, maxUnavailable: 1}}`"
     } else {
-        "write `strategy: {type: Recreate}`"
+        "set `strategy: {type: Recreate}`"
     })
 }

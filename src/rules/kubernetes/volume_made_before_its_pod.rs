@@ -5,8 +5,8 @@
 //! rule skips classes that `allowedTopologies` restricts to specific zones.
 //!
 //! # Why it matters
-//! The disk is created in an arbitrary zone as soon as it is claimed. The pod may be unable to run there: another replica is
-//! already there, the node is full, or the pod is pinned elsewhere. It then stays Pending forever.
+//! The disk is created in an arbitrary zone as soon as its PVC exists. The pod may be unable to run there: another
+//! replica is already there, the node is full, or the pod is pinned elsewhere. It then stays Pending forever.
 //!
 //! # Example
 //! ```yaml
@@ -74,7 +74,7 @@ fn find_immediate_volume_binding(files: &View<'_>, findings: &mut Vec<Diagnostic
             })
             .because("a disk exists in one zone, and a pod that cannot run there stays Pending")
             .fix(
-                "write `volumeBindingMode: WaitForFirstConsumer`; if the class already exists, create one with a new \
+                "set `volumeBindingMode: WaitForFirstConsumer`; if the class already exists, create one with a new \
                  name",
             ),
         );

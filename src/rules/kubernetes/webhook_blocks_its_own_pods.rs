@@ -7,7 +7,7 @@
 //!
 //! # Why it matters
 //! Once all its pods are lost, the API server refuses their replacements, and every other pod that the webhook covers.
-//! The cluster stays that way until somebody deletes the webhook.
+//! The cluster stays that way until you delete the webhook.
 //!
 //! # Example
 //! ```yaml

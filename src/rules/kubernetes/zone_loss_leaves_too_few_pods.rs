@@ -76,7 +76,7 @@ fn find_too_few_pods_after_zone_loss(blueprint: &Blueprint, findings: &mut Vec<D
                 load.base
             ))
             .fix(format!(
-                "write `min: {least}` or more: {needed} × {zones}/{}, rounded up",
+                "set `min: {least}` or more: {needed} × {zones}/{}, rounded up",
                 zones - 1
             ));
         if least <= u64::from(service.max()) {

@@ -1,16 +1,16 @@
-//! Members or pods leave a zone unused.
+//! PostgreSQL instances or pods leave a zone unused.
 //!
 //! # What it finds
 //! A PostgreSQL cluster has at least as many hosts in a region as the region has zones, but some zone has no host.
-//! Routers, services and Redis are laid out over all zones; on Kubernetes, spread constraints do this. PG005 covers
-//! etcd, and RD005 covers Redis.
+//! Routers, services and Redis are laid out over all zones; on Kubernetes, topology spread constraints do this. PG005
+//! covers etcd, and RD005 covers Redis.
 //!
 //! In files: a workload with several pods, the StorageClass of its volumes, or all Karpenter NodePools allow only one
 //! zone. Workloads that run one image in different zones are exempt.
 //!
 //! # Why it matters
-//! hagen uses the region's zones to compute what a zone failure removes and what remains. If two of three members share a zone,
-//! they fail together, and no standby is left to confirm commits.
+//! hagen uses the region's zones to compute what a zone failure removes and what remains. If two of three instances
+//! share a zone, they fail together, and no standby is left to confirm commits.
 //!
 //! # Example
 //! ```yaml
@@ -79,24 +79,24 @@ fn find_unused_zones(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 RULE.finding(
                     Place::Value(path!["postgres", cluster.name, "hosts", last, "zone"]),
                     format!(
-                        "PostgreSQL `{}` leaves {} without a member",
+                        "PostgreSQL `{}` leaves {} without an instance",
                         cluster.name,
                         empty.join(", ")
                     ),
                 )
-                .label(format!("{} of {} members are in {zone}", names.len(), members.len()))
+                .label(format!("{} of {} instances are in {zone}", names.len(), members.len()))
                 .also(
                     Place::Value(path!["regions", region.name, "zones"]),
                     format!("{} zones", zones.len()),
                 )
                 .because(format!(
-                    "{} members are in {} of {} zones: the loss of {zone} takes down {} of them at once",
+                    "{} instances are in {} of {} zones: the loss of {zone} takes down {} of them at once",
                     members.len(),
                     held.len(),
                     zones.len(),
                     names.len()
                 ))
-                .fix(format!("move a member to {}", empty.join(", "))),
+                .fix(format!("move an instance to {}", empty.join(", "))),
             );
         }
     }
@@ -173,6 +173,6 @@ fn one_zone_finding(things: &str, object: Object<'_>, zone: &Node) -> Diagnostic
         format!("all {things} of `{}` are bound to one zone", object_label(object)),
     )
     .label("the only zone")
-    .because("the loss of that zone takes them all, and no other zone may replace them")
+    .because("the loss of that zone takes them all down, and no other zone may replace them")
     .fix("allow all zones of the region")
 }

@@ -52,7 +52,7 @@ fn find_deprecated_breaker_fields(files: &View<'_>, findings: &mut Vec<Diagnosti
                     "consecutiveErrors is deprecated; without its replacement, the default of 5 consecutive errors \
                      applies (F-IS-02)",
                 )
-                .fix("write `consecutive5xxErrors`"),
+                .fix("use `consecutive5xxErrors`"),
             );
         }
     }

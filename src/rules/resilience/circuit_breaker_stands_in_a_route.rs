@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! Write a DestinationRule for the host, with `trafficPolicy.outlierDetection`.
+//! Add a DestinationRule for the host, with `trafficPolicy.outlierDetection`.
 //!
 //! # Source
 //! F-IS-01: Istio, destination_rule.proto and virtual_service.proto.
@@ -89,7 +89,7 @@ fn invented_breakers(files: &View<'_>) -> Vec<Diagnostic> {
         )
         .label("Istio has no such field")
         .because("the API server drops an unknown field or rejects the object, and no pod is ejected (F-IS-01)")
-        .fix("write `outlierDetection` and `connectionPool` in the trafficPolicy of a DestinationRule")
+        .fix("set `outlierDetection` and `connectionPool` in the trafficPolicy of a DestinationRule")
     };
     written.map(finding).collect()
 }

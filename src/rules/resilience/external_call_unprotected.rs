@@ -7,7 +7,8 @@
 //!
 //! # Why it matters
 //! You do not control a provider's outages. Without a timeout, they block your threads. Without a circuit breaker, every request
-//! waits for the timeout. Without a fallback or an availability figure, you can neither meet nor compute your own availability.
+//! waits for the timeout. Without a fallback or a promised availability, you can neither meet nor compute your own
+//! availability.
 //!
 //! # Example
 //! ```yaml
@@ -84,7 +85,7 @@ fn find_unprotected_external_calls(blueprint: &Blueprint, findings: &mut Vec<Dia
             findings.push(
                 finding
                     .because(
-                        "a timeout frees waiting callers, a breaker stops calls to a failed service, and a critical \
+                        "a timeout frees waiting clients, a breaker stops calls to a failed service, and a critical \
                          dependency needs a fallback or a known availability (R-RT-17, X-AV-5)",
                     )
                     .fix(suggest_fix(&missing)),
@@ -126,10 +127,10 @@ fn missing_protections(need: &Need, external: &External, is_fallback: bool) -> V
 
 fn suggest_fix(missing: &[Safeguard]) -> String {
     let each = missing.iter().map(|what| match *what {
-        Safeguard::Timeout => "write `timeout: 10s`, or as long as its callers can wait",
-        Safeguard::Breaker => "write `breaker: {failures: 5, open: 60s}`",
+        Safeguard::Timeout => "set `timeout: 10s`, or as long as its clients can wait",
+        Safeguard::Breaker => "set `breaker: {failures: 5, open: 60s}`",
         Safeguard::Fallback => {
-            "write a `fallback`, the `availability` that its provider promises, or `critical: false` if the \
+            "add a `fallback`, the `availability` that its provider promises, or `critical: false` if the \
              system works without it"
         }
     });

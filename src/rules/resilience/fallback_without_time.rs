@@ -2,12 +2,12 @@
 //!
 //! # What it finds
 //! An entry in `needs` has a `fallback`, and either the entry or the fallback has no `timeout`. A fallback can have a timeout
-//! only if it is also listed in the service's `needs`. Validation checks that both timeouts fit within the callers' timeouts
-//! (BP132).
+//! only if it is also listed in the service's `needs`. Validation checks that both timeouts fit within the clients'
+//! timeouts (BP132).
 //!
 //! # Why it matters
 //! A dependency that hangs is worse than one that refuses connections. Without a timeout, the fallback starts only after the
-//! client library's default timeout, long after the caller has given up.
+//! client library's default timeout, long after the client has given up.
 //!
 //! # Example
 //! ```yaml
@@ -19,10 +19,10 @@
 //! ```
 //!
 //! # Fix
-//! Set a `timeout` on both. Keep their sum within the caller's timeout.
+//! Set a `timeout` on both. Keep their sum within the client's timeout.
 //!
 //! # Source
-//! X-IS-3: outer timeouts hold inner ones.
+//! X-IS-3: an outer timeout must cover the inner timeouts.
 
 use crate::rules::prelude::*;
 
@@ -53,11 +53,11 @@ fn find_fallbacks_without_timeouts(blueprint: &Blueprint, findings: &mut Vec<Dia
                 )
                 .label("not used while the first call hangs")
                 .also(Place::Key(at), "no `timeout`")
-                .fix("write `timeout`: how long it may take before the fallback is called")
+                .fix("set `timeout` to how long the call may take before the fallback is called")
             } else if second.is_none_or(|second| second.spec.timeout.is_none()) {
                 let written = second.map_or(at.clone(), |_| needs.key(fallback.as_str()));
                 let fix = if second.is_some() {
-                    "write its `timeout`"
+                    "set its `timeout`"
                 } else {
                     "add the fallback to the service's `needs`, with a `timeout`"
                 };
@@ -75,7 +75,7 @@ fn find_fallbacks_without_timeouts(blueprint: &Blueprint, findings: &mut Vec<Dia
                 continue;
             };
             findings.push(finding.because(
-                "only a timeout ends a hung call; without one, the caller gives up before the fallback responds \
+                "only a timeout ends a hung call; without one, the client gives up before the fallback responds \
                  (X-IS-3)",
             ));
         }

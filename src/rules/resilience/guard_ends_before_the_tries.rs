@@ -1,11 +1,11 @@
 //! A call's overall timeout is too short for its retries.
 //!
 //! # What it finds
-//! An entry in `needs` for a data store or external service has `timeout` < (1 + `retries`) × `perTry`. `timeout` is the limit
-//! for all tries together. The rule applies only if all three fields are set. RT004 covers calls to other services.
+//! An entry in `needs` for a datastore or external service has `timeout` < (1 + `retries`) × `perTry`. `timeout` is the
+//! limit for all tries together. The rule applies only if all three fields are set. RT004 covers calls to other services.
 //!
 //! # Why it matters
-//! The timeout cuts off the last retries. The caller gets a timeout error although shorter tries would have left time for a
+//! The timeout cuts off the last retries. The client gets a timeout error although shorter tries would have left time for a
 //! response, and the last try only adds load.
 //!
 //! # Example
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! Shorten `perTry` or lower `retries`. Or raise `timeout`, if the caller waits that long.
+//! Shorten `perTry` or lower `retries`. Or raise `timeout`, if the client waits that long.
 //!
 //! # Source
 //! R-RT-07, X-IS-2, X-IS-4.

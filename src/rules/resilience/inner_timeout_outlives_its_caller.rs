@@ -1,18 +1,18 @@
-//! A dependency's timeout is longer than the timeouts of the service's callers.
+//! A dependency's timeout is longer than the timeouts of the service's clients.
 //!
 //! # What it finds
-//! The `timeout` of an entry in `needs` is longer than any caller waits. The callers are the route of a public service and every
-//! service that needs this one. The rule reports nothing if no caller is known or if a caller sets no timeout. Validation checks
-//! the sum of a call and its fallback (BP132).
+//! The `timeout` of an entry in `needs` is longer than any client waits. The clients are the route of a public service
+//! and every service that needs this one. The rule reports nothing if no client is known or if a client sets no
+//! timeout. Validation checks the sum of a call and its fallback (BP132).
 //!
-//! hagen cannot tell whether a service calls several dependencies in sequence, or whether it also works without a caller, for
-//! example on a queue. For such background work, waive the finding with that reason.
+//! hagen cannot tell whether a service calls several dependencies in sequence, or whether it also works without a
+//! client, for example on a queue. For such background work, waive the finding with that reason.
 //!
 //! In files: an HTTPRoute's `timeouts.backendRequest` exceeds its `timeouts.request`. The API server rejects that.
 //!
 //! # Why it matters
-//! Work that continues after the caller has given up is wasted. It holds connections, threads and locks, and the caller's retry
-//! takes more of them.
+//! Work that continues after the client has given up is wasted. It ties up connections, threads and locks, and the
+//! client's retry takes more of them.
 //!
 //! # Example
 //! ```yaml
@@ -72,21 +72,21 @@ fn find_long_inner_timeouts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
                 RULE.finding(
                     Place::Value(at),
                     format!(
-                        "`{}` still waits for `{}` after its callers have given up",
+                        "`{}` still waits for `{}` after its clients have given up",
                         service.name, need.reference
                     ),
                 )
                 .label(format!("{timeout:#} > {waits:#}"))
                 .also(
                     Place::Value(place.clone()),
-                    format!("{by} waits {waits:#}, and no caller waits longer"),
+                    format!("{by} waits {waits:#}, and no client waits longer"),
                 )
                 .because(format!(
                     "{timeout:#} - {waits:#} = {late:#} of wasted work; an outer timeout must cover the inner ones \
                      (X-IS-3)"
                 ))
                 .fix(format!(
-                    "write `timeout: {waits}` or less, or let the caller wait longer"
+                    "set `timeout: {waits}` or less, or let the client wait longer"
                 )),
             );
         }
@@ -154,7 +154,7 @@ fn find_long_inner_timeouts_in_files(files: &View<'_>, findings: &mut Vec<Diagno
                     .label(format!("{inner:#} > {outer:#}"))
                     .also(outer_at, "the limit for the whole request")
                     .because("an outer timeout must cover the inner ones, so the route is rejected (X-IS-3)")
-                    .fix(format!("write `backendRequest: {outer}` or less")),
+                    .fix(format!("set `backendRequest: {outer}` or less")),
                 );
             }
         }

@@ -94,7 +94,7 @@ fn find_cut_off_retries_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic
                 Duration::from_millis(needed)
             ))
             .fix(format!(
-                "write `timeout: {}` or more, or `attempts: {fit}`",
+                "set `timeout: {}` or more, or `attempts: {fit}`",
                 Duration::from_millis(needed.saturating_add(tries.saturating_mul(250)).div_ceil(1000) * 1000)
             ));
         if per_try < timeout {

@@ -77,7 +77,7 @@ fn find_breakers_that_cannot_eject(files: &View<'_>, findings: &mut Vec<Diagnost
                 })
                 .also(place, format!("{pods} pods"))
                 .because(format!("⌊{pods} × {percent} %⌋ = 0 pods can be ejected (X-IS-5)"))
-                .fix(format!("write `maxEjectionPercent: {enough}` or more")),
+                .fix(format!("set `maxEjectionPercent: {enough}` or more")),
             );
         }
     }
@@ -96,7 +96,7 @@ fn check_triggers(object: Object<'_>, breaker: &Node) -> Option<Diagnostic> {
         )
         .label("0 turns the count off")
         .because("no other count is set, so a failing pod is never ejected")
-        .fix("write `consecutive5xxErrors: 5`, or set `consecutiveGatewayErrors`")
+        .fix("set `consecutive5xxErrors: 5`, or set `consecutiveGatewayErrors`")
     })
 }
 

@@ -2,7 +2,7 @@
 //!
 //! # What it finds
 //! A call chain in which the product of `1 + retries` exceeds 4. Between services in a mesh the factor is 1: hagen renders those
-//! retries only in the mesh, not in the callers, and only for requests that never reached the service. Each call in a cycle
+//! retries only in the mesh, not in the clients, and only for requests that never reached the service. Each call in a cycle
 //! counts once. hagen cannot see retries that an ingress, library, client or mesh without sidecars makes by itself.
 //!
 //! In files: an HTTP route of a VirtualService has 1 + `retries.attempts` > 4, and `retryOn` covers more than requests that never
@@ -10,7 +10,7 @@
 //!
 //! # Why it matters
 //! Each layer retries independently. A slow or failing dependency gets several times its normal load when it can least handle it,
-//! and does not recover until the callers give up.
+//! and does not recover until the clients give up.
 //!
 //! # Example
 //! ```yaml
@@ -175,10 +175,10 @@ fn chain_finding(services: &[Service], reached: &[RetryAmplification<'_>], last:
             factors.join(" × ")
         ))
         .fix(if retried.len() > 1 {
-            "retry only at the layer closest to the failing dependency, and write `retries: 0` at the others".to_owned()
+            "retry only at the layer closest to the failing dependency, and set `retries: 0` at the others".to_owned()
         } else {
             format!(
-                "write `retries: {}` or less",
+                "set `retries: {}` or less",
                 (MAX_CALLS / reached[last.caller].times.max(1)).saturating_sub(1)
             )
         })
@@ -214,7 +214,7 @@ fn find_multiplied_retries_in_files(files: &View<'_>, findings: &mut Vec<Diagnos
                 "1 + {attempts} = {times}, but a failing dependency should get at most {MAX_CALLS} calls per request \
                  (X-IS-1)"
             ))
-            .fix(format!("write `attempts: {}` or less", MAX_CALLS - 1)),
+            .fix(format!("set `attempts: {}` or less", MAX_CALLS - 1)),
         );
     }
 }

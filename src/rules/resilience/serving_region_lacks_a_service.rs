@@ -2,7 +2,7 @@
 //!
 //! # What it finds
 //! A service has the strategy `active-active`. It needs a service whose strategy keeps it at zero in a secondary region, and it
-//! has no `fallback` for that need.
+//! has no `fallback` for that dependency.
 //!
 //! # Why it matters
 //! Services call each other within their region. In the secondary region these calls fail every day, not only in an outage.
@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! Give both services the same strategy, or give the need a `fallback`.
+//! Give both services the same strategy, or give the dependency a `fallback`.
 //!
 //! # Source
 //! R-TG-15.
@@ -76,7 +76,7 @@ fn find_calls_to_sleeping_services(blueprint: &Blueprint, findings: &mut Vec<Dia
                     Place::Key(path!["services", caller.name, "needs", need.reference]),
                     title,
                 )
-                .also(Place::Value(field), "keeps it at zero there")
+                .also(Place::Value(field), "keeps it at zero replicas there")
                 .because("calls stay within their region, so they fail there even while all is healthy")
                 .fix("give both services the same strategy, or add a `fallback`"),
             );

@@ -1,4 +1,4 @@
-//! A switch is down just when it is needed.
+//! A switch, such as a feature flag, is unavailable during the outage that it is meant for.
 //!
 //! # What it finds
 //! A switch stands in for a dependency (`without`) or covers a restore (`during`), and needs that same item. It `livesIn` the
@@ -15,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! Keep the state elsewhere: in a flag service, a ConfigMap, an Edge Config or another store.
+//! Keep the state elsewhere: in a flag service, a ConfigMap, an Edge Config or another datastore.
 //!
 //! # Source
 //! R-RB-11, F-MS-02.
@@ -84,7 +84,7 @@ fn find_switches_in_what_fails(blueprint: &Blueprint, findings: &mut Vec<Diagnos
                 .also(Place::Value(written), "the switch is for this outage")
                 .because("nobody can turn the switch on, or read it, while it is needed")
                 .fix(format!(
-                    "keep its state outside of `{item}`: in a flag service, a ConfigMap or another store"
+                    "keep its state outside of `{item}`: in a flag service, a ConfigMap or another datastore"
                 )),
             );
         }

@@ -67,7 +67,7 @@ impl TruncatedCall<'_> {
                 self.total_time()
             ))
             .fix(format!(
-                "write `perTry: {fits}` or less, fewer retries, or a longer timeout"
+                "set `perTry: {fits}` or less, or use fewer retries or a longer timeout"
             ))
     }
 

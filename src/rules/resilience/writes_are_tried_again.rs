@@ -83,7 +83,7 @@ fn find_retried_writes(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                  (R-RT-06)",
             )
             .fix(
-                "write `retryOn: reset-before-request,connect-failure,refused-stream`, or give GET and HEAD a \
+                "set `retryOn: reset-before-request,connect-failure,refused-stream`, or give GET and HEAD a \
                  route of their own",
             ),
         );

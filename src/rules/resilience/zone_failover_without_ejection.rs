@@ -65,7 +65,7 @@ fn find_failover_without_ejection(files: &View<'_>, findings: &mut Vec<Diagnosti
                     "Envoy uses another zone only when it ejects local pods, and that requires outlierDetection \
                      (R-RT-16)",
                 )
-                .fix("write `outlierDetection` into the same trafficPolicy"),
+                .fix("add `outlierDetection` to the same trafficPolicy"),
             );
         }
     }

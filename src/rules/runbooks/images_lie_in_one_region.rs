@@ -1,7 +1,7 @@
-//! A region pulls images from a registry in another one.
+//! A region pulls images from a registry in another region.
 //!
 //! # What it finds
-//! The blueprint has several regions or a reserve, and a part of a registry's host name is a running region
+//! The blueprint has several regions or a reserve region, and a part of a registry's host name is a running region
 //! (`123456789012.dkr.ecr.us-east-1.amazonaws.com`, `us-east1-docker.pkg.dev`). Another region pulls from it, because its
 //! `registries` name no replica. The rule skips registries whose name shows no region.
 //!

@@ -19,8 +19,8 @@
 //! ```
 //!
 //! # Fix
-//! Set `operations: {decision: {regionFailover: 5m}, contacts: {on-call: {respondWithin: 5m}}, escalation: [on-call]}`, with
-//! figures from drills.
+//! Set `operations: {decision: {regionFailover: 5m}, contacts: {on-call: {respondWithin: 5m}}, escalation: [on-call]}`,
+//! with times measured in drills.
 //!
 //! # Source
 //! X-HU-1, X-HU-2.
@@ -66,7 +66,7 @@ fn find_unbounded_manual_steps(blueprint: &Blueprint, findings: &mut Vec<Diagnos
             findings.push(missing(
                 "the time to decide on a region failover is not set",
                 path!["operations", "decision", "regionFailover"],
-                "write `operations.decision.regionFailover` with the time measured in a drill",
+                "set `operations.decision.regionFailover` to the time measured in a drill",
             ));
         }
         let first = operations.escalation.first();
@@ -80,7 +80,7 @@ fn find_unbounded_manual_steps(blueprint: &Blueprint, findings: &mut Vec<Diagnos
             (Some(name), Some(None)) => findings.push(missing(
                 &format!("the response time of `{name}` is not set"),
                 path!["operations", "contacts", name, "respondWithin"],
-                "write `respondWithin`",
+                "set `respondWithin`",
             )),
             _ => {}
         }
@@ -142,6 +142,6 @@ fn check_restore_decision(blueprint: &Blueprint) -> Option<Diagnostic> {
                 "a restore discards later writes, so someone must approve it; that decision is part of the recovery \
                  time (X-HU-2)",
             )
-            .fix("write `operations.decision.restore` with the time measured in a drill"),
+            .fix("set `operations.decision.restore` to the time measured in a drill"),
     )
 }

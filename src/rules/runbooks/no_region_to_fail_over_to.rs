@@ -1,9 +1,10 @@
 //! There is no second region to fail over to.
 //!
 //! # What it finds
-//! A blueprint with one region declares a `region-loss` target: in `objectives`, in a tier that is in use, on a service or on a
-//! data store. Or its strategy needs a second region (`active-passive`, `pilot-light`). A general RTO does not cover region loss,
-//! and `backup-and-restore` may rebuild the region anywhere. A reserve region is enough for a target.
+//! A blueprint with one region declares a `region-loss` objective: in `objectives`, in a tier that is in use, on a
+//! service or on a datastore. Or its strategy needs a second region (`active-passive`, `pilot-light`). A general RTO
+//! does not cover region loss, and `backup-and-restore` may rebuild the region anywhere. A reserve region is enough for
+//! such an objective.
 //!
 //! # Why it matters
 //! An undeclared backup region has no cluster, network, secrets or quota. You would have to build it during the outage.
@@ -15,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! Declare the second region, or remove the target. In an environment with one region, set `region-loss: null`.
+//! Declare the second region, or remove the objective. In an environment with one region, set `region-loss: null`.
 //!
 //! # Source
 //! R-RB-08.
@@ -51,9 +52,9 @@ fn find_missing_failover_region(blueprint: &Blueprint, findings: &mut Vec<Diagno
         .filter(|_| blueprint.spec.reserve_regions.is_empty())
     {
         findings.push(
-            also(RULE.finding(Place::Key(at), "region loss has a target, but there is no other region"))
+            also(RULE.finding(Place::Key(at), "region loss has an objective, but there is no other region"))
                 .label("promised")
-                .fix("declare a second region, or remove the target"),
+                .fix("declare a second region, or remove the objective"),
         );
     }
     let strategy = match blueprint.spec.strategy {

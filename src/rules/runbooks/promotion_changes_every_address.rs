@@ -6,8 +6,8 @@
 //! Services write to that endpoint. You can repoint a DNS name, but not an IP address.
 //!
 //! # Why it matters
-//! During the outage, people with little practice must change, render and apply the blueprint in every region before any write
-//! succeeds. A DNS name changes in one place, and clients follow when they reconnect.
+//! During the outage, engineers with little practice must change, render and apply the blueprint in every region before
+//! any write succeeds. A DNS name changes in one place, and clients follow when they reconnect.
 //!
 //! # Example
 //! ```yaml
@@ -77,7 +77,7 @@ fn find_ip_address_endpoints(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
             )
             .because("services write to this address; after the promotion it still points to the lost region (R-RB-13)")
             .fix(format!(
-                "write a DNS name with a TTL of 60 s or less{}, and point it to the region that accepts writes",
+                "use a DNS name with a TTL of 60 s or less{}, and point it to the region that accepts writes",
                 if written { "" } else { " in `crossRegion.endpoints`" }
             )),
         );

@@ -13,7 +13,8 @@
 //! ```
 //!
 //! # Fix
-//! Host the pages on an independent system at another provider. Keep a copy of the repository on every team member's machine.
+//! Host the runbooks and the status page on an independent system at another provider. Keep a copy of the repository on
+//! every team member's machine.
 //!
 //! # Source
 //! R-RB-02.
@@ -58,7 +59,7 @@ fn find_self_hosted_incident_pages(blueprint: &Blueprint, findings: &mut Vec<Dia
             RULE.finding(Place::Value(at), format!("{what} unavailable when the system is down"))
                 .label(format!("on `{host}`"))
                 .also(Place::Key(by.clone()), "serves this host")
-                .because("people need these pages during an outage of this system (R-RB-02)")
+                .because("runbooks and the status page are needed during an outage of this system (R-RB-02)")
                 .fix("serve it from a host that does not depend on this system"),
         );
     }

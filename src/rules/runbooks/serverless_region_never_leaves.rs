@@ -61,7 +61,7 @@ fn find_unprobed_cloud_run_regions(blueprint: &Blueprint, findings: &mut Vec<Dia
                     service.name
                 ))
                 .rests_on(at.key("probes").key("readiness"))
-                .fix("write `probes: {readiness: {http: PATH}}`"),
+                .fix("set `probes: {readiness: {http: PATH}}`"),
             );
         } else if let Some(region) = cold {
             findings.push(
