@@ -91,7 +91,7 @@ fn check_hba_line(files: &View<'_>, line: &Node, text: &str) -> Option<Diagnosti
         )
         .label("`trust` asks for no password")
         .because(why)
-        .fix("write `scram-sha-256` instead of `trust`");
+        .fix("use `scram-sha-256` instead of `trust`");
     if (has_template_marker(address) || is_variable_name(address))
         && !["/", "CIDR", "NET", "cidr", "net"]
             .iter()
@@ -101,7 +101,7 @@ fn check_hba_line(files: &View<'_>, line: &Node, text: &str) -> Option<Diagnosti
     } else if has("clientcert=verify-ca") || has("clientcert=1") {
         files.mark_doubted(
             &mut finding,
-            "the client needs a certificate, though not one for that user",
+            "the client needs a certificate, but it does not have to name that user",
         );
     }
     Some(finding)
@@ -150,14 +150,14 @@ fn check_pool(view: &View<'_>, pool: &BouncerConfig<'_>) -> Option<Diagnostic> {
         .because(format!(
             "`{method}` admits the client unchecked, and the pool logs in to the server for it"
         ))
-        .fix("write `auth_type = scram-sha-256`");
+        .fix("set `auth_type = scram-sha-256`");
     if pool
         .setting("client_tls_sslmode")
         .is_some_and(|mode| mode.starts_with("verify"))
     {
         view.mark_doubted(
             &mut finding,
-            "the client needs a certificate, though not one for that user",
+            "the client needs a certificate, but it does not have to name that user",
         );
     }
     Some(finding)

@@ -88,7 +88,7 @@ fn find_mismatched_archives_in_files(files: &View<'_>, findings: &mut Vec<Diagno
             )
             .also(Place::Span(stanza.span), format!("pgBackRest, stanza `{own}`"))
             .because("a backup needs its WAL, and pgBackRest looks for it only in its own stanza (R-PG-42)")
-            .fix(format!("write `pgbackrest --stanza={own} archive-push %p`"));
+            .fix(format!("use `pgbackrest --stanza={own} archive-push %p`"));
         if !link.is_proven {
             files.mark_doubted(&mut finding, "the server may use another backup configuration");
         }

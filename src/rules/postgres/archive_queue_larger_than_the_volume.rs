@@ -1,7 +1,7 @@
 //! The WAL archive queue can grow larger than the volume.
 //!
 //! # What it finds
-//! `archive-push-queue-max` in the pgbackrest.conf of a ConfigMap is at least as large as the volume claim that holds `pg1-path`
+//! `archive-push-queue-max` in the pgbackrest.conf of a ConfigMap is at least as large as the PVC that contains `pg1-path`
 //! in the pods that mount the ConfigMap.
 //!
 //! # Why it matters
@@ -66,7 +66,7 @@ fn find_oversized_archive_queues(files: &View<'_>, findings: &mut Vec<Diagnostic
                 "pgBackRest drops WAL at the limit to protect the disk; with a limit above the disk size, \
                  PostgreSQL stops first",
             )
-            .fix("write a limit well below the free space of the volume"),
+            .fix("set a limit well below the free space of the volume"),
         );
     }
 }

@@ -3,14 +3,14 @@
 //! # What it finds
 //! The `archiveTimeout` of a backup is 0, or is not below the recovery point objective that depends on the archive. The parameter
 //! `archive_timeout` takes precedence. The objective for data corruption depends on the archive. So does the objective for the
-//! loss of a region, if no other region has a copy. The upload takes extra time, so an equal timeout is also too long. The
-//! finding is an error if a declared objective cannot be met. With one region, the general RPO does not cover its loss.
+//! loss of a region, if no other region has a replica cluster. The upload takes extra time, so an equal timeout is also too
+//! long. The finding is an error if a declared objective cannot be met. With one region, the general RPO does not cover its loss.
 //!
 //! In files: a patroni.yml or postgresql.conf has `archive_mode: on`, and `archive_timeout` is 0, or is unset in a file that
 //! includes no other. Files declare no objective, so the finding is a warning.
 //!
-//! So is a timeout of an hour or more in a file.
-//! Operators set a timeout themselves, so only a written one is judged there.
+//! A timeout of an hour or more in a file is also a warning.
+//! Operators set a default timeout, so in their clusters the rule checks only an explicit timeout.
 //!
 //! # Why it matters
 //! Only whole segments of 16 MiB are archived. On a quiet database a segment stays open until `archive_timeout` closes it. With
@@ -25,7 +25,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `archiveTimeout: 60s`, which costs little. No archive meets an objective of 0. Declare the acceptable loss under
+//! Set `archiveTimeout: 60s`, which costs little. No archive meets an objective of 0. Declare the acceptable loss under
 //! `objectives.scenarios`, for `data-corruption` and `region-loss`.
 //!
 //! # Source
@@ -84,7 +84,7 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 .because(
                     "with 0, a segment is archived only when it is full, which takes days on a quiet database (X-PG-1)",
                 )
-                .fix(format!("write `{key}: 60s`"));
+                .fix(format!("set `{key}: 60s`"));
             if let Some(rpo) = rpo {
                 let what = format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario));
                 finding = finding.also(Place::Value(rpo.at), what);
@@ -165,7 +165,7 @@ fn find_slow_archiving_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>
             .because(
                 "with 0, a segment is archived only when it is full, which takes days on a quiet database (X-PG-1)",
             )
-            .fix("write `archive_timeout: 60s`");
+            .fix("set `archive_timeout: 60s`");
         findings.push(finding);
     }
 }
@@ -175,9 +175,9 @@ fn suggest_fix(key: &str, timeout: Duration, rpo: Duration, scenario: &str) -> S
     let half = Duration::from_secs((rpo.secs() / 2).clamp(1, 60));
     if half < timeout {
         // PostgreSQL knows `s`, but not `m`.
-        format!("write `{key}: {}s`, or an achievable objective", half.secs())
+        format!("set `{key}: {}s`, or an achievable objective", half.secs())
     } else {
-        format!("archiving cannot be faster: write an objective above {timeout:#} for {scenario}")
+        format!("archiving cannot be faster: set an RPO above {timeout:#} for {scenario}")
     }
 }
 
@@ -186,7 +186,7 @@ fn check_long_timeout(timeout: super::config_files::PgFileSetting<'_>) -> Option
     Some(
         RULE.finding(timeout.place(), format!("WAL may stay unarchived for {wait:#}"))
             .because("on a quiet database, a restore from the archive loses the writes of that time (X-PG-1)")
-            .fix("write `archive_timeout: 60s`"),
+            .fix("set `archive_timeout: 60s`"),
     )
 }
 fn find_slow_archiving_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
@@ -205,7 +205,7 @@ fn find_slow_archiving_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>
         Some(
             RULE.finding(timeout.place(), format!("WAL may stay unarchived {period}"))
                 .because("on a quiet database, a restore from the archive loses the writes of that time (X-PG-1)")
-                .fix("write `archive_timeout: 60s`"),
+                .fix("set `archive_timeout: 60s`"),
         )
     });
 }
@@ -219,12 +219,12 @@ mod tests {
         let second = Duration::from_secs(1);
         assert_eq!(
             suggest_fix("archiveTimeout", second, second, "data-corruption"),
-            "archiving cannot be faster: write an objective above 1 s for data-corruption"
+            "archiving cannot be faster: set an RPO above 1 s for data-corruption"
         );
         let five = Duration::from_secs(300);
         assert_eq!(
             suggest_fix("archiveTimeout", five, five, "data-corruption"),
-            "write `archiveTimeout: 60s`, or an achievable objective"
+            "set `archiveTimeout: 60s`, or an achievable objective"
         );
     }
 }

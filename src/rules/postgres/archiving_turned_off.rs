@@ -5,9 +5,9 @@
 //! Parameters override the values that hagen sets.
 //!
 //! In files: a server with a stanza of pgBackRest has `archive_mode: off`, no `archive_mode` in `bootstrap.dcs`, or a
-//! command that does nothing. A stanza is the server's if it has its data directory, or the name in its command or
-//! scope. With or without a stanza: archiving is on, and there is no command or library, the command hides its failure
-//! (`|| true`, `; exit 0`, `&`), it lacks `archive-push %p`, or `wal_level` is `minimal`.
+//! command that does nothing. A stanza belongs to the server if it has the server's data directory, or if the server's command
+//! or scope names it. With or without a stanza: archiving is on, and there is no command or library, the command hides its
+//! failure (`|| true`, `; exit 0`, `&`), it lacks `archive-push %p`, or `wal_level` is `minimal`.
 //! The finding is a warning if something outside the file may supply the setting, or if the stanza may be another
 //! server's. The rule skips a setting that postgresql.auto.conf or an included file replaces. A standby cluster need
 //! not archive.
@@ -16,7 +16,7 @@
 //!
 //! # Why it matters
 //! pgBackRest needs every segment of WAL from the start of a backup on. Without an archive its backups fail. With a command that
-//! only reports success, they seem to work until somebody restores one. Point-in-time recovery is impossible in both cases. With
+//! only reports success, they seem to work until you restore a backup. Point-in-time recovery is impossible in both cases. With
 //! no command at all PostgreSQL keeps every segment until the disk is full, and stops.
 //!
 //! # Example
@@ -93,7 +93,7 @@ fn check_missing_archiver(view: &View<'_>, server: PgServerConfig<'_>) -> Option
         .finding(setting.place(), "archiving is on, but nothing archives the WAL")
         .label("no `archive_command` and no `archive_library`")
         .because("PostgreSQL keeps every segment until it is archived, and stops when the disk is full (F-PG-01)")
-        .fix("write `archive_command: pgbackrest --stanza=… archive-push %p`, or `archive_mode: off`");
+        .fix("set `archive_command: pgbackrest --stanza=… archive-push %p`, or `archive_mode: off`");
     // An image such as Spilo merges a fragment without a scope into its own configuration.
     let is_fragment = server.patroni && server.tree.get("scope").is_none();
     if server.is_partial() || is_fragment || patroni_option(server.tree, "custom_conf").is_some() {
@@ -117,7 +117,7 @@ fn check_gap(view: &View<'_>, member: &DatabaseMember<'_>) -> Option<Diagnostic>
         )
         .also(Place::Span(view.chain().stanzas[link.to].span), "these backups need it")
         .because(format!("{why} (F-PG-01)"))
-        .fix("write `archive_mode: on` and `archive_command: pgbackrest --stanza=… archive-push %p`");
+        .fix("set `archive_mode: on` and `archive_command: pgbackrest --stanza=… archive-push %p`");
     if !link.is_proven {
         view.mark_doubted(
             &mut finding,
@@ -142,7 +142,7 @@ fn check_discarded_wal(view: &View<'_>, server: PgServerConfig<'_>) -> Option<Di
         .finding(command.place(), "archiving is on, but the command discards the WAL")
         .label("reports success and stores nothing")
         .because("the archive looks healthy, but point-in-time recovery is impossible (F-PG-01)")
-        .fix("write `archive_command: pgbackrest --stanza=… archive-push %p`, or `archive_mode: off`");
+        .fix("set `archive_command: pgbackrest --stanza=… archive-push %p`, or `archive_mode: off`");
     view.mark_doubted(
         &mut finding,
         "no backup in these files needs it, and the command may be replaced later",
@@ -163,7 +163,7 @@ fn check_command(server: PgServerConfig<'_>) -> Option<Diagnostic> {
         return Some(
             RULE.finding(command.place(), "a segment counts as archived even if archiving fails")
                 .label("ends with success whatever happens")
-                .because("PostgreSQL then removes the segment, and no restore can pass the gap (F-PG-01)")
+                .because("PostgreSQL then removes the segment, and no restore can replay past the gap (F-PG-01)")
                 .fix("end the command with the archiver, so that PostgreSQL sees its status and tries again"),
         );
     }
@@ -182,10 +182,10 @@ fn check_wal_level(server: PgServerConfig<'_>) -> Option<Diagnostic> {
         .setting("wal_level")
         .filter(|level| level.text == "minimal" && !server.patroni)?;
     Some(
-        RULE.finding(level.place(), "WAL of this level cannot be archived")
+        RULE.finding(level.place(), "WAL cannot be archived at this `wal_level`")
             .also(active_command(server)?.place(), "archiving is on")
             .because("PostgreSQL does not start with `archive_mode` and `wal_level = minimal`")
-            .fix("write `wal_level = replica`"),
+            .fix("set `wal_level = replica`"),
     )
 }
 

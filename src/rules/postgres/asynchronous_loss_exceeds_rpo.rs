@@ -23,7 +23,7 @@
 //! ```
 //!
 //! # Fix
-//! Reduce `ttl` or `maximumLag` (keep a few seconds of WAL, see PG012). Or write `replication: synchronous`, or declare an
+//! Reduce `ttl` or `maximumLag` (keep a few seconds of WAL, see PG012). Or set `replication: synchronous`, or declare an
 //! achievable objective.
 //!
 //! # Source
@@ -114,10 +114,10 @@ fn find_asynchronous_loss_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Di
             .because(format!("{sum} > {:#} (X-PT-10)", rpo.time))
             .fix(match fits {
                 Some(fits) => format!(
-                    "write `maximumLag: {}`, or `replication: synchronous`",
+                    "set `maximumLag: {}`, or `replication: synchronous`",
                     Bytes::new(fits << 20)
                 ),
-                None => "write `replication: synchronous`, or an achievable objective".to_owned(),
+                None => "set `replication: synchronous`, or an achievable objective".to_owned(),
             });
         if let Some(wal) = rate
             && field == "maximumLag"
@@ -138,7 +138,7 @@ fn find_loose_lag_limits_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic
         let mut finding = RULE
             .finding(at, format!("a failover may lose {} GiB of commits", bytes >> 30))
             .because("Patroni promotes an asynchronous replica that lacks this much WAL (X-PT-10)")
-            .fix("write a few seconds of WAL in bytes, such as 16777216, or `synchronous_mode: true`");
+            .fix("set it to a few seconds of WAL in bytes, such as 16777216, or set `synchronous_mode: true`");
         view.mark_doubted(
             &mut finding,
             "the files show neither the rate of writes nor the loss that is acceptable",

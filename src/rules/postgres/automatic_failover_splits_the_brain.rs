@@ -1,4 +1,4 @@
-//! A region is given up without a person, although it may only be cut off.
+//! Region failover is automatic, although the region may only be cut off by a network partition.
 //!
 //! # What it finds
 //! `operations.decision.regionFailover: automatic`, where a PostgreSQL cluster in pods has a streaming standby.
@@ -14,8 +14,8 @@
 //! ```
 //!
 //! # Fix
-//! Write the time that a person needs to decide. Or add a step of the phase `fence` to `operations.recovery.steps`,
-//! which cuts the region off at the provider before any promotion.
+//! Make the failover manual: set `regionFailover` to the on-call engineer's decision time. Or add a step of the phase `fence`
+//! to `operations.recovery.steps`, which cuts the region off at the provider before any promotion.
 //!
 //! # Source
 //! docs/fencing.md.
@@ -50,6 +50,6 @@ fn find_automatic_failover(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
             ),
         )
         .because("a region that is cut off looks dead, and what it writes after the automatic promotion is lost")
-        .fix("let a person decide: write `regionFailover: 5m`"),
+        .fix("make the failover a manual decision: set `regionFailover: 5m`"),
     );
 }

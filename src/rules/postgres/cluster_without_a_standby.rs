@@ -1,10 +1,10 @@
 //! A database, or its pooler, runs as a single instance.
 //!
 //! # What it finds
-//! A database of an operator or a provider has one member. A replica of another database is not reported. The rule also
-//! reports a pooler with one pod in front of several members.
+//! A database of an operator or a provider has one instance. A replica of another database is not reported. The rule also
+//! reports a pooler with one pod in front of several instances.
 //!
-//! A patroni.yml counts as one member if its StatefulSet has one pod, or its router has one server.
+//! A patroni.yml counts as one instance if its StatefulSet has one pod, or its router has one server.
 //!
 //! # Why it matters
 //! Nothing can take over when the instance, its node or its zone fails. Every upgrade is an outage too.
@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! Run at least two members in different zones, and two pods of the pooler.
+//! Run at least two instances in different zones, and two pods of the pooler.
 //!
 //! # Source
 //! F-PT-14.
@@ -52,7 +52,7 @@ fn find_single_instances(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     pods.place(),
                     format!("the pooler of `{}` has one pod", store.name.escape_debug()),
                 )
-                .because("its clients lose the database whenever that pod restarts, although the members are healthy")
+                .because("its clients lose the database whenever that pod restarts, although the database instances are healthy")
                 .fix(format!("set `{}` to 2 or more", pods.field))
             })
     });
@@ -66,7 +66,7 @@ fn check_members(store: &DataStore<'_>) -> Option<Diagnostic> {
             members.place(),
             format!("`{}` has one instance and cannot fail over", store.name.escape_debug()),
         )
-        .because("the database is down whenever that instance, its node or its zone is")
+        .because("the database is down whenever that instance, its node or its zone is down")
         .fix(format!("add a standby in another zone with `{}`", members.field)),
     )
 }
@@ -83,7 +83,7 @@ fn find_lone_patroni_members(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         );
         let mut finding = RULE
             .finding(key_place(cluster.config().tree, &["scope"]), title)
-            .because("the database is down whenever that instance, its node or its zone is")
+            .because("the database is down whenever that instance, its node or its zone is down")
             .fix("run a standby in another zone, and route to it");
         if let Some(backend) = chain.backends_of(cluster).next().filter(|_| cluster.replicas.is_none()) {
             finding = finding.also(

@@ -1,4 +1,4 @@
-//! A query on a standby may block commits until callers time out.
+//! A query on a standby may block commits until clients time out.
 //!
 //! # What it finds
 //! `synchronous_commit: remote_apply` in a synchronous mode, with a `max_standby_streaming_delay` (30 s by default) that exceeds
@@ -7,7 +7,7 @@
 //! The rule reports nothing if the delay is limited and no service on Kubernetes declares a timeout.
 //!
 //! In files: `remote_apply` in a patroni.yml with `synchronous_mode`, or beside `synchronous_standby_names`, and
-//! `max_standby_streaming_delay: -1` in the same file. Files do not show the timeouts of callers.
+//! `max_standby_streaming_delay: -1` in the same file. Files do not show the timeouts of clients.
 //!
 //! # Why it matters
 //! A long query on the standby pauses replay for up to that delay. With `remote_apply`, every commit waits for replay. A report
@@ -98,14 +98,14 @@ fn find_commits_blocked_by_queries(blueprint: &Blueprint, findings: &mut Vec<Dia
                     Place::Value(path!["services", service, "needs", need, "timeout"]),
                     format!("`{service}` waits for {timeout:#}"),
                 );
-                format!("replay may pause for {delay:#}, but a caller times out after {timeout:#} (F-PG-04)")
+                format!("replay may pause for {delay:#}, but a client times out after {timeout:#} (F-PG-04)")
             }
             None => "replay may pause for as long as the query runs (F-PG-04)".to_owned(),
         };
         let fix = match &shortest {
             Some((_, timeout)) => {
                 format!(
-                    "leave `remote_apply` out, or write `{DELAY}: {}ms` or less",
+                    "leave `remote_apply` out, or set `{DELAY}: {}ms` or less",
                     timeout.millis() / 2
                 )
             }
@@ -148,7 +148,7 @@ fn find_commits_blocked_by_queries_in_files(files: &View<'_>, findings: &mut Vec
             )
             .also(commit.place(), "commits wait for replay")
             .because("replay may pause for as long as the query runs (F-PG-04)")
-            .fix(format!("write `synchronous_commit: on`, or limit `{DELAY}`")),
+            .fix(format!("set `synchronous_commit: on`, or limit `{DELAY}`")),
         );
     }
 }

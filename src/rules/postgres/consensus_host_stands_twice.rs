@@ -6,7 +6,7 @@
 //!
 //! # Why it matters
 //! A copied line was not edited, so one server is missing from Patroni's list. If the listed servers fail, Patroni demotes its
-//! primary although the store is healthy. etcd does not start if two members have the same address.
+//! primary although the consensus store is healthy. etcd does not start if two members have the same address.
 //!
 //! # Example
 //! ```yaml
@@ -48,7 +48,7 @@ fn find_duplicate_consensus_hosts(files: &View<'_>, findings: &mut Vec<Diagnosti
                     RULE.finding(Place::Span(span), format!("`{}` is listed twice", host.escape_debug()))
                         .label("a duplicate, not an additional server")
                         .because("Patroni demotes its primary when it cannot reach any listed server")
-                        .fix("write the address of the missing server, or remove the duplicate"),
+                        .fix("use the address of the missing server, or remove the duplicate"),
                 );
             }
         }
@@ -78,7 +78,7 @@ fn find_duplicate_consensus_hosts(files: &View<'_>, findings: &mut Vec<Diagnosti
                 )
                 .label(address.escape_debug().to_string())
                 .because("etcd does not start if two members have the same address")
-                .fix(format!("write the address of `{}`", name.escape_debug()));
+                .fix(format!("use the address of `{}`", name.escape_debug()));
             finding.level = Level::Error;
             findings.push(finding);
         }

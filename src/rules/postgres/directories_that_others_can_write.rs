@@ -2,8 +2,8 @@
 //!
 //! # What it finds
 //! On hosts: the data, configuration or socket directory of a member, a router or etcd is under `/tmp`, `/var/tmp` or `/dev/shm`.
-//! One finding per cluster lists them all. The socket directory holds Patroni's password file (pgpass), and the configuration
-//! directory holds the other secrets. Log directories are not reported.
+//! One finding per cluster lists them all. The socket directory contains Patroni's password file (pgpass), and the configuration
+//! directory contains the other secrets. Log directories are not reported.
 //!
 //! In files: the data directory of Patroni, PostgreSQL, etcd or Redis is under one of them.
 //! For `pgpass`, the finding has the level info.

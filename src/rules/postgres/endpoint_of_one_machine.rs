@@ -10,8 +10,8 @@
 //!
 //! # Why it matters
 //! After a failover within a region, local clients reach the new primary. The other region still connects to the named host. If
-//! that host is lost, the remote copy falls behind although the cluster is healthy. If two regions share an address, a standby
-//! may try to stream from itself.
+//! that host is lost, the replica cluster falls behind although its source is healthy. If two regions share an address, a
+//! standby may try to stream from itself.
 //!
 //! # Example
 //! ```yaml
@@ -73,9 +73,9 @@ fn check_duplicates(cluster: &Postgres, findings: &mut Vec<Diagnostic>) {
                 Place::Value(at.key(region)),
                 format!("`{region}` and `{other}` of `{}` have the same endpoint", cluster.name),
             )
-            .also(Place::Value(at.key(other)), "the other one")
+            .also(Place::Value(at.key(other)), "the other region's endpoint")
             .because("a standby region may connect to itself and receive no WAL")
-            .fix("write an address that points only to the primary of this region"),
+            .fix("use an address that points only to the primary of this region"),
         );
     }
 }
@@ -108,7 +108,7 @@ fn check_single_host(blueprint: &Blueprint, cluster: &Postgres, findings: &mut V
             RULE.finding(
                 Place::Value(at.key("crossRegion").key("endpoints").key(&region.name)),
                 format!(
-                    "the copies of `{}` in other regions depend on `{name}` alone",
+                    "the replica clusters of `{}` in other regions depend on `{name}` alone",
                     cluster.name
                 ),
             )
@@ -120,9 +120,9 @@ fn check_single_host(blueprint: &Blueprint, cluster: &Postgres, findings: &mut V
                 "when `{name}` is lost the region fails over, but the other regions still connect to `{name}`"
             ))
             .fix(match cluster.virtual_address(&region.name) {
-                Some(address) => format!("write the virtual address, {address}, or leave this entry out"),
+                Some(address) => format!("use the virtual address, {address}, or leave this entry out"),
                 None => format!(
-                    "write a DNS name that points to all {count} routers of `{}`, or replace this entry with \
+                    "use a DNS name that points to all {count} routers of `{}`, or replace this entry with \
                      `router.virtualAddress`",
                     region.name
                 ),
@@ -167,12 +167,12 @@ fn find_single_host_endpoints_in_files(files: &View<'_>, findings: &mut Vec<Diag
         findings.push(
             RULE.finding(
                 Place::Span(host.0.span),
-                format!("the copy of `{}` replicates from a single host", scope.escape_debug()),
+                format!("the standby cluster of `{}` replicates from a single host", scope.escape_debug()),
             )
-            .label("one of its members")
+            .label("one member of the source cluster")
             .also(Place::Span(address.span), format!("1 of {count}"))
-            .because("after a failover there that member is a replica or gone, and the copy falls behind")
-            .fix("write an address that points to the primary, or a comma-separated list of all members"),
+            .because("after a failover in the source cluster, that member is a replica or gone, and the standby cluster falls behind")
+            .fix("use an address that points to the primary, or a comma-separated list of all members"),
         );
     }
 }

@@ -86,7 +86,7 @@ fn find_broken_etcd_members(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     "Patroni connects to the peer port of etcd",
                 )
                 .because("that port serves only the other members of etcd, so Patroni cannot take the leader key")
-                .fix("write the port of `advertise-client-urls`, usually 2379"),
+                .fix("use the port of `advertise-client-urls`, usually 2379"),
             );
         } else {
             // The members of a cluster share their list, so an address is reported once.
@@ -139,7 +139,7 @@ fn check_client_address(
                 format!("etcd on `{host}` serves no clients at port {port}"),
             )
             .also(Place::Span(listen.span), format!("listens at port {served}"))
-            .fix("write the same port in both places"),
+            .fix("use the same port in both places"),
         None => RULE
             .finding(
                 Place::Span(listen.span),
@@ -147,7 +147,7 @@ fn check_client_address(
             )
             .fix(format!("add the address that Patroni uses, `{host}:{port}`")),
     };
-    let mut finding = finding.because("Patroni cannot reach this member, and has no leader key once it reaches none");
+    let mut finding = finding.because("Patroni cannot reach this member, and has no leader key if no etcd member is reachable");
     view.mark_doubted(&mut finding, "a proxy or a published port may forward the address");
     Some(finding)
 }
@@ -169,11 +169,11 @@ fn check_start(tree: &Node) -> Option<Diagnostic> {
         .get("election-timeout")
         .or_else(|| tree.get("heartbeat-interval"))?;
     (election < 5 * heartbeat).then(|| {
-        RULE.finding(Place::Span(at.span), "etcd does not start with these times")
+        RULE.finding(Place::Span(at.span), "etcd does not start with these timing settings")
             .because(format!(
                 "the election timeout, {election} ms, is below five heartbeats of {heartbeat} ms"
             ))
-            .fix(format!("write `election-timeout: {}`", 10 * heartbeat))
+            .fix(format!("set `election-timeout: {}`", 10 * heartbeat))
     })
 }
 

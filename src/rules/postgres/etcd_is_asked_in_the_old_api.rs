@@ -56,7 +56,7 @@ fn find_etcd_v2_api(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 "v2 is off by default since etcd 3.4 and removed in 3.6: Patroni cannot connect, so there is no \
                  leader (F-PT-12)",
             )
-            .fix("write `etcd3`; the keys in it stay as they are");
+            .fix("rename the section to `etcd3`; the keys in it stay as they are");
         if own.is_none() {
             files.mark_doubted(
                 &mut finding,

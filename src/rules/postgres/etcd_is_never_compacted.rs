@@ -15,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `auto-compaction-mode: periodic` and `auto-compaction-retention: 1h` on every member.
+//! Set `auto-compaction-mode: periodic` and `auto-compaction-retention: 1h` on every member.
 //!
 //! # Source
 //! etcd, maintenance guide: history compaction and space quota.
@@ -54,7 +54,7 @@ fn find_missing_compaction(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             let mut finding = RULE
                 .finding(key_place(config, &[RETENTION]), "Patroni's etcd keeps every revision")
                 .because("etcd grows to its quota and then refuses writes, so no member can take the leader key")
-                .fix("write `auto-compaction-mode: periodic` and `auto-compaction-retention: 1h` on every member");
+                .fix("set `auto-compaction-mode: periodic` and `auto-compaction-retention: 1h` on every member");
             view.mark_doubted(&mut finding, "a job or another client may compact it");
             findings.push(finding);
         }

@@ -20,7 +20,7 @@
 //!
 //! # Fix
 //!
-//! Use the defaults. To ride out an outage of etcd, write `failsafe_mode: true` instead of a long `ttl`.
+//! Use the defaults. To ride out an outage of etcd, set `failsafe_mode: true` instead of a long `ttl`.
 //!
 //! # Source
 //!
@@ -65,7 +65,7 @@ fn find_long_waits(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     .because(format!(
                         "when {failure}, no standby takes over before `{name}` has passed"
                     ))
-                    .fix(format!("write `{name}: {default}`")),
+                    .fix(format!("set `{name}: {default}`")),
             );
         }
     }

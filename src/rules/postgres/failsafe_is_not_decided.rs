@@ -14,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `failsafe_mode: true` (Patroni 3.0.0 and later), or write `false` with a comment that gives the reason.
+//! Set `failsafe_mode: true` (Patroni 3.0.0 and later), or set it to `false` with a comment that gives the reason.
 //!
 //! # Source
 //! F-PT-08, X-PT-5: Patroni, docs/dcs_failsafe_mode.rst.
@@ -54,7 +54,7 @@ fn find_unset_failsafe_mode(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                  members are healthy (X-PT-5)",
                 wait.saturating_add(retry)
             ))
-            .fix("write `failsafe_mode: true`, or `false` if this is intended"),
+            .fix("set `failsafe_mode: true`, or `false` if this is intended"),
         );
     }
 }

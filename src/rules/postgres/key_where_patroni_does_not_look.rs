@@ -83,7 +83,7 @@ fn find_misplaced_cluster_settings(files: &View<'_>, findings: &mut Vec<Diagnost
                     read.escape_debug()
                 ))
                 .fix(format!(
-                    "write it in `bootstrap.dcs`; for an existing cluster, run `patronictl edit-config -s \
+                    "set it in `bootstrap.dcs`; for an existing cluster, run `patronictl edit-config -s \
                      {name}={}`",
                     text.escape_debug()
                 )),

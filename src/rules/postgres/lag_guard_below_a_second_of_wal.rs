@@ -11,7 +11,7 @@
 //!
 //! # Why it matters
 //! Patroni does not promote a replica that is more than `maximumLag` behind. If all replicas lag that much under load, none is
-//! promoted when the primary fails. The failover then needs an operator.
+//! promoted when the primary fails. You must then fail over manually.
 //!
 //! # Example
 //! ```yaml
@@ -76,7 +76,7 @@ fn find_tight_lag_limits(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
                 format_size(second)
             ))
             .fix(format!(
-                "write `maximumLag: {wanted}`, ten seconds of WAL, or `replication: synchronous`"
+                "set `maximumLag: {wanted}`, ten seconds of WAL, or `replication: synchronous`"
             )),
         );
     }
@@ -97,7 +97,7 @@ fn find_tight_lag_limits_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic
             .finding(at, "under load, all replicas may lag too much to be promoted")
             .label(format!("allows {bytes} bytes of lag"))
             .because("a single transaction writes more, and Patroni promotes no replica that lags more (X-PT-16)")
-            .fix("write a few seconds of WAL in bytes, such as 16777216");
+            .fix("set it to a few seconds of WAL in bytes, such as 16777216");
         view.mark_doubted(
             &mut finding,
             "the files show neither the rate of writes nor the loss that is acceptable",

@@ -94,7 +94,7 @@ fn find_missing_logical_wal_in_files(files: &View<'_>, findings: &mut Vec<Diagno
             .label(format!("`wal_level` is `{}`", text.escape_debug()))
             .also(Place::Span(slot.key_span), "a logical slot")
             .because("a logical slot requires `wal_level = logical` (F-PG-08)")
-            .fix("write `wal_level: logical` in `bootstrap.dcs.postgresql.parameters`"),
+            .fix("set `wal_level: logical` in `bootstrap.dcs.postgresql.parameters`"),
         );
     }
 }

@@ -16,8 +16,8 @@
 //! ```
 //!
 //! # Fix
-//! Write `slots: {NAME: {type: logical, database: …, plugin: pgoutput}}`, with the name that the subscription uses. If there are
-//! no subscribers, write `wal_level: replica`.
+//! Add `slots: {NAME: {type: logical, database: …, plugin: pgoutput}}`, with the name that the subscription uses. If there are
+//! no subscribers, set `wal_level: replica`.
 //!
 //! # Source
 //! F-PT-13: Patroni, docs/dynamic_configuration.rst.
@@ -68,7 +68,7 @@ fn find_undeclared_logical_slots(files: &View<'_>, findings: &mut Vec<Diagnostic
             .finding(level.place(), "logical replication slots do not survive a failover")
             .label("for logical subscribers")
             .because("Patroni copies only the slots listed in `slots` to the next primary (F-PT-13)")
-            .fix("write the slot in `bootstrap.dcs.slots`, with `type: logical`, its database and its plugin");
+            .fix("declare the slot in `bootstrap.dcs.slots`, with `type: logical`, its database and its plugin");
         if !*subscribed {
             finding.level = Level::Info;
         }

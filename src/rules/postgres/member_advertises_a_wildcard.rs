@@ -15,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! Write the member's own host name or IP address. Keep the wildcard in `listen`.
+//! Use the member's own host name or IP address. Keep the wildcard in `listen`.
 //!
 //! # Source
 //! Patroni, docs/yaml_configuration.rst (`connect_address`).

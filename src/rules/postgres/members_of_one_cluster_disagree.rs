@@ -92,7 +92,7 @@ fn compare_settings(cluster: &DatabaseCluster<'_>) -> Option<Diagnostic> {
         RULE.finding(key_place(other, &path), title)
             .also(key_place(first, &path), "another member")
             .because("the member that happens to create the cluster sets `bootstrap.dcs` for all (R-PG-41)")
-            .fix("write the same `bootstrap.dcs` in every file"),
+            .fix("use the same `bootstrap.dcs` in every file"),
     )
 }
 

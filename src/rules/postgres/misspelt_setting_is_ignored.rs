@@ -77,7 +77,7 @@ fn check_keys(node: &Node, program: &str, known: &[String], findings: &mut Vec<D
             RULE.finding(Place::Span(entry.key_span), title)
                 .label("has no effect")
                 .because(format!("{program} starts without it, and uses the default"))
-                .fix(format!("write `{}`", intended.replacen(stem, numbered, 1))),
+                .fix(format!("rename it to `{}`", intended.replacen(stem, numbered, 1))),
         );
     }
 }

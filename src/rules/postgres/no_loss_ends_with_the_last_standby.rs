@@ -13,8 +13,8 @@
 //!
 //! # Why it matters
 //! Without a standby, the primary commits alone. If it then fails, Patroni promotes no member. The outage lasts until that host
-//! returns, and data is lost if it never does. An operator must restore a standby before that happens, and needs an alert to
-//! know.
+//! returns, and data is lost if it never does. The on-call engineer must restore a standby before that happens, and needs an
+//! alert to know.
 //!
 //! # Example
 //! ```yaml
@@ -24,7 +24,7 @@
 //! ```
 //!
 //! # Fix
-//! Add `monitoring` to render the alerts. Or write `replication: synchronous-strict`, which stops writes instead. Or accept the
+//! Add `monitoring` to render the alerts. Or set `replication: synchronous-strict`, which stops writes instead. Or accept the
 //! risk with a waiver.
 //!
 //! # Source
@@ -83,13 +83,13 @@ fn find_unmonitored_standby_loss(blueprint: &Blueprint, findings: &mut Vec<Diagn
                 format!("the RPO is 0 for {}", scenario_name(rpo.scenario)),
             )
             .because(
-                "without a standby the primary commits alone; if it then fails, no member is promoted, so you must \
+                "without a standby the primary commits alone; if it then fails, no standby is promoted, so you must \
                  wait for that host or lose data (X-PT-11)",
             )
             .fix(if silenced.is_some() {
-                format!("let `{ALERT}` page, or write `replication: synchronous-strict`")
+                format!("let `{ALERT}` page, or set `replication: synchronous-strict`")
             } else {
-                "write `monitoring`, so that the alert is rendered; or `replication: synchronous-strict`".to_owned()
+                "add `monitoring`, so that the alert is rendered; or set `replication: synchronous-strict`".to_owned()
             });
         if let Some((at, why)) = &silenced {
             finding = finding.also(Place::Value(at.clone()), *why);
@@ -121,12 +121,11 @@ fn find_unmonitored_standby_loss_in_files(files: &View<'_>, findings: &mut Vec<D
         findings.push(
             finding
                 .because(
-                    "without a standby the primary commits alone; if it then fails, no member is promoted, so you \
+                    "without a standby the primary commits alone; if it then fails, no standby is promoted, so you \
                      must wait for that host or lose data (X-PT-11)",
                 )
                 .fix(
-                    "add an alert on synchronous standbys (`sync_state` of pg_stat_replication), or write \
-                     `synchronous_mode_strict: true`",
+                    "add an alert on synchronous standbys (`sync_state` of pg_stat_replication), or set `synchronous_mode_strict: true`",
                 ),
         );
     }

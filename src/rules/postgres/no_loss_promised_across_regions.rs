@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `scenarios: {region-loss: {rpo: 1m}}`, a lag that an alert can monitor. An RPO of 0 needs one cluster stretched over
+//! Set `scenarios: {region-loss: {rpo: 1m}}`, a lag that an alert can monitor. An RPO of 0 needs one cluster stretched over
 //! three zones that fail independently.
 //!
 //! # Source
@@ -48,7 +48,7 @@ fn find_zero_rpo_across_regions(blueprint: &Blueprint, findings: &mut Vec<Diagno
         let why = match (cluster.runtime(), Vendor::for_postgres(&cluster.spec)) {
             (PostgresRuntime::Patroni, _) => "Patroni ignores synchronous modes in a standby cluster (F-PT-17)",
             (PostgresRuntime::Cnpg, _) | (PostgresRuntime::External, None) => {
-                "only the members of one Cluster confirm it (F-CN-126)"
+                "only instances of the same Cluster confirm a commit (F-CN-126)"
             }
             (PostgresRuntime::External, Some(vendor)) if vendor.offer().may_commit_across_regions => continue,
             (PostgresRuntime::External, Some(_)) => "the provider replicates between regions asynchronously",
@@ -69,7 +69,7 @@ fn find_zero_rpo_across_regions(blueprint: &Blueprint, findings: &mut Vec<Diagno
             .label("always asynchronous")
             .also(Place::Value(rpo.at), "the RPO for this loss is 0")
             .because(format!("no commit waits for another region: {why}"))
-            .fix("write `scenarios: {region-loss: {rpo: 1m}}`, or the loss that you can accept"),
+            .fix("set `scenarios: {region-loss: {rpo: 1m}}`, or the loss that you can accept"),
         );
     }
 }

@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `replication: synchronous` (the default), `quorum` or `synchronous-strict`. Or declare the acceptable loss.
+//! Set `replication: synchronous` (the default), `quorum` or `synchronous-strict`. Or declare the acceptable loss.
 //!
 //! # Source
 //! X-PT-10: Patroni, docs/replication_modes.rst.
@@ -74,7 +74,7 @@ fn find_zero_rpo_with_asynchronous_replication(blueprint: &Blueprint, findings: 
                     cluster.spec.failover.ttl
                 ),
             })
-            .fix("write `replication: synchronous`, or an objective above 0 for that loss")
+            .fix("set `replication: synchronous`, or an objective above 0 for that loss")
             .edit(place, "synchronous"),
         );
     }

@@ -3,7 +3,7 @@
 //! # What it finds
 //! On Kubernetes: `data.size` and the WAL that slots may retain (`max_slot_wal_keep_size`; a fifth of the volume, at least 1 GiB,
 //! by default) together exceed `storage.size`. Without `data.size` nothing is reported.
-//! In an operator's cluster: `max_wal_size` or `wal_keep_size` reaches the size of the volume that holds the WAL.
+//! In an operator's cluster: `max_wal_size` or `wal_keep_size` reaches the size of the volume that contains the WAL.
 //!
 //! # Why it matters
 //! When a standby or a region is down, its slot retains WAL up to that limit. The limit should protect the disk. If the data
@@ -83,7 +83,7 @@ fn find_volumes_too_small_for_wal(blueprint: &Blueprint, findings: &mut Vec<Diag
                 gibibytes(needed),
                 storage.size
             ))
-            .fix(format!("write `storage: {{size: {enough}}}` or more"));
+            .fix(format!("set `storage: {{size: {enough}}}` or more"));
         if written.is_some() {
             finding = finding.also(
                 Place::Value(parameter_path(cluster, "max_slot_wal_keep_size")),

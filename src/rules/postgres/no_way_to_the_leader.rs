@@ -4,7 +4,7 @@
 //! Nothing among the files finds the leader of a Patroni cluster: no backend of HAProxy for its members, no Service
 //! that selects by role, no `kubernetes.use_endpoints`, `consul.register_service` or callback, and no file that has
 //! `target_session_attrs`, `targetServerType` or vip-manager together with a member or the scope. A standby cluster
-//! needs none. PG180 judges the check of a backend.
+//! needs none. PG180 covers the health check of a backend.
 //! The rule also reports a health check whose method and path are one word (`option httpchk OPTIONS/master`).
 //!
 //! # Why it matters
@@ -69,7 +69,7 @@ fn find_missing_leader_routing(files: &View<'_>, findings: &mut Vec<Diagnostic>)
                 "HAProxy treats both as the path; this works only because Patroni matches the role anywhere in the \
                  path",
             )
-            .fix("write `option httpchk OPTIONS /primary`"),
+            .fix("set `option httpchk OPTIONS /primary`"),
         );
     }
     let mut seen = BTreeSet::new();

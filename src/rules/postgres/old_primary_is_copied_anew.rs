@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `use_pg_rewind: true`, with data checksums (`initdb: [data-checksums]`) or `wal_log_hints: on`.
+//! Set `use_pg_rewind: true`, with data checksums (`initdb: [data-checksums]`) or `wal_log_hints: on`.
 //!
 //! # Source
 //! F-PT-15: Patroni, docs/dynamic_configuration.rst; PostgreSQL, pg_rewind.
@@ -65,7 +65,7 @@ fn find_disabled_rewind(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                  copied (F-PT-15)",
             )
             .fix(
-                "write `use_pg_rewind: true` below `bootstrap.dcs.postgresql`; it needs data checksums or \
+                "set `use_pg_rewind: true` below `bootstrap.dcs.postgresql`; it needs data checksums or \
                  `wal_log_hints`",
             ),
         );
@@ -86,7 +86,7 @@ fn check_hints(view: &View<'_>, tree: &Node) -> Option<Diagnostic> {
             "pg_rewind cannot work, so an old primary needs a full copy to rejoin",
         )
         .because("it needs `wal_log_hints` or data checksums, and `initdb` has no `data-checksums` (F-PT-15)")
-        .fix("write `wal_log_hints: on`");
+        .fix("set `wal_log_hints: on`");
     view.mark_doubted(
         &mut finding,
         "the data may have checksums anyway, as it does by default from PostgreSQL 18 on",

@@ -18,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `option httpchk OPTIONS /primary` and `check port 8008`. Or use a watchdog with `mode: required`.
+//! Set `option httpchk OPTIONS /primary` and `check port 8008`. Or use a watchdog with `mode: required`.
 //!
 //! # Source
 //! F-PT-07, X-PT-4: Patroni, docs/watchdog.rst.

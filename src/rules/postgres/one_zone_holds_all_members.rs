@@ -1,13 +1,14 @@
 //! All members of a cluster are in one zone, although the region has several.
 //!
 //! # What it finds
-//! On hosts: two or more members in a region with two or more zones, all in the same one. On Kubernetes hagen spreads them.
-//! In files: the members of an operator's or a provider's database are bound to one node or zone, or nothing keeps them
+//! On hosts: two or more members in a region with two or more zones, all in the same one. On Kubernetes, hagen spreads them
+//! over zones.
+//! In files: the instances of an operator's or a provider's database are bound to one node or zone, or nothing keeps them
 //! on different nodes. Or nothing spreads them over zones, although workloads of their namespace are spread.
 //!
 //! # Why it matters
-//! Primary and standbys share power, network and cooling. The loss of that zone removes all copies at once. No member is left for
-//! a failover, so you must restore a backup.
+//! Primary and standbys share power, network and cooling. The loss of that zone takes them all down at once. No member is left
+//! for a failover, so you must restore a backup.
 //!
 //! # Example
 //! ```yaml
@@ -71,7 +72,7 @@ fn find_single_zone_clusters(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
                     zones,
                     format!("`{}` has {} zones", region.name, region.spec.zones.len()),
                 )
-                .because("the loss of that zone removes every copy at once, so you must restore a backup (F-PT-14)")
+                .because("the loss of that zone takes down the primary and every standby at once, so you must restore a backup (F-PT-14)")
                 .fix("put one member into each zone"),
             );
         }

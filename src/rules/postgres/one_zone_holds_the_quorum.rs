@@ -7,8 +7,8 @@
 //! from the PostgreSQL hosts. `validate` checks an explicit number (BP157).
 //!
 //! The rule reports nothing about a region with one zone (nothing is left to fail over to), about the Kubernetes API as consensus
-//! (its own etcd is not visible to hagen), or about a zone that holds all PostgreSQL members anyway.
-//! In an etcd configuration file the finding is a warning, because no target says that a failover must work.
+//! (its own etcd is not visible to hagen), or about a zone that runs all PostgreSQL members anyway.
+//! In an etcd configuration file the finding is a warning, because no objective requires a working failover.
 //!
 //! In a configuration of etcd: an `initial-cluster` of fewer than three members, or of an even number. Files do not show their
 //! zones.
@@ -18,7 +18,7 @@
 //!
 //! # Why it matters
 //! Without a majority Patroni's leader demotes itself and no other member may take over: the database is read-only until the
-//! zone is back, however many standbys there are. With two zones one of them always holds the majority.
+//! zone is back, however many standbys there are. With two zones one of them always has the majority.
 //!
 //! # Example
 //! ```yaml
@@ -88,11 +88,11 @@ fn check_member_count(cluster: &Postgres, region: &Region) -> Option<Diagnostic>
     }
     let why = match n {
         1 => "the loss of one host stops etcd".to_owned(),
-        2 => "the majority of two is two: replication and promotion work while both hosts run; when one is lost, \
+        2 => "a quorum of two members needs both: replication and promotion work while both hosts run; when one is lost, \
               there is no failover and no promotion, and a primary stops taking writes"
             .to_owned(),
         _ => format!(
-            "the majority of {n} is {}: they survive no more losses than {} do",
+            "the quorum of {n} members is {}, so they tolerate no more failures than {} members do",
             majority(n),
             n - 1
         ),
@@ -100,8 +100,7 @@ fn check_member_count(cluster: &Postgres, region: &Region) -> Option<Diagnostic>
     let fix = match n {
         1 | 2 => {
             "list 3 hosts for each region under `consensus: {hosts: …}`: the PostgreSQL hosts with their own names \
-             and addresses, and a third in another zone; a small machine with etcd alone is enough. Without one, \
-             waive this rule"
+             and addresses, and a third in another zone; a small machine with etcd alone is enough. Without a third host, waive this rule"
         }
         _ => "name 3 hosts, or 5, under `consensus: {hosts: …}`, in three zones",
     };
@@ -156,12 +155,12 @@ fn check_zone_spread(cluster: &Postgres, region: &Region) -> Option<Diagnostic> 
     };
     let title = if cluster.on_kubernetes() {
         format!(
-            "one zone of `{}` holds {held} of the {n} etcd members of `{}`",
+            "one zone of `{}` runs {held} of the {n} etcd members of `{}`",
             region.name, cluster.name
         )
     } else {
         format!(
-            "zone `{zone}` holds {held} of the {n} etcd members of `{}`",
+            "zone `{zone}` runs {held} of the {n} etcd members of `{}`",
             cluster.name
         )
     };
@@ -198,7 +197,7 @@ fn find_fragile_etcd_quorums_in_files(files: &View<'_>, findings: &mut Vec<Diagn
             )
             .label(format!("{n} members"))
             .because(format!(
-                "{n} / 2 + 1 = {majority} must be there: {} may be away, as with {} (R-PG-05)",
+                "the quorum is {n} / 2 + 1 = {majority}, so {} may fail, no more than in a cluster of {} (R-PG-05)",
                 n - majority,
                 if n < 3 { 1 } else { n - 1 }
             ))
@@ -245,7 +244,7 @@ fn check_listed_hosts(view: &View<'_>, member: &DatabaseMember<'_>) -> Option<Di
         })
         .fix("list three servers, in three zones");
     if known.is_none() {
-        view.mark_doubted(&mut finding, "the store may have more members than are listed here");
+        view.mark_doubted(&mut finding, "the consensus store may have more members than are listed here");
     }
     is_fragile.then_some(finding)
 }

@@ -4,8 +4,8 @@
 //! In a Cluster of CloudNativePG: a parameter that only the operator sets, such as `archive_command`; `wal_log_hints:
 //! off` with standbys; as many synchronous standbys as instances; `shared_buffers` above the memory request; two WAL
 //! archivers; a `source` that `externalClusters` lacks.
-//! Under Crunchy, archiving parameters are a warning, because the operator sets its own. So is a Pooler whose Cluster
-//! is not among the Clusters in the files.
+//! Under Crunchy, archiving parameters are a warning, because the operator sets its own. The rule also warns about a Pooler
+//! whose Cluster is not among the Clusters in the files.
 //!
 //! # Why it matters
 //! A refused object is not applied, so the cluster keeps its old settings or is never created.
@@ -114,7 +114,7 @@ fn check_parameters(store: &DataStore<'_>) -> Vec<Diagnostic> {
     {
         findings.push(refusal(
             mode.span,
-            "more synchronous standbys than there are",
+            "more synchronous standbys than the cluster can provide",
             "lower it, or add instances",
         ));
     }

@@ -99,7 +99,7 @@ fn check_floor(name: &str, text: &str, ignored: Diagnostic) -> Option<Diagnostic
             .because(format!(
                 "Patroni ignores a value below {least} and uses its default, {default} (R-PG-03)"
             ))
-            .fix(format!("write {least} or more, or leave it out")),
+            .fix(format!("set it to {least} or more, or leave it out")),
     )
 }
 
@@ -110,7 +110,7 @@ fn patroni_override(cluster: &Postgres, name: &str, text: &str) -> Option<(Strin
     Some(match name {
         "port" if text != port.to_string() => (
             format!("the member's port, {port}"),
-            format!("write `ports: {{postgres: {text}}}` instead"),
+            format!("set `ports: {{postgres: {text}}}` instead"),
         ),
         "listen_addresses" => ("the member's address".to_owned(), out()),
         "cluster_name" if text != cluster.scope() => (format!("the scope, `{}`", cluster.scope()), out()),

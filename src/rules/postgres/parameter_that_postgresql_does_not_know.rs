@@ -7,8 +7,8 @@
 //! The rule also reports a removed parameter if the version is known, from the blueprint, an
 //! image or a directory such as `/usr/lib/postgresql/16/bin`, or if no release since 13 has it. Patroni translates
 //! `wal_keep_segments` by itself.
-//! In a file, an unknown name is an error only within two edits of a known one, or if it is the start of one.
-//! A fork or a later release may have the others.
+//! In a file, an unknown name is an error only if it is within two edits of a known name, or is a prefix of a known name.
+//! A fork or a later release may have the other unknown names.
 //!
 //! # Why it matters
 //! PostgreSQL does not start with an unknown parameter, so the next restart fails. Patroni skips the parameter and only logs it,
@@ -175,7 +175,7 @@ fn unknown_finding(at: Place, name: &str, patroni: bool, known: &BTreeSet<&str>)
         })
         .fix(near.map_or_else(
             || "remove it, or use the name that `SHOW ALL` prints".to_owned(),
-            |near| format!("write `{near}`"),
+            |near| format!("rename it to `{near}`"),
         ));
     // A fork may have it.
     if patroni || near.is_none() {

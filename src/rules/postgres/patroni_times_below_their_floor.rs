@@ -54,7 +54,7 @@ fn find_timings_below_minimum(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
                 .because(format!(
                     "{seconds} < {least}: it is refused or replaced, depending on the version (F-PT-01)"
                 ))
-                .fix(format!("write `{name}: {least}` or more")),
+                .fix(format!("set `{name}: {least}` or more")),
             );
         }
     }

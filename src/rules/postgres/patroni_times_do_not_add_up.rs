@@ -5,9 +5,9 @@
 //! blueprint with such values is rejected (BP048).
 //!
 //! # Why it matters
-//! The leader must renew its key before it expires, even if the store answers only on the second attempt. Since 3.2.0, Patroni
-//! adjusts your values and only logs the change. In earlier versions the key may expire during a retry, which causes an
-//! unnecessary failover.
+//! The leader must renew its key before it expires, even if the consensus store answers only on the second attempt. Since
+//! 3.2.0, Patroni adjusts your values and only logs the change. In earlier versions the key may expire during a retry, which
+//! causes an unnecessary failover.
 //!
 //! # Example
 //! ```yaml
@@ -55,7 +55,7 @@ fn find_inconsistent_timings(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             .finding(place, "the leader may lose its key while it still tries to renew it")
             .because(format!("{wait} s + 2 × {retry} s = {needs} s > {ttl} s (F-PT-02)"))
             .fix(format!(
-                "write `ttl: {needs}`, or a shorter `loop_wait` or `retry_timeout`"
+                "set `ttl: {needs}`, or a shorter `loop_wait` or `retry_timeout`"
             ));
         findings.push(written.fold(finding, |finding, (place, name)| finding.also(place, name)));
     }

@@ -5,7 +5,7 @@
 //! configuration, with no `hba_file` and with no pg_hba.conf among the files. A rewind account is not required: without
 //! `authentication.rewind` Patroni uses the superuser.
 //! In hand-written files the finding is at most a warning, because an image or a playbook may supply pg_hba.conf.
-//! PG185 judges the lines of a pg_hba.conf among the files.
+//! PG185 checks the lines of a pg_hba.conf among the files.
 //!
 //! # Why it matters
 //! The default rules from initdb reject all remote logins. Standbys cannot replicate, and clients cannot connect.
@@ -59,7 +59,7 @@ fn find_missing_hba_rules(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 )
                 .label("no `pg_hba`, here or below `postgresql`")
                 .because("the defaults from initdb reject all remote logins, including replication (R-PG-17)")
-                .fix("write `pg_hba` below `bootstrap.dcs.postgresql`, with a line for replication from each member");
+                .fix("add `pg_hba` below `bootstrap.dcs.postgresql`, with a line for replication from each member");
             if let Some(misplaced) = tree.entry("pg_hba") {
                 found = found.also(
                     Place::Span(misplaced.key_span),

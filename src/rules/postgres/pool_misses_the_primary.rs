@@ -107,7 +107,7 @@ fn closed_port_finding(view: &View<'_>, database: &BouncerDatabase<'_>, backend:
             "the router on that host",
         )
         .because("no `bind` has this port, so every connection is refused")
-        .fix("write the port of the backend that this pool needs");
+        .fix("use the port of the backend that this pool needs");
     view.mark_doubted(&mut finding, "a program that is not in the files may listen there");
     finding
 }
@@ -124,7 +124,7 @@ fn check_backend(view: &View<'_>, database: &BouncerDatabase<'_>, link: ChainLin
             "its port leads to this backend",
         )
         .because("a standby refuses every write")
-        .fix("write the port of the backend that finds the primary; if the pool is for readers, end its name in `_ro`");
+        .fix("use the port of the backend that finds the primary; if the pool is for readers, end its name in `_ro`");
     if clients(database) != IntendedClients::Writers || !link.is_proven {
         view.mark_doubted(
             &mut finding,
@@ -156,7 +156,7 @@ fn check_member(
     let mut finding = pool_finding(database, "connects to one member and does not follow a failover")
         .also(key_place(tree, &["scope"]), format!("a cluster of {size} members"))
         .because("after a failover that member is a standby or gone, and every write through the pool fails (X-PT-9)")
-        .fix("write the host and port at which HAProxy finds the primary");
+        .fix("use the host and port at which HAProxy finds the primary");
     if is_beside {
         view.mark_doubted(
             &mut finding,

@@ -13,7 +13,7 @@
 //!
 //! # Why it matters
 //! The problem appears under load, or when all clients reconnect after a failover. PostgreSQL then answers "sorry, too many
-//! clients already", and operators compete for the remaining connections.
+//! clients already", and administrators compete for the remaining connections.
 //!
 //! # Example
 //! ```ini

@@ -1,13 +1,13 @@
 //! No alert pages before the cross-region lag exceeds the RPO.
 //!
 //! # What it finds
-//! A cluster has a copy in another region (`crossRegion`) and an RPO above 0 for the loss of a region, but the alert
+//! A cluster has a replica cluster in another region (`crossRegion`) and an RPO above 0 for the loss of a region, but the alert
 //! `CrossRegionReplicationLag` does not page in time. Either `monitoring` is missing, or the alert is disabled or does not page,
 //! or the paging delay exceeds the objective, alone or together with the threshold.
 //!
 //! # Why it matters
-//! Cross-region replication is asynchronous, regardless of `replication`. Nothing limits the lag unless an operator is alerted in
-//! time.
+//! Cross-region replication is asynchronous, regardless of `replication`. Nothing limits the lag unless the on-call engineer is
+//! alerted in time.
 //!
 //! # Example
 //! ```yaml
@@ -65,7 +65,7 @@ fn find_unmonitored_region_lag(blueprint: &Blueprint, findings: &mut Vec<Diagnos
             None => Some((
                 path!["postgres", cluster.name, "crossRegion", "to"].index(0),
                 "there is no `monitoring`, and so no alert".to_owned(),
-                "write `monitoring: {runbooks: \"https://runbooks.example.com\"}`".to_owned(),
+                "add `monitoring: {runbooks: \"https://runbooks.example.com\"}`".to_owned(),
             )),
             Some(monitoring) => check_alert_timing(blueprint, monitoring, rpo.time),
         };
@@ -74,13 +74,13 @@ fn find_unmonitored_region_lag(blueprint: &Blueprint, findings: &mut Vec<Diagnos
             RULE.finding(
                 Place::Value(at),
                 format!(
-                    "no alert pages in time when the copies of `{}` in other regions fall behind",
+                    "no alert pages in time when the replica clusters of `{}` in other regions fall behind",
                     cluster.name
                 ),
             )
             .also(
                 Place::Value(rpo.at),
-                format!("{:#} may be lost with a region", rpo.time),
+                format!("the RPO for the loss of a region is {:#}", rpo.time),
             )
             .because(why)
             .fix(fix),
@@ -107,7 +107,7 @@ fn check_alert_timing(blueprint: &Blueprint, monitoring: &Monitoring, rpo: Durat
         return Some((
             at.key("severity"),
             why,
-            "leave `severity` out, or write `critical`".to_owned(),
+            "leave `severity` out, or set it to `critical`".to_owned(),
         ));
     }
     let hold = own.and_then(|own| own.hold).unwrap_or(Duration::from_secs(60));
@@ -137,7 +137,7 @@ fn check_alert_timing(blueprint: &Blueprint, monitoring: &Monitoring, rpo: Durat
         (
             at.key("above"),
             format!("{above:#} of lag + {latency:#} until the page ({parts}) = {sum:#} > {rpo:#} (X-PR-1)"),
-            format!("write `above: {threshold}` or less, or leave it out"),
+            format!("set `above: {threshold}` or less, or leave it out"),
         )
     })
 }

@@ -4,11 +4,11 @@
 //! A replica cluster has a lower `max_connections`, `max_locks_per_transaction`, `max_prepared_transactions`,
 //! `max_wal_senders` or `max_worker_processes` than its source. The source is the cluster whose archive it reads or
 //! whose Service it connects to. If only a name matches, the finding is a warning.
-//! These are warnings too: the replica reads another archive than its source writes, or both clusters take writes.
+//! These are warnings too: the replica does not read the archive that its source writes to, or both clusters take writes.
 //!
 //! # Why it matters
 //! PostgreSQL stops replaying when the source has a higher value, and shuts down when the replica is promoted. A
-//! replica that follows nothing holds old data on the day it is needed.
+//! replica that does not replicate has stale data when you need to fail over.
 //!
 //! # Example
 //! ```yaml
@@ -154,14 +154,14 @@ fn check_source(replica: &DataStore<'_>, primary: &DataStore<'_>) -> Option<Diag
                 .also(primary.place(), "the source")
                 .because("neither follows the other, so their data drifts apart")
                 .fix(format!(
-                    "make one the replica with `{}`, or remove the section if they are separate",
+                    "make one cluster the replica with `{}`, or remove the section if they are separate",
                     source.field
                 )),
         );
     }
     let [written] = &primary.archives[..] else { return None };
     (source.value.archive.as_ref()? != written.address.as_ref()?).then(|| {
-        warning(format!("`{name}` reads another archive than its source writes"))
+        warning(format!("`{name}` does not read the archive that its source writes to"))
             .also(Place::Span(written.span), "the source archives here")
             .because("it finds no new WAL there, unless something copies the archive")
             .fix("give it the path and the server name of the source's archive")

@@ -71,7 +71,7 @@ fn find_recovery_targets_on_replicas(files: &View<'_>, findings: &mut Vec<Diagno
                         .because(
                             "Patroni 4 ignores it; old releases gave it to every replica, which then stopped replaying",
                         )
-                        .fix("remove it; for a restore write it in the `recovery_conf` of the method in `bootstrap`"),
+                        .fix("remove it; for a restore, set it in the `recovery_conf` of the method in `bootstrap`"),
                 );
             }
         }
@@ -84,7 +84,7 @@ fn check_replica_command(command: PgFileSetting<'_>) -> Option<Diagnostic> {
         RULE.finding(command.place(), "new replicas are restored to a point in the past")
             .label(format!("`--type={kind}`"))
             .because("such a replica may stay on the old timeline and never follow the primary")
-            .fix("write `--type=standby` here, and keep the target in the method under `bootstrap`")
+            .fix("use `--type=standby` here, and keep the target in the method under `bootstrap`")
     })
 }
 

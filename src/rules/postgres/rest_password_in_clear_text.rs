@@ -22,7 +22,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `tls: {certificates: /etc/hagen/tls}`. REST, replication and clients then use the certificates in that directory.
+//! Set `tls: {certificates: /etc/hagen/tls}`. REST, replication and clients then use the certificates in that directory.
 //!
 //! # Source
 //! Patroni, docs/security.rst (R-PG-21).
@@ -73,7 +73,7 @@ fn find_unprotected_rest_apis(blueprint: &Blueprint, findings: &mut Vec<Diagnost
                 "there is no `tls`: Patroni's password, and all data between clients, members and regions, cross the \
                  network in clear text",
             )
-            .fix("write `tls: {certificates: /etc/hagen/tls}`, the directory with tls.crt, tls.key and ca.crt"),
+            .fix("set `tls: {certificates: /etc/hagen/tls}`, the directory with tls.crt, tls.key and ca.crt"),
         );
     }
 }
@@ -93,7 +93,7 @@ fn find_unprotected_rest_apis_in_files(files: &View<'_>, findings: &mut Vec<Diag
             .label("no `authentication`")
             .because("its REST API restarts, reinitialises and fails over members without authentication (R-PG-21)")
             .fix(
-                "write `restapi.authentication`, with the password in Patroni's environment, and `certfile` and \
+                "set `restapi.authentication`, with the password in Patroni's environment, and `certfile` and \
                  `keyfile`",
             )
         } else if !has("certfile") && tree.get("kubernetes").is_none() {
@@ -103,7 +103,7 @@ fn find_unprotected_rest_apis_in_files(files: &View<'_>, findings: &mut Vec<Diag
             )
             .label("no `certfile`")
             .because("anyone who captures traffic between the hosts can read it and trigger a failover (R-PG-21)")
-            .fix("write `certfile`, `keyfile` and `cafile` below `restapi`")
+            .fix("set `certfile`, `keyfile` and `cafile` below `restapi`")
         } else {
             continue;
         };

@@ -5,7 +5,7 @@
 //!
 //! # Why it matters
 //! Each region elects its own leader, so the old primary starts as a primary when the power returns. `hagen recover`
-//! stops it only while it runs. The rows that its clients write never reach the new primary.
+//! stops the old primary only while that command is running. Rows written to the old primary never reach the new primary.
 //!
 //! # Example
 //! ```yaml
@@ -15,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `fence: true`. If something else keeps a lost region stopped, write `fence: false`.
+//! Set `fence: true`. If something else keeps a lost region stopped, set `fence: false`.
 //!
 //! # Source
 //! docs/fencing.md.
@@ -48,8 +48,8 @@ fn find_missing_fences(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                     Place::Key(crate::path!["postgres", name, "crossRegion"]),
                     format!("`{name}` takes writes in {region} again if that region returns after a failover"),
                 )
-                .because("`hagen recover` stops the old primary only while it runs")
-                .fix("write `fence: true` beside `crossRegion`"),
+                .because("`hagen recover` stops the old primary only while that command is running")
+                .fix("set `fence: true` beside `crossRegion`"),
             );
         }
     }

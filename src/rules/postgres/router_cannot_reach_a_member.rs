@@ -110,7 +110,7 @@ fn check_probe(
     if probed != api && (is_sql || member.api_port.is_some()) {
         let doubt = (!is_sql).then_some("another program may answer at that port");
         let label = format!("probes port {probed}, but Patroni answers at {api}");
-        return mismatch(label, format!("write `check port {api}`"), doubt);
+        return mismatch(label, format!("set `check port {api}`"), doubt);
     }
     let has_tls = node_at(member.config.tree, &["restapi", "certfile"]).is_some();
     let connects_with_tls = section.check_lines().any(|line| line_arguments(line).contains(" ssl"));
@@ -120,7 +120,7 @@ fn check_probe(
     }
     if !has_tls && section.has_server_flag(server.line, "check-ssl") {
         let label = "probes with TLS, but Patroni has no `certfile`".to_owned();
-        let fix = "write `restapi.certfile`, or remove `check-ssl`".to_owned();
+        let fix = "set `restapi.certfile`, or remove `check-ssl`".to_owned();
         return mismatch(label, fix, Some("Patroni's environment may set the certificate"));
     }
     None
@@ -131,7 +131,7 @@ fn check_traffic(server: &RoutedServer<'_>, member: &DatabaseMember<'_>) -> Opti
     let served = member.address.port?;
     (used != served && !server.may_be_pool).then(|| RouteMismatch {
         label: format!("connects to port {used}, but PostgreSQL listens at {served}"),
-        fix: format!("write port {served} in the address"),
+        fix: format!("use port {served} in the address"),
         section: "postgresql",
         doubt: (used != POSTGRES_PORT).then_some("a pooler that is not in the files may listen at that port"),
     })
@@ -154,6 +154,6 @@ fn check_mode(backend: &RouterBackend<'_>) -> Option<Diagnostic> {
             format!("`{name}` refuses the clients of PostgreSQL"),
         )
         .because("in this mode HAProxy accepts only HTTP requests")
-        .fix(format!("write `mode tcp` in `{name}`")),
+        .fix(format!("set `mode tcp` in `{name}`")),
     )
 }

@@ -1,4 +1,4 @@
-//! The router closes database sessions after a few quiet seconds.
+//! The router closes database sessions after a few idle seconds.
 //!
 //! # What it finds
 //!
@@ -7,7 +7,7 @@
 //!
 //! # Why it matters
 //!
-//! A session is quiet while a query runs and while it waits in a pool. Migrations, dumps and reports fail, and pools
+//! To HAProxy, a session is idle while a query runs and while it waits in a pool. Migrations, dumps and reports fail, and pools
 //! hand out dead connections.
 //!
 //! # Example
@@ -19,7 +19,7 @@
 //!
 //! # Fix
 //!
-//! Write `30m` or more. Let `on-marked-down shutdown-sessions` end the sessions of a lost primary.
+//! Set both timeouts to `30m` or more. Let `on-marked-down shutdown-sessions` end the sessions of a lost primary.
 //!
 //! # Source
 //!
@@ -66,10 +66,10 @@ fn find_short_session_timeouts(view: &View<'_>, findings: &mut Vec<Diagnostic>) 
         findings.push(
             RULE.finding(
                 Place::Span(at),
-                format!("`{name}` closes a session that is quiet for {time:#}"),
+                format!("`{name}` closes a session that has no traffic for {time:#}"),
             )
             .because("a longer query fails, and an idle connection in a pool is dead when it is used")
-            .fix("write `timeout client 30m` and `timeout server 30m`"),
+            .fix("set `timeout client 30m` and `timeout server 30m`"),
         );
     }
 }

@@ -26,7 +26,7 @@
 //! ```
 //!
 //! # Fix
-//! Use the default, `interval: 2s`, so that three checks fit into the shortest `ttl`. In files, write `timeout check 2s` and
+//! Use the default, `interval: 2s`, so that three checks fit into the shortest `ttl`. In files, set `timeout check 2s` and
 //! `fastinter 1s`.
 //!
 //! # Source
@@ -95,12 +95,12 @@ fn find_slow_router_checks(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
                 Duration::from_millis(budget)
             ))
             .fix(match shorter {
-                Some(2000..) => "write `interval: 2s`".to_owned(),
+                Some(2000..) => "set `interval: 2s`".to_owned(),
                 Some(most) => format!(
-                    "write `interval: {}` or less, or a longer `ttl`",
+                    "set `interval: {}` or less, or a longer `ttl`",
                     Duration::from_millis(most)
                 ),
-                None => "write a longer `ttl`, or a shorter `loopWait`".to_owned(),
+                None => "set a longer `ttl`, or a shorter `loopWait`".to_owned(),
             }),
         );
     }
@@ -177,7 +177,7 @@ fn find_slow_router_checks_in_files(files: &View<'_>, findings: &mut Vec<Diagnos
                 shown(budget)
             ))
             .fix(format!(
-                "write `default-server inter 2s fastinter 1s fall {}` and `timeout check 2s`",
+                "set `default-server inter 2s fastinter 1s fall {}` and `timeout check 2s`",
                 self::fall_count(2000, budget)
             )),
         );

@@ -6,7 +6,7 @@
 //!
 //! # Why it matters
 //! The leader key stays valid for up to `ttl` after the primary is lost, and no member can take over before it expires. A drill
-//! may be faster, because part of the `ttl` has already passed when the primary fails. The objective must also hold in the worst
+//! may be faster, because part of the `ttl` has already passed when the primary fails. The RTO must also be met in the worst
 //! case.
 //!
 //! # Example
@@ -68,7 +68,7 @@ fn find_rto_below_patroni_minimum(blueprint: &Blueprint, findings: &mut Vec<Diag
                  router has seen two successful checks = {floor:#} (F-PT-01, X-PT-7)"
             ))
             .fix(format!(
-                "a failover with these settings takes {}: write a longer RTO under `scenarios: {{primary-loss: …}}` \
+                "a failover with these settings takes {}: set a longer RTO under `scenarios: {{primary-loss: …}}` \
                  to keep the other objectives",
                 failover.time
             )),

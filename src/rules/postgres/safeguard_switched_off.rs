@@ -1,9 +1,9 @@
-//! A setting stops a store, its failover or one of its safeguards.
+//! A setting stops a datastore, its failover or one of its safeguards.
 //!
 //! # What it finds
 //! Failover is off: `cnpg.io/reconciliationLoop: disabled`, Patroni's `pause`, or a provider's switch. This is an
 //! error.
-//! These are warnings: the store is hibernated, fenced, shut down or scaled to zero; its pooler is paused; the operator
+//! These are warnings: the datastore is hibernated, fenced, shut down or scaled to zero; its pooler is paused; the operator
 //! does not reconcile it; its PodDisruptionBudget, its isolation check or its check for an empty archive is off; its
 //! backup plugin lacks `isWALArchiver`.
 //!
@@ -63,20 +63,20 @@ fn find_switches(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 fn check_switch(store: &DataStore<'_>, switch: Stated<StoreDuty>) -> Option<Diagnostic> {
     let (state, why) = match switch.value {
         StoreDuty::Failover => ("does not fail over", "no standby is promoted when the primary fails"),
-        StoreDuty::Serving => ("is stopped", "no member accepts connections, and no backup is taken"),
+        StoreDuty::Serving => ("is stopped", "no instance accepts connections, and no backup is taken"),
         StoreDuty::SomeMembers => (
-            "has fenced members",
+            "has fenced instances",
             "they are stopped, and a fenced primary is not replaced",
         ),
         StoreDuty::Pooling => ("has a stopped pooler", "no query passes through it"),
-        StoreDuty::Reconciliation => ("is not repaired by its operator", "a lost member may not be replaced"),
+        StoreDuty::Reconciliation => ("is not repaired by its operator", "a lost instance may not be replaced"),
         StoreDuty::Fencing => (
             "does not stop an isolated primary",
             "it keeps taking writes after a failover",
         ),
         // A budget for a single member blocks every drain.
         StoreDuty::DisruptionBudget if store.members.is_some_and(|members| members.value < 2) => return None,
-        StoreDuty::DisruptionBudget => ("gets no PodDisruptionBudget", "drains may evict all members at once"),
+        StoreDuty::DisruptionBudget => ("gets no PodDisruptionBudget", "node drains may evict all pods at once"),
         StoreDuty::EmptyArchiveCheck => (
             "may overwrite another cluster's WAL",
             "the operator does not check that the archive is empty",
@@ -100,7 +100,7 @@ fn check_switch(store: &DataStore<'_>, switch: Stated<StoreDuty>) -> Option<Diag
         Level::Warning
     };
     let fix = if switch.value == StoreDuty::ArchiverCheck {
-        format!("write `{}: true`", switch.field)
+        format!("set `{}: true`", switch.field)
     } else {
         format!("change `{}`, unless a maintenance needs it right now", switch.field)
     };
@@ -139,7 +139,7 @@ fn find_patroni_switches(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             .fix("leave at least two members without `nofailover` and `failover_priority: 0`");
         // A file without a name gives its tags to every member.
         if cluster.named_count() > 0 && view.chain().confirmed_size(cluster) != Some(cluster.named_count()) {
-            view.mark_doubted(&mut finding, "the files of other members may lie elsewhere");
+            view.mark_doubted(&mut finding, "the files of other members may be elsewhere");
         }
         findings.push(finding);
     }

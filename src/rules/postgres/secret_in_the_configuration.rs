@@ -1,19 +1,19 @@
 //! A configuration file contains a secret in clear text.
 //!
 //! # What it finds
-//! A literal at a key that holds a credential: `password` in patroni.yml; `password=` in a connection string of patroni.yml,
+//! A literal value at a key for a credential: `password` in patroni.yml; `password=` in a connection string of patroni.yml,
 //! postgresql.conf or pgbouncer.ini; a key, token or passphrase of a repository in pgbackrest.conf; `requirepass`, `masterauth`,
-//! `sentinel auth-pass` or a password of `user` in redis.conf or sentinel.conf, unless the file holds nothing but secrets; a
+//! `sentinel auth-pass` or a password of `user` in redis.conf or sentinel.conf, unless the file contains only secrets; a
 //! receiver's key, token, password or secret address in alertmanager.yml. References such as `${PASSWORD}` and `{{ password }}`
 //! are not reported. Neither are password hashes, placeholders (`replace-me`) and the values of a Secret.
 //! A trivial password (`postgres`, `123abc`) usually belongs to a test setup, so it is reported as info, once per file.
-//! The same applies to one that only names its purpose (`cache_password_1`). With mixed case, a symbol or a year
+//! The same applies to a password that only names its purpose (`cache_password_1`). With mixed case, a symbol or a year
 //! (`MyPassword2024`), or beside another word (`shop@admin1`), it may be in use, so the finding is a warning.
 //! A short word in lower case, with or without `123`, is a warning too: no generator makes it. So is a trivial password in Base64,
 //! and any password of fewer than eight characters, or one that equals the `user` of its connection string.
 //! A webhook URL without any `/` is a placeholder, in whatever language it is written.
 //! An S3 access key ID is an info, and so is a guide's sample key.
-//! So is a provider's token, key or webhook URL without a run of random characters.
+//! A provider's token, key or webhook URL without a run of random characters is also an info.
 //! The rule skips encrypted values (`ENC[…]`), references to a secret store (`vault:…`, `op://…`), names such as `SMTP_LOGIN`,
 //! URLs without a token (`https://slack.com/api/…`), and the `routing_key` of VictorOps, which names a team.
 //!

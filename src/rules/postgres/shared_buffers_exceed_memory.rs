@@ -1,11 +1,11 @@
 //! `shared_buffers` does not fit into the memory limit of the pod.
 //!
 //! # What it finds
-//! On Kubernetes: `shared_buffers` in `parameters` at or above the memory of a member (`resources.memory`, 1Gi by default). On
+//! On Kubernetes: `shared_buffers` in `parameters` at or above the memory of an instance (`resources.memory`, 1Gi by default). On
 //! hosts the memory is not known.
 //!
 //! In files: the same for a patroni.yml or postgresql.conf in a ConfigMap, and the container that mounts it.
-//! An operator's cluster is judged by the memory limit in its object.
+//! An operator's cluster is checked against the memory limit in its object.
 //!
 //! # Why it matters
 //! The memory is allocated page by page, so the server starts and runs for hours or days. The kernel kills it when the cache has
@@ -58,17 +58,17 @@ fn find_oversized_shared_buffers(blueprint: &Blueprint, findings: &mut Vec<Diagn
         findings.push(
             RULE.finding(
                 Place::Value(parameter_path(cluster, "shared_buffers")),
-                format!("members of `{}` are killed when their cache has filled", cluster.name),
+                format!("instances of `{}` are killed when their cache has filled", cluster.name),
             )
             .also(
                 Place::Value(at.key("resources").key("memory")),
-                format!("{memory} for a member"),
+                format!("{memory} per instance"),
             )
             .because(format!(
                 "shared_buffers {buffers} ≥ {memory}, the limit of the pod, and connections need additional memory"
             ))
             .fix(format!(
-                "write `shared_buffers: {quarter}`, a quarter, or more `resources: {{memory: …}}`"
+                "set `shared_buffers: {quarter}` (a quarter of the limit), or raise `resources: {{memory: …}}`"
             )),
         );
     }

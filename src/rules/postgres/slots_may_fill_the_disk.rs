@@ -147,7 +147,7 @@ fn find_unbounded_slots_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic
             })
             .because("an inactive slot keeps all WAL until the disk is full, and the primary stops (F-PG-03)")
             .fix(
-                "write `max_slot_wal_keep_size`: allow for the WAL written while you repair a standby, and stay well \
+                "set `max_slot_wal_keep_size`: allow for the WAL written while you repair a standby, and stay well \
                  below the free space",
             );
         if let Some(slot) = read.filter(|_| !server.patroni) {

@@ -2,7 +2,8 @@
 //!
 //! # What it finds
 //! A patroni.yml with `use_pg_rewind` and a directory in `unix_socket_directories` that is `data_dir` or is inside it.
-//! In hand-written files the finding is at most a warning, because the cluster runs, and an old primary can be copied anew.
+//! In hand-written files the finding is at most a warning, because the cluster runs, and an old primary can rejoin with a full
+//! copy of the data.
 //!
 //! # Why it matters
 //! pg_rewind copies the differences from the new primary, file by file. It fails at the socket, which it cannot read as a file.
@@ -36,7 +37,7 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 const PREMISES: &[Premise] = &[Premise::Assumed(
-    "the cluster runs, and an old primary can be copied anew",
+    "the cluster runs, and an old primary can rejoin with a full copy of the data",
 )];
 
 fn find_sockets_in_data_directories(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
@@ -61,7 +62,7 @@ fn find_sockets_in_data_directories(files: &View<'_>, findings: &mut Vec<Diagnos
             RULE.finding(sockets.place(), "an old primary cannot be rewound")
                 .label("a socket in the data directory")
                 .because("pg_rewind reads every file of the new primary's data directory, and fails on a socket")
-                .fix("write a directory outside of `data_dir`, such as /run/postgresql"),
+                .fix("use a directory outside of `data_dir`, such as /run/postgresql"),
         );
     }
 }

@@ -18,7 +18,7 @@
 //!
 //! # Fix
 //!
-//! Write `use_slots: true`, and limit the slots with `max_slot_wal_keep_size`.
+//! Set `use_slots: true`, and limit the slots with `max_slot_wal_keep_size`.
 //!
 //! # Source
 //!
@@ -53,7 +53,7 @@ fn find_unkept_wal(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 RULE.finding(Place::Span(slots.span), "a standby that falls behind cannot catch up")
                     .label("no slots, and no `restore_command`")
                     .because("the primary recycles WAL that the standby has not received (F-PG-03)")
-                    .fix("write `use_slots: true`, and limit the slots with `max_slot_wal_keep_size`"),
+                    .fix("set `use_slots: true`, and limit the slots with `max_slot_wal_keep_size`"),
             );
         }
     }

@@ -158,7 +158,7 @@ fn find_refused_standbys_in_stores(view: &View<'_>, findings: &mut Vec<Diagnosti
                     senders.place(),
                     format!("`max_wal_senders` is too low for {standbys} standbys"),
                 )
-                .because("each standby needs one sender, and a new member needs two")
+                .because("each standby needs one sender, and a new standby needs two")
                 .fix("remove it: the default is 10")
             });
         }

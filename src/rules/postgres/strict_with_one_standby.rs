@@ -1,16 +1,17 @@
 //! Strict replication with a single standby stops all writes when that standby restarts.
 //!
 //! # What it finds
-//! `replication: synchronous-strict` in a cluster with fewer than three members in the primary region.
-//! A single member is an error, also in a region that would take over: it never confirms a commit.
+//! `replication: synchronous-strict` in a cluster with fewer than three instances in the primary region.
+//! A single instance is an error, also in a region that would take over: it never confirms a commit.
 //!
 //! In files: Patroni's synchronous mode needs every standby that lacks `nosync`, or more. The files of the members, a
 //! router or a StatefulSet give their number. Or `synchronous_standby_names` waits for all that it names.
-//! An operator's cluster is judged by its number of instances.
+//! For an operator's cluster, the rule uses its number of instances.
 //!
 //! # Why it matters
-//! In strict mode nothing is committed without a standby. With two members the only standby is unavailable whenever it restarts,
-//! is upgraded or moves to another node. Routine maintenance then stops writes, so two members are less available than one.
+//! In strict mode nothing is committed without a standby. With two instances the only standby is unavailable whenever it
+//! restarts, is upgraded or moves to another node. Routine maintenance then stops writes, so two instances are less available
+//! than one.
 //!
 //! # Example
 //! ```yaml
@@ -19,7 +20,7 @@
 //! ```
 //!
 //! # Fix
-//! Use three members, so that one standby can be down.
+//! Use three instances, so that one standby can be down.
 //!
 //! # Source
 //! X-PT-12: Patroni, docs/replication_modes.rst.
@@ -66,7 +67,7 @@ fn find_strict_mode_with_one_standby(blueprint: &Blueprint, findings: &mut Vec<D
                 .finding(Place::Value(at.key("replication")), title)
                 .also(place.clone(), format!("1 in `{}`", region.name))
                 .because("in strict mode every commit waits for a standby of the same region (X-PT-12)")
-                .fix("use 3 members, or `replication: synchronous`");
+                .fix("use 3 instances, or `replication: synchronous`");
             findings.push(Diagnostic {
                 level: Level::Error,
                 ..finding
@@ -80,13 +81,13 @@ fn find_strict_mode_with_one_standby(blueprint: &Blueprint, findings: &mut Vec<D
         findings.push(
             RULE.finding(
                 Place::Value(at.key("replication")),
-                format!("writes to `{}` stop whenever one member is down", cluster.name),
+                format!("writes to `{}` stop whenever one instance is down", cluster.name),
             )
             .also(place, format!("{members} in `{}`", blueprint.primary().name))
             .because(format!(
-                "{members} members − 1 primary = {standbys} standby: commits block until it is back (X-PT-12)"
+                "{members} instances − 1 primary = {standbys} standby: commits block until it is back (X-PT-12)"
             ))
-            .fix("use 3 members, or `replication: synchronous`"),
+            .fix("use 3 instances, or `replication: synchronous`"),
         );
     }
 }
@@ -130,7 +131,7 @@ fn check_patroni_cluster(view: &View<'_>, cluster: &DatabaseCluster<'_>) -> Opti
                     .because(format!(
                         "of {size} members, {standbys} can be the standby that commits wait for (X-PT-12)"
                     ))
-                    .fix("use 3 members without `nosync`, or write `synchronous_mode_strict: false`"),
+                    .fix("use 3 members without `nosync`, or set `synchronous_mode_strict: false`"),
                 );
             }
             let at = dcs
@@ -140,13 +141,13 @@ fn check_patroni_cluster(view: &View<'_>, cluster: &DatabaseCluster<'_>) -> Opti
                 RULE.finding(Place::Span(at.span), format!("`{name}` has no standby to spare"))
                     .label(format!("asks for {wanted} of {standbys} eligible standbys"))
                     .because(
-                        "when one fails, commits wait until Patroni drops it, and then have fewer copies (X-PT-12)",
+                        "when a standby fails, commits wait until Patroni drops it, and are then confirmed by fewer standbys (X-PT-12)",
                     )
                     .fix("add a member without `nosync`, or lower `synchronous_node_count`")
             })
         })?;
     if confirmed.is_none() {
-        view.mark_doubted(&mut finding, "the files of other members may lie elsewhere");
+        view.mark_doubted(&mut finding, "the files of other members may be elsewhere");
     }
     Some(finding)
 }
@@ -197,7 +198,7 @@ fn find_scarce_standbys_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic
             };
             (needed >= standbys).then(|| {
                 RULE.finding_as(level, mode.place(), title)
-                    .also(members.place(), "the number of members, with the primary")
+                    .also(members.place(), "the number of instances, including the primary")
                     .because(format!(
                         "every commit waits for {needed} of {standbys} standbys (X-PT-12)"
                     ))

@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `mode: streaming-standby`. A standby replicates everything and is promoted with one command. If you need only some
+//! Set `mode: streaming-standby`. A standby replicates everything and is promoted with one command. If you need only some
 //! tables, add a subscription outside hagen.
 //!
 //! # Source
@@ -65,7 +65,7 @@ fn find_subscribers_used_as_standbys(blueprint: &Blueprint, findings: &mut Vec<D
                 "a subscriber has neither later schema changes nor sequences: its first insert fails with a duplicate \
                  key (F-PG-08)",
             )
-            .fix("write `mode: streaming-standby`")
+            .fix("set `mode: streaming-standby`")
             .edit(at, "streaming-standby"),
         );
     }

@@ -10,8 +10,8 @@
 //! In files: `synchronous_commit` as `remote_apply` or `remote_write` in a postgresql.conf without
 //! `synchronous_standby_names` (and without `include`), or in a patroni.yml without `synchronous_mode`;
 //! `synchronous_mode_strict` without `synchronous_mode`; and `off` or `local` in a patroni.yml with `synchronous_mode`.
-//! In hand-written files the finding is at most a warning, because the server runs, and no target says how much data may be lost.
-//! An operator's cluster is judged like a patroni.yml.
+//! In hand-written files the finding is at most a warning, because the server runs, and no RPO says how much data may be lost.
+//! An operator's cluster is checked like a patroni.yml.
 //!
 //! # Why it matters
 //! With an empty `synchronous_standby_names` every level above `on` has no effect, although it looks like a guarantee.
@@ -27,7 +27,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `replication: synchronous` and remove `synchronous_commit`. Individual sessions can lower it for writes that they can
+//! Set `replication: synchronous` and remove `synchronous_commit`. Individual sessions can lower it for writes that they can
 //! afford to lose.
 //!
 //! # Source
@@ -55,7 +55,7 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 const PREMISES: &[Premise] = &[Premise::Assumed(
-    "the server runs, and no target says how much data may be lost",
+    "the server runs, and no RPO says how much data may be lost",
 )];
 
 /// Whether commits skip a synchronous standby, or wait for one that does not exist.
@@ -93,7 +93,7 @@ fn find_conflicting_synchronous_commit(blueprint: &Blueprint, findings: &mut Vec
                         "if `synchronous_standby_names` is empty, only `on` and `off` have an effect; a commit \
                          returns as soon as the primary has it (F-PG-04)",
                     )
-                    .fix("write `replication: synchronous`, and leave `synchronous_commit` out"),
+                    .fix("set `replication: synchronous`, and leave `synchronous_commit` out"),
             );
             continue;
         }
@@ -159,7 +159,7 @@ fn find_conflicting_synchronous_commit_in_files(files: &View<'_>, findings: &mut
                     "`synchronous_mode_strict` waits for no standby",
                 )
                 .because("without `synchronous_mode`, replication is asynchronous, and a failover loses commits")
-                .fix("write `synchronous_mode: true`"),
+                .fix("set `synchronous_mode: true`"),
             );
         }
     }
@@ -175,7 +175,7 @@ fn find_conflicting_synchronous_commit_in_files(files: &View<'_>, findings: &mut
             continue;
         }
         let fix = if server.patroni {
-            "write `synchronous_mode: true` in `bootstrap.dcs`, and leave `synchronous_commit` out"
+            "set `synchronous_mode: true` in `bootstrap.dcs`, and leave `synchronous_commit` out"
         } else {
             "name the standbys in `synchronous_standby_names`, or let Patroni do it with `synchronous_mode`"
         };

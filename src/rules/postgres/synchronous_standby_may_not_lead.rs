@@ -68,7 +68,7 @@ fn find_unpromotable_synchronous_standbys(files: &View<'_>, findings: &mut Vec<D
                 "in synchronous mode only the synchronous standby is promoted, and no other standby in these \
                  files is eligible",
             )
-            .fix("add a standby that can be promoted, and write `nosync: true` next to this tag"),
+            .fix("add a standby that can be promoted, and set `nosync: true` next to this tag"),
         );
     }
 }

@@ -63,7 +63,7 @@ fn find_shared_identities(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 .finding(key_place(tree, path), format!("two members have the same `{key}`"))
                 .also(key_place(first, path), "the other member")
                 .because("Patroni tells its members apart by their names, and reaches them at their addresses")
-                .fix(format!("write this member's own `{key}`"));
+                .fix(format!("give this member its own `{key}`"));
             if chain
                 .backends_of(cluster)
                 .all(|backend| backend.servers.len() < cluster.members.len())

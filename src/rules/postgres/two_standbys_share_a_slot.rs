@@ -57,8 +57,8 @@ fn find_shared_slots(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 slot.place(),
                 format!("two standbys use the slot `{}`", slot.text.escape_debug()),
             )
-            .label("the second one")
-            .also(other.place(), "the first one")
+            .label("the second standby")
+            .also(other.place(), "the first standby")
             .because(
                 "a slot serves one receiver at a time: the second standby is refused and replicates nothing \
                  (F-PG-03)",

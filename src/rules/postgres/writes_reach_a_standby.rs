@@ -6,7 +6,7 @@
 //! pass too (`/health`, `/read-only`), checks `/replica`, or has a server without `check`.
 //! A backend is for writers if its name or that of its frontend says so (`primary`, `write`, `rw`). If a file has no
 //! such backend and none that finds the primary, the first with a neutral name counts, and the finding is a warning.
-//! So is a backend for readers that finds only the primary. The rule does not judge external checks and agents.
+//! A backend for readers that finds only the primary is also a warning. The rule does not evaluate external checks and agents.
 //!
 //! # Why it matters
 //!
@@ -22,7 +22,7 @@
 //!
 //! # Fix
 //!
-//! Write `option httpchk OPTIONS /primary`, and `check port 8008` on every server.
+//! Set `option httpchk OPTIONS /primary`, and `check port 8008` on every server.
 //!
 //! # Source
 //!
@@ -89,13 +89,13 @@ fn check_writers(view: &View<'_>, backend: &RouterBackend<'_>) -> Option<Diagnos
         _ => RULE
             .finding(Place::Span(at), title)
             .label(label)
-            .fix("write `option httpchk OPTIONS /primary`, expect status 200, and check the port of Patroni's API"),
+            .fix("set `option httpchk OPTIONS /primary`, expect status 200, and check the port of Patroni's API"),
     };
     let mut finding = finding.because("a standby accepts the connection and then refuses every write (F-PT-09)");
     if backend.is_presumed {
         view.mark_doubted(
             &mut finding,
-            "no backend here finds the primary, but the writers may take another way",
+            "no backend here finds the primary, but the writers may connect by another route",
         );
     } else if !backend.cluster.is_some_and(|link| link.is_proven) {
         view.mark_doubted(
