@@ -1,16 +1,16 @@
 //! Redis may evict keys that exist nowhere else.
 //!
 //! # What it finds
-//! A Redis that holds sessions or a queue (`use`), with an eviction setting that may evict any key (`allkeys-lru`,
+//! A Redis that contains sessions or a queue (`use`), with an eviction setting that may evict any key (`allkeys-lru`,
 //! `allkeys-lfu`).
 //!
 //! In redis.conf: `appendonly yes` with `maxmemory` and an `allkeys-*` eviction setting. The file shows that the keys should
-//! survive a restart, but not what they hold. They may be a cache, so the finding is a warning.
+//! survive a restart, but not what they contain. They may be a cache, so the finding is a warning.
 //! With `stop-writes-on-bgsave-error no` it is an info.
 //!
 //! # Why it matters
-//! When memory is full, `allkeys-*` evicts live sessions and unfinished work as well as stale copies. Users are logged out and
-//! work is lost without any error. No recovery point objective accounts for this loss.
+//! When memory is full, `allkeys-*` evicts live sessions and unfinished work as well as stale cache entries. Users are logged
+//! out and work is lost without any error. No recovery point objective accounts for this loss.
 //!
 //! # Example
 //! ```yaml
@@ -62,9 +62,9 @@ fn find_unsafe_eviction(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 format!("`{}` may evict {kept}", redis.name),
             )
             .label(format!("`{policy}` can evict any key"))
-            .also(Place::Value(at.key("use")), format!("it holds {kept}"))
+            .also(Place::Value(at.key("use")), format!("it contains {kept}"))
             .because("when memory is full, Redis evicts keys that exist nowhere else and reports no error (F-RD-16)")
-            .fix("write `eviction: noeviction`, and size `memory` for the peak")
+            .fix("set `eviction: noeviction`, and size `memory` for the peak")
             .edit(at.key("eviction"), "noeviction"),
         );
     }
@@ -94,7 +94,7 @@ fn find_unsafe_eviction_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic
             .also(Place::Span(kept.key_span), "its keys should survive a restart")
             .because("when memory is full, Redis evicts keys that exist nowhere else and reports no error (F-RD-16)")
             .fix(
-                "write `maxmemory-policy noeviction` and size `maxmemory` for the peak; for a pure cache, \
+                "set `maxmemory-policy noeviction` and size `maxmemory` for the peak; for a pure cache, \
                  `appendonly no`",
             );
         if first_argument(file, "stop-writes-on-bgsave-error").is_some_and(|(_, value)| value == "no") {

@@ -4,12 +4,12 @@
 //! `persistence: {appendFsync: never, snapshots: []}` for `use: sessions` or `queue`. A cache fills itself again, and pub/sub has
 //! nothing to keep: neither is reported. The rule also skips managed services.
 //! In files: `save ""` without `appendonly yes`, `appendfsync no`, or an operator's
-//! Redis without a volume claim. A Redis that may evict any key is a cache, and is skipped. Files do not say what the
-//! others hold, so the finding is a warning.
+//! Redis without a PVC. A Redis that may evict any key is a cache, and is skipped. Files do not say what any other Redis
+//! contains, so the finding is a warning.
 //!
 //! # Why it matters
 //! A restarted node comes back empty before a failover can happen. It is still the primary, so its replica copies the empty data
-//! set and both copies are lost. In three of three trials, every earlier write was lost.
+//! set and the data is lost on both nodes. In three of three trials, every earlier write was lost.
 //!
 //! # Example
 //! ```yaml
@@ -20,7 +20,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `appendFsync: everysec`. About one second of writes is then lost when all copies restart.
+//! Set `appendFsync: everysec`. About one second of writes is then lost when a primary and all its replicas restart.
 //!
 //! # Source
 //! R-RD-23 (measured), F-RD-13: redis.conf, `appendfsync`.
@@ -60,18 +60,18 @@ fn find_unpersisted_data(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
             )
             .label("no append-only file")
             .also(Place::Key(here.key("snapshots")), "and no snapshot")
-            .also(Place::Value(at.key("use")), format!("it holds {kept}"))
+            .also(Place::Value(at.key("use")), format!("it contains {kept}"))
             .because(
                 "if the primary restarts empty before a failover, its replica copies the empty data set (measured)",
             )
-            .fix("write `appendFsync: everysec`")
+            .fix("set `appendFsync: everysec`")
             .edit(here.key("appendFsync"), "everysec"),
         );
     }
 }
 
 fn find_unpersisted_data_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    const DOUBT: &str = "it may hold only data that can be rebuilt";
+    const DOUBT: &str = "it may contain only data that can be rebuilt";
     for settings in redis_settings(view)
         .into_iter()
         .filter(|settings| !is_cache(settings.file))
@@ -91,8 +91,8 @@ fn find_unpersisted_data_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic
                 volume.place(),
                 format!("`{}` has no persistent volume", store.name.escape_debug()),
             )
-            .because("a pod that is replaced starts empty, and all data is gone if all pods are")
-            .fix(format!("write `{}`", volume.field));
+            .because("a pod that is replaced starts empty, and all data is gone if all pods are replaced")
+            .fix(format!("set `{}`", volume.field));
         (!store.configs_of(Kind::Redis).any(is_cache)).then(|| doubted(finding, DOUBT))
     });
 }
@@ -110,7 +110,7 @@ fn check_persistence(view: &View<'_>, file: &Node, appends_by_default: bool) -> 
     let (entry, title, why, fix) = if let Some((entry, "" | "''")) = find_directive(file, "save")
         && !appends()
     {
-        (entry, "Redis writes nothing to disk", EMPTY, "write `appendonly yes`")
+        (entry, "Redis writes nothing to disk", EMPTY, "set `appendonly yes`")
     } else if let Some((entry, "no")) = first_argument(file, "appendfsync")
         && is_on(file, "appendonly")
     {
@@ -119,7 +119,7 @@ fn check_persistence(view: &View<'_>, file: &Node, appends_by_default: bool) -> 
             entry,
             "Redis never flushes its append-only file",
             why,
-            "write `appendfsync everysec`",
+            "set `appendfsync everysec`",
         )
     } else {
         return None;

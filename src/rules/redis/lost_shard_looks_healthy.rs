@@ -10,7 +10,7 @@
 //!
 //! # Why it matters
 //! With partial coverage the cluster's own state stays `ok` while every key of the lost shard fails: a third of all users with
-//! three shards. The other alerts of Redis may stay silent as well.
+//! three shards. The other alerts of Redis may not fire either.
 //!
 //! # Example
 //! ```yaml
@@ -22,7 +22,7 @@
 //! ```
 //!
 //! # Fix
-//! Leave the alert on, or write `requireFullCoverage: true`: then the whole cluster stops, visibly.
+//! Leave the alert on, or set `requireFullCoverage: true`: then the whole cluster stops, visibly.
 //!
 //! # Source
 //! F-RD-11: redis.conf, `cluster-require-full-coverage`; R-AL-23 (measured: `cluster_state` stays ok).
@@ -99,7 +99,7 @@ fn find_unmonitored_partial_coverage_in_files(files: &View<'_>, findings: &mut V
                     "its state stays ok while every key of the lost shard fails, and no alert monitors its slots \
                      (F-RD-11, R-AL-23)",
                 )
-                .fix("add an alert on `redis_cluster_slots_ok < 16384`, or write `cluster-require-full-coverage yes`"),
+                .fix("add an alert on `redis_cluster_slots_ok < 16384`, or set `cluster-require-full-coverage yes`"),
         );
     }
 }

@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `platform.google` and no `endpoint`, so that the rendered Terraform creates the instance with its exports. Or
+//! Set `platform.google` and no `endpoint`, so that the rendered Terraform creates the instance with its exports. Or
 //! schedule an export (`gcloud redis instances export`) to a bucket outside of the project, and leave `backup` out here.
 //!
 //! # Source

@@ -18,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! Let the service pass messages between the regions, and waive this rule. Or write `strategy: active-passive`, so that one region
+//! Let the service pass messages between the regions, and waive this rule. Or set `strategy: active-passive`, so that one region
 //! has all clients.
 //!
 //! # Source
@@ -71,7 +71,7 @@ fn find_split_buses(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                      region",
                 )
                 .fix(
-                    "let the service pass messages between the regions and waive this rule, or write `strategy: \
+                    "let the service pass messages between the regions and waive this rule, or set `strategy: \
                      active-passive`",
                 )
         }));

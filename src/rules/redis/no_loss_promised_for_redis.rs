@@ -1,9 +1,9 @@
 //! The RPO is 0, but Redis replication is asynchronous.
 //!
 //! # What it finds
-//! A Redis holds sessions or queued work, and its own, its tier's or the global RPO is `0s`. The rule checks the general RPO and
-//! the scenarios for a lost pod, node, primary, zone or region, a network partition and data corruption. It skips caches, which
-//! may lose any key, and pub/sub, which stores nothing. It also skips ElastiCache, because some of its clusters replicate
+//! A Redis contains sessions or queued work, and its own, its tier's or the global RPO is `0s`. The rule checks the general RPO
+//! and the scenarios for a lost pod, node, primary, zone or region, a network partition and data corruption. It skips caches,
+//! which may lose any key, and pub/sub, which stores nothing. It also skips ElastiCache, because some of its clusters replicate
 //! synchronously.
 //!
 //! # Why it matters
@@ -77,10 +77,10 @@ fn find_zero_rpo_for_redis(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
             Some(own) => RULE
                 .finding(Place::Value(own), title)
                 .label("the RPO is 0")
-                .also(Place::Value(item.at.key("use")), format!("it holds {kept}")),
+                .also(Place::Value(item.at.key("use")), format!("it contains {kept}")),
             None => RULE
                 .finding(Place::Key(item.at.clone()), title)
-                .label(format!("it holds {kept}, and has no RPO of its own"))
+                .label(format!("it contains {kept}, and has no RPO of its own"))
                 .rests_on(item.at.key("objectives")),
         };
         for other in places {

@@ -6,7 +6,7 @@
 //! reported. The rule also skips hosts, because a blueprint does not declare their memory.
 //!
 //! In files: `maxmemory` is above 80 % of the container's memory limit, in its arguments, in a redis.conf that it
-//! mounts or in an operator's object. The rule also reports `maxmemory-policy` without `maxmemory`. So it does with a
+//! mounts or in an operator's object. The rule also reports `maxmemory-policy` without `maxmemory`. It also reports a
 //! Redis that has a memory limit and an append-only file or a data volume, but no `maxmemory`.
 //!
 //! # Why it matters
@@ -87,7 +87,7 @@ fn find_missing_fork_headroom(blueprint: &Blueprint, findings: &mut Vec<Diagnost
             )
             .because("a fork duplicates every page that changes, so data may use at most 60% of the limit (R-RD-15)")
             .fix(format!(
-                "write `{wanted}` or leave it out, or store less data: {data} / 0.6 = {wanted}"
+                "set it to `{wanted}` or leave it out, or store less data: {data} / 0.6 = {wanted}"
             )),
         );
     }
@@ -165,7 +165,7 @@ fn check_headroom(at: Span, most: &str, (limit, limit_span): (&str, Span)) -> Op
                 "buffers, fragmentation and the copy for a snapshot need extra memory, so data may use at most 60% \
                  of the limit (R-RD-15)",
             )
-            .fix("write 60% of the container's limit as `maxmemory`, or raise the limit")
+            .fix("set `maxmemory` to 60% of the container's limit, or raise the limit")
     })
 }
 
@@ -177,7 +177,7 @@ fn check_unlimited(view: &View<'_>, file: &Node) -> Option<Diagnostic> {
             "Redis has a memory policy but no memory limit",
         )
         .because("the policy applies only at `maxmemory`, so Redis grows until it is killed")
-        .fix("write `maxmemory` with 60% of the memory");
+        .fix("set `maxmemory` to 60% of the memory");
     (!is_set_at_start(view, file, "maxmemory")).then(|| doubted(finding, "the start command may set the limit"))
 }
 
@@ -195,6 +195,6 @@ fn check_missing_maxmemory(view: &View<'_>, container: &Node) -> Option<Diagnost
     (is_persistent && is_known && !is_limited).then(|| {
         RULE.finding(Place::Span(limit), "Redis has a memory limit but no `maxmemory`")
             .because("it grows until it is killed, loads the same data from its disk, and is killed again (R-RD-15)")
-            .fix("write `maxmemory` with 60% of this limit, and choose a `maxmemory-policy`")
+            .fix("set `maxmemory` to 60% of this limit, and choose a `maxmemory-policy`")
     })
 }

@@ -72,7 +72,7 @@ fn short_timeout_finding(redis: &Redis) -> Diagnostic {
         "a fork, a slow command or network congestion can take that long, and a failover loses unreplicated \
          writes (F-RD-03, X-RD-4)",
     )
-    .fix("write `nodeTimeout: 2s` or more: a failover then takes about 8 s at most")
+    .fix("set `nodeTimeout: 2s` or more: a failover then takes about 8 s at most")
 }
 
 fn check_against_rto(blueprint: &Blueprint, redis: &figures::SystemPart<'_, Redis>) -> Option<Diagnostic> {
@@ -102,7 +102,7 @@ fn check_against_rto(blueprint: &Blueprint, redis: &figures::SystemPart<'_, Redi
         format!("increase the RTO: with the shortest sensible timeout of 1 s a failover takes up to {least:#}")
     } else {
         format!(
-            "write `nodeTimeout: {}` or less",
+            "set `nodeTimeout: {}` or less",
             Duration::from_millis(most / 100 * 100)
         )
     };

@@ -86,7 +86,7 @@ fn find_differing_node_timeouts(files: &View<'_>, findings: &mut Vec<Diagnostic>
                          (F-RD-04)",
                     )
                     .fix(format!(
-                        "write `cluster-node-timeout {}` on all nodes",
+                        "set `cluster-node-timeout {}` on all nodes",
                         first.text.escape_debug()
                     )),
             );

@@ -1,12 +1,12 @@
 //! A replica or a sentinel lacks the password of its Redis.
 //!
 //! # What it finds
-//! A redis.conf of a replica, a cluster node or a server that sentinels watch has `requirepass`, but no `masterauth` or
-//! another one. Or its sentinels have no `auth-pass`, or another one. A file that includes others is skipped, and so is
-//! a password that the command of its pod adds.
+//! A redis.conf of a replica, a cluster node or a server that sentinels watch has `requirepass`, but its `masterauth` is
+//! missing or different. Or the `auth-pass` of its sentinels is missing or different. A file that includes others is skipped,
+//! and so is a password that the command of its pod adds.
 //!
 //! # Why it matters
-//! A replica that cannot log in holds no data. The primary needs `masterauth` too, because it returns as a replica
+//! A replica that cannot log in receives no data. The primary needs `masterauth` too, because it returns as a replica
 //! after a failover. Sentinels that cannot log in never fail over.
 //!
 //! # Example
@@ -83,8 +83,8 @@ fn check_server(view: &View<'_>, file: &Node) -> Option<Diagnostic> {
     };
     let finding = RULE
         .finding(Place::Span(entry.key_span), title)
-        .because("as a replica it cannot log in to a primary with the same settings, so it copies nothing")
-        .fix("write `masterauth` with the password of `requirepass`");
+        .because("as a replica it cannot log in to a primary with the same settings, so it replicates nothing")
+        .fix("set `masterauth` to the password of `requirepass`");
     Some(doubted(finding, DOUBT))
 }
 
@@ -99,9 +99,9 @@ fn check_sentinel(view: &View<'_>, monitor: SentinelMonitor<'_>, server: &Node) 
     let name = monitor.name.escape_debug();
     let finding = RULE
         .finding(monitor.place(), format!("the sentinel lacks the password of `{name}`"))
-        .because("it takes every server for down and finds no replica to promote")
+        .because("it considers every server down and finds no replica to promote")
         .fix(format!(
-            "write `sentinel auth-pass {name}` with the password of `requirepass`"
+            "set `sentinel auth-pass {name}` to the password of `requirepass`"
         ));
     fails.then(|| doubted(finding, DOUBT))
 }

@@ -5,11 +5,11 @@
 //! or the like, a hosted zone such as Z123456 or an account such as 123456789012, whose digits only count up or down. Angle
 //! brackets in expressions and messages of Prometheus, in named groups, in markup and in multi-line texts are not placeholders.
 //! Descriptions and sections with `enabled: false` are skipped.
-//! In objects of Kubernetes angle brackets count only where they are the whole value and hold two words
+//! In objects of Kubernetes angle brackets count only where they are the whole value and contain two words
 //! or more, and never in the data of a ConfigMap, which may be documentation. For an image that a Kustomization renames, only the
 //! new name is checked. A Secret or ConfigMap that every overlay replaces by a generated one is not checked,
 //! and neither is an object that argocd-vault-plugin fills in.
-//! The finding states a doubt if a patch writes its key, or if it stands in a multi-line text.
+//! The finding is marked as uncertain if a patch sets the key, or if the placeholder is in a multi-line text.
 //!
 //! # Why it matters
 //! The file looks complete, but the server does not start, the record points nowhere, or the password is publicly known.
@@ -20,7 +20,7 @@
 //! ```
 //!
 //! # Fix
-//! Write the real value. For a secret, write a reference to its source.
+//! Set the real value. For a secret, use a reference to its source.
 //!
 //! # Source
 //! R-RD-03 (good practice).

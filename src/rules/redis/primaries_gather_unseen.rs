@@ -3,7 +3,7 @@
 //! # What it finds
 //! A Redis Cluster survives the loss of any one zone, but a second loss would stop it while the promoted replicas remain
 //! primaries. No alert reports this state: `monitoring` is missing, or `RedisPrimariesInOneZone` is disabled. Every layout with
-//! three zones is affected, because one of the two remaining zones then holds at least half of the primaries. The rule skips
+//! three zones is affected, because one of the two remaining zones then has at least half of the primaries. The rule skips
 //! regions with one zone.
 //!
 //! # Why it matters
@@ -89,7 +89,7 @@ fn find_unmonitored_primary_imbalance(blueprint: &Blueprint, findings: &mut Vec<
                         format!("{} zones", zones.len()),
                     )
                     .because(format!(
-                        "replicas in other zones replace the primaries of `{lost}`, so `{next}` may hold at least \
+                        "replicas in other zones replace the primaries of `{lost}`, so `{next}` may have at least \
                          half of the {} primaries; without it, the cluster cannot reach {} votes (X-RD-6)",
                         redis.spec.shards(),
                         first.majority

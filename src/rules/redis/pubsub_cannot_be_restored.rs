@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! Remove the backup and the RPO, and accept the loss. Or use a stream and write `use: queue`.
+//! Remove the backup and the RPO, and accept the loss. Or use a stream and set `use: queue`.
 //!
 //! # Source
 //! R-RD-19: Redis documentation, pub/sub (delivery at most once).
@@ -50,7 +50,7 @@ fn find_pubsub_with_backup_or_rpo(blueprint: &Blueprint, findings: &mut Vec<Diag
                 .label(what)
                 .also(Place::Value(at.key("use")), "messages are not stored")
                 .because("pub/sub delivers to connected subscribers and stores nothing (R-RD-19)")
-                .fix("leave it out and accept the loss; or keep messages in a stream and write `use: queue`"),
+                .fix("leave it out and accept the loss; or keep messages in a stream and set `use: queue`"),
         );
     }
 }

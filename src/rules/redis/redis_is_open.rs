@@ -71,7 +71,7 @@ fn find_unprotected_redis(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>)
                 .also(Place::Key(at.key("hosts")), "over the network between these hosts")
                 .rests_on(at.key("tls"))
                 .because("passwords, replication and every key can be read in transit (R-RD-18)")
-                .fix("write `tls: {certificates: DIRECTORY}`"),
+                .fix("set `tls: {certificates: DIRECTORY}`"),
             );
         }
     }
@@ -92,7 +92,7 @@ fn no_auth_finding(redis: &Redis, on_hosts: bool) -> Diagnostic {
     .because(format!(
         "without passwords or client certificates, {who} can read and delete everything (R-RD-18)"
     ))
-    .fix("write `enabled: true`, the default; or `tls`, which then requires client certificates")
+    .fix("set `enabled: true`, the default; or `tls`, which then requires client certificates")
 }
 
 fn find_unprotected_redis_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {

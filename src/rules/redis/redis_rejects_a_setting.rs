@@ -140,7 +140,7 @@ fn check_value(name: &str, text: &str, span: Span) -> Option<Diagnostic> {
     (!is_valid && is_literal(text)).then(|| {
         RULE.finding(Place::Span(span), format!("Redis rejects the value of `{name}`"))
             .because("it neither starts with an invalid value nor accepts one while it runs")
-            .fix(format!("write {expected}"))
+            .fix(format!("use {expected}"))
     })
 }
 
@@ -157,7 +157,7 @@ fn check_name(entry: &Entry, known: &BTreeSet<&str>) -> Option<Diagnostic> {
             format!("Redis has no directive `{}`", name.escape_debug()),
         )
         .because("it does not start with an unknown directive")
-        .fix(format!("write `{meant}`"));
+        .fix(format!("rename it to `{meant}`"));
     Some(doubted(finding, "a fork or a later release may have it"))
 }
 

@@ -92,7 +92,7 @@ fn find_unreplicated_pods(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             )
             .label("each has data of its own")
             .because("without `replicaof` or cluster mode, data written to one pod is missing on the others")
-            .fix("write `replicas: 1`; for more, a primary with replicas and sentinels, or a Redis Cluster");
+            .fix("set `replicas: 1`; for more pods, run a primary with replicas and sentinels, or a Redis Cluster");
         if sidecar {
             lower(
                 &mut finding,

@@ -23,7 +23,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `minReplicasToWrite: 1`. A write is then refused unless one replica answered within the last 10 s.
+//! Set `minReplicasToWrite: 1`. A write is then refused unless one replica answered within the last 10 s.
 //!
 //! # Source
 //! X-RD-4, F-RD-08, F-RD-15: redis.conf (`min-replicas-to-write`, `cluster-replica-validity-factor`).
@@ -82,9 +82,9 @@ fn find_unbounded_replication_loss(blueprint: &Blueprint, findings: &mut Vec<Dia
         let oldest = Duration::from_millis(followed.saturating_add(LAG.millis()));
         let at = path!["redis", redis.name, "minReplicasToWrite"];
         let fix = if rpo.value < LAG {
-            format!("write `minReplicasToWrite: 1`, which bounds the loss to {LAG:#}, and an RPO of {LAG:#} or more")
+            format!("set `minReplicasToWrite: 1`, which bounds the loss to {LAG:#}, and an RPO of {LAG:#} or more")
         } else {
-            format!("write `minReplicasToWrite: 1`: the loss is then at most {LAG:#}")
+            format!("set `minReplicasToWrite: 1`: the loss is then at most {LAG:#}")
         };
         findings.push(
             RULE.finding(
@@ -126,15 +126,15 @@ fn find_unbounded_loss_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic>)
                     Place::Span(entry.value.span),
                     "a primary that is cut off keeps accepting writes",
                 )
-                .because("all of them are lost when a replica has taken over (F-RD-15)")
-                .fix("with two replicas or more, write `min-replicas-to-write 1` and `min-replicas-max-lag 10`"),
+                .because("all those writes are lost when a replica has taken over (F-RD-15)")
+                .fix("with two replicas or more, set `min-replicas-to-write 1` and `min-replicas-max-lag 10`"),
             );
         }
         if let Some((entry, _)) = written(["replica-read-only", "slave-read-only"], "no") {
             findings.push(
                 RULE.finding(Place::Span(entry.value.span), "replicas accept writes")
-                    .because("clients of a demoted primary get no error, and their writes reach no other member")
-                    .fix("write `replica-read-only yes`"),
+                    .because("clients of a demoted primary get no error, and their writes reach no other node")
+                    .fix("set `replica-read-only yes`"),
             );
         }
     }

@@ -61,7 +61,7 @@ fn find_loopback_monitors(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 "sentinels announce this address to each other and to clients; on other hosts it points to a \
                  different Redis or to none",
             )
-            .fix("write an address of the primary that all hosts can reach"),
+            .fix("use an address of the primary that all hosts can reach"),
         );
     }
 }

@@ -87,7 +87,7 @@ fn check_priorities(replicas: &[&Node]) -> Option<Diagnostic> {
     Some(
         RULE.finding(Place::Span(*spans.first()?), "no replica may become the primary")
             .because("Sentinel never promotes a replica with priority 0")
-            .fix("write `replica-priority 100` on the replicas that may take over"),
+            .fix("set `replica-priority 100` on the replicas that may take over"),
     )
 }
 

@@ -92,7 +92,7 @@ fn check_quorum(place: Place, name: &str, quorum: usize, sentinels: usize) -> Op
         )
     } else if quorum == 1 && sentinels > 1 {
         (
-            "a single sentinel can declare it dead",
+            "a single sentinel can declare the primary down",
             "an isolated sentinel starts a failover of a healthy master",
         )
     } else if quorum == sentinels {

@@ -1,12 +1,12 @@
-//! A Redis shard has all its copies in one zone, or has no replica.
+//! A Redis shard has all its nodes in one zone, or has no replica.
 //!
 //! # What it finds
 //! On hosts, a shard whose primary and replicas all run in one of several zones. That zone has more hosts than there are shards,
 //! so no layout separates them. On both platforms, `replicasPerShard: 0` for sessions or queued work. On Kubernetes hagen puts
-//! the copies of a shard into different zones. The rule accepts a cache without replicas. It skips a region with one zone, where
+//! the nodes of a shard into different zones. The rule accepts a cache without replicas. It skips a region with one zone, where
 //! losing the zone means losing the region.
-//! In files: a Redis of an operator or a provider has no replica, which is a warning because it may be a cache. Or its
-//! members are bound to one node or zone, or nothing keeps them on different nodes.
+//! In files: a Redis of an operator or a provider has no replica, which is a warning because it may be a cache. Or its pods are
+//! bound to one Kubernetes node or zone, or nothing keeps them on different nodes.
 //!
 //! # Why it matters
 //! When the zone fails, the slots of that shard are unavailable until it returns. With three shards, that is a third of the keys.
@@ -30,7 +30,7 @@
 //! Put no more hosts in a zone than there are shards, and use at least one replica.
 //!
 //! # Source
-//! X-RD-5 (second half: for each shard some copy is outside of the zone).
+//! X-RD-5 (second half: for each shard some node is outside of the zone).
 
 use super::contents::durable_contents;
 use crate::blueprint::Redis;
@@ -86,13 +86,13 @@ fn check_unreplicated(redis: &Redis) -> Option<Diagnostic> {
             Place::Value(at.key("replicasPerShard")),
             format!("the loss of one node of `{}` makes a shard unavailable", redis.name),
         )
-        .label("one copy of every key")
-        .also(Place::Value(at.key("use")), format!("it holds {kept}"))
+        .label("each key is on only one node")
+        .also(Place::Value(at.key("use")), format!("it contains {kept}"))
         .because(format!(
             "with 0 replicas nothing is promoted: 1 of {shards} shards cannot be read or written until its node is \
              back (X-RD-5)"
         ))
-        .fix("write `replicasPerShard: 1`, in another zone")
+        .fix("set `replicasPerShard: 1`, in another zone")
         .edit(at.key("replicasPerShard"), 1),
     )
 }
@@ -116,12 +116,12 @@ fn single_zone_finding(redis: &Redis, nodes: &[Node], zone: &str, shards: &[u32]
     for node in here {
         finding = finding.also(
             Place::Value(at.key(&node.name).key("zone")),
-            format!("a copy of shard {}", node.shard),
+            format!("a node of shard {}", node.shard),
         );
     }
     finding
         .because(format!(
-            "{} hold every copy of shard {}: nothing is left to be promoted (X-RD-5)",
+            "{} are the only nodes of shard {}: no replica is left to promote (X-RD-5)",
             names.join(" and "),
             shards[0]
         ))

@@ -1,10 +1,10 @@
 //! Redis snapshots are too infrequent for the region-loss RPO.
 //!
 //! # What it finds
-//! A Redis holds sessions or queued work in several regions, and its longest snapshot interval is not below the RPO for the loss
-//! of a region. Creating and uploading a snapshot takes extra time, so an equal interval is also too long. If the objective for
-//! data corruption is missed too, only BK003 reports it. The rule skips an RPO of 0. The backup rules cover a cluster without a
-//! backup.
+//! A Redis contains sessions or queued work in several regions, and its longest snapshot interval is not below the RPO for the
+//! loss of a region. Creating and uploading a snapshot takes extra time, so an equal interval is also too long. If the
+//! objective for data corruption is missed too, only BK003 reports it. The rule skips an RPO of 0. The backup rules cover a
+//! cluster without a backup.
 //!
 //! # Why it matters
 //! Each region has its own cluster, and the clusters do not replicate to each other. When a region is lost, all writes since its
@@ -21,10 +21,10 @@
 //!
 //! # Fix
 //! Make the snapshot interval shorter than the RPO, or declare an RPO that the snapshots meet. An RPO of minutes needs a
-//! different data store.
+//! different datastore.
 //!
 //! # Source
-//! X-PG-2: a periodic copy can lose its interval plus the time to create and upload it.
+//! X-PG-2: a periodic backup can lose its interval plus the time to create and upload it.
 
 use super::contents::{durable_contents, target_item};
 use crate::assess::scenarios::figures;
@@ -85,7 +85,7 @@ fn find_snapshot_gaps_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagno
                  region: {gap:#} plus the duration of the next snapshot (X-PG-2)"
             ))
             .fix(format!(
-                "take snapshots less than {:#} apart, or write an RPO for the loss of a region of {:#} or more",
+                "take snapshots less than {:#} apart, or set an RPO for the loss of a region of {:#} or more",
                 rpo.value,
                 loss.worst()
             )),

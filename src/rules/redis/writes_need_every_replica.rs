@@ -1,4 +1,4 @@
-//! Redis refuses writes unless more replicas are up than it can spare.
+//! Redis needs all its replicas, or more than it has, to accept writes.
 //!
 //! # What it finds
 //! `min-replicas-to-write` is above the number of replicas. If it equals that number, the finding is a warning. An
@@ -73,14 +73,14 @@ fn check_minimum(file: &Node, replicas: usize) -> Option<Diagnostic> {
     let (level, title) = if needed > replicas {
         (RULE.level, "Redis refuses every write")
     } else {
-        (Level::Warning, "Redis refuses writes whenever one member is down")
+        (Level::Warning, "Redis refuses writes whenever one node is down")
     };
     Some(
         RULE.finding_as(level, Place::Span(entry.value.span), title)
             .label(format!("needs {needed} of {replicas} replicas"))
             .because("the primary answers NOREPLICAS while fewer replicas are connected (F-RD-15)")
             .fix(format!(
-                "write `min-replicas-to-write {}`, or add replicas",
+                "set `min-replicas-to-write {}`, or add replicas",
                 replicas.saturating_sub(1)
             )),
     )

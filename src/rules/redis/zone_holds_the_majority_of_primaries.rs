@@ -1,10 +1,10 @@
-//! One zone holds at least half of the primaries of a Redis Cluster.
+//! One zone has at least half of the primaries of a Redis Cluster.
 //!
 //! # What it finds
 //! The loss of one zone leaves fewer primaries than a majority, `⌊shards / 2⌋ + 1`. The total includes the lost primaries. This
 //! always happens with two zones, and with four shards in three zones. On hosts it depends on their zones. The rule skips a
 //! region with one zone, where losing the zone means losing the region.
-//! In files: an operator's Redis Cluster has fewer than three primaries, so one zone always holds half of them.
+//! In files: an operator's Redis Cluster has fewer than three primaries, so one zone always has half of them.
 //!
 //! # Why it matters
 //! A replica is promoted by the votes of a majority of all primaries. Without it nothing fails over, and the primaries that are
@@ -92,10 +92,10 @@ fn majority_finding(redis: &Redis, worst: &ZoneLoss, (region, zones): (&str, usi
 
 fn suggest_fix(redis: &Redis, zones: usize) -> String {
     if zones == 2 {
-        return "spread it over a third zone: with two, one of them always holds half of the primaries".to_owned();
+        return "spread it over a third zone: with two, one of them always has half of the primaries".to_owned();
     }
     if !redis.on_kubernetes() {
-        return "move hosts to other zones, until none holds half as many hosts as there are shards".to_owned();
+        return "move hosts to other zones, until no zone has half as many hosts as there are shards".to_owned();
     }
     let zones = u32::try_from(zones).unwrap_or(u32::MAX);
     let survives = |shards: &u32| shards - shards.div_ceil(zones) > shards / 2;
@@ -104,7 +104,7 @@ fn suggest_fix(redis: &Redis, zones: usize) -> String {
         || "use more zones".to_owned(),
         |shards| {
             format!(
-                "write `shards: {shards}`: a zone then holds at most {}",
+                "set `shards: {shards}`: a zone then has at most {}",
                 shards.div_ceil(zones)
             )
         },
@@ -122,7 +122,7 @@ fn find_clusters_without_a_majority(view: &View<'_>, findings: &mut Vec<Diagnost
                 shards.place(),
                 format!("`{}` has too few primaries to fail over", store.name.escape_debug()),
             )
-            .because("a replica needs the votes of most primaries, and the failed one counts (F-RD-07)")
+            .because("a replica needs the votes of a majority of the primaries, and the failed primary counts towards the total (F-RD-07)")
             .fix(format!("set `{}` to 3 or more", shards.field)),
         )
     });
