@@ -11,7 +11,7 @@ pub(crate) fn fail_fast_advice(script: &Script<'_>, dump: &DumpCommand<'_>) -> S
         return match (covered, dump.tool) {
             (false, _) => "join the commands with `&&`".to_owned(),
             (true, "pg_dump") => {
-                "write it with `pg_dump -Fc -f FILE`, which compresses by itself, without a pipe".to_owned()
+                "create the dump with `pg_dump -Fc -f FILE`, which compresses by itself, without a pipe".to_owned()
             }
             (true, _) => "put it into a script for `bash` that begins with `set -eo pipefail`".to_owned(),
         };
@@ -23,7 +23,7 @@ pub(crate) fn fail_fast_advice(script: &Script<'_>, dump: &DumpCommand<'_>) -> S
         return "begin the script with `set -e`".to_owned();
     }
     let write = if dump.run.options.errexit {
-        "write `set -eo pipefail` in place of `set -e`"
+        "use `set -eo pipefail` in place of `set -e`"
     } else {
         "begin the script with `set -eo pipefail`"
     };

@@ -5,7 +5,7 @@
 //! - into its own file system, or into an `emptyDir` that no other container of the pod mounts: an error, because the dump is
 //!   deleted with the pod;
 //! - onto the volume that the database itself uses: a warning;
-//! - by a CronJob onto another volume that nothing else mounts, so that there is one copy in one place: info.
+//! - by a CronJob onto another volume that nothing else mounts, so that all backups are in one place: info.
 //!
 //! The rule reports nothing if this script or a neighbouring one may copy the dump elsewhere, or if a path depends on values
 //! outside these files or on a variable that changes.

@@ -78,7 +78,7 @@ fn find_backups_that_never_run(view: &View<'_>, findings: &mut Vec<Diagnostic>) 
                 )
                 .also(schedule.object.place(), "the schedule")
                 .because("Velero creates no backup there")
-                .fix("write `accessMode: ReadWrite`, or pause the schedule in a cluster that only restores"),
+                .fix("set `accessMode: ReadWrite`, or pause the schedule in a cluster that only restores"),
             ),
             // Both together describe a cluster that only restores.
             (Some(_), Some(_)) | (None, None) => None,
@@ -138,7 +138,7 @@ fn find_idle_jobs(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(
                     Place::Span(job.span),
-                    "the day of this backup never comes, or only in a leap year",
+                    "this backup is scheduled for a date that does not exist, or exists only in leap years",
                 )
                 .because("it takes no new backup, and no run fails that could raise an alert")
                 .fix("correct the schedule: minute, hour, day of the month, month, day of the week"),
@@ -151,8 +151,8 @@ fn check_user(view: &View<'_>, job: &RecurringBackup<'_>) -> Option<Diagnostic> 
     job.lacks_user.then(|| {
         let mut finding = RULE
             .finding(Place::Span(job.span), "this line of cron names no user")
-            .because("other lines name one, and in such a table cron takes the word after the schedule for the user")
-            .fix("write the user between the schedule and the command");
+            .because("other lines name a user, and in such a crontab cron reads the word after the schedule as the user")
+            .fix("add the user between the schedule and the command");
         view.mark_doubted(
             &mut finding,
             "this may be a user's own crontab, in which the lines with a user fail",
@@ -176,6 +176,6 @@ fn check_type(job: &RecurringBackup<'_>) -> Option<Diagnostic> {
             format!("pgBackRest has no backup of the type `{kind}`"),
         )
         .because("it refuses the option, so every run fails")
-        .fix("write `--type=full`, `--type=diff` or `--type=incr`"),
+        .fix("use `--type=full`, `--type=diff` or `--type=incr`"),
     )
 }

@@ -101,7 +101,7 @@ fn check_schema(view: &View<'_>, script: &Script<'_>) -> Option<Diagnostic> {
     let mut finding = RULE
         .finding(
             script.place(dump.run.start, dump.run.end),
-            "the scheduled dump holds no rows",
+            "the scheduled dump contains no rows",
         )
         .because("it saves only the schema, so a restore gives empty tables")
         .fix("dump the data too; if only the schema is wanted, put `schema` into the name of the dump");

@@ -1,4 +1,4 @@
-//! A backup schedule is invalid, or means another time than it seems to.
+//! A backup schedule is invalid, or runs at a different time than it appears to.
 //!
 //! # What it finds
 //! A ScheduledBackup of CloudNativePG has five fields, where the operator reads seconds first. A schedule of any
@@ -15,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! Write six fields for CloudNativePG, and five for the others.
+//! Use six fields for CloudNativePG, and five for the others.
 //!
 //! # Source
 //! F-CN-121; Velero, the Schedule API type.
@@ -70,9 +70,9 @@ fn check_with_seconds(schedule: Stated<&str>) -> Option<Diagnostic> {
                 schedule.place(),
                 "the backup schedule has five fields, but CloudNativePG reads six",
             )
-            .label("the first field is the second")
+            .label("the first field is read as seconds")
             .because("the hour is read as the minute, so a daily backup runs every hour (F-CN-121)")
-            .fix(format!("write `0 {}`", schedule.value.escape_debug())),
+            .fix(format!("set it to `0 {}`", schedule.value.escape_debug())),
         ),
         6 => check_strictly(schedule.with(&*fields[1..].join(" ")), DAILY),
         count => Some(invalid_finding(
@@ -104,5 +104,5 @@ fn check_schedule(schedule: Stated<&str>, daily: &str) -> Option<Diagnostic> {
 fn invalid_finding(schedule: Stated<&str>, problem: &str, daily: &str) -> Diagnostic {
     RULE.finding(schedule.place(), "the schedule starts no regular backup")
         .because(problem)
-        .fix(format!("write a schedule such as `{daily}`, which is daily at 03:00"))
+        .fix(format!("use a schedule such as `{daily}`, which is daily at 03:00"))
 }

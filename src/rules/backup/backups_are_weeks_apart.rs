@@ -1,10 +1,10 @@
 //! Weeks pass between two backups.
 //!
 //! # What it finds
-//! Even the most frequent backup of an operator's database leaves a gap of more than two weeks. The same holds for the
+//! Even the most frequent backup of an operator's database leaves a gap of more than two weeks. The same applies to the
 //! most frequent Schedule of Velero for a list of namespaces.
 //!
-//! So it does for a scheduled dump, and for the jobs of a pgBackRest stanza, whose full backups may be five weeks
+//! It also applies to a scheduled dump, and to the jobs of a pgBackRest stanza, whose full backups may be five weeks
 //! apart.
 //!
 //! # Why it matters
@@ -102,7 +102,7 @@ fn find_rare_jobs(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         view.mark_doubted(&mut finding, doubt);
         findings.extend(seen.insert((job.span.file, job.span.start)).then_some(finding));
     };
-    let doubt = "other jobs may lie outside these files";
+    let doubt = "other jobs may be outside these files";
     for stanza in &chain.stanzas {
         report(
             most_frequent(chain.jobs.calls(stanza, "backup").map(|(job, _)| job)),
@@ -131,6 +131,6 @@ fn find_rare_jobs(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     }
     for jobs in by_namespace.into_values() {
         let dump = most_frequent(jobs).filter(|(job, _)| job.makes_dump);
-        report(dump, MAX_DAYS, "dumps", "the dump may be an extra copy");
+        report(dump, MAX_DAYS, "dumps", "the dump may be an additional backup");
     }
 }

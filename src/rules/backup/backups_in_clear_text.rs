@@ -6,12 +6,12 @@
 //! In pgbackrest.conf: a repository with `repoN-cipher-type=none`, or one in a directory (no `repoN-type`, or `posix`, `cifs`,
 //! `sftp`) without `repoN-cipher-type`. Object stores encrypt by themselves. A repository on another host (`repoN-host`) is
 //! configured on that host.
-//! A bucket without a cipher or a KMS key counts too if it has a passphrase, or another of its type has a cipher.
+//! A bucket without a cipher or a KMS key counts too if it has a passphrase, or if another repository of its type has a cipher.
 //! At AWS, Azure and Google, the latter is an info.
 //! In an operator's object, only an explicit `none` is reported. In Terraform's output: `storage_encrypted = false`.
 //!
 //! # Why it matters
-//! A backup holds all data in one place for weeks, and usually gets less attention than the database. Anyone who can read it has
+//! A backup keeps all data in one place for weeks, and usually gets less attention than the database. Anyone who can read it has
 //! everything, including passwords.
 //!
 //! # Example
@@ -21,7 +21,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `encryption: aes-256-cbc` with a `passphrase`, and store the passphrase apart from the backups. Or use `kms` in an
+//! Set `encryption: aes-256-cbc` with a `passphrase`, and store the passphrase apart from the backups. Or use `kms` in an
 //! object store.
 //!
 //! # Source
@@ -56,9 +56,9 @@ fn find_unencrypted_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
         let at = path!["backup", name];
         // CloudNativePG and Memorystore take no passphrase, but every object store has its provider's encryption.
         let fix = if destination.kind == DestinationKind::Directory {
-            "write `encryption: aes-256-cbc` and `passphrase: {secret: NAME, key: KEY}`"
+            "set `encryption: aes-256-cbc` and `passphrase: {secret: NAME, key: KEY}`"
         } else {
-            "write `encryption: kms`"
+            "set `encryption: kms`"
         };
         findings.push(
             RULE.finding(
@@ -110,7 +110,7 @@ fn check_repositories(files: &View<'_>, file: &Node, findings: &mut Vec<Diagnost
             .label(label)
             .because("anyone who can read them has all data (R-BK-17)")
             .fix(format!(
-                "write `repo{number}-cipher-type=aes-256-cbc`, with the passphrase in the environment"
+                "set `repo{number}-cipher-type=aes-256-cbc`, with the passphrase in the environment"
             ));
         let is_at_aws = literal_option(repository, "s3-endpoint").is_some_and(|host| host.ends_with(".amazonaws.com"));
         let is_at_provider = is_at_aws || matches!(kind, "gcs" | "azure");
@@ -136,7 +136,7 @@ fn find_unencrypted_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             )
             .because("anyone who can read them has all data (R-BK-17)")
             .fix(format!(
-                "restore an encrypted copy of a snapshot; changing `{}` replaces the store",
+                "restore an encrypted copy of a snapshot; changing `{}` replaces the datastore",
                 switch.field
             )),
         )
@@ -155,7 +155,7 @@ fn find_unencrypted_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                         format!("backups in repo{number} are not encrypted"),
                     )
                     .because("anyone who can read them has all data (R-BK-17)")
-                    .fix("write `aes-256-cbc`, with the passphrase in a Secret"),
+                    .fix("set it to `aes-256-cbc`, with the passphrase in a Secret"),
                 )
             })
     });

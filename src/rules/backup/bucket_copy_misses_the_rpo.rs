@@ -1,10 +1,10 @@
-//! The copy of a bucket may be older than its RPO.
+//! The backup or replica of a bucket may be older than its RPO.
 //!
 //! # What it finds
-//! The gap between two copies, or the replication time, exceeds the bucket's RPO. Or nothing limits the lag of its replica.
+//! The gap between two backups, or the replication time, exceeds the bucket's RPO. Or nothing limits the lag of its replica.
 //!
 //! # Why it matters
-//! Providers replicate in the background. They promise a time only if you buy it, and the only one on sale is 15 minutes.
+//! Providers replicate in the background. A guaranteed replication time is a paid option, and they offer only 15 minutes.
 //!
 //! # Example
 //! ```yaml
@@ -14,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! Copy more often, or write `replicateWithin: 15m`. If that is not enough, give the bucket its own `objectives.rpo`.
+//! Run the `copy` more often, or set `replicateWithin: 15m`. If that is not enough, give the bucket its own `objectives.rpo`.
 //!
 //! # Source
 //! R-BK-03, F-MS-11, F-MS-170.
@@ -50,7 +50,7 @@ fn find_slow_copies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 scenario,
             )
         };
-        let own = |time| format!("write `objectives: {{rpo: {time}}}` in `{item}`");
+        let own = |time| format!("set `objectives: {{rpo: {time}}}` in `{item}`");
         let (field, rpo, why, fix) = match (&bucket.copy, rpo(Scenario::RegionLoss), bucket.replicate_within) {
             (Some(schedule), ..) => {
                 let gap = longest_gap(schedule);
@@ -60,14 +60,14 @@ fn find_slow_copies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 (
                     "copy",
                     rpo,
-                    format!("up to {gap:#} pass between two copies"),
-                    "copy more often, or give the bucket a longer `objectives.rpo`".to_owned(),
+                    format!("up to {gap:#} pass between two backups"),
+                    "run the `copy` more often, or give the bucket a longer `objectives.rpo`".to_owned(),
                 )
             }
             (None, Some(rpo), Some(time)) if rpo.time < time => (
                 "replicateWithin",
                 rpo,
-                format!("the provider promises only {time:#}"),
+                format!("the provider only guarantees replication within {time:#}"),
                 own(time),
             ),
             (None, Some(rpo), None)
@@ -75,7 +75,7 @@ fn find_slow_copies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                     && BUCKET_REPLICATION.to_term(blueprint, &item).time.bound != Bound::Known =>
             {
                 let more = (rpo.time < REPLICATION_TIME).then(|| format!(", and {}", own(REPLICATION_TIME)));
-                let fix = format!("write `replicateWithin: 15m`{}", more.unwrap_or_default());
+                let fix = format!("set `replicateWithin: 15m`{}", more.unwrap_or_default());
                 (
                     "replicateTo",
                     rpo,
@@ -90,7 +90,7 @@ fn find_slow_copies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 Place::Value(at.key(field)),
                 format!("`{name}` may lose more than {:#} of objects", rpo.time),
             )
-            .also(Place::Value(rpo.at), "the target")
+            .also(Place::Value(rpo.at), "the RPO")
             .because(why)
             .fix(fix),
         );

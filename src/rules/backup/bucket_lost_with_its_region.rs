@@ -1,7 +1,7 @@
-//! A bucket and all its copies lie in one region.
+//! A bucket and all its replicas and backups are in one region.
 //!
 //! # What it finds
-//! The system must survive the loss of a region, and an entry of `storage` has no replica and no copy outside that region.
+//! The system must survive the loss of a region, and an entry of `storage` has no replica and no backup outside that region.
 //!
 //! # Why it matters
 //! After a failover, the databases refer to objects that nobody can read.
@@ -13,7 +13,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `replicateTo`, and for S3 also `replicaBucket`. For Supabase Storage, copy to a destination in another region.
+//! Set `replicateTo`, and for S3 also `replicaBucket`. For Supabase Storage, copy to a destination in another region.
 //!
 //! # Source
 //! R-BK-04, R-BK-21.
@@ -44,15 +44,15 @@ fn find_buckets_in_one_region(blueprint: &Blueprint, findings: &mut Vec<Diagnost
         }
         let fix = match bucket.kind {
             ObjectStorageKind::Supabase => "copy it to a destination in another region, with `copy` and `to`",
-            ObjectStorageKind::Gcs => "write `replicateTo`",
-            ObjectStorageKind::S3 => "write `replicateTo` and `replicaBucket`",
+            ObjectStorageKind::Gcs => "set `replicateTo`",
+            ObjectStorageKind::S3 => "set `replicateTo` and `replicaBucket`",
         };
         findings.push(
             RULE.finding(
                 Place::Key(path!["storage", name]),
                 format!("the bucket `{name}` is lost with `{}`", region.name),
             )
-            .because("no copy of it lies in another region (R-BK-04)")
+            .because("it has no replica or backup in another region (R-BK-04)")
             .fix(fix),
         );
     }

@@ -14,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `versions: 30d`. Supabase Storage keeps no versions, so write `copy` and `to` there.
+//! Set `versions: 30d`. Supabase Storage keeps no versions, so set `copy` and `to` there.
 //!
 //! # Source
 //! R-BK-21, F-MS-171.
@@ -45,16 +45,16 @@ fn find_buckets_without_versions(blueprint: &Blueprint, findings: &mut Vec<Diagn
         let at = path!["storage", name];
         if bucket.versions.is_none() {
             let fix = match bucket.kind {
-                ObjectStorageKind::Supabase => "write `copy: \"0 * * * *\"` and `to: [backup.NAME]`",
-                _ => "write `versions: 30d`",
+                ObjectStorageKind::Supabase => "set `copy: \"0 * * * *\"` and `to: [backup.NAME]`",
+                _ => "set `versions: 30d`",
             };
             let finding = RULE.finding(
                 Place::Key(at),
-                format!("nothing brings back a deleted object of `{name}`"),
+                format!("a deleted object in `{name}` cannot be recovered"),
             );
             findings.push(
                 finding
-                    .because("the blueprint gives the bucket no versions and no copy (R-BK-21)")
+                    .because("the blueprint gives the bucket no versioning and no backup (R-BK-21)")
                     .fix(fix),
             );
         } else if let Some((kept, notice)) = bucket
@@ -72,7 +72,7 @@ fn find_buckets_without_versions(blueprint: &Blueprint, findings: &mut Vec<Diagn
                     "damage may go unnoticed this long",
                 )
                 .because(format!("the last good version is gone after {kept:#}"))
-                .fix(format!("write more than `{notice}`")),
+                .fix(format!("set it to more than `{notice}`")),
             );
         }
     }
@@ -86,7 +86,7 @@ fn find_buckets_without_versions_in_files(files: &View<'_>, findings: &mut Vec<D
         let mut finding = RULE
             .finding(
                 setting.place(),
-                format!("nothing brings back a deleted object of `{}`", bucket.name),
+                format!("a deleted object in `{}` cannot be recovered", bucket.name),
             )
             .because("the bucket keeps no previous versions (R-BK-21)")
             .fix(format!("enable versioning with `{}`", setting.field));

@@ -81,9 +81,9 @@ fn find_copies_outside_failover_regions(blueprint: &Blueprint, findings: &mut Ve
                     Place::Value(at.clone()),
                     format!("a restore of `{name}` would come from a third region"),
                 )
-                .label(format!("the copy is in `{to}`"))
+                .label(format!("the backups are replicated to `{to}`"))
                 .because(format!(
-                    "when `{}` is lost, another region takes over, but the only copy is in `{to}` (R-BK-24)",
+                    "when `{}` is lost, another region takes over, but the only remaining backups are in `{to}` (R-BK-24)",
                     primary.name
                 ));
             for other in others {
@@ -93,7 +93,7 @@ fn find_copies_outside_failover_regions(blueprint: &Blueprint, findings: &mut Ve
                 .iter()
                 .map(|other| format!("`replicateTo: {}`", other.name))
                 .collect();
-            finding = finding.fix(format!("write {}, and its bucket", names.join(" or ")));
+            finding = finding.fix(format!("set {}, with a bucket in that region", names.join(" or ")));
             if let [only] = others {
                 finding = finding.edit(at, &only.name);
             }

@@ -1,10 +1,11 @@
-//! hagen cannot tell whether a copy keeps to its residency.
+//! hagen cannot tell whether a backup or replica meets its data residency requirement.
 //!
 //! # What it finds
-//! Data has a `residency`, and a copy of it has no region, or one that is not listed and is no region of AWS or Google Cloud.
+//! Data has a `residency`, and a location that stores it has no region, or has a region that is neither listed nor a region of
+//! AWS or Google Cloud.
 //!
 //! # Why it matters
-//! A copy in an unknown place may break the restriction, and nobody notices.
+//! A backup or replica in an unknown location may violate the restriction unnoticed.
 //!
 //! # Example
 //! ```yaml
@@ -14,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! Write the `region` of the copy. If that place is allowed, add its name to `residency`.
+//! Set the `region` of that location. If the region is allowed, add its name to `residency`.
 //!
 //! # Source
 //! R-BK-170.
@@ -37,12 +38,12 @@ fn find_data_in_unknown_places(blueprint: &Blueprint, findings: &mut Vec<Diagnos
     for found in find_violations(blueprint).into_iter().filter(|found| !found.is_outside) {
         let (title, fix) = match found.location.region {
             Some(name) => (
-                format!("it is unknown whether `{name}` lies within the residency"),
+                format!("it is unknown whether `{name}` meets the data residency requirement"),
                 format!("add `{name}` to `{}` if it does", found.declared_at),
             ),
             None => (
-                "the region of this copy is unknown".to_owned(),
-                format!("write `{}`", found.location.at),
+                "the region of this storage location is unknown".to_owned(),
+                format!("set `{}`", found.location.at),
             ),
         };
         findings.push(residency_finding(&RULE, &found, title).fix(fix));

@@ -1,11 +1,11 @@
-//! Data or a copy of it lies where it may not.
+//! Data, a backup or a replica is stored outside the regions that data residency allows.
 //!
 //! # What it finds
-//! A region, a standby, a bucket, a backup or a replica lies outside the `residency` of its data. Reserve regions count, because a
+//! A region, a standby, a bucket, a backup or a replica is outside the `residency` of its data. Reserve regions count, because a
 //! recovery restores the data there.
 //!
 //! # Why it matters
-//! A law or a contract that limits where data lies also covers its copies.
+//! A law or a contract that limits where data is stored also covers its backups and replicas.
 //!
 //! # Example
 //! ```yaml
@@ -15,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! Choose a listed region. If only some data is restricted, write `residency` in its tier or in its store's `objectives`.
+//! Choose a listed region. If only some data is restricted, set `residency` in its tier or in its datastore's `objectives`.
 //!
 //! # Source
 //! R-BK-170.
@@ -37,7 +37,7 @@ pub(crate) static RULE: Rule = Rule {
 fn find_data_outside(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for found in find_violations(blueprint).into_iter().filter(|found| found.is_outside) {
         let title = format!(
-            "data would lie in `{}`, outside its residency",
+            "data would be stored in `{}`, which violates its data residency requirement",
             found.location.region.unwrap_or_default()
         );
         findings.push(

@@ -2,7 +2,7 @@
 //!
 //! # What it finds
 //! A drill in `operations.drills` has an interval of more than a quarter (92 days). Or the blueprint has several regions and no
-//! drill, although operators must be able to fail over between regions.
+//! drill, although the on-call engineer must be able to fail over between regions.
 //!
 //! A blueprint with a single region needs no drill, because `verify` tests its restores (BK013).
 //!
@@ -46,7 +46,7 @@ fn find_rare_drills(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                     "up to {} days between two drills > {QUARTER}, a quarter (R-BK-14)",
                     interval.days()
                 ))
-                .fix("write `quarterly`, or more often"),
+                .fix("schedule it `quarterly`, or more often"),
         );
     }
     let regions = blueprint.regions.len();
@@ -58,10 +58,10 @@ fn find_rare_drills(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             )
             .label(format!("{regions} regions, no drill"))
             .because(
-                "`operations.drills` is empty, so operators would run the procedure for the first time during an \
+                "`operations.drills` is empty, so the on-call engineer would run the procedure for the first time during an \
                  outage (R-BK-14)",
             )
-            .fix("write `operations: {drills: {region-failover: quarterly}}`"),
+            .fix("set `operations: {drills: {region-failover: quarterly}}`"),
         );
     }
 }

@@ -3,8 +3,8 @@
 //! # What it finds
 //! A script that saves a database with `pg_dump`, where no script beside it uses `pg_dumpall` or makes a physical backup, and no
 //! file creates the roles (`CREATE ROLE`, `POSTGRES_USER`). The rule skips dumps without owners (`--no-owner` with `--no-acl`)
-//! and partial dumps. A script that names a stanza of pgBackRest, or a Cluster of CloudNativePG with backups, makes an extra copy
-//! and is not checked.
+//! and partial dumps. A script that names a stanza of pgBackRest, or a Cluster of CloudNativePG with backups, makes an
+//! additional backup and is not checked.
 //!
 //! # Why it matters
 //! Roles, their passwords and memberships belong to the server and not to one database. On a new server the restore fails at
@@ -63,7 +63,7 @@ fn find_dumps_without_roles(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         };
         found.push(
-            RULE.finding(script.place(dump.run.start, dump.run.end), "the dump holds no roles")
+            RULE.finding(script.place(dump.run.start, dump.run.end), "the dump contains no roles")
                 .because(
                     "roles and their passwords belong to the server, so the owners are missing when you restore to a \
                      new server (R-BK-11, F-PG-11)",

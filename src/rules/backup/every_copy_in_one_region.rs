@@ -1,22 +1,22 @@
 //! The data and all its backups are in one region.
 //!
 //! # What it finds
-//! All backup destinations of a data store are buckets in its own region, and none is replicated. The rule checks a PostgreSQL
-//! cluster without a copy in another region, and a Redis for sessions or a queue in the primary region. It applies if the
-//! blueprint has several regions or an objective for `region-loss`. Dumps of RDS, Aurora and Supabase count as backups,
+//! All backup destinations of a datastore are buckets in its own region, and none is replicated. The rule checks a PostgreSQL
+//! cluster without a replica cluster in another region, and a Redis for sessions or a queue in the primary region. It applies
+//! if the blueprint has several regions or an objective for `region-loss`. Dumps of RDS, Aurora and Supabase count as backups,
 //! and so do exports of Memorystore.
 //!
-//! A directory is lost with the site of its disk or file server, which its `region` names. If the destinations in the store's own
-//! region include a directory, the finding is a warning, because the storage may copy it elsewhere. If a directory has no
-//! `region`, a warning asks for it. The rule also checks the directories of a cluster with a standby region: that region keeps the
-//! data but no backup, which is an info.
+//! A directory is lost with the site of its disk or file server, which its `region` names. If the destinations in the
+//! datastore's own region include a directory, the finding is a warning, because the storage may copy it elsewhere. If a
+//! directory has no `region`, a warning asks for it. The rule also checks the directories of a cluster with a standby region:
+//! that region keeps the data but no backup, which is an info.
 //!
 //! The rule reports nothing when the location of a bucket or a container is not known.
 //!
 //! In pgbackrest.conf: every repository is a directory on a database host, or several buckets are all in one region.
 //! The finding is a warning, because a directory may be a mount and a bucket may be replicated. It is an error for a
 //! repository inside the data directory or under `/tmp`.
-//! The same holds for an operator's cluster whose archives are all volumes or Services of its Kubernetes cluster.
+//! The same applies to an operator's cluster whose archives are all volumes or Services of its Kubernetes cluster.
 //!
 //! # Why it matters
 //! The loss of the region destroys both the data and its backups. Nothing is left to restore in another region.
@@ -31,7 +31,7 @@
 //! ```
 //!
 //! # Fix
-//! Point `replicateTo` and `replicaBucket` to another region, or add a second destination elsewhere. Write the `region` of each
+//! Point `replicateTo` and `replicaBucket` to another region, or add a second destination elsewhere. Set the `region` of each
 //! directory. An RDS instance can replicate its own backups instead, with `instance.backupsTo`.
 //!
 //! # Source
@@ -160,7 +160,7 @@ fn check_directories(
     let mut finding = if is_known {
         RULE.finding(place, format!("every backup of `{name}` is lost with `{region}`"))
             .because(if copied {
-                "the other region keeps the data, but it cannot go back to an earlier time (R-BK-04)"
+                "the other region keeps the data, but has no backup for a point-in-time recovery (R-BK-04)"
             } else {
                 "a directory is lost with its site, and nothing is left to restore from (R-BK-04)"
             })
@@ -177,7 +177,7 @@ fn check_directories(
         .because("a directory is lost with the site of its disk or file server (R-BK-04)")
         .also(Place::Key(path!["backup", store]), "this directory has no `region`")
         .fix(format!(
-            "write `region: {region}` in `backup.{store}`, or the name of the other site that holds it"
+            "set `region: {region}` in `backup.{store}`, or the name of the other site where the directory is"
         ))
     };
     match (is_known, copied) {
@@ -230,7 +230,7 @@ fn check_buckets(
         .label(format!("{} of {} in `{}`", stores.len(), stores.len(), region.name))
         .because("the buckets are lost with their region, and nothing is left to restore from (R-BK-04)")
         .fix(format!(
-            "write {fields} in `backup.{first}`, or {instead} a destination elsewhere"
+            "set {fields} in `backup.{first}`, or {instead} a destination elsewhere"
         ));
     for store in &stores {
         finding = finding.also(
@@ -334,7 +334,7 @@ fn find_colocated_archives(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let title = format!("every backup of `{}` is lost with {place}", store.name.escape_debug());
         let finding = RULE
             .finding(Place::Span(first.span), title)
-            .because("no copy is left to restore from (R-BK-04)")
+            .because("no backup is left to restore from (R-BK-04)")
             .fix("keep backups in an object store of another region");
         Some(doubted(finding, "the storage may be replicated"))
     });

@@ -11,9 +11,9 @@
 //! result (`pg_restore --list`, `[ -s FILE ]`). `gzip -t` does not count, because an incomplete dump is still a valid archive.
 //! The rule also skips schema-only dumps and dumps that are loaded into another database.
 //!
-//! `|| true` is no check, after a dump, after its upload, or after a scheduled `pgbackrest backup`. `[ -s FILE ]` is
-//! none behind a pipe, because a compressor writes its header even without input. A check whose own failure is
-//! ignored does not count.
+//! `|| true` does not count as a check after a dump, after its upload, or after a scheduled `pgbackrest backup`. `[ -s FILE ]`
+//! does not count after a pipe, because a compressor writes its header even without input. A check whose own failure is ignored
+//! does not count.
 //!
 //! # Why it matters
 //! A dump fails if the server is down, the password has changed or the disk is full. The job still succeeds and leaves a
@@ -38,7 +38,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `set -eo pipefail` as the first line, in bash and in the `sh` of Alpine. The `sh` of Debian and Ubuntu does not support
+//! Add `set -eo pipefail` as the first line, in bash and in the `sh` of Alpine. The `sh` of Debian and Ubuntu does not support
 //! `pipefail` and exits. There, run the script with `bash`, or avoid the pipe (`pg_dump -Fc -f FILE` compresses by itself).
 //!
 //! # Source

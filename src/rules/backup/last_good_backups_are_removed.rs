@@ -10,7 +10,7 @@
 //! directory, unless the script has just put a dated entry into it.
 //! Removal by age after a dump whose failure stops the script has the level info: only the newest backup is sure to
 //! stay. The rule skips conditional removals (`if`, `&&`), removals from a job's `emptyDir`, and scripts that copy their backups
-//! elsewhere. A mirror (`--delete`) does not count as a copy.
+//! elsewhere. A mirror (`--delete`) does not count as copying them elsewhere.
 //!
 //! `-mtime -7` removes the newest backups in place of the oldest. That is an error, or a warning after an upload.
 //!
@@ -184,7 +184,7 @@ fn check_minimum_count(script: &Script<'_>, runs: &[ScriptCommand<'_>]) -> Optio
                     "`find` also tests its starting directory, and uses the age of the directory, not of the files in \
                      it (R-BK-05)",
                 )
-                .fix("write `-mindepth 1`, and keep the newest backups whatever their age"),
+                .fix("add `-mindepth 1`, and keep the newest backups whatever their age"),
         );
     }
     Some(
@@ -223,10 +223,10 @@ fn check_reversed_age(view: &View<'_>, script: &Script<'_>, runs: &[ScriptComman
             place,
             "the newest backups are removed, and the old ones stay",
         )
-        .because("`find` reads an age with `-` as younger than that (R-BK-05)")
-        .fix("write `+` before the age");
+        .because("`find` reads an age with `-` as a maximum age (R-BK-05)")
+        .fix("put `+` before the age");
     if runs.iter().any(|run| is_upload(run.words)) {
-        view.mark_doubted(&mut finding, "the uploaded copies may be the only ones that are needed");
+        view.mark_doubted(&mut finding, "the uploaded backups may be the only ones that are needed");
     } else if removal.run.branch != 0 || removal.run.in_function {
         view.mark_doubted(&mut finding, "the command may run only to clean up after a failure");
     }

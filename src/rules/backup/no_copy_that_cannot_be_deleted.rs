@@ -1,16 +1,16 @@
 //! One credential can delete every backup.
 //!
 //! # What it finds
-//! A PostgreSQL cluster, or a Redis that holds a queue, has no `immutable` destination. All its destinations are of the same
+//! A PostgreSQL cluster, or a Redis that contains a queue, has no `immutable` destination. All its destinations are of the same
 //! kind, which means one provider and usually one account.
 //!
-//! The rule accepts destinations of two kinds, because an attacker would need two accounts, and one with
+//! The rule accepts destinations of two kinds, because an attacker would need two accounts, and a destination with
 //! `otherAccount: true`. `lock: governance` does not count as immutable. `hagen assess --explain account-loss` also
-//! judges the period of a lock.
+//! checks the period of a lock.
 //!
 //! # Why it matters
-//! A stolen key, ransomware or a mistake in a lifecycle rule can delete everything that the key can access. A copy survives only
-//! if it has a lock that even the account cannot remove.
+//! A stolen key, ransomware or a mistake in a lifecycle rule can delete everything that the key can access. A backup survives
+//! only if it has a lock that even the account cannot remove.
 //!
 //! # Example
 //! ```yaml
@@ -19,7 +19,7 @@
 //! ```
 //!
 //! # Fix
-//! Enable Object Lock or immutable storage on one destination, and write `immutable: 30d` in the blueprint. Do not exceed
+//! Enable Object Lock or immutable storage on one destination, and set `immutable: 30d` in the blueprint. Do not exceed
 //! `retention`, so that the tool can still remove expired backups.
 //!
 //! # Source
@@ -100,14 +100,13 @@ fn check_destinations(
         return None;
     }
     let fix = if destination.immutable.is_some() {
-        format!("make the lock permanent at the provider, and write `lock: compliance` in `backup.{first}`")
+        format!("make the lock permanent at the provider, and set `lock: compliance` in `backup.{first}`")
     } else if destination.kind == DestinationKind::Directory {
         format!(
-            "add an object store as a destination; if the file server keeps snapshots that no host can delete, write \
-             `immutable: {retention}` in `backup.{first}`"
+            "add an object store as a destination; if the file server keeps snapshots that no host can delete, set `immutable: {retention}` in `backup.{first}`"
         )
     } else {
-        format!("lock the objects of one destination, and write `immutable: {retention}` in `backup.{first}`")
+        format!("lock the objects of one destination, and set `immutable: {retention}` in `backup.{first}`")
     };
     let mut finding = RULE
         .finding(

@@ -11,7 +11,7 @@
 //! # Why it matters
 //!
 //! Differential and incremental backups all depend on the last full one. Nothing expires, and one damaged file breaks
-//! them all. A repository without any backup holds WAL from which nothing can be restored.
+//! them all. A repository without any backup contains only WAL, from which nothing can be restored.
 //!
 //! # Example
 //!
@@ -68,7 +68,7 @@ fn find_missing_full_backups(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             let Some(mut finding) = check_repository(view, stanza, number) else {
                 continue;
             };
-            view.mark_doubted(&mut finding, "other jobs or options may lie outside these files");
+            view.mark_doubted(&mut finding, "other jobs or options may be outside these files");
             findings.push(finding);
         }
     }
@@ -99,7 +99,7 @@ fn check_repository(view: &View<'_>, stanza: &BackrestStanza<'_>, number: u32) -
             )
             .also(Place::Span(stanza.span), "the stanza")
             .because("the job cannot store its backup")
-            .fix(format!("write the `repo{number}-` options, or name another repository")),
+            .fix(format!("add the `repo{number}-` options, or name another repository")),
         );
     }
     (!backups.iter().any(|(_, call)| may_be_full(stanza, call))).then(|| {
@@ -131,6 +131,6 @@ fn find_archives_without_base_backups(view: &View<'_>, findings: &mut Vec<Diagno
             .also(Place::Span(archive.span), "its WAL is archived here")
             .because("a restore begins with a full backup, and old WAL expires only after a new one")
             .fix("add a ScheduledBackup for CloudNativePG, or `schedules.full` for Crunchy");
-        (!has_base).then(|| doubted(finding, "the schedule may lie outside these files"))
+        (!has_base).then(|| doubted(finding, "the schedule may be outside these files"))
     });
 }

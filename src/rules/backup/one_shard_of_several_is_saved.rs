@@ -7,7 +7,7 @@
 //! Beside other Redis servers, the host after `-h` must name a workload that mounts such a configuration.
 //!
 //! # Why it matters
-//! A cluster node holds only the keys of its own slots: a third of all keys with three shards. The file is a valid snapshot of
+//! A cluster node has only the keys of its own slots: a third of all keys with three shards. The file is a valid snapshot of
 //! that node and does not show that the other keys are missing.
 //!
 //! # Example
@@ -91,7 +91,7 @@ fn find_single_shard_backups(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 script.place(dump.run.start, dump.run.end),
                 "the backup covers only one shard of the Redis Cluster",
             )
-            .because("a node holds only the keys of its own slots, so the other shards are not saved (R-BK-09)")
+            .because("a node has only the keys of its own slots, so the other shards are not saved (R-BK-09)")
             .fix("save every primary: `redis-cli CLUSTER NODES` lists them"),
         );
     }

@@ -15,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `\%`, or move the command into a script.
+//! Escape it as `\%`, or move the command into a script.
 //!
 //! # Source
 //! crontab(5) of cron in Debian and of cronie.
@@ -57,7 +57,7 @@ fn find_unescaped_cron_percents(view: &View<'_>, findings: &mut Vec<Diagnostic>)
                     "cron ends the command here",
                 )
                 .because("cron treats `%` as the end of the line and passes the rest to the command as input")
-                .fix("write `\\%` for each one"),
+                .fix("escape each percent sign as `\\%`"),
             );
         }
     }

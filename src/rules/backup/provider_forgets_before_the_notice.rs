@@ -2,7 +2,7 @@
 //!
 //! # What it finds
 //! A `pointInTime` of PostgreSQL, or `instance.snapshots` of Redis, that is not above `operations.noticeCorruption`. The rule
-//! skips caches and message channels, and databases with dumps of their own, which BK015 judges.
+//! skips caches and message channels, and databases with dumps of their own, which BK015 checks.
 //!
 //! # Why it matters
 //! A restore must go back to a time before the mistake. If the provider's oldest backup is newer, every backup contains it.
@@ -15,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! Buy a longer period. If the provider sells none, keep backups of your own.
+//! Increase the retention period. If it is already at the provider's maximum, keep backups of your own.
 //!
 //! # Source
 //! X-PG-4 (arithmetic).
@@ -87,7 +87,7 @@ fn find_short_provider_retention(blueprint: &Blueprint, findings: &mut Vec<Diagn
             .fix(enough.map_or_else(
                 || {
                     format!(
-                        "keep backups of your own, because {} sells no longer period",
+                        "keep backups of your own, because {} does not offer a longer retention period",
                         offer.name
                     )
                 },

@@ -1,4 +1,4 @@
-//! A restore reads from another place than the archive is written to.
+//! A restore reads from a different archive than the server writes to.
 //!
 //! # What it finds
 //!
@@ -130,7 +130,7 @@ fn check_command(
         .because("a standby or a restore does not find the WAL that it needs (R-BK-02)")
         .fix("use the program, stanza and repository of `archive_command`");
     if follows || !member.config.patroni {
-        view.mark_doubted(&mut finding, "the server may follow another one, which archives there");
+        view.mark_doubted(&mut finding, "the server may follow another server, which archives there");
     }
     Some(finding)
 }
@@ -153,7 +153,7 @@ fn compare_stanzas(first: &BackrestStanza<'_>, other: &BackrestStanza<'_>) -> Op
             "the members of one cluster use different archives",
         )
         .label("another stanza, bucket, path or cipher")
-        .also(Place::Span(first.span), "that of another member")
+        .also(Place::Span(first.span), "another member's setting")
         .because("after a failover the WAL goes elsewhere, so earlier backups cannot be rolled forward (R-BK-02)")
         .fix("give all members the same stanza and the same `repoN-` options")
     })
@@ -171,8 +171,8 @@ fn compare_passphrases(first: &BackrestStanza<'_>, other: &BackrestStanza<'_>) -
                 Place::Span(at),
                 format!("two members have different passphrases for repo{number}"),
             )
-            .also(Place::Span(beside), "that of another member")
-            .because("only one opens the repository, so the other member can neither archive nor restore (R-BK-02)")
+            .also(Place::Span(beside), "another member's setting")
+            .because("only one passphrase opens the repository, so the other member can neither archive nor restore (R-BK-02)")
             .fix("give all members the passphrase with which the stanza was created")
         })
     })
@@ -195,9 +195,9 @@ fn check_argument_order(command: PgFileSetting<'_>) -> Option<Diagnostic> {
     is_swapped.then(|| {
         RULE.finding(
             command.place(),
-            "`restore_command` has its source and its target swapped",
+            "`restore_command` has its source and its destination swapped",
         )
         .because("`%f` is the file in the archive and `%p` the path to copy it to, so no WAL is restored (R-BK-02)")
-        .fix("write the argument with `%f` first, then `%p`")
+        .fix("put the argument with `%f` first, then `%p`")
     })
 }

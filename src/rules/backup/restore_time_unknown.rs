@@ -6,7 +6,7 @@
 //!
 //! # Why it matters
 //! A restore copies the data and then replays the WAL since the backup, and the second part is often the longer one. Without
-//! these four figures hagen cannot tell whether the objective is met. It does not treat a missing figure as zero.
+//! these four values hagen cannot tell whether the objective is met. It does not treat a missing value as zero.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! Add the missing figures. Take the size and the hourly WAL from your monitoring, and the two throughputs from a test restore
+//! Add the missing values. Take the size and the hourly WAL from your monitoring, and the two throughputs from a test restore
 //! (`verify` prints both times).
 //!
 //! # Source
@@ -79,12 +79,12 @@ fn find_unknown_restore_times(blueprint: &Blueprint, findings: &mut Vec<Diagnost
                 )
                 .because(format!(
                     "a restore takes size / restoreThroughput + the WAL since the last backup (`{base}`) / \
-                     replayThroughput + a time for each WAL file, and {} of the figures {} missing (X-PG-3)",
+                     replayThroughput + a time for each WAL file, and {} of the values {} missing (X-PG-3)",
                     missing.len(),
                     if missing.len() == 1 { "is" } else { "are" }
                 ))
                 .fix(format!(
-                    "write `data: {{{}}}`",
+                    "add `data: {{{}}}`",
                     missing
                         .iter()
                         .map(|name| format!("{name}: …"))

@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `verify: "0 4 1 * *"`. hagen's job restores a random moment from every destination, reads every row and reports how long
+//! Set `verify: "0 4 1 * *"`. hagen's job restores a random moment from every destination, reads every row and reports how long
 //! it took.
 //!
 //! # Source
@@ -63,10 +63,10 @@ fn find_untested_restores(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>)
                 format!("no backup of `{}` is ever restored", cluster.name),
             )
             .because(
-                "neither `verify` nor a drill restores one, so you do not know whether a restore works or how long it \
+                "neither `verify` nor a drill restores a backup, so you do not know whether a restore works or how long it \
                  takes (R-BK-13)",
             )
-            .fix("write `verify: \"0 4 1 * *\"`: once a month"),
+            .fix("set `verify: \"0 4 1 * *\"`: once a month"),
         );
     }
 }

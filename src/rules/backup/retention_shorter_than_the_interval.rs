@@ -1,13 +1,13 @@
-//! Backups are kept for less time than passes between two of them.
+//! The backup retention is shorter than the backup interval.
 //!
 //! # What it finds
 //! A `retention` below the longest gap of its schedule: `full` of PostgreSQL, `snapshot` of Redis, or `copy` of a
-//! bucket or source. From one day on, the finding is a warning. The rule also reports any `retention`, `immutable`,
-//! `pointInTime` or `instance.snapshots` of two hours or less, from one hour on as a warning.
+//! bucket or source. If the retention is a day or more, the finding is a warning. The rule also reports any `retention`,
+//! `immutable`, `pointInTime` or `instance.snapshots` of two hours or less; this is a warning if the period is at least an hour.
 //!
 //! In files, as a warning: a repository of pgBackRest keeps fewer days than pass between its scheduled full backups.
-//! The same holds for an operator's cluster. A `ttl` of Velero that does not outlast the interval is an error, because
-//! Velero deletes even the last backup. So is a `ttl` in days, which Velero cannot read.
+//! The same applies to an operator's cluster. A `ttl` of Velero that does not outlast the interval is an error, because
+//! Velero deletes even the last backup. A `ttl` in days is also an error, because Velero cannot read it.
 //!
 //! # Why it matters
 //! `6m` is six minutes, not six months. The first run with such a value deletes the history that you meant to keep.
@@ -21,7 +21,7 @@
 //! ```
 //!
 //! # Fix
-//! Write months in days, such as `180d`. Keep backups for two intervals or more.
+//! Express months in days, such as `180d`. Keep backups for two intervals or more.
 //!
 //! # Source
 //! X-PG-4 (arithmetic).
@@ -112,7 +112,7 @@ fn check_retention(at: &Path, period: Duration, interval: Option<Interval>) -> O
             )),
         None if period <= TWO_HOURS => RULE
             .finding(place, format!("`{at}` is only {period:#}"))
-            .because("it may be over before people can notice a loss and restore (X-PG-4)"),
+            .because("this period may end before you can detect a data loss and restore (X-PG-4)"),
         None => return None,
     };
     if period.secs() >= plausible_from {
@@ -122,7 +122,7 @@ fn check_retention(at: &Path, period: Duration, interval: Option<Interval>) -> O
         finding.fix(
             period
                 .months_help()
-                .unwrap_or_else(|| format!("write `{enough}d` or more")),
+                .unwrap_or_else(|| format!("set it to `{enough}d` or more")),
         ),
     )
 }
@@ -178,7 +178,7 @@ fn check_ttl(velero: &VeleroSchedule<'_>) -> Option<Diagnostic> {
         return Some(
             RULE.finding(ttl.place(), "Velero cannot read a `ttl` in days")
                 .because("the largest unit of its durations is the hour")
-                .fix(format!("write `{}h`", u32::from(days) * 24)),
+                .fix(format!("set it to `{}h`", u32::from(days) * 24)),
         );
     }
     // Zero stands for the server's default.

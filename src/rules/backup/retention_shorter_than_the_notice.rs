@@ -1,13 +1,13 @@
 //! Backups expire before data corruption is noticed.
 //!
 //! # What it finds
-//! A `retention` of backups, dumps, exports or copies of a bucket that is not above `operations.noticeCorruption`, the
+//! A `retention` of backups, dumps, exports or bucket backups that is not above `operations.noticeCorruption`, the
 //! longest time that wrong or deleted data may go unnoticed. The rule reports nothing if that field is not set, or if
 //! the provider's own backups reach back far enough.
 //!
 //! In files, as a warning: a repository of pgBackRest keeps one full backup or at most two days. Or a script removes
 //! its only dumps after a day or two, or a scheduled dump always has the same name.
-//! The same limits hold for the longest retention of an operator's or a provider's database, and for the longest `ttl`
+//! The same limits apply to the longest retention of an operator's or a provider's database, and to the longest `ttl`
 //! of Velero.
 //!
 //! # Why it matters
@@ -97,7 +97,7 @@ fn retention_finding(name: &str, at: &Path, retention: Duration, notice: Duratio
     .because(format!(
         "the oldest backup is {retention:#} old, and a mistake may be {notice:#} old when it is noticed (X-PG-4)"
     ))
-    .fix(format!("write `retention: {enough}d`"))
+    .fix(format!("set `retention: {enough}d`"))
 }
 
 fn find_short_retention_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
@@ -109,7 +109,7 @@ fn find_short_retention_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic>
         .iter()
         .filter_map(|script| check_fixed_name(view, script).or_else(|| check_removal(script)));
     for mut finding in of_repositories.chain(of_scripts) {
-        view.mark_doubted(&mut finding, "older copies may be kept elsewhere");
+        view.mark_doubted(&mut finding, "older backups may be kept elsewhere");
         findings.push(finding.because("a mistake that is noticed a few days later is in every backup (X-PG-4)"));
     }
 }
@@ -125,7 +125,7 @@ fn check_repository(number: u32, repository: &RepositoryOptions<'_>) -> Option<D
     let at = Place::Span(repository.get("retention-full")?.value.span);
     Some(
         RULE.finding(at, format!("repo{number} keeps only {kept}"))
-            .fix(format!("write {enough} or more")),
+            .fix(format!("set it to {enough} or more")),
     )
 }
 
@@ -186,7 +186,7 @@ fn find_short_retention_of_stores(view: &View<'_>, findings: &mut Vec<Diagnostic
             .finding(at.place(), format!("`{}` keeps {kept}", name.escape_debug()))
             .because("a mistake that is noticed a few days later is in every backup (X-PG-4)")
             .fix(format!("raise `{}` to cover two weeks or more", at.field));
-        doubted(finding, "older copies may be kept elsewhere")
+        doubted(finding, "older backups may be kept elsewhere")
     };
     const DAYS: &str = "its backups for two days at most";
     check_stores(view, &["retentionPolicy", "global"], findings, |store| {

@@ -1,13 +1,13 @@
-//! A data store has an RPO but no backup, or has no RPO.
+//! A datastore has an RPO but no backup, or has no RPO.
 //!
 //! # What it finds
-//! A PostgreSQL cluster under Patroni without `backup` that has a recovery point objective; a Redis without `backup` that holds a
-//! queue, or sessions with an objective of their own or of their tier. The rule also reports such a store without any objective
-//! while others have one.
+//! A PostgreSQL cluster under Patroni without `backup` that has a recovery point objective; a Redis without `backup` that
+//! contains a queue, or sessions with an objective of their own or of their tier. The rule also reports such a datastore if it
+//! has no objective while others have one.
 //!
 //! The rule skips caches, pub/sub and managed services. It also skips sessions that only the general objective covers, because
 //! losing them only logs users out.
-//! In files: a setting switches a store's backups off. It is a warning if an operator's database has no scheduled
+//! In files: a setting switches a datastore's backups off. It is a warning if an operator's database has no scheduled
 //! backup among the files, and no backup script names one of its Services. A replica of another database is skipped.
 //!
 //! The rule also warns if a server has a stanza of pgBackRest, and no crontab, CronJob, unit or Ansible task backs it
@@ -25,7 +25,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `backup: {full: "0 2 * * *", to: [backup.store]}`, with a destination under `backup`.
+//! Add `backup: {full: "0 2 * * *", to: [backup.store]}`, with a destination under `backup`.
 //!
 //! # Source
 //! R-BK-25, F-PG-13.
@@ -120,15 +120,14 @@ fn check_store(
                     format!("no more than {:#} may be lost", target.time),
                 )
                 .because("standbys and replicas delete what the primary deletes, and there is no backup (R-BK-25)")
-                .fix("write `backup: {…, to: [backup.NAME]}`, with a destination under `backup`"),
+                .fix("add `backup: {…, to: [backup.NAME]}`, with a destination under `backup`"),
         ),
         None if has_any_rpo => Some(
             RULE.finding(place, format!("`{name}` has no RPO"))
                 .because(
-                    "recovery point objectives are declared elsewhere, but none covers data corruption in this store \
-                     (R-BK-25)",
+                    "recovery point objectives are declared elsewhere, but none covers data corruption in this datastore (R-BK-25)",
                 )
-                .fix("write `objectives: {rpo: …}` here, or give it a `tier`"),
+                .fix("set `objectives: {rpo: …}` here, or give it a `tier`"),
         ),
         None => None,
     }
@@ -202,7 +201,7 @@ fn find_stanzas_without_a_job(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 .fix(format!(
                     "run `pgbackrest --stanza={name} --type=full backup` from cron, a timer or a CronJob"
                 ));
-            view.mark_doubted(&mut finding, "the job may lie outside these files");
+            view.mark_doubted(&mut finding, "the job may be outside these files");
             findings.push(finding);
         }
     }

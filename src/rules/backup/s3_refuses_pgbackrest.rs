@@ -20,7 +20,7 @@
 //!
 //! # Fix
 //!
-//! Name one region in both options. Write `repoN-s3-sts-host=sts.REGION.amazonaws.com`, which needs a release from
+//! Name one region in both options. Set `repoN-s3-sts-host=sts.REGION.amazonaws.com`, which needs a release from
 //! July 2026 or later, or make the account's global STS tokens valid in all regions.
 //!
 //! # Source
@@ -70,7 +70,7 @@ fn check_repository(view: &View<'_>, number: u32, repository: &RepositoryOptions
                     format!("in `{}`", other.escape_debug()),
                 )
                 .because("S3 refuses a request that is signed for another region")
-                .fix("write the bucket's region in both options"),
+                .fix("use the bucket's region in both options"),
         );
     }
     if literal_option(repository, "s3-key-type") != Some("web-id")
@@ -88,7 +88,7 @@ fn check_repository(view: &View<'_>, number: u32, repository: &RepositoryOptions
         )
         .because("by default, an opt-in region accepts only tokens from a regional STS endpoint")
         .fix(format!(
-            "write `repo{number}-s3-sts-host=sts.{region}.amazonaws.com`, or run `aws iam \
+            "set `repo{number}-s3-sts-host=sts.{region}.amazonaws.com`, or run `aws iam \
              set-security-token-service-preferences --global-endpoint-token-version v2Token`"
         ));
     view.mark_doubted(&mut finding, "the account may already issue tokens for all regions");

@@ -7,8 +7,8 @@
 //!
 //! # Why it matters
 //!
-//! A backup then counts as good although its WAL is missing or its pages are corrupt. With a short queue, a slow
-//! minute of the repository drops WAL and ends point-in-time recovery until the next backup.
+//! A backup then counts as good although its WAL is missing or its pages are corrupt. With a short queue, pgBackRest drops WAL
+//! if the repository is slow for a minute, which ends point-in-time recovery until the next backup.
 //!
 //! # Example
 //!
@@ -76,9 +76,9 @@ fn find_disabled_safeguards(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(
                     Place::Span(entry.value.span),
-                    "a short delay of the repository drops WAL",
+                    "WAL is dropped if the repository is briefly slow",
                 )
-                .because("at this limit pgBackRest discards WAL and reports success; no restore can pass the gap")
+                .because("at this limit pgBackRest discards WAL and reports success; no restore can replay past the gap")
                 .fix("allow for some hours of WAL, and stay below the free space of the volume"),
             );
         }

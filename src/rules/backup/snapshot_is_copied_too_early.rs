@@ -6,7 +6,7 @@
 //!
 //! # Why it matters
 //! `BGSAVE` returns immediately and writes in the background. The script copies the previous snapshot, from the day before or the
-//! last deployment. That copy looks valid.
+//! last deployment. That backup looks valid.
 //!
 //! # Example
 //! ```yaml

@@ -1,7 +1,7 @@
 //! Redis snapshots are too infrequent for the RPO.
 //!
 //! # What it finds
-//! A Redis holds sessions or a queue, and its longest snapshot interval is not below the recovery point objective for data
+//! A Redis contains sessions or a queue, and its longest snapshot interval is not below the recovery point objective for data
 //! corruption or for the loss of a region. A snapshot takes extra time, so an equal interval is also too long.
 //!
 //! The rule skips caches and pub/sub. If there are several regions and only the objective for the loss of a region is missed,
@@ -9,7 +9,7 @@
 //! its loss.
 //!
 //! # Why it matters
-//! A snapshot holds the data from the moment it started. A failure just before the next one completes loses the whole interval
+//! A snapshot contains the data from the moment it started. A failure just before the next one completes loses the whole interval
 //! plus the duration of the snapshot.
 //!
 //! # Example
@@ -75,7 +75,7 @@ fn find_rare_snapshots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 "snapshots cannot run that often: declare the acceptable loss under `objectives` of this Redis"
                     .to_owned()
             },
-            |cron| format!("write `snapshot: {cron:?}`, or an objective of this Redis of {lost:#} or more"),
+            |cron| format!("set `snapshot: {cron:?}`, or give this Redis an RPO of {lost:#} or more"),
         );
         findings.push(
             RULE.finding(

@@ -1,7 +1,8 @@
 //! hagen cannot tell whether a source survives the loss of a region.
 //!
 //! # What it finds
-//! The region of an entry of `sources` or of its copy is not written, and no other copy certainly survives.
+//! The region of an entry of `sources` or of its replica or backup is not set, and none of its other locations is certain to
+//! survive.
 //!
 //! # Why it matters
 //! A repository or a secret store may run in the very region that it must help to rebuild.
@@ -13,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! Write its `region`, or `region: global` if it depends on none of your regions.
+//! Set its `region`, or `region: global` if it depends on none of your regions.
 //!
 //! # Source
 //! R-RB-21.
@@ -46,7 +47,7 @@ fn find_sources_without_region(blueprint: &Blueprint, findings: &mut Vec<Diagnos
             continue;
         }
         let or_global = if unknown.at == path!["sources", name, "region"] {
-            format!("; `{GLOBAL}` says that it depends on none of your regions")
+            format!("; `{GLOBAL}` means that the source depends on none of your regions")
         } else {
             String::new()
         };
@@ -56,7 +57,7 @@ fn find_sources_without_region(blueprint: &Blueprint, findings: &mut Vec<Diagnos
                 format!("it is unknown whether `{name}` survives a lost region"),
             )
             .because(format!("`{}` is not set", unknown.at))
-            .fix(format!("write the region there{or_global}")),
+            .fix(format!("set that field to the region{or_global}")),
         );
     }
 }

@@ -1,8 +1,9 @@
-//! What rebuilds the system is lost with a region.
+//! A source that is needed to rebuild the system is lost with a region.
 //!
 //! # What it finds
-//! An entry of `sources` and all its copies lie in one of the system's regions. RB011 finds images whose address names a region.
-//! A registry passes if every other region pulls from another one (`regions.*.registries`).
+//! An entry of `sources` and all its replicas and backups are in one of the system's regions. RB011 finds images whose address
+//! names a region.
+//! A registry passes if every other region pulls from another registry (`regions.*.registries`).
 //!
 //! # Why it matters
 //! A recovery needs code, images, configuration, Terraform state and secrets before it needs data.
@@ -52,7 +53,7 @@ fn find_sources_in_one_region(blueprint: &Blueprint, findings: &mut Vec<Diagnost
         let Some((region, fix)) = loss else { continue };
         let title = format!("the source `{name}` is lost with `{}`", region.name);
         let why = format!(
-            "a recovery needs the {}, and no copy lies in another region",
+            "a recovery needs the {}, and there is no replica or backup in another region",
             source.holds.display_name()
         );
         findings.push(

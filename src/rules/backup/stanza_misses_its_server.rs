@@ -20,7 +20,7 @@
 //!
 //! # Fix
 //!
-//! Write the server's data directory and port. On a repository host, list every member.
+//! Use the server's data directory and port. On a repository host, list every member.
 //!
 //! # Source
 //!
@@ -95,12 +95,12 @@ fn compare_server(server: &RepositoryOptions<'_>, member: &DatabaseMember<'_>) -
         return Some(
             RULE.finding(
                 Place::Span(path.value.span),
-                "the stanza has another data directory than its server",
+                "the stanza has a different data directory than its server",
             )
             .also(data.place(), "the server's data directory")
             .because("pgBackRest refuses to back up a server that runs in another directory")
             .fix(format!(
-                "write `{}={}`",
+                "set `{}={}`",
                 path.key.escape_debug(),
                 data.text.escape_debug()
             )),
@@ -118,7 +118,7 @@ fn compare_server(server: &RepositoryOptions<'_>, member: &DatabaseMember<'_>) -
     Some(
         RULE.finding(
             Place::Span(server.get("port").unwrap_or(path).value.span),
-            "the stanza has another port than its server",
+            "the stanza has a different port than its server",
         )
         .also(
             key_place(member.config.tree, &["postgresql", "listen"]),
@@ -126,7 +126,7 @@ fn compare_server(server: &RepositoryOptions<'_>, member: &DatabaseMember<'_>) -
         )
         .because(format!("every backup begins with a connection to port {written}"))
         .fix(format!(
-            "write `{}={port}`",
+            "set `{}={port}`",
             path.key.replace("path", "port").escape_debug()
         )),
     )
@@ -145,8 +145,8 @@ fn check_repository_host(
         let title = format!("the stanza lists {} of {size} members", stanza.servers.len());
         return Some(
             RULE.finding_as(Level::Warning, Place::Span(stanza.span), title)
-                .because("a backup needs the primary, so backups fail while another member leads")
-                .fix("write `pgN-host` and `pgN-path` for every member"),
+                .because("a backup needs the primary, so backups fail while an unlisted member is the primary")
+                .fix("set `pgN-host` and `pgN-path` for every member"),
         );
     }
     stanza.servers.iter().find_map(|server| {
@@ -199,7 +199,7 @@ fn check_jobs(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 format!("no file defines the stanza `{}`", name.escape_debug()),
             )
             .because("pgBackRest does not know the server of that stanza, so the job fails every time")
-            .fix("write the name of the section in pgbackrest.conf after `--stanza`");
+            .fix("put the name of the section in pgbackrest.conf after `--stanza`");
         view.mark_doubted(
             &mut finding,
             "the job may read a configuration that is not in the files",

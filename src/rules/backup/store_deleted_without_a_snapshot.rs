@@ -12,7 +12,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `skip_final_snapshot = false` and a `final_snapshot_identifier`.
+//! Set `skip_final_snapshot = false` and a `final_snapshot_identifier`.
 //!
 //! # Source
 //! Terraform's provider for AWS, `skip_final_snapshot` and `delete_automated_backups`.
@@ -42,7 +42,7 @@ fn find_skipped_final_snapshots(files: &View<'_>, findings: &mut Vec<Diagnostic>
             )
             .because("automated backups are deleted with the database, or expire soon after it")
             .fix(format!(
-                "write `{} = false` and a `final_snapshot_identifier`",
+                "set `{} = false` and a `final_snapshot_identifier`",
                 switch.field
             )),
         );

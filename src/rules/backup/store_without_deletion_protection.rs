@@ -13,7 +13,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `deletion_protection = true`.
+//! Set `deletion_protection = true`.
 //!
 //! # Source
 //! Terraform's providers for AWS and Google Cloud, `deletion_protection`.
@@ -39,7 +39,7 @@ fn find_unprotected_stores(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(switch.place(), format!("`{}` has no deletion protection", store.name))
                 .because("a renamed resource or a forced replacement deletes the database in the next apply")
-                .fix(format!("write `{} = true`", switch.field)),
+                .fix(format!("set `{} = true`", switch.field)),
         );
     }
 }

@@ -5,7 +5,7 @@
 //! namespace is no part of that path. If they also have the same name and namespace, they may be one cluster, and the
 //! finding is a warning.
 //!
-//! The same holds for two clusters of Patroni with one stanza of pgBackRest in one bucket or on one repository host.
+//! The same applies to two clusters of Patroni with one stanza of pgBackRest in one bucket or on one repository host.
 //!
 //! It is a warning if a cluster of CloudNativePG is restored from the archive that it also writes to.
 //!
@@ -96,7 +96,7 @@ fn find_shared_archives(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         } else if site.is_local {
             view.mark_doubted(
                 &mut finding,
-                "each Kubernetes cluster has its own store at this address",
+                "each Kubernetes cluster has its own object store at this address",
             );
         }
         findings.push(finding);

@@ -1,10 +1,10 @@
-//! The backups of Velero hold no data of volumes.
+//! Velero backups contain no volume data.
 //!
 //! # What it finds
-//! A Schedule asks for copies of files, but leaves out pods and takes no snapshots.
-//! These are warnings, because a backup of objects alone may be intended: a Schedule has neither snapshots nor copies
-//! of files, or leaves out the claims, and no other Schedule saves the volumes of its namespaces; the files have
-//! volumes, but no Schedule covers any of their namespaces; a Schedule names a namespace that is nearly that of an
+//! A Schedule asks for file system backups, but leaves out pods and takes no snapshots.
+//! These are warnings, because a backup of objects alone may be intended: a Schedule has neither snapshots nor file system
+//! backups, or leaves out the PVCs, and no other Schedule saves the volumes of its namespaces; the files have volumes, but no
+//! Schedule covers any of their namespaces; a Schedule names a namespace that looks like a misspelling of the namespace of an
 //! uncovered volume; its label selector matches nothing, although its namespaces have volumes.
 //!
 //! # Why it matters
@@ -19,7 +19,7 @@
 //! ```
 //!
 //! # Fix
-//! Include pods and claims, and enable snapshots or `defaultVolumesToFsBackup`. Test a restore.
+//! Include pods and PVCs, and enable snapshots or `defaultVolumesToFsBackup`. Test a restore.
 //!
 //! # Source
 //! Velero, the Schedule API type.
@@ -70,7 +70,7 @@ fn find_backups_without_data(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 fn check_contents(schedule: &VeleroSchedule<'_>, is_saved: impl Fn(&str) -> bool) -> Option<Diagnostic> {
     let gap = schedule.data_gap?;
     let name = schedule.object.name().escape_debug();
-    let finding = RULE.finding(gap.place(), format!("the backups of `{name}` hold no data of volumes"));
+    let finding = RULE.finding(gap.place(), format!("the backups of `{name}` contain no volume data"));
     let (why, fix, doubt) = match gap.value {
         VeleroDataGap::Pods => {
             let why = "Velero copies files only through the pods in a backup, and snapshots are off";
@@ -81,13 +81,13 @@ fn check_contents(schedule: &VeleroSchedule<'_>, is_saved: impl Fn(&str) -> bool
             );
         }
         VeleroDataGap::Claims => (
-            "claims or their volumes are left out",
+            "PVCs or their volumes are left out",
             "include `persistentvolumeclaims` and `persistentvolumes`",
             "a backup of objects alone may be intended",
         ),
         VeleroDataGap::Method => (
             "snapshots are off, and no files are copied",
-            "write `snapshotVolumes: true` or `defaultVolumesToFsBackup: true`",
+            "set `snapshotVolumes: true` or `defaultVolumesToFsBackup: true`",
             "the server may copy files by default",
         ),
     };
@@ -125,8 +125,8 @@ fn check_selector(view: &View<'_>, schedule: &VeleroSchedule<'_>) -> Option<Diag
             Place::Span(selector.key_span),
             format!("`{}` selects nothing to back up", schedule.object.name().escape_debug()),
         )
-        .because("a backup holds only the objects that its selector matches")
-        .fix("select the labels of the pods or the claims, or remove the selector");
+        .because("a backup contains only the objects that its selector matches")
+        .fix("select the labels of the pods or the PVCs, or remove the selector");
     Some(doubted(finding, "objects outside these files may have the labels"))
 }
 
@@ -158,7 +158,7 @@ fn check_namespaces(view: &View<'_>, schedules: &[VeleroSchedule<'_>]) -> Option
                 namespace.escape_debug()
             ),
         )
-        .because("a backup holds only the namespaces that it includes and does not exclude")
+        .because("a backup contains only the namespaces that it includes and does not exclude")
         .fix("correct `includedNamespaces` or `excludedNamespaces`");
     Some(doubted(finding, "something else may back them up"))
 }

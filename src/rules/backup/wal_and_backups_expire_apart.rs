@@ -5,8 +5,8 @@
 //! `repoN-retention-archive` below `repoN-retention-full`, where both count full backups. A repository on another host
 //! (`repoN-host`) is skipped, because its retention is configured there. The old names `retention-full` and `backup-host` count too.
 //!
-//! The rule also reports WAL that is kept for only one backup of any type, and `expire-auto=n` without a job that
-//! expires.
+//! The rule also reports WAL that is kept for only one backup of any type, and `expire-auto=n` without a job that runs
+//! `pgbackrest expire`.
 //! It reports an archive of CloudNativePG without `retentionPolicy` too.
 //!
 //! # Why it matters
@@ -65,7 +65,7 @@ fn find_mismatched_retention(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             )
             .because("the retention applies only when `pgbackrest expire` runs, and no job runs it (R-BK-18)")
             .fix("remove `expire-auto`, or schedule `pgbackrest expire`");
-        files.mark_doubted(&mut finding, "the job may lie outside these files");
+        files.mark_doubted(&mut finding, "the job may be outside these files");
         findings.push(finding);
     }
     for file in files.written_settings(Kind::Pgbackrest) {
@@ -85,7 +85,7 @@ fn find_mismatched_retention(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     .label(format!("no `repo{number}-retention-full`"))
                     .because("both grow until the disk is full, or without limit in a bucket (R-BK-18)")
                     .fix(format!(
-                        "write `repo{number}-retention-full`: how many full backups are kept, with their WAL"
+                        "set `repo{number}-retention-full` to the number of full backups to keep, with their WAL"
                     )),
                 );
                 continue;
