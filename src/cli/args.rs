@@ -23,11 +23,11 @@ use crate::state::{HAGEN, LiveKind};
 
 pub(crate) use check::{Check, Own, parse_check_format};
 
-/// hagen turns one YAML file into the configuration that your recovery targets need.
+/// hagen turns one YAML file into the configuration that your recovery objectives need.
 #[derive(Debug, Parser)]
 #[command(name = "hagen", version, propagate_version = true, max_term_width = 100)]
 #[command(
-    after_help = "Exit status: 0 success; 1 the blueprint does not pass (or differs); 2 hagen could not do its work."
+    after_help = "Exit status: 0 success; 1 the blueprint does not pass (or differs); 2 an error, such as a wrong argument."
 )]
 pub struct Cli {
     /// The command to run.
@@ -87,7 +87,7 @@ pub enum Color {
 pub enum Command {
     /// Write a starter blueprint.
     Init(Init),
-    /// Write a blueprint from what runs: dumps of a cluster, manifests or a Kustomization.
+    /// Write a blueprint from an existing system: dumps of a cluster, manifests or a Kustomization.
     Import(import::Import),
     /// Check syntax, fields, units and references, and report all problems in one run.
     ///
@@ -96,9 +96,10 @@ pub enum Command {
     Validate(Validate),
     /// Check a blueprint for reliability risks.
     Check(Check),
-    /// Derive the outage and the data loss of each failure, and compare them with your targets.
+    /// Derive the outage and the data loss of each failure, and compare them with your objectives.
     ///
-    /// Exit status: 0 all targets hold, 1 a target fails or is unknown or the blueprint is invalid, 2 hagen could not do its work.
+    /// Exit status: 0 all objectives are met; 1 an objective is missed or cannot be evaluated, or the blueprint is invalid;
+    /// 2 an error, such as a wrong argument.
     Assess(assess::Assess),
     /// List the rules of `check`.
     Rules(Rules),
@@ -113,10 +114,10 @@ pub enum Command {
     Diff(Diff),
     /// Plan and run the failover and rebuild of a region.
     ///
-    /// Exit status: 0 done, 1 a step waits for a person or a check fails, 2 hagen could not do its work.
+    /// Exit status: 0 done; 1 a step waits for manual action, or a check fails; 2 an error, such as a wrong argument.
     #[command(subcommand)]
     Recover(recover::Recover),
-    /// Draw the services, the stores and who needs whom.
+    /// Draw the services, the datastores and their dependencies.
     Graph(graph::Graph),
     /// Explain a blueprint field, or the id of a check, fact, formula or rule.
     Explain(Explain),
@@ -194,7 +195,7 @@ pub struct Validate {
 /// The format of the findings of `validate` and `render`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
 pub enum FindingsFormat {
-    /// For people: excerpts with carets.
+    /// Human-readable, with source excerpts.
     #[default]
     Human,
     /// For programs: one JSON document, with a versioned schema.
@@ -241,7 +242,7 @@ pub enum TestFormat {
 
 fn parse_limit(text: &str) -> Result<usize, String> {
     let bytes = text.parse().ok().filter(|bytes| *bytes >= 1000);
-    bytes.ok_or_else(|| "write a number of bytes, at least 1000: the shortest table needs that much".to_owned())
+    bytes.ok_or_else(|| "use a number of bytes, at least 1000: the shortest table needs that much".to_owned())
 }
 
 /// Arguments of `rules`.
@@ -258,7 +259,7 @@ pub enum RulesFormat {
     /// A table.
     #[default]
     Human,
-    /// The page docs/rules.md.
+    /// The content of docs/rules.md.
     Markdown,
     /// One JSON document.
     Json,
@@ -270,7 +271,7 @@ pub struct Render {
     /// The blueprint.
     #[command(flatten)]
     pub blueprint: Blueprint,
-    /// The output directory. Default: every rendered tree that `.hagen.yaml` names, or the tree of `--environment`.
+    /// The output directory. Default: every output directory that `.hagen.yaml` names, or the directory for `--environment`.
     #[arg(short, long, value_name = "DIR", conflicts_with = "stdout")]
     pub output: Option<PathBuf>,
     /// Write nothing; list the stale files and exit with 1 if there are any.
@@ -306,7 +307,7 @@ pub struct Diff {
     /// --show-managed-fields), `aws route53 list-resource-record-sets` and `list-health-checks`, `patronictl show-config`,
     /// `redis-cli CONFIG GET '*'`, `CLUSTER NODES` and `SENTINEL REPLICAS`. It also reads `/api/v1/rules` of Prometheus, rule files,
     /// `terraform show -json` of a state or a plan, `-` for standard input,
-    /// a directory of any such files, a rendered tree, and `git:REVISION[:DIRECTORY]`. Use `NAME=PATH` to name the region or cluster
+    /// a directory of any such files, rendered output, and `git:REVISION[:DIRECTORY]`. Use `NAME=PATH` to name the region or cluster
     /// of a file: `us-east-1=dump.yaml`, `us-east-1/patroni-main=config.json`.
     #[arg(long, num_args = 1.., value_name = "PATH")]
     pub against: Vec<String>,
@@ -328,8 +329,8 @@ pub struct Diff {
     /// Push the same metrics to a Pushgateway: 'http://HOST:9091/metrics/job/hagen_diff'.
     #[arg(long, value_name = "URL", value_parser = parse_url)]
     pub push: Option<String>,
-    /// The previous rendered tree: a directory or `git:REVISION[:DIRECTORY]`. Objects in this tree that are no longer rendered count
-    /// as hagen's.
+    /// The previous rendered output: a directory or `git:REVISION[:DIRECTORY]`. Objects in it that are no longer rendered count
+    /// as left over by hagen.
     #[arg(long, value_name = "DIR|git:REV")]
     pub previous: Option<String>,
     /// The field manager that applies the objects, if it is not `hagen`: `argocd-controller` for Argo CD, `kustomize-controller` for
@@ -339,8 +340,8 @@ pub struct Diff {
     /// Accept differences up to this risk: they are shown, but do not cause exit status 1.
     #[arg(long, value_enum, value_name = "RISK")]
     pub max_risk: Option<Risk>,
-    /// Exit with 1 if a target that held in the earlier tree now fails or cannot be judged, or if a target is loosened
-    /// or removed. Differences then count only above `--max-risk`.
+    /// Exit with 1 if an objective that the previous rendered output met is now missed or cannot be evaluated, or if an objective
+    /// is loosened or removed. Differences then count only above `--max-risk`.
     #[arg(long)]
     pub fail_on_regression: bool,
     /// Accept the changes that hagen cannot rate in this object, file or field, as the report names it: 'Cluster shop/main',
@@ -351,8 +352,8 @@ pub struct Diff {
     /// 1, regardless of `--max-risk`.
     #[arg(long, value_name = "PERCENT", default_value = "30%", value_parser = parse_percent)]
     pub change_budget: u8,
-    /// Gate a deployment: exit with 1 while a standby, a quorum or a fresh backup of a store is missing, or the sources do not show
-    /// it. Differences then count only above `--max-risk`.
+    /// Gate a deployment: exit with 1 while a standby, a quorum or a fresh backup of a datastore is missing, or the sources do not
+    /// show it. Differences then count only above `--max-risk`.
     #[arg(long, conflicts_with = "exit_zero")]
     pub ready: bool,
     /// Exit with 0 even if there are differences.
@@ -361,7 +362,7 @@ pub struct Diff {
     /// Also show labels, annotations and fields that others wrote and that affect nothing that runs.
     #[arg(long)]
     pub show_unmanaged: bool,
-    /// Show the values of variables that are only deployed, unless they look like credentials. Not for shared logs.
+    /// Show the values of variables that are deployed but not rendered, unless they look like credentials. Not for shared logs.
     #[arg(long)]
     pub show_variables: bool,
     /// Show the values that differ line by line, as a unified diff.
@@ -400,7 +401,7 @@ pub struct Endpoint {
 }
 
 fn parse_endpoint(text: &str) -> Result<Endpoint, String> {
-    let (source, address) = text.split_once('=').ok_or("write KIND/NAME=ADDRESS")?;
+    let (source, address) = text.split_once('=').ok_or("use the form KIND/NAME=ADDRESS")?;
     let (kind, name) = source
         .split_once('/')
         .map_or((source, None), |(kind, name)| (kind, Some(name.to_owned())));
@@ -424,7 +425,7 @@ fn parse_endpoint(text: &str) -> Result<Endpoint, String> {
 
 /// Rejects credentials, which would appear in messages, shell history and the process list.
 fn parse_url(text: &str) -> Result<String, String> {
-    const FORM: &str = "write http://HOST/PATH or https://HOST/PATH";
+    const FORM: &str = "use the form http://HOST/PATH or https://HOST/PATH";
     let url = UrlParts::split(text);
     if !matches!(url.scheme, Some("http" | "https")) {
         return Err(FORM.to_owned());
@@ -447,7 +448,7 @@ fn parse_percent(text: &str) -> Result<u8, String> {
         .parse::<u8>()
         .ok()
         .filter(|percent| *percent <= 100);
-    number.ok_or_else(|| "write a percentage from 0% to 100%".to_owned())
+    number.ok_or_else(|| "use a percentage from 0% to 100%".to_owned())
 }
 
 fn parse_duration(text: &str) -> Result<std::time::Duration, String> {

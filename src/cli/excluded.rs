@@ -13,7 +13,7 @@ pub struct Excluded(Option<Gitignore>);
 
 impl Excluded {
     /// The hint for an invalid pattern.
-    pub const FORM: &str = "write it as in `.gitignore`: `vendor/`, `*.generated.yaml`, `k8s/**/old`";
+    pub const FORM: &str = "use the syntax of `.gitignore`: `vendor/`, `*.generated.yaml`, `k8s/**/old`";
 
     /// Reads patterns.
     pub fn new(directory: &Path, patterns: &[String]) -> Result<Self, String> {
@@ -79,7 +79,7 @@ impl ExcludedNames {
     /// Returns the name, unless it is a path or a pattern.
     pub(crate) fn parse_name(name: &str) -> Result<String, String> {
         if name.contains(['/', '\\', '*', '?']) {
-            return Err("write a whole name such as `vendor`; paths and patterns belong in `exclude`".to_owned());
+            return Err("use a complete directory name such as `vendor`; paths and patterns belong in `exclude`".to_owned());
         }
         Ok(name.to_owned())
     }

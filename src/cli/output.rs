@@ -190,7 +190,7 @@ impl Console {
             .map(|hint| format!("help: {}\n", sanitize_message(hint)))
             .unwrap_or_default();
         self.write_stderr(&format!(
-            "hagen could not do its work: {}\n{hint}",
+            "error: {}\n{hint}",
             sanitize_message(&failure.message)
         ));
     }

@@ -27,7 +27,7 @@ pub(crate) fn read_policies(paths: &[PathBuf], tests: bool) -> Result<Vec<(Strin
     if texts.is_empty() {
         let names: Vec<String> = paths.iter().map(|path| path.display().to_string()).collect();
         return Err(Failure::new(format!("{}: there is no policy", names.join(", ")))
-            .hint("a policy is a file `*.rego`; `*_test.rego` holds tests, which `hagen policy test` runs"));
+            .hint("a policy is a file `*.rego`; `*_test.rego` contains tests, which `hagen policy test` runs"));
     }
     Ok(texts)
 }
@@ -97,7 +97,7 @@ fn parse_data(file: &Path, text: String) -> Result<serde_json::Value, Failure> {
         [] => Ok(serde_json::Value::Null),
         [document] => Ok(json(document)),
         more => Err(
-            Failure::new(format!("{}: it holds {} documents", source.name, more.len()))
+            Failure::new(format!("{}: it contains {} documents", source.name, more.len()))
                 .hint("put each into a file of its own: `data` is one map"),
         ),
     }

@@ -452,9 +452,9 @@ fn diagnose_missing_separator(source: &Source, problems: Vec<Diagnostic>) -> Vec
                 .label("another object begins here")
                 .because("without `---` between them they form one object with duplicate keys")
                 .fix(if has_kind {
-                    "write `---` on a line of its own before this object"
+                    "add `---` on a line of its own before this object"
                 } else {
-                    "write `---` on a line of its own before this object, and give the object its `apiVersion` and \
+                    "add `---` on a line of its own before this object, and give the object its `apiVersion` and \
                      `kind`"
                 }),
         ),

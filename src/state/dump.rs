@@ -80,11 +80,11 @@ fn error_at(source: &Source, span: Span, why: &str, hint: &str) -> SourceError {
 fn check_object(source: &Source, value: &Value, span: Span) -> Result<(), SourceError> {
     let (why, hint) = match (value["apiVersion"].as_str(), value["kind"].as_str()) {
         (Some(OWN_VERSION), _) => (
-            "this is a file of hagen",
+            "this is one of hagen's own files",
             "pass an overlay with `--overlay`, and a blueprint without `--from`",
         ),
-        (None, None) if value["manifest"].is_string() => ("this is a release of Helm", "pass its field `manifest`"),
-        (None, None) => ("this is not an object of Kubernetes", SUPPORTED_SOURCES),
+        (None, None) if value["manifest"].is_string() => ("this is a Helm release", "pass its field `manifest`"),
+        (None, None) => ("this is not a Kubernetes object", SUPPORTED_SOURCES),
         // kubectl writes the kind of a list after its items.
         (Some(_), None) => (
             "the object or list that begins here has no `kind`, so it may be cut off",
@@ -202,7 +202,7 @@ pub(super) fn read_documents(source: &Source, file: u32) -> Result<(Vec<Node>, V
                     "hagen took the last value, as kubectl does, so remove the wrong one",
                 ));
             }
-            Some(SyntaxKind::DuplicateKey { .. }) => return Err(error("write a line `---` between two objects")),
+            Some(SyntaxKind::DuplicateKey { .. }) => return Err(error("add a line `---` between two objects")),
             _ => {
                 let other = || error(&format!("{fix}; the file may also be truncated, or a template"));
                 return Err(find_json_error(source).unwrap_or_else(other));

@@ -23,7 +23,7 @@ pub(crate) fn read_tree(source: &str, revision: &str, owner: TreeOwner<'_>) -> R
         return Err(SourceError::new(
             source,
             "it names no revision",
-            "write `git:main`, or `git:main:DIRECTORY`",
+            "use `git:main`, or `git:main:DIRECTORY`",
         ));
     }
     // From the top of the repository, wherever in it the command runs.
@@ -191,14 +191,14 @@ fn find_tree_prefix(
     if owned.len() > 1 {
         let all: Vec<String> = owned.iter().map(|prefix| format!("{prefix}{LOCK}")).collect();
         let why = format!(
-            "it contains several trees of `{}`: {}",
+            "it contains several output directories of `{}`: {}",
             owner.blueprint(),
             all.join(", ")
         );
         return Err(SourceError::new(
             source,
             why,
-            format!("write `git:{revision}:DIRECTORY`"),
+            format!("use `git:{revision}:DIRECTORY`"),
         ));
     }
     Ok(owned.pop_first())

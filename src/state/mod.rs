@@ -282,7 +282,7 @@ pub fn tree_of(source: &str, owner: TreeOwner<'_>) -> Result<Tree, SourceError> 
             return Err(SourceError::new(
                 source,
                 why,
-                "name a revision that contains the rendered tree",
+                "name a revision that contains the rendered output",
             ));
         }
         return Ok(tree);
@@ -314,7 +314,7 @@ fn read_source(source: &str, owner: TreeOwner<'_>) -> Vec<Result<SourceContent, 
                 let hint = "remove the prefix; use `--region` to compare the files of one region";
                 return vec![Err(SourceError::new(
                     source,
-                    format!("a rendered tree has all regions, so the prefix `{name}=` does not apply"),
+                    format!("a rendered output directory has all regions, so the prefix `{name}=` does not apply"),
                     hint,
                 ))];
             }

@@ -14,7 +14,7 @@ use crate::document::{Source, plain, text, yaml};
 const SUPPORTED_SOURCES: &str = "hagen reads the output of `kubectl get … -o yaml` or `-o json`, `aws route53 \
     list-resource-record-sets` and `list-health-checks`, `patronictl show-config`, `redis-cli CONFIG GET '*'` and \
     `CLUSTER NODES`, `--json CLUSTER SHARDS` or `SENTINEL REPLICAS`; it also reads `/api/v1/rules` of Prometheus, \
-    `terraform show -json`, rule files, a rendered tree and `git:REVISION`";
+    `terraform show -json`, rule files, a rendered output directory and `git:REVISION`";
 
 pub(super) fn is_data(name: &str) -> bool {
     [".yaml", ".yml", ".json", ".txt"]

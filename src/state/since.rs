@@ -34,7 +34,7 @@ fn read_changes(revision: &str, directory: &Path, renames: &str) -> Result<Since
     if !is_revision(revision) {
         return Err(source_error(
             "it names no revision".to_owned(),
-            "write a branch, a tag or a commit: `--since origin/main`",
+            "name a branch, a tag or a commit: `--since origin/main`",
         ));
     }
     let directory = directory.to_string_lossy();

@@ -18,7 +18,7 @@ pub struct Assess {
     /// Show the steps of a scenario, such as `region-loss`, with their fields and sources. `availability` and `all` work too.
     #[arg(long, value_name = "SCENARIO")]
     pub explain: Option<String>,
-    /// For each field, show the range of values with which the targets of a scenario hold.
+    /// For each field, show the range of values with which a scenario meets its objectives.
     #[arg(long, value_name = "SCENARIO", conflicts_with = "explain")]
     pub solve: Option<String>,
     /// List the built-in constants, which `assessment.constants` can replace.
@@ -30,7 +30,8 @@ pub struct Assess {
     /// Show what breaks first at a multiple of the declared load, such as `10x`.
     #[arg(long, value_name = "FACTOR", conflicts_with_all = ["explain", "solve", "constants"])]
     pub load: Option<Load>,
-    /// Let a target pass that holds if the missing durations are short enough. The report names each condition.
+    /// Accept a conditional pass (PASS*): an objective that is met only if the missing durations are short enough.
+    /// The report names each condition.
     #[arg(long, conflicts_with_all = ["constants", "lose", "load"])]
     pub accept_conditions: bool,
     /// Check accepted risks and the age of measurements against this date instead of today: `2027-06-30`.
@@ -39,7 +40,7 @@ pub struct Assess {
     /// The output format.
     #[arg(long, value_enum, default_value_t)]
     pub format: Format,
-    /// Also write an HTML page with pictures of the system and of each scenario. It is one file and needs no network.
+    /// Also write an HTML report with diagrams of the system and of each scenario. It is one file and needs no network.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["constants", "lose", "load"])]
     pub html: Option<PathBuf>,
 }
@@ -51,6 +52,6 @@ pub enum Format {
     Human,
     /// For a pull request or a document.
     Markdown,
-    /// Every figure with its derivation; `hagen schema --assessment` prints the schema.
+    /// Every value with its derivation; `hagen schema --assessment` prints the schema.
     Json,
 }

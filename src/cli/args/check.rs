@@ -45,11 +45,11 @@ pub struct Check {
     #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with = "blueprint")]
     #[arg(value_parser = ExcludedNames::parse_name)]
     pub exclude_directories: Option<Vec<String>>,
-    /// Report an error for each object, chart, release, patch, template or Terraform file that was not judged.
+    /// Report an error for each object, chart, release, patch, template or Terraform file that was not checked.
     #[arg(long, conflicts_with = "blueprint")]
     pub require_coverage: bool,
     /// Run `kustomize` (or `kubectl kustomize`) and `helm` on the Kustomizations and local charts among the files, and
-    /// judge their output. A build gets no downloads, plugins, credentials or files outside the repository.
+    /// check their output. A build gets no downloads, plugins, credentials or files outside the repository.
     #[arg(long, conflicts_with_all = ["blueprint", "environment"])]
     pub build: bool,
     /// The time limit of each run of those programs: seconds, or a duration such as `2m`.
@@ -153,7 +153,7 @@ fn parse_level(text: &str) -> Result<PolicyLevel, String> {
 }
 
 fn parse_rule_level(text: &str) -> Result<(String, PolicyLevel), String> {
-    let (rule, given) = text.split_once('=').ok_or("write RULE=LEVEL, such as K8012=error")?;
+    let (rule, given) = text.split_once('=').ok_or("use the form RULE=LEVEL, such as K8012=error")?;
     Ok((rule.to_owned(), parse_level(given)?))
 }
 
@@ -168,7 +168,7 @@ pub(crate) fn parse_check_format(text: &str) -> Result<(CheckFormat, Option<Path
         .collect();
     let format = CheckFormat::from_str(format, false).map_err(|_| format!("formats are {}", names.join(", ")))?;
     match file {
-        Some("") => Err("write the name of the output file after `=`".to_owned()),
+        Some("") => Err("add the name of the output file after `=`".to_owned()),
         file => Ok((format, file.map(PathBuf::from))),
     }
 }
@@ -177,6 +177,6 @@ pub(super) fn parse_date(text: &str) -> Result<String, String> {
     if is_date(text) {
         Ok(text.to_owned())
     } else {
-        Err("write a date such as 2027-06-30".to_owned())
+        Err("use a date such as 2027-06-30".to_owned())
     }
 }

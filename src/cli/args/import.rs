@@ -27,8 +27,8 @@ pub struct Import {
     /// Objects without a namespace are treated as part of it.
     #[arg(short, long, value_name = "NAME")]
     pub namespace: Option<String>,
-    /// Write whole services with a `kubernetes` block instead of `adopted`. They gain hagen's protections, and their
-    /// pods restart. A workload that does not fit stays adopted.
+    /// Import workloads as managed services, with a `kubernetes` block instead of `adopted`. They gain hagen's
+    /// protections, and their pods restart. A workload that hagen cannot manage stays adopted.
     #[arg(long)]
     pub managed: bool,
     /// The file to write, instead of standard output. hagen does not overwrite a file.

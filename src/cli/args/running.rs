@@ -29,7 +29,7 @@ pub struct RunningArgs {
     #[arg(long, value_name = "DURATION", value_parser = super::parse_duration, default_value = "30s")]
     #[arg(help_heading = HEADING)]
     pub timeout: std::time::Duration,
-    /// Add what the sources do not show, such as targets, dependencies and backups. Repeatable; a later file wins.
+    /// Add what the sources do not show, such as objectives, dependencies and backups. Repeatable; a later file wins.
     #[arg(long, value_name = "FILE", help_heading = HEADING)]
     pub overlay: Vec<PathBuf>,
     /// Add or replace rows of the catalog of operators, backup tools, storage drivers and engines. Repeatable.

@@ -301,7 +301,7 @@ impl OverlayCollector<'_> {
             return Err(refused(
                 at,
                 "the build uses this file both as data and as its configuration",
-                "name a copy",
+                "use a separate copy of the file as data",
             ));
         }
         let (file, bytes) = self.read_file(path, at)?;
@@ -431,7 +431,7 @@ fn visit_texts(
         (NodeKind::Scalar(scalar), Some(_)) if scalar.kind() == ScalarType::Text => Err(failed(
             node.span,
             "this entry must be a map",
-            "write its fields, such as `path: FILE`",
+            "set its fields, such as `path: FILE`",
         )),
         (NodeKind::Map(entries), Some((key, rest))) => entries.iter_mut().try_for_each(|entry| {
             // Go also folds some other letters to `s` and `k`, and `<<` may become a merge.

@@ -93,7 +93,7 @@ impl BuildRepository {
             return Err(refused(
                 at,
                 "the build would read an absolute path",
-                "write a relative path",
+                "use a relative path",
             ));
         }
         self.confine(&path, at)?;

@@ -105,9 +105,9 @@ impl BuildResults {
         }
         match (self.outputs.len(), self.failures.len()) {
             (0, 0) => String::new(),
-            (1, 0) => "; 1 build judged".to_owned(),
-            (count, 0) => format!("; {count} builds judged"),
-            (count, failed) => format!("; builds: {count} judged, {failed} failed and not judged"),
+            (1, 0) => "; 1 build checked".to_owned(),
+            (count, 0) => format!("; {count} builds checked"),
+            (count, failed) => format!("; builds: {count} checked, {failed} failed and not checked"),
         }
     }
 

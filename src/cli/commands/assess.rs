@@ -175,7 +175,7 @@ impl AnswerForm<'_> {
         print_blocks(&blocks, args.format, output);
         if is_summary {
             output.note(if is_verbose {
-                "\n`--explain SCENARIO` shows each step, what it depends on, and the guesses."
+                "\n`--explain SCENARIO` shows each step, what it depends on, and the default estimates."
             } else {
                 "\n`--verbose` prints the whole report. `--explain SCENARIO` shows the steps."
             });
@@ -256,7 +256,7 @@ pub(crate) fn run(args: &Assess, is_verbose: bool, output: &mut Console) -> Resu
     let stops = assessment.state.as_ref().is_some_and(|answer| !answer.passes());
     let passes = assessment.passes(args.accept_conditions);
     if !passes && assessment.passes(true) {
-        output.note("To exit with 0, write the durations that `--verbose` lists, or pass `--accept-conditions`.");
+        output.note("To exit with 0, set the durations that `--verbose` lists, or pass `--accept-conditions`.");
     }
     Ok(if stops || !passes {
         ExitStatus::DoesNotPass

@@ -27,7 +27,7 @@ pub(crate) fn run(args: &Diff, output: &mut Console) -> Result<ExitStatus, Failu
 fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool) -> Result<ExitStatus, Failure> {
     if args.against.is_empty() && args.live.is_none() {
         return Err(Failure::new("there is no source to compare the blueprint with").hint(
-            "use `--against FILE…` for the output of other programs, a rendered tree or `git:REVISION`; use \
+            "use `--against FILE…` for the output of other programs, a rendered output directory or `git:REVISION`; use \
              `--live` to query the running systems",
         ));
     }
@@ -154,12 +154,12 @@ fn compare_targets(
     previous: Option<&state::Tree>,
     notes: &mut Vec<String>,
 ) -> Result<Vec<Regression>, state::SourceError> {
-    const HINT: &str = "name a tree that was rendered with the family `docs`, in `--against` or `--previous`";
+    const HINT: &str = "name an output directory that was rendered with the family `docs`, in `--against` or `--previous`";
     let tree = state
         .trees()
         .next()
         .or(previous)
-        .ok_or_else(|| "no source is a rendered tree".to_owned());
+        .ok_or_else(|| "no source is a rendered output directory".to_owned());
     tree.and_then(|tree| find_regressions(blueprint, tree, notes))
         .map_err(|why| state::SourceError::new("--fail-on-regression", why, HINT))
 }
@@ -167,7 +167,7 @@ fn compare_targets(
 fn print_notes(comparison: &Comparison, unreached: &[String], output: &mut Console) {
     if comparison.is_elsewhere() {
         output.note(
-            "nothing that is rendered is deployed, so the system is new or the sources show the wrong one; \
+            "none of the rendered objects is deployed, so either the system is new or the sources show another system; \
              `--max-risk` accepts neither case",
         );
     }
@@ -206,7 +206,7 @@ fn report_readiness(stores: &[ready::StoreReadiness], output: &mut Console) {
         output.note(&format!(
             "ready: {}",
             if names.is_empty() {
-                "the blueprint has no store".to_owned()
+                "the blueprint has no datastore".to_owned()
             } else {
                 names.join(", ")
             }

@@ -68,7 +68,7 @@ fn explain_pool(args: &Explain, output: &mut Console) -> Result<ExitStatus, Fail
     let Some(cluster) = blueprint.postgres.iter().find(|cluster| cluster.name == name) else {
         return Err(
             Failure::new(format!("the blueprint has no PostgreSQL `{}`", name.escape_debug()))
-                .hint("write `postgres.NAME.pool` with the name of a cluster"),
+                .hint("use `postgres.NAME.pool` with the name of a cluster"),
         );
     };
     if !cluster.is_self_hosted() {

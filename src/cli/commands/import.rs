@@ -93,8 +93,8 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
         .for_each(|gap| output.note(&report::one_line(&format!("not read: {gap}"))));
     let stores = match loaded.blueprint.as_ref().map_or(0, |it| it.declared_stores().count()) {
         0 => String::new(),
-        1 => " and 1 store".to_owned(),
-        count => format!(" and {count} stores"),
+        1 => " and 1 datastore".to_owned(),
+        count => format!(" and {count} datastores"),
     };
     let against = if args.live {
         "--live".to_owned()

@@ -31,13 +31,13 @@ pub(super) fn write_html(
     render: impl FnOnce(&str) -> String,
 ) -> Result<(), Failure> {
     let Some(file) = &args.html else { return Ok(()) };
-    let hint = "name a file for the page, as in `--html assessment.html`";
+    let hint = "name a file for the HTML report, as in `--html assessment.html`";
     if file.as_os_str() == "-" {
-        return Err(Failure::new("the page cannot share standard output with the report").hint(hint));
+        return Err(Failure::new("the HTML report cannot share standard output with the main report").hint(hint));
     }
     if is_input(file, args, document) {
         let shown = one_line(&file.display().to_string());
-        return Err(Failure::new(format!("{shown}: the page would overwrite an input")).hint(hint));
+        return Err(Failure::new(format!("{shown}: the HTML report would overwrite an input")).hint(hint));
     }
     let texts: String = document.sources.iter().map(|source| source.text.as_str()).collect();
     let page = render(&crate::write::digest(texts.as_bytes()));

@@ -70,7 +70,7 @@ fn next_steps(trees: &[ChangedTree]) -> String {
         "Run `hagen diff` on the blueprint with `--live` or `--against`: it rates the risk of each change."
     };
     let read = if readmes.is_empty() {
-        format!("Render the whole tree to get its {README}, which has the prerequisites and the commands to deploy.")
+        format!("Render the complete output to get its {README}, which has the prerequisites and the commands to deploy.")
     } else {
         format!(
             "Read {} for the prerequisites and the commands to deploy.",
@@ -240,7 +240,7 @@ fn stream_objects(
 ) -> Result<ExitStatus, Failure> {
     if blueprint.regions.len() > 1 && selection.regions.len() != 1 {
         let names: Vec<&str> = blueprint.regions.iter().map(|r| r.name.as_str()).collect();
-        return Err(Failure::new("one stream cannot hold the objects of several regions")
+        return Err(Failure::new("one stream cannot contain the objects of several regions")
             .hint(format!("pick one with --region: {}", names.join(", "))));
     }
     // The objects of a stopped region have the names of the living ones, and would stop them.

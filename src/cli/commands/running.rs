@@ -167,7 +167,7 @@ pub(super) fn load_system(
     };
     let mut imported = import_sources(&selection, output)?;
     if imported.is_empty {
-        return Err(Failure::new("the sources have no workload and no store")
+        return Err(Failure::new("the sources have no workload and no datastore")
             .hint("`hagen import` proposes a blueprint from the output of Patroni and Route 53"));
     }
     let mut loaded = load_imported(&imported.text, &overlays, environment)?;
@@ -189,7 +189,7 @@ fn load_imported(text: &str, overlays: &[Decoded], environment: Option<&str>) ->
     };
     let files = load::parse_generated(base, overlays);
     if files.bases() > 1 {
-        return Err(Failure::new("`--overlay` names a blueprint").hint("write `kind: Overlay` in that file"));
+        return Err(Failure::new("`--overlay` names a blueprint").hint("set `kind: Overlay` in that file"));
     }
     super::check_environment(&files, environment)?;
     Ok(loading::load(&files, 0, environment))

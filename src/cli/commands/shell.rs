@@ -15,7 +15,7 @@ pub(crate) fn print_man_page(args: &Man, output: &mut Console) -> Result<ExitSta
     let mut hagen = described_command().disable_help_subcommand(true);
     let after = hagen.get_after_help().map(ToString::to_string).unwrap_or_default();
     hagen = hagen.after_long_help(format!(
-        "{after}\n\n`hagen man COMMAND` prints the page of one command."
+        "{after}\n\n`hagen man COMMAND` prints the manual page of one command."
     ));
     // The options of every command reach the commands only when the whole is built.
     hagen.build();

@@ -61,7 +61,7 @@ fn describe_cause(difference: &Difference, before: &Before) -> String {
         _ if before.conflicted.contains(&difference.path) => "has merge conflicts",
         (Staleness::Unfinished, _) => "is left from an interrupted run",
         (_, Some(version)) => {
-            &format!("differs, and another version wrote the tree: hagen {version}; this is hagen {VERSION}")
+            &format!("differs, and another version rendered the output: hagen {version}; this is hagen {VERSION}")
         }
         (Staleness::Stale, None) => "does not match the blueprint",
         (Staleness::Missing, None) => "is missing",

@@ -63,7 +63,7 @@ pub(super) fn reject_sources(named: &[PathBuf], inputs: &[Decoded]) -> Option<Lo
     );
     reject_foreign(
         inputs,
-        format!("to read manifests, a dump or Terraform's state, write `--from {names}`"),
+        format!("to read manifests, a dump or Terraform's state, use `--from {names}`"),
     )
 }
 

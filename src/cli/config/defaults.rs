@@ -55,7 +55,7 @@ pub(crate) fn apply_defaults(cli: &mut Cli, output: &mut Console) -> Result<(), 
     }
     missing_argument(&cli.command).map_or(Ok(()), |(what, flag, field)| {
         Err(Failure::new(format!("no {what} was named"))
-            .hint(format!("give {flag}, or write {field} into .hagen.yaml")))
+            .hint(format!("pass {flag}, or add {field} to .hagen.yaml")))
     })
 }
 

@@ -52,7 +52,7 @@ pub(crate) struct CliSettings {
     /// The whole names of the directories to skip, as `--exclude-directories`. Replaces the default list.
     #[schemars(extend("examples" = [["testdata", "vendor"]]))]
     pub exclude_directories: Option<Vec<String>>,
-    /// Fail on objects, charts, releases and patches that were not judged, as `--require-coverage`.
+    /// Fail on objects, charts, releases and patches that were not checked, as `--require-coverage`.
     pub require_coverage: bool,
     /// The values with which `--build` renders local Helm charts. Name a chart once for each set of values.
     #[schemars(extend("examples" = [[{"path": "charts/shop", "values": ["values/production.yaml"]}]]))]

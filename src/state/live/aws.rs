@@ -91,7 +91,7 @@ async fn load_trust_store() -> anyhow::Result<TrustStore> {
         })
         .collect();
     if usable.is_empty() {
-        bail!("{setting} names {path}, which holds no certificate in PEM form");
+        bail!("{setting} names {path}, which contains no certificate in PEM form");
     }
     Ok(TrustStore::empty().with_pem_certificate(usable.concat()))
 }

@@ -144,7 +144,7 @@ impl JsonHttpClient {
 /// PUTs metrics to a Pushgateway group, replacing its previous ones.
 pub fn push(url: &str, text: &str, options: QueryOptions) -> Result<(), SourceError> {
     let client = JsonHttpClient::new(options)?;
-    let hint = "write the URL of a Pushgateway group: http://HOST:9091/metrics/job/hagen_diff";
+    let hint = "use the URL of a Pushgateway group: http://HOST:9091/metrics/job/hagen_diff";
     let request = prepare_request(client.0.put(url), url, PUSH_HEADERS)
         .map_err(|why| SourceError::new(url, why, "correct that variable"))?;
     match request.header("Content-Type", "text/plain; version=0.0.4").send(text) {
@@ -194,7 +194,7 @@ fn tls_config(tls: &ClientTlsFiles) -> anyhow::Result<TlsConfig> {
             }
         }
         if all.is_empty() {
-            Err(anyhow!("{name} holds no certificate"))
+            Err(anyhow!("{name} contains no certificate"))
         } else {
             Ok(all)
         }
@@ -205,7 +205,7 @@ fn tls_config(tls: &ClientTlsFiles) -> anyhow::Result<TlsConfig> {
         config = config.root_certs(RootCerts::new_with_certs(&trusted));
     }
     if let Some((certificate, key)) = &tls.client_identity {
-        let key = PrivateKey::from_pem(key).map_err(|_| anyhow!("HAGEN_TLS_KEY holds no readable key"))?;
+        let key = PrivateKey::from_pem(key).map_err(|_| anyhow!("HAGEN_TLS_KEY contains no readable key"))?;
         config = config.client_cert(Some(ClientCert::new_with_certs(
             &certificates("HAGEN_TLS_CERT", certificate)?,
             key,

@@ -77,7 +77,7 @@ pub(super) async fn list_namespace(
         return Err(SourceError::new("kubernetes", why, hint));
     }
     if !denied.is_empty() {
-        let hint = "ask for `list` on these kinds, as in hagen's examples/running-cluster/role.yaml";
+        let hint = "ask for the `list` permission on these kinds, as in hagen's examples/running-cluster/role.yaml";
         gaps.push(SourceError::new(
             &denied.join(", "),
             "this login may not list them",

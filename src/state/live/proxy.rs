@@ -48,7 +48,7 @@ impl ProxyChoice {
                 setting: setting.to_owned(),
                 url,
             }),
-            _ => bail!("{setting} is not the URL of a proxy; write http://HOST:PORT, and percent-encode a password"),
+            _ => bail!("{setting} is not the URL of a proxy; use http://HOST:PORT, and percent-encode a password"),
         }
     }
 
