@@ -13,7 +13,7 @@ use crate::document::Path;
 pub enum Risk {
     /// No running program is affected.
     None,
-    /// Only metadata for people and tools changes.
+    /// Only metadata changes.
     Metadata,
     /// The change takes effect without a restart.
     Reload,
@@ -76,10 +76,10 @@ impl RiskRating {
     pub(super) fn demotion() -> Self {
         Self::new(
             Risk::DataLoss,
-            "this region holds the primary, but the tree makes it a standby of another region, which may lack its data",
+            "this region runs the primary, but the rendered output makes it a standby of another region, which may lack its data",
         )
         .by(
-            "do not apply this tree: write `role: primary` in this region, or move the primary with `hagen \
+            "do not apply this output: set `role: primary` in this region, or move the primary with `hagen \
              recover plan --planned`",
         )
     }

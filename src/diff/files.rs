@@ -101,19 +101,18 @@ pub(crate) fn provenance_notes(blueprint: &Blueprint, tree: &Tree) -> Comparison
     match &tree.written {
         Written::Later => comparison
             .notes
-            .push(format!("{source} has no tree of {ours} yet: everything is new")),
+            .push(format!("{source} has no rendered output of {ours} yet: everything is new")),
         Written::InsteadOf(lock) => comparison.unknown.push(format!(
-            "{source} has no tree of {ours}, but it has {lock}, which no longer exists here. If this tree replaces \
-             that one, compare them: `--against git:REVISION:DIRECTORY`"
+            "{source} has no rendered output of {ours}, but it has {lock}, which no longer exists here. If the new output directory replaces the old directory, compare them: `--against git:REVISION:DIRECTORY`"
         )),
         Written::Nowhere => comparison.unknown.push(format!(
-            "{source} has no tree of {ours}, so everything counts as new: commit what `hagen render` writes"
+            "{source} has no rendered output of {ours}, so everything counts as new: commit what `hagen render` writes"
         )),
         Written::By { hagen, environment } => {
             let theirs = named(&tree.blueprint, environment);
             if theirs != ours {
                 comparison.unknown.push(format!(
-                    "{source} was rendered from the blueprint {theirs}, not from {ours}: is it the right tree?"
+                    "{source} was rendered from the blueprint {theirs}, not from {ours}: is it the right directory?"
                 ));
             }
             if hagen != VERSION {

@@ -104,7 +104,7 @@ impl MajorVersions {
     }
 
     fn rating(&self) -> RiskRating {
-        let doubt = "hagen cannot tell whether its data and callers are compatible";
+        let doubt = "hagen cannot tell whether its data and clients are compatible";
         RiskRating::unrated(format!(
             "the image goes from major version {} to {}; {doubt}",
             self.deployed, self.rendered
@@ -255,7 +255,7 @@ impl StoreVariables {
                 None => !added.is_empty() && added.iter().all(|new| before != location(new.after.as_ref())),
             };
             if moves {
-                let why = "the pods are pointed at another store, and hagen cannot tell whether it holds the same data";
+                let why = "the pods are pointed at another datastore, and hagen cannot tell whether it contains the same data";
                 change.graded = RiskRating::unrated(why);
             }
         }

@@ -156,7 +156,7 @@ fn membership_changes(
         let at = format!("nodes[{name}]");
         match by_name.get(name) {
             None => {
-                let rating = RiskRating::new(Risk::Reload, "the shard has one copy fewer than the blueprint declares")
+                let rating = RiskRating::new(Risk::Reload, "the shard has one node fewer than the blueprint declares")
                     .by(if declared.uses_sentinel() {
                         "start the node: it rejoins automatically, with its old data directory or an empty one"
                     } else {
@@ -184,7 +184,7 @@ fn membership_changes(
     {
         let rating = RiskRating::new(
             Risk::Reload,
-            "this node is a member of the cluster, but is not in the blueprint",
+            "this node is part of the cluster, but is not in the blueprint",
         )
         .by(if declared.uses_sentinel() {
             "once it is stopped, run `SENTINEL RESET` on one sentinel at a time"
@@ -249,7 +249,7 @@ fn layout_changes(declared: &Declared, live: &Layout) -> Vec<Change> {
                 "no node serves these slots: their keys cannot be read or written",
             )
             .by(if declared.uses_sentinel() {
-                "start the nodes; runbooks/data-corruption.md explains what to do when every copy is lost"
+                "start the nodes; runbooks/data-corruption.md explains what to do when the data is lost on every node"
             } else {
                 "start the nodes of the shard; bootstrap.sh assigns unassigned slots"
             });

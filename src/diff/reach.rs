@@ -64,7 +64,7 @@ pub fn reach(
             // The current context is one cluster, and cannot be that of several regions.
             if several && context.is_none() && region.spec.kube_context.is_none() {
                 reach.unreached.push(format!(
-                    "the cluster of {name} is unknown: write `regions.{name}.kubeContext`, or `--endpoint \
+                    "the cluster of {name} is unknown: set `regions.{name}.kubeContext`, pass `--endpoint \
                      kubernetes/{name}=CONTEXT`, or select one `--region`",
                     name = region.name
                 ));

@@ -250,7 +250,7 @@ impl<'a> RegionSnapshot<'a> {
             obstacles.extend(
                 absent
                     .next()
-                    .map(|(alert, _)| format!("Prometheus has not loaded this store's alert {alert}")),
+                    .map(|(alert, _)| format!("Prometheus has not loaded this datastore's alert {alert}")),
             );
         }
         StoreReadiness {
@@ -284,8 +284,8 @@ impl<'a> RegionSnapshot<'a> {
         let mut conditions = live["status"]["conditions"].as_array().into_iter().flatten();
         if ready < wanted {
             return Some(match wanted {
-                1 => format!("the only member of {shown} is not ready"),
-                _ => format!("{shown} has {ready} of {wanted} members ready"),
+                1 => format!("the only pod of {shown} is not ready"),
+                _ => format!("{shown} has {ready} of {wanted} pods ready"),
             });
         }
         conditions

@@ -73,7 +73,7 @@ pub(crate) fn compare_node(set: &ArtifactSet, live: &Node) -> Result<Comparison,
             },
             setting("bind"),
             setting("port"),
-            if found.len() > 1 { "; write REGION=PATH" } else { "" }
+            if found.len() > 1 { "; use REGION=PATH" } else { "" }
         ));
     };
     let changes = setting_changes(&rendered.settings, &live.settings);

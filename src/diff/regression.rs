@@ -13,7 +13,7 @@ use crate::verdict::model::Verdict;
 use crate::verdict::record::{self, RecordedObjective, RecordedTarget, TargetRecord};
 use crate::verdict::times::{self, RecoveryTimes};
 
-/// The way in which a target regresses.
+/// The way in which an objective regresses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum RegressionKind {
@@ -23,18 +23,18 @@ pub(crate) enum RegressionKind {
     Loosened,
 }
 
-/// A target that is worse than in the earlier tree.
+/// An objective that has regressed since the previous rendered output.
 #[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct Regression {
     pub what: RegressionKind,
     pub objective: RecordedObjective,
-    /// The earlier target in seconds, or in percent. Null if the items had no such figure.
+    /// The previous objective in seconds, or in percent. Null if the items had no such value.
     pub before: Option<f64>,
-    /// The target now. Null if there is none.
+    /// The current objective. Null if there is none.
     pub after: Option<f64>,
     /// The ids of `hagen assess`. Empty for a service level.
     pub scenarios: BTreeSet<String>,
-    /// The services and stores that regress in one or more of these scenarios.
+    /// The services and datastores that regress in one or more of these scenarios.
     pub items: BTreeSet<String>,
 }
 
@@ -64,7 +64,7 @@ pub(crate) fn find_regressions(
     let before = TargetRecord::from_times(&times);
     if before.targets().next().is_some() {
         notes.push(format!(
-            "{}, so only the worst verdict of each tier and store is compared",
+            "{}, so only the worst verdict of each tier and datastore is compared",
             unreadable()
         ));
     }

@@ -19,11 +19,11 @@ pub struct TimeChange {
     pub(crate) of: Option<String>,
     /// `outage` or `loss`.
     pub(crate) figure: &'static str,
-    /// The stores, `tiers.NAME` for the services of a tier, and `services` for the others.
+    /// The datastores, `tiers.NAME` for the services of a tier, and `services` for the others.
     pub(crate) hits: Vec<String>,
-    /// Null if the figure is new. A new figure is listed only if its target fails or cannot be judged.
+    /// Null if the value is new. A new value is listed only if its objective is missed or cannot be evaluated.
     pub(crate) before: Option<Worst>,
-    /// The figure of the blueprint.
+    /// The value for the current blueprint.
     pub(crate) after: Worst,
 }
 
@@ -58,7 +58,7 @@ pub(crate) fn compare_times(set: &ArtifactSet, tree: &Tree) -> Result<Vec<TimeCh
         .ok_or_else(|| lacks(&tree.source))?;
     Ok(time_changes(
         &before,
-        &parse_times(&rendered.text).ok_or_else(|| lacks("the new tree"))?,
+        &parse_times(&rendered.text).ok_or_else(|| lacks("the new rendered output"))?,
     ))
 }
 

@@ -95,7 +95,7 @@ fn push_shares(out: &mut String, shares: &[Share], document: &Document, from: &i
                 out,
                 &format!("{}: {} pods", share.service, share.pods),
                 None,
-                &format!("unknown: write `{each}`"),
+                &format!("unknown: set `{each}`"),
             ),
         }
     }

@@ -99,7 +99,7 @@ impl GapGroup<'_> {
     /// The whole group in one line.
     pub(super) fn sentence(&self, places: Places) -> String {
         format!(
-            "not judged: {} ({}); {}",
+            "not checked: {} ({}); {}",
             self.heading(),
             self.lines(places).join(", "),
             self.first.reason.next_step()
@@ -126,10 +126,10 @@ pub(super) fn distinct_gaps(gaps: &[LocatedGap]) -> Vec<&LocatedGap> {
     keyed.collect::<BTreeMap<_, _>>().into_values().collect()
 }
 
-/// `not judged: 2 objects, 1 Helm chart`.
+/// `not checked: 2 objects, 1 Helm chart`.
 pub(crate) fn summarize_gaps(gaps: &[LocatedGap]) -> Option<String> {
     let headings: Vec<String> = group_gaps(gaps).map(|group| group.heading()).collect();
-    (!gaps.is_empty()).then(|| format!("not judged: {}", headings.join(", ")))
+    (!gaps.is_empty()).then(|| format!("not checked: {}", headings.join(", ")))
 }
 
 /// A paragraph for each reason, for people.
@@ -140,7 +140,7 @@ pub(crate) fn list_gaps(gaps: &[LocatedGap], places: Places) -> String {
         let next = group.first.reason.next_step();
         let _ = write!(
             out,
-            "not judged: {}\n  - {lines}\n  = help: {next}\n\n",
+            "not checked: {}\n  - {lines}\n  = help: {next}\n\n",
             group.heading()
         );
     }

@@ -51,7 +51,7 @@ pub(super) fn render_gaps(gaps: &[LocatedGap], places: Places) -> String {
     for group in group_gaps(gaps) {
         let _ = writeln!(
             out,
-            "::notice title=Not judged::{}",
+            "::notice title=Not checked::{}",
             escape_data(&group.sentence(places))
         );
     }

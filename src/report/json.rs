@@ -22,7 +22,7 @@ struct Report<'a> {
     summary: Summary,
     /// The findings: in the order of the environments, and of the places in the blueprint.
     findings: Vec<Finding<'a>>,
-    /// The things that `check --files` did not judge; absent where there is none.
+    /// The things that `check --files` did not check; absent where there is none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unjudged: Vec<UnjudgedInput<'a>>,
     /// Additional results of the command: `files` and `stale` of `render`.
@@ -62,7 +62,7 @@ struct UnjudgedInput<'a> {
     file: &'a str,
     /// The line; 1 for a whole file.
     line: usize,
-    /// The step that gets it judged.
+    /// What to do so that hagen can check it.
     next: &'a str,
 }
 

@@ -11,7 +11,10 @@ use crate::diagnostics::{Diagnostic, Level};
 /// The findings as a page: a table of those that count, a row for each kind, with its reasons and places below, then
 /// what is waived. Each of them goes as far as the limit in bytes allows.
 pub(crate) fn render(sections: &[Section<'_>], gaps: &[LocatedGap], places: Places, limit: usize) -> String {
-    let mut out = format!("### hagen check: {}", summary_with_gaps(sections, gaps));
+    // Users have copies of `examples/ci/scripts/judge` that look for "not judged: " in this heading. With other words,
+    // their "May merge" line would no longer mention the gaps.
+    let summary = summary_with_gaps(sections, gaps).replace("not checked: ", "not judged: ");
+    let mut out = format!("### hagen check: {summary}");
     let kinds = kinds::group_findings(sections);
     if !kinds.is_empty() {
         out.push_str("\n| | where | what |\n|---|---|---|\n");
@@ -65,7 +68,7 @@ fn render_gaps(gaps: &[LocatedGap], places: Places) -> impl Iterator<Item = Stri
         let heading = group.heading();
         let lines = lines.join("\n- ");
         let next = group.first.reason.next_step();
-        format!("\n<details><summary>not judged: {heading}</summary>\n\n- {lines}\n\n**Next**: {next}\n\n</details>\n")
+        format!("\n<details><summary>not checked: {heading}</summary>\n\n- {lines}\n\n**Next**: {next}\n\n</details>\n")
     })
 }
 

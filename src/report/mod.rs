@@ -35,7 +35,7 @@ use crate::rules::policy::is_fixed;
 /// A format of reports.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum Format {
-    /// For people: excerpts with carets.
+    /// Human-readable, with source excerpts.
     #[default]
     Human,
     /// For programs: one JSON document, with a versioned schema.
@@ -45,7 +45,7 @@ pub enum Format {
 /// A format of the reports of `check`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum CheckFormat {
-    /// For people: excerpts with carets.
+    /// Human-readable, with source excerpts.
     #[default]
     Human,
     /// One line per finding.
@@ -67,7 +67,7 @@ pub enum CheckFormat {
 /// A format of the report of `diff`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum DiffFormat {
-    /// For people.
+    /// Human-readable.
     #[default]
     Human,
     /// For programs: one JSON document.

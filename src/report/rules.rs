@@ -68,7 +68,7 @@ pub fn page() -> String {
         "# Rules\n\nThese are the rules of `hagen check`. `hagen rules --format markdown` generates this page from \
          the head of each rule's file.\n\nAn id below 101 matches an `R-…` id that `hagen explain` understands \
          (R-PG-32 is `PG032`). An id is never reused. Change a\nlevel with `policy.levels` or `--level ID=LEVEL`.\n\n\
-         A waiver accepts a finding for a limited time. Write it as an entry in `policy.waive`, or as a comment in \
+         A waiver accepts a finding for a limited time. Add it as an entry in `policy.waive`, or as a comment in \
          the blueprint or in a\nhand-written file. Every part is required. After the date `until`, the finding counts \
          again:\n\n```yaml\nservices:\n\x20 api:  # hagen: waive K8012 reason=\"the peak is known\" owner=shop-team \
          until=2027-06-30\n\x20   replicas: {min: 3, max: 9}\npolicy:\n\x20 waive:\n\

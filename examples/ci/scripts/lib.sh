@@ -55,7 +55,7 @@ configured_trees() {
         key == "outputs" {
             n = split($0, entries, /[{,]/)
             for (i = 1; i <= n; i++) if (sub(/ *:.*/, "=", entries[i])) print entries[i]
-        }' || die "the keys of .hagen.yaml do not begin their lines; write them so, or set the input 'outputs'"
+        }' || die "the keys of .hagen.yaml are not at the start of their lines; use unindented block style, or set the input 'outputs'"
 }
 
 # Fills TREES with the committed trees.

@@ -37,7 +37,7 @@ pub(super) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     Some(match edit.path {
         ["all", "hosts", _, "ansible_host" | "ansible_connection"] => RiskRating::new(
             Risk::Outage,
-            "the playbook installs this member at another address, where its data may be missing",
+            "the playbook installs this instance at another address, where its data may be missing",
         )
         .by("add the new machine under a new name, and remove the old one when the new one has caught up"),
         ["plays", _, "name"] => RiskRating::new(Risk::Metadata, "only the name of the play changes"),

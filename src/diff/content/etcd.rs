@@ -12,7 +12,7 @@ pub(super) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     Some(match edit.path {
         ["data-dir" | "wal-dir" | "name" | "initial-cluster-token" | "force-new-cluster"] => RiskRating::new(
             Risk::DataLoss,
-            "the member loses its data or its identity, and etcd holds Patroni's leader lock and configuration",
+            "the member loses its data or its identity, and etcd stores Patroni's leader lock and configuration",
         )
         .by("keep the old value, or replace one member at a time with `etcdctl member remove` and `member add`"),
         ["initial-cluster"] if before.split(',').all(|old| after.split(',').any(|new| new == old)) => {

@@ -51,7 +51,7 @@ pub(super) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
             Risk::DataLoss,
             "the cluster gets another identity: members no longer see its leader, and a second leader can take writes",
         )
-        .by("keep the names of the blueprint and the store, and its `consensus`; or move the data to a new store"),
+        .by("keep the names of the blueprint and the datastore, and its `consensus`; or move the data to a new datastore"),
         ["postgresql", "data_dir"] => RiskRating::new(
             Risk::DataLoss,
             "members start in another directory, without the current data",
@@ -128,7 +128,7 @@ pub(crate) fn rate_dynamic_setting(edit: &SettingEdit<'_>) -> Option<RiskRating>
         ["synchronous_node_count"] if edit.is_added() || edit.is_removed() => reload,
         ["synchronous_mode" | "synchronous_mode_strict" | "synchronous_node_count"] if is_on => RiskRating::new(
             Risk::BriefOutage,
-            "the tree makes synchronous replication stricter than it is now; after that, commits stall while a \
+            "the change makes synchronous replication stricter than it is now; after that, commits stall while a \
              standby is missing",
         ),
         ["failsafe_mode"] if was_on != is_on => RiskRating::new(

@@ -50,7 +50,7 @@ pub(super) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
             Risk::DataLoss,
             "the stanza has another name: a restore no longer finds the backups",
         )
-        .by("keep the name of the store, or create the new stanza and take a full backup at once"),
+        .by("keep the name of the datastore, or create the new stanza and take a full backup at once"),
         [_, _, "path"] => RiskRating::new(
             Risk::DataLoss,
             "archiving and backups fail until PostgreSQL runs in the new directory",

@@ -106,16 +106,16 @@ impl<'a> TreePair<'a> {
             // A new member has no data yet, so only those that stay count.
             FileFormat::Patroni | FileFormat::Redis if others.kept == 1 => RiskRating::new(
                 Risk::DataLoss,
-                "only one member with the data remains, so the store has no standby",
+                "only one instance with the data remains, so the datastore has no standby",
             )
-            .by("add new members first, and remove this one when they have caught up"),
+            .by("add new instances first, and remove this one when they have caught up"),
             FileFormat::Patroni | FileFormat::Redis if others.kept > 1 => {
-                RiskRating::new(Risk::Failover, "a member leaves, and it may be the primary")
+                RiskRating::new(Risk::Failover, "an instance is removed, and it may be the primary")
                     .by("switch over if it is the primary, then stop it on its machine")
             }
             FileFormat::Pgbackrest | FileFormat::Script | FileFormat::Unit(_) if others.all > 0 => RiskRating::new(
                 Risk::Reload,
-                "other hosts of the store still get this file; it stays on this host until you remove it",
+                "other hosts of the datastore still get this file; it stays on this host until you remove it",
             ),
             _ => rate_last_removal(format, text),
         }
@@ -126,7 +126,7 @@ impl<'a> TreePair<'a> {
 pub(super) fn rate_addition(format: FileFormat, text: &str) -> RiskRating {
     match format {
         FileFormat::Patroni | FileFormat::Redis | FileFormat::Sentinel | FileFormat::Etcd => {
-            RiskRating::new(Risk::Reload, "a new member starts, and the others keep running")
+            RiskRating::new(Risk::Reload, "a new instance starts, and the others keep running")
         }
         FileFormat::Pgbackrest => RiskRating::new(Risk::Reload, "the change applies to the next backup"),
         FileFormat::Haproxy
@@ -154,9 +154,9 @@ pub(super) fn rate_last_removal(format: FileFormat, text: &str) -> RiskRating {
     match format {
         FileFormat::Patroni | FileFormat::Redis | FileFormat::RedisLayout => RiskRating::new(
             Risk::DataLoss,
-            "the tree drops every member that holds the store's data in this region",
+            "the change removes every instance that has the datastore's data in this region",
         )
-        .by("keep the names of the region, the store and its hosts; to retire the store, save its data first"),
+        .by("keep the names of the region, the datastore and its hosts; to retire the datastore, save its data first"),
         FileFormat::Pgbackrest => moved_backups(),
         FileFormat::Unit(UnitRole::Backup | UnitRole::Snapshot) | FileFormat::Workflow => units::ended_schedule(),
         FileFormat::Etcd => etcd::lost_member(),

@@ -184,7 +184,7 @@ pub(super) fn rate_layout(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     Some(match edit.path {
         ["cluster" | "region" | "sentinels"] => RiskRating::new(
             Risk::DataLoss,
-            "the store gets another identity or topology, and starts without its keys",
+            "the datastore gets another identity or topology, and starts without its keys",
         ),
         ["shards", _] if edit.is_removed() => {
             RiskRating::new(Risk::DataLoss, "the shard is removed together with its keys")
@@ -201,11 +201,11 @@ pub(super) fn rate_layout(edit: &SettingEdit<'_>) -> Option<RiskRating> {
             RiskRating::new(Risk::Reload, "other nodes replicate the shard")
         }
         ["nodes" | "sentinels", _] if edit.is_added() => {
-            RiskRating::new(Risk::Reload, "a new member joins the running store")
+            RiskRating::new(Risk::Reload, "a new node joins the running Redis")
         }
         ["nodes" | "sentinels", _] => RiskRating::new(
             Risk::Failover,
-            "a member leaves, which may be a primary or part of a quorum",
+            "a node is removed, and it may be a primary or part of a quorum",
         ),
         ["nodes" | "sentinels", _, "host" | "port" | "bus"] => moved_address(),
         ["nodes" | "sentinels", _, "zone"] | ["survivesAnyZone" | "zoneLosses"] => {

@@ -109,7 +109,7 @@ pub(super) fn rate_keepalived(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         [_, "unicast_peer", _] if edit.is_added() => reload(),
         [_, "virtual_router_id" | "advert_int" | "unicast_peer", ..] => RiskRating::new(
             Risk::BriefOutage,
-            "two routers can hold the virtual address until all have the change",
+            "two routers can have the virtual address at the same time, until all routers have the change",
         ),
         [_, "priority" | "interval" | "timeout" | "fall" | "rise" | "router_id"] => reload(),
         _ => return None,

@@ -228,7 +228,7 @@ fn rate_backup_value(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     } else if name == "bucket" && !edit.keeps_items() {
         Some(RiskRating::new(
             Risk::DataLoss,
-            "the job copies another bucket, so the previous one gets no more copies",
+            "the job copies another bucket, so the previous bucket is no longer backed up",
         ))
     } else if name == "place.passphrase" && !edit.keeps_items() {
         Some(changed_passphrase())
@@ -259,7 +259,7 @@ fn server_options(options: Option<&Value>) -> BTreeSet<&str> {
 }
 
 fn by_hand() -> RiskRating {
-    RiskRating::new(Risk::Metadata, "this script runs only when a person starts it")
+    RiskRating::new(Risk::Metadata, "this script runs only when it is started manually")
 }
 
 pub(super) fn rate_new_script(text: &str) -> RiskRating {

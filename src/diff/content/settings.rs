@@ -200,7 +200,7 @@ pub(crate) fn changed_passphrase() -> RiskRating {
         Risk::DataLoss,
         "the existing backups can be read only with the passphrase that encrypted them",
     )
-    .by("keep the old Secret, and make sure that a new one holds the same passphrase")
+    .by("keep the old Secret, and make sure that a new Secret contains the same passphrase")
 }
 
 pub(crate) fn other_database() -> RiskRating {

@@ -203,7 +203,7 @@ fn rate_image(field: &ChangedField<'_>) -> Option<RiskRating> {
     let (_, new) = image_version(field.after)?;
     Some(match new.first().cmp(&old.first()) {
         std::cmp::Ordering::Less => RiskRating::new(Risk::Recreate, "the operator refuses an earlier major version")
-            .by("write the deployed `version` into the blueprint"),
+            .by("set the deployed `version` in the blueprint"),
         std::cmp::Ordering::Greater if keeps_archive(field) => RiskRating::new(
             Risk::DataLoss,
             "pg_upgrade starts again at timeline 1, so the new major version can overwrite WAL that the earlier \
@@ -221,7 +221,7 @@ fn major_upgrade_rating(field: &ChangedField<'_>) -> RiskRating {
             Risk::Outage,
             "pg_upgrade cannot upgrade a standby, so this region stops replicating",
         )
-        .by("upgrade the primary region first, then copy this region again (runbook network-partition.md)");
+        .by("upgrade the primary region first, then rebuild this region's replica cluster (runbook network-partition.md)");
     }
     RiskRating::new(
         Risk::Outage,
@@ -285,7 +285,7 @@ fn rate_synchronous(field: &ChangedField<'_>, keys: &[&str]) -> Option<RiskRatin
     } else {
         RiskRating::new(
             Risk::BriefOutage,
-            "the tree makes synchronous replication stricter than it is now; after that, commits stall while a \
+            "the change makes synchronous replication stricter than it is now; after that, commits stall while a \
              standby is missing",
         )
     })
@@ -311,7 +311,7 @@ fn rate_external_clusters(field: &ChangedField<'_>, keys: &[&str]) -> Option<Ris
     match keys {
         [] if entries.iter().any(is_region) => Some(RiskRating::new(
             Risk::DataLoss,
-            "a region leaves the replication, so its copy is no longer kept",
+            "a region leaves the replication, so its replica cluster is no longer kept",
         )),
         [] => Some(reload_rating()),
         ["plugin", "parameters", "serverName"] if is_major_upgrade(field) && starts_later_generation(field) => {

@@ -207,7 +207,7 @@ impl<'w> ObjectDiffer<'w> {
             } else if is_released {
                 RiskRating::new(
                 Risk::BriefOutage,
-                "the apply gives up this field, so the API server sets it to 1 until the autoscaler raises it again",
+                "the apply releases ownership of this field, so the API server sets it to 1 until the autoscaler raises it again",
             )
             .by("transfer the field first: apply only `spec.replicas`, with its current value, as another field \
              manager (Kubernetes, \"Server-Side Apply\", transferring ownership)")

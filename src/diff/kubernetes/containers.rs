@@ -119,7 +119,7 @@ fn rate_container_field(field: &ChangedField<'_>, keys: &[&str], restart: RiskRa
                 Risk::Recreate,
                 "an earlier version may not read the files that the deployed one wrote",
             )
-            .by("keep the deployed version, or copy the data into a new store"),
+            .by("keep the deployed version, or copy the data into a new datastore"),
         ),
         ["image" | "imagePullPolicy" | "resources" | "ports", ..]
         | ["livenessProbe" | "readinessProbe" | "startupProbe", ..] => Some(restart),
@@ -153,7 +153,7 @@ fn rate_variable(field: &ChangedField<'_>, name: &str, restart: RiskRating) -> O
     let is_new = field.is_added() && field.keys.last() == Some(&"env");
     Some(match name {
         "PATRONI_SCOPE" | "PATRONI_NAMESPACE" => identity_rating(),
-        "PGDATA" | "PATRONI_POSTGRESQL_DATA_DIR" => loss("the members start on another, empty data directory"),
+        "PGDATA" | "PATRONI_POSTGRESQL_DATA_DIR" => loss("the instances start on another, empty data directory"),
         "STANZA" | "PGBACKREST_CONFIG" if is_new => restart,
         "STANZA" => loss("new backups and WAL no longer go to the existing archive"),
         "REPOSITORIES" => {
@@ -177,7 +177,7 @@ fn rate_variable(field: &ChangedField<'_>, name: &str, restart: RiskRating) -> O
         _ if is_new && field.after["valueFrom"]["secretKeyRef"].is_object() => restart,
         _ if name.ends_with("_CIPHER_PASS") || name.ends_with("_PASSPHRASE") => changed_passphrase(),
         _ if field.keys.contains(&"secretKeyRef") => {
-            RiskRating::unrated("hagen cannot tell whether the other Secret holds a credential that works")
+            RiskRating::unrated("hagen cannot tell whether the other Secret contains a credential that works")
         }
         _ => return None,
     })

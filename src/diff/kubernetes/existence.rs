@@ -57,7 +57,7 @@ pub(super) fn rate_creation(object: &Value, old: &[&Value], was_rendered: bool) 
         ),
         "StatefulSet" if RiskSubject::of(object).holds_data() && (was_rendered || has_remains(object, old)) => {
             RiskRating::unrated(
-                "this store seems to have existed before; it starts empty unless its volumes are still there",
+                "this datastore seems to have existed before; it starts empty unless its volumes are still there",
             )
         }
         "LimitRange" | "ResourceQuota" => {
@@ -115,7 +115,7 @@ fn rate_lost_cluster(cluster: &Value, old: &[&Value], was_rendered: bool) -> Opt
             "this Cluster seems to have existed before: applying creates an empty database, and restores no backup";
         Some(RiskRating::new(Risk::DataLoss, why).by(advice))
     } else if has_backups {
-        let why = "its archive holds the backups of the earlier Cluster, which the new one cannot continue";
+        let why = "its archive contains the backups of the earlier Cluster, which the new one cannot continue";
         Some(RiskRating::new(Risk::DataLoss, why).by(advice))
     } else {
         Some(RiskRating::unrated(
@@ -133,20 +133,20 @@ pub(super) fn rate_takeover(rendered: &Value, old: &Value) -> Option<RiskRating>
         None
     } else if differs("app.kubernetes.io/managed-by") {
         let why = format!(
-            "hagen did not write this {}: applying replaces its image, passwords, members and archive, and its \
+            "hagen did not write this {}: applying replaces its image, passwords, instances and archive, and its \
              existing backups are not continued",
             subject.kind
         );
         let how = match subject.kind {
             "Cluster" => "leave `storage` out to keep using it as it is, or give the blueprint's cluster another name",
-            _ => "give the blueprint's store another name",
+            _ => "give the blueprint's datastore another name",
         };
         Some(RiskRating::new(Risk::DataLoss, why).by(how))
     } else {
         differs("app.kubernetes.io/part-of").then(|| {
             RiskRating::new(
                 Risk::DataLoss,
-                "this store and its backups were rendered for a system with another name",
+                "this datastore and its backups were rendered for a system with another name",
             )
             .by("keep `metadata.name`, or give this system a namespace of its own")
         })
@@ -194,7 +194,7 @@ fn secret_names(template: &Value) -> impl Iterator<Item = &str> {
 
 fn second_autoscaler(target: &Id) -> RiskRating {
     let why = format!(
-        "the tree also sets the replicas of {}, so the tree and this autoscaler undo each other's scaling",
+        "the rendered output also sets the replicas of {}, so each apply and this autoscaler undo each other's scaling",
         target.shown()
     );
     RiskRating::new(Risk::Outage, why)
@@ -238,7 +238,7 @@ impl<'a> RemainingObjects<'a> {
         // KEDA works through an autoscaler of its own.
         let owners = array_or_empty(&object["metadata"]["ownerReferences"]);
         (is_decided && !owners.iter().any(|owner| owner["kind"] == "ScaledObject"))
-            .then(|| second_autoscaler(&target).by("delete this autoscaler, and write its limits into the blueprint"))
+            .then(|| second_autoscaler(&target).by("delete this autoscaler, and set its limits in the blueprint"))
     }
 
     /// Rates an object of hagen's that is no longer rendered.
@@ -268,7 +268,7 @@ impl<'a> RemainingObjects<'a> {
             }
             "NetworkPolicy" if self.closes_path(object) => addresses::closed_path_rating(),
             "ExternalSecret" | "Certificate" | "Issuer" if subject.is_kept => RiskRating::unrated(
-                "a store used this object's Secret, and hagen cannot tell whether data or backups need it",
+                "a datastore used this object's Secret, and hagen cannot tell whether data or backups need it",
             ),
             "ExternalSecret"
                 if self

@@ -168,7 +168,7 @@ pub(super) fn merge_dry_run(
             if change.graded.is_rated() {
                 change.graded = change
                     .graded
-                    .by("an earlier tree had this field; remove it by hand if nothing else needs it");
+                    .by("earlier rendered output had this field; remove it by hand if nothing else needs it");
             }
         }
         all.push(change);
@@ -213,7 +213,7 @@ impl<'a> Adoption<'a> {
             if syncing.is_some() || manager != HAGEN {
                 return format!(
                     "in {region}, {manager} did not apply {share} (field managers: {}). Name the field manager that \
-                     applies this tree: `--field-manager {}`",
+                     applies the rendered output: `--field-manager {}`",
                     whose.join(", "),
                     syncing.unwrap_or(&"NAME")
                 );

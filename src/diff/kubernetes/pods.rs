@@ -221,7 +221,7 @@ impl<'a> ClusterPods<'a> {
                     effects.join("; ")
                 ),
             )
-            .by("before you apply, write a NetworkPolicy that allows their traffic, or move them to another namespace")
+            .by("before you apply, add a NetworkPolicy that allows their traffic, or move them to another namespace")
         })
     }
 

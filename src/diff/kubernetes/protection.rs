@@ -28,10 +28,10 @@ pub(super) fn rate_switch_annotation(name: &str, value: &Value) -> Option<RiskRa
             (Risk::DataLoss, "the Cluster may overwrite the archive of another one")
         }
         ("cnpg.io/validation", "disabled") => (Risk::DataLoss, "the operator accepts changes that destroy data"),
-        ("cnpg.io/hibernation", "on" | "true") => (Risk::Outage, "the Cluster hibernates: no member runs"),
+        ("cnpg.io/hibernation", "on" | "true") => (Risk::Outage, "the Cluster hibernates: no instance runs"),
         ("cnpg.io/fencedInstances", _) => (
             Risk::Outage,
-            "fenced members are stopped, and no failover replaces them",
+            "fenced instances are stopped, and no failover replaces them",
         ),
         ("cnpg.io/reconciliationLoop", "disabled") => (
             Risk::Outage,
@@ -62,7 +62,7 @@ pub(super) fn prevents_pruning(name: &str, value: &Value) -> bool {
 pub(super) fn prunable_rating() -> RiskRating {
     RiskRating::new(
         Risk::DataLoss,
-        "without this annotation, Argo CD or Flux deletes the object once it leaves the tree",
+        "without this annotation, Argo CD or Flux deletes the object once it is no longer rendered",
     )
 }
 
@@ -81,13 +81,13 @@ fn rate_switch_field(subject: RiskSubject<'_>, keys: &[&str], value: &Value) -> 
             Risk::DataLoss,
             "an isolated primary keeps taking writes, which a failover discards",
         ),
-        ("Cluster", ["enablePDB"]) if value == false => (Risk::Outage, "a drain may evict all members at once"),
+        ("Cluster", ["enablePDB"]) if value == false => (Risk::Outage, "a node drain may evict all instances at once"),
         ("Cluster", ["nodeMaintenanceWindow", "inProgress"]) if value == true => {
             (Risk::Outage, "the operator limits its repairs during node maintenance")
         }
         ("StatefulSet", ["persistentVolumeClaimRetentionPolicy", _]) if value == "Delete" => (
             Risk::DataLoss,
-            "Kubernetes deletes the volumes of pods that are removed for good",
+            "Kubernetes deletes the volumes of pods that are permanently removed",
         ),
         ("Deployment" | "StatefulSet", ["replicas"]) | ("Pooler", ["instances"]) if value == 0 => (
             Risk::Outage,
@@ -96,7 +96,7 @@ fn rate_switch_field(subject: RiskSubject<'_>, keys: &[&str], value: &Value) -> 
         ("Deployment", ["paused"]) if value == true => {
             (Risk::Outage, "no change rolls out while the Deployment is paused")
         }
-        ("Pooler", ["pgbouncer", "paused"]) if value == true => (Risk::Outage, "a paused pool holds every query"),
+        ("Pooler", ["pgbouncer", "paused"]) if value == true => (Risk::Outage, "a paused pool makes every query wait"),
         ("Kustomization", ["suspend"]) if value == true => (Risk::Outage, "Flux is suspended and applies no change"),
         _ => return None,
     };
@@ -169,7 +169,7 @@ pub(super) fn add_drift(
             switches.push(ProtectionSwitch {
                 steps,
                 value,
-                rating: prunable_rating().by("apply the tree"),
+                rating: prunable_rating().by("apply the rendered output"),
             });
         }
     }

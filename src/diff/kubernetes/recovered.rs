@@ -33,11 +33,10 @@ pub(crate) fn rate_recovery_changes(blueprint: &Blueprint, rendered: &Value, liv
     }
     if epoch < deployed {
         let why = format!(
-            "this tree is older than the last recovery and would undo it: the cluster has epoch {deployed}, and the \
-             tree has epoch {epoch}"
+            "the rendered output is older than the last recovery and would undo it: the cluster has epoch {deployed}, and the output has epoch {epoch}"
         );
         let rating = RiskRating::new(Risk::DataLoss, why).by(
-            "do not apply this tree: add the last overlay that `hagen recover` applied (in the plan's overlays/) \
+            "do not apply this output: add the last overlay that `hagen recover` applied (in the plan's overlays/) \
              to the blueprint",
         );
         let at = path::format_path(&["metadata", "annotations", EPOCH].map(|key| Step::Key(key.to_owned())));
@@ -100,7 +99,7 @@ fn redirect_risk(blueprint: &Blueprint, rendered: &Value, live: &Value, recovers
                 Risk::DataLoss,
                 "this region stops following the primary region, so their data may diverge",
             )
-            .by("do not apply this tree: change the roles with `hagen recover`"),
+            .by("do not apply this output: change the roles with `hagen recover`"),
             (WriterLocation::At(old), _) if old.split('.').any(|label| label == blueprint.primary().name) => {
                 RiskRating::new(
                     Risk::Failover,
@@ -112,11 +111,11 @@ fn redirect_risk(blueprint: &Blueprint, rendered: &Value, live: &Value, recovers
             // A promotion with patronictl leaves no trace in any object, so a standby on paper may take writes.
             _ => RiskRating::new(
                 Risk::DataLoss,
-                "the tree points this region to another primary, although no recovery has run; if that primary is \
+                "the rendered output points this region to another primary, although no recovery has run; if that primary is \
                  new, it is empty, and this region has the only copy of the data",
             )
             .by(
-                "after the loss of a region, use `hagen recover plan --lost`; apply this tree only if the same \
+                "after the loss of a region, use `hagen recover plan --lost`; apply this output only if the same \
                  primary has a new address",
             ),
         },

@@ -77,7 +77,7 @@ fn infer_region(blueprint: &Blueprint, dump: &Dump) -> Result<Option<String>, St
         (None, several, _) => {
             let several = several.join(", ");
             return Err(format!(
-                "it contains objects of several regions ({several}); a source must hold the objects of one cluster"
+                "it contains objects of several regions ({several}); a source must contain the objects of one cluster"
             ));
         }
     };

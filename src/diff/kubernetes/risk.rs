@@ -85,13 +85,13 @@ fn rate_supporting_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         }
         ("ExternalSecret", ["spec", "refreshInterval"]) => reload("the Secret keeps its values"),
         ("ExternalSecret", _) if subject.is_kept && !field.only_adds_items() => {
-            RiskRating::unrated("a store reads this Secret, and hagen cannot tell whether its values stay the same")
+            RiskRating::unrated("a datastore reads this Secret, and hagen cannot tell whether its values stay the same")
         }
         ("ExternalSecret", ["spec", "secretStoreRef", ..]) => {
-            RiskRating::unrated("hagen cannot tell whether the other secret store holds the same values")
+            RiskRating::unrated("hagen cannot tell whether the other secret store contains the same values")
         }
         ("ExternalSecret", ["spec", "data" | "dataFrom", ..]) if fetches_other_values(field) => {
-            RiskRating::unrated("hagen cannot tell whether the other entry of the store holds the same values")
+            RiskRating::unrated("hagen cannot tell whether the other entry of the secret store contains the same values")
         }
         ("ExternalSecret", ["spec", "target", "template", ..]) if secret_type(field.old) != secret_type(field.new) => {
             RiskRating::new(Risk::Recreate, "the type of a Secret cannot change")

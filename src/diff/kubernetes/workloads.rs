@@ -47,7 +47,7 @@ pub(super) fn rate_workload_field(field: &ChangedField<'_>) -> Option<RiskRating
         ["serviceName" | "podManagementPolicy"] => immutable().by(orphan_advice(subject)),
         ["persistentVolumeClaimRetentionPolicy", _] if field.after == "Delete" => RiskRating::new(
             Risk::DataLoss,
-            "Kubernetes then deletes the volumes of pods that are removed for good",
+            "Kubernetes then deletes the volumes of pods that are permanently removed",
         ),
         ["persistentVolumeClaimRetentionPolicy", _] => RiskRating::new(Risk::Reload, "volumes outlive their pods"),
         ["paused"] if field.after == true => {
@@ -80,9 +80,9 @@ pub(super) fn rate_replicas(field: &ChangedField<'_>) -> Option<RiskRating> {
         _ if new == 0 => RiskRating::new(Risk::Outage, "every pod is stopped"),
         _ if subject.holds_data() && new == 1 && old > 1 => RiskRating::new(
             Risk::DataLoss,
-            "the last standby is removed, so one volume holds the only current copy",
+            "the last standby is removed, so the current data is on only one volume",
         )
-        .by("keep two members or more; otherwise take a backup and move the primary to the member that stays"),
+        .by("keep two instances or more; otherwise take a backup and move the primary to the instance that stays"),
         _ if subject.part == Some(StorePart::Etcd) && old > 0 => RiskRating::new(
             Risk::Outage,
             "etcd does not adjust its membership to the number of pods; if it loses its quorum, PostgreSQL may stop \
@@ -111,7 +111,7 @@ fn rate_claim_template(field: &ChangedField<'_>, keys: &[&str]) -> RiskRating {
         ),
         ["spec", "resources", ..] if shrinks_volume(field) == Some(true) => shrink_rating(),
         ["spec", "resources", ..] => immutable().by(format!(
-            "{orphan}; existing volumes keep their size, so expand each claim"
+            "{orphan}; existing volumes keep their size, so expand each PVC"
         )),
         _ => immutable().by(format!("{orphan}; existing volumes stay as they are")),
     }
@@ -123,7 +123,7 @@ fn shrinks_volume(field: &ChangedField<'_>) -> Option<bool> {
 
 fn shrink_rating() -> RiskRating {
     RiskRating::new(Risk::Recreate, "the change is refused, because a volume cannot shrink")
-        .by("write the deployed size into the blueprint")
+        .by("set the deployed size in the blueprint")
 }
 
 /// Rates the size of volumes that can be expanded in place.

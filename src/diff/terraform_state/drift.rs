@@ -19,7 +19,7 @@ pub(super) fn rate_lowered_protection() -> RiskRating {
 pub(super) fn rate_lost_store() -> RiskRating {
     RiskRating::new(
         Risk::DataLoss,
-        "this store seems to have existed before, and an apply would create an empty one",
+        "this datastore seems to have existed before, and an apply would create an empty one",
     )
     .by("import it if it still exists, or else restore it")
 }

@@ -138,7 +138,7 @@ impl<'a> StateComparison<'a> {
         };
         if let Some(name) = named.filter(|name| !knows(name)) {
             return Err(format!(
-                "{file}: {name}/terraform is not rendered; if it was, pass that tree as `--previous`"
+                "{file}: {name}/terraform is not rendered; if it was, pass that output directory as `--previous`"
             ));
         }
         let resources = || stored.iter().map(|it| &it.address).zip(deployed);

@@ -60,7 +60,7 @@ impl GateResults<'_> {
         }
         // A pipeline that renders its tree and never commits it gets here with every change.
         if report.comparison.is_all_new() {
-            return Some("may merge: everything is new, so no change to a deployed system was judged".to_owned());
+            return Some("may merge: everything is new, so no change to a deployed system was checked".to_owned());
         }
         let mut reasons = Vec::from_iter(report.max.map(|max| format!("no risk is above {}", max.name())));
         if report
@@ -72,9 +72,9 @@ impl GateResults<'_> {
             reasons.push("the unrated changes are accepted".to_owned());
         }
         let targets = if self.regressions.is_some() {
-            "no target regresses"
+            "no objective regresses"
         } else {
-            "targets are not gated"
+            "objectives are not gated"
         };
         reasons.push(targets.to_owned());
         reasons.extend(report.max.is_none().then(|| "risks are not gated".to_owned()));
@@ -140,7 +140,7 @@ fn describe_regression(regression: &Regression, names: usize) -> String {
     let target = format_target(objective, after.or(before));
     let change = match what {
         RegressionKind::Fails => format!("of {target} now fails"),
-        RegressionKind::Unknown => format!("of {target} can no longer be judged"),
+        RegressionKind::Unknown => format!("of {target} can no longer be evaluated"),
         RegressionKind::Removed => format!("of {target} is removed"),
         RegressionKind::Loosened => format!("is loosened from {} to {target}", format_target(objective, before)),
     };

@@ -127,7 +127,7 @@ fn write_change(change: &Change, unified: bool, paint: Paint, out: &mut String) 
     let at = one_line(&change.at) + if change.at.is_empty() || nothing { "" } else { ": " };
     let owner = match (&change.what, &change.owner) {
         (ChangeKind::Foreign(Some(name)), _) if GITOPS.contains(&name.as_str()) => {
-            format!("  ({name} set this; if it syncs this tree, its next sync removes this)")
+            format!("  ({name} set this; if it syncs the rendered output, its next sync removes this)")
         }
         (ChangeKind::Foreign(Some(name)), _) => format!("  ({} set this; an apply does not remove it)", one_line(name)),
         (ChangeKind::Foreign(None), _) => "  (hagen did not set this; an apply does not remove it)".to_owned(),

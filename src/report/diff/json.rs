@@ -35,9 +35,9 @@ struct DiffJson<'a> {
     over_budget: &'a [String],
     /// Notes that are not differences.
     notes: &'a [String],
-    /// The changes in recovery times. Empty unless an earlier tree has them.
+    /// The changes in recovery times. Empty unless the previous rendered output has them.
     recovery_times: &'a [TimeChange],
-    /// The targets that the change breaks, loosens or removes. Null without `--fail-on-regression`.
+    /// The objectives that the change breaks, loosens or removes. Null without `--fail-on-regression`.
     regressions: Option<&'a [Regression]>,
 }
 

@@ -39,7 +39,7 @@ pub(crate) fn change_cells(change: &TimeChange) -> [String; 4] {
                 .target
                 .map_or_else(|| "none".to_owned(), |target| to_millis(target).to_string())
         };
-        verdict = format!("{verdict} (target {})", before_and_after(change, target));
+        verdict = format!("{verdict} (objective {})", before_and_after(change, target));
     }
     [
         change

@@ -45,11 +45,11 @@ fn store_lines(blueprint: &Blueprint, store: &DeclaredStore) -> Vec<String> {
     let pods: usize = services.iter().map(|service| service.spec.replicas.min as usize).sum();
     let size = match (store.members, store.shards, pods.max(store.places.len())) {
         (Some(members), Some(shards @ 2..), _) => {
-            format!("{shards} shards of {}", pluralize(members as usize, "member"))
+            format!("{shards} shards of {}", pluralize(members as usize, "instance"))
         }
-        (Some(members), ..) => pluralize(members as usize, "member"),
+        (Some(members), ..) => pluralize(members as usize, "instance"),
         (None, _, 0) => "primary".to_owned(),
-        (None, _, counted) => pluralize(counted, "member"),
+        (None, _, counted) => pluralize(counted, "instance"),
     };
     lines.push(format!(
         "{}: {size}",

@@ -239,7 +239,7 @@ impl SystemDiagram {
             let role = |region: &Region| match managed.filter(ManagedStore::is_replicated) {
                 Some(own) => own
                     .in_region(region)
-                    .then(|| if own.writes_in(region) { "primary" } else { "copy" }.to_owned()),
+                    .then(|| if own.writes_in(region) { "primary" } else { "replica" }.to_owned()),
                 None => store.in_region(region).then(|| "its own data".to_owned()),
             };
             add(

@@ -4,7 +4,7 @@ new:
   why: the resource is new
 label:
   risk: metadata
-  why: only people and tools read this value
+  why: this value is only metadata
 bookkeeping:
   risk: metadata
   why: this setting only guides Terraform, and changes nothing that runs
@@ -16,7 +16,7 @@ inert:
   why: the value matters only when the resource is created
 inherited:
   risk: metadata
-  why: a copy inherits this value, so only the primary sets it
+  why: a replica inherits this value, so only the primary sets it
 in-place:
   risk: reload
   why: the provider applies the change without a restart
@@ -53,7 +53,7 @@ next-deployment:
 resize:
   risk: brief-outage
   why: the provider restarts or replaces the nodes, and clients must connect again
-  how: apply it at a quiet time; a store without a standby is down meanwhile
+  how: apply it at a quiet time; a datastore without a standby is down meanwhile
 fewer-standbys:
   risk: rolling-restart
   why: a replica is removed and its clients must connect again; another one stays
@@ -65,21 +65,21 @@ routing:
   why: requests may go to another backend or region
 restart:
   risk: brief-outage
-  why: the provider restarts the store
+  why: the provider restarts the datastore
 promotion:
   risk: failover
-  why: this copy becomes the primary
-  how: promote it with `hagen recover` first; Terraform does not do that for a rendered store
+  why: this replica becomes the primary
+  how: promote it with `hagen recover` first; Terraform does not do that for a rendered datastore
 major-upgrade:
   risk: outage
-  why: a major version upgrade stops the store while it runs, and cannot be undone
+  why: a major version upgrade stops the datastore while it runs, and cannot be undone
   how: take a snapshot, and try the upgrade on a restored copy first
 rds-major-upgrade:
   risk: outage
   why: a major version upgrade stops the database while it runs, and cannot be undone
   how: >-
     try it on a restored snapshot, then apply once with `-var=allow_major_version_upgrade=true`; for a global database,
-    set its version variable in every region; check the copies in other regions afterwards
+    set its version variable in every region; check the replicas in other regions afterwards
 unreachable:
   risk: outage
   why: clients that depend on this resource fail
@@ -100,7 +100,7 @@ instance-deleted:
   why: its clients are cut off, and the cluster has one instance fewer to fail over to
 not-applied:
   risk: outage
-  why: Terraform ignores this change, so the store would no longer match the other rendered files
+  why: Terraform ignores this change, so the datastore would no longer match the other rendered files
   how: make the change at the provider first, or keep the previous value
 replaced:
   risk: recreate
@@ -112,37 +112,37 @@ other-project:
 downgrade:
   risk: recreate
   why: the provider cannot return to an earlier version
-  how: keep the version, or load a dump into a new store
+  how: keep the version, or load a dump into a new datastore
 smaller:
   risk: recreate
   why: a volume cannot shrink
-  how: keep the size, or move the data to a new store
+  how: keep the size, or move the data to a new datastore
 other-storage:
   risk: recreate
   why: the data must move to another kind of storage
 store-deleted:
   risk: data-loss
-  why: deleting this store destroys its data
+  why: deleting this datastore destroys its data
   how: move the data first; to keep it without Terraform, take it out of the state with `terraform state rm`
 store-replaced:
   risk: data-loss
-  why: the store cannot be changed in place, so an empty one would replace it
-  how: keep the previous value, or create a second store and move the data
+  why: the datastore cannot be changed in place, so an empty one would replace it
+  how: keep the previous value, or create a second datastore and move the data
 store-renamed:
   risk: data-loss
-  why: Terraform keeps the previous store, but alerts and failover commands would name one that does not exist
-  how: write the previous identifier as `instance.id`, or under `instance.ids` for one region
+  why: Terraform keeps the previous datastore, but alerts and failover commands would name one that does not exist
+  how: set the previous identifier in `instance.id`, or under `instance.ids` for one region
 other-store:
   risk: data-loss
   why: the new value names another database or account, which lacks the data
   how: keep the previous value, or move the data first
 store-left:
   risk: data-loss
-  why: the blueprint no longer has this store here, or no longer protects it, so no recovery can rely on its data
+  why: the blueprint no longer has this datastore here, or no longer protects it, so no recovery can rely on its data
   how: move the data first; hagen deletes nothing at the provider
 guard-removed:
   risk: data-loss
-  why: the store leaves this root module, so Terraform refuses to plan
+  why: the datastore leaves this root module, so Terraform refuses to plan
   how: save its data; then `terraform state rm` with the address of this guard lifts the protection
 module-deleted:
   risk: data-loss
@@ -154,7 +154,7 @@ key-lost:
   how: keep the key until the last backup that uses it has expired
 demotion:
   risk: data-loss
-  why: this store takes the writes, but would become the copy of another, which may lack its data
+  why: this datastore is the primary, but would become a replica of another datastore, which may lack its data
   how: >-
     keep `role: primary` in this region, or move the primary with `hagen recover plan --planned`
 shorter:
@@ -170,11 +170,11 @@ backups-restarted:
   how: copy a snapshot to the other region first
 copy-lost:
   risk: data-loss
-  why: a backup or a copy is no longer kept where it was
-  how: set up its successor first, and keep the previous one until that is complete
+  why: a backup or a replica is no longer kept where it was
+  how: set up its replacement first, and keep the old backup or replica until the replacement is complete
 last-standby:
   risk: data-loss
-  why: the last standby is removed, so only one node holds the latest writes
+  why: the last standby is removed, so only one node has the latest writes
 unprotected:
   risk: data-loss
   why: a protection against the loss of data is lowered
@@ -184,4 +184,4 @@ less-memory:
   how: check how much memory is in use first
 evicts:
   risk: data-loss
-  why: a store that kept every key now drops keys when it is full
+  why: a datastore that kept every key now drops keys when it is full
