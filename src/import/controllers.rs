@@ -94,7 +94,7 @@ impl<'a> PodControllers<'a> {
                     kind.to_lowercase()
                 )
             } else {
-                "hagen does not know how it replaces lost ones".to_owned()
+                "hagen does not know how it replaces lost pods".to_owned()
             };
             self.orphans.push(OrphanedPods {
                 object,

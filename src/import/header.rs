@@ -8,8 +8,10 @@ use super::kinds::is_workload;
 use super::{NamespaceObjects, is_name, places, str_or_empty, writing};
 use crate::blueprint::names;
 
-pub(super) const ADOPTED_HEADER: [&str; 1] =
-    ["Each service is adopted: hagen renders it as it runs. Change one field at a time, and read `hagen diff`."];
+pub(super) const ADOPTED_HEADER: [&str; 2] = [
+    "Each service is adopted: hagen renders it with the settings that it already has.",
+    "Change one field at a time, and review each change with `hagen diff`.",
+];
 
 /// The one system that the workloads say they are part of. hagen finds its objects by that label, so the name should
 /// agree.
@@ -44,7 +46,7 @@ pub(super) fn render_header(
     let mut out = writing::CommentedYaml::default();
     out.push_comment(
         0,
-        "Written by `hagen import`. ASSUMED marks what the sources do not show.",
+        "Written by `hagen import`. Check each ASSUMED comment: it marks something that the imported sources do not show.",
     );
     introduction.iter().for_each(|line| out.push_comment(0, line));
     conflicts
@@ -65,14 +67,14 @@ pub(super) fn render_header(
     out.push_line("");
     out.push_comment(
         0,
-        "The sources contain no targets. Write yours, so that `hagen assess` can give a verdict:",
+        "The sources contain no objectives. Set yours, so that `hagen assess` can give a verdict:",
     );
     out.push_comment(0, "objectives: {availability: 99.9%, rto: 1h, rpo: 5m}");
     out.push_line("");
     if places::assumes_zones(objects) {
         out.push_comment(
             0,
-            "ASSUMED: the zones, because the sources have no nodes with zones. Write yours, or import `kubectl get \
+            "ASSUMED: the zones, because the sources have no nodes with zones. Set yours, or import `kubectl get \
              nodes -o yaml` too.",
         );
     }
@@ -81,7 +83,7 @@ pub(super) fn render_header(
     if is_assumed {
         out.push_comment(
             0,
-            "ASSUMED: the namespace, because the objects name none. Import with --namespace if it is another one.",
+            "ASSUMED: the namespace, because the objects name none. Import with --namespace to use another namespace.",
         );
     }
     let mut platform = json!({"namespace": namespace, "sharedNamespace": true});

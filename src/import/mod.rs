@@ -100,7 +100,7 @@ fn render_unread(unread: &BTreeSet<String>) -> String {
     let mut out = writing::CommentedYaml::default();
     if !unread.is_empty() {
         out.push_line("");
-        out.push_comment(0, "`hagen assess` lists these parts of the sources as not judged.");
+        out.push_comment(0, "`hagen assess` lists these parts of the sources as not checked.");
         out.push_entry(0, "assessment", &serde_json::json!({"unread": unread}));
     }
     out.into_text()
@@ -138,7 +138,7 @@ fn explain_empty(
         .map(|reason| format!(". It did not read {reason}"))
         .unwrap_or_default();
     ImportError {
-        why: format!("hagen found no workload and no store{place}{reason}"),
+        why: format!("hagen found no workload and no datastore{place}{reason}"),
         hint,
     }
 }

@@ -92,7 +92,7 @@ pub(super) fn import_regions(objects: &NamespaceObjects<'_>, draft: &mut Draft<'
     let unjudged = zones.keys().filter(|_| has_workloads);
     let unjudged = Vec::from_iter(unjudged.map(|region| {
         format!(
-            "the loss of {region} or of its zones: that region has stores but no workloads; assess its Terraform \
+            "the loss of {region} or of its zones: that region has datastores but no workloads; assess its Terraform \
              state separately"
         )
     }));

@@ -17,7 +17,7 @@ use crate::scan::containers::WorkloadPod;
 
 /// An upgrade reads the annotation from the live object, but an uninstall only from the stored manifest.
 const HELM_HANDOVER: &str = "Helm manages it, and its next upgrade undoes what you apply. Helm deletes whatever leaves \
-    a release, including Secrets and claims. Annotate the objects with `helm.sh/resource-policy=keep` before such an \
+    a release, including Secrets and PVCs. Annotate the objects with `helm.sh/resource-policy=keep` before such an \
     upgrade, and do not run `helm uninstall`, which ignores an annotation that the chart lacks. Follow \"Taking over \
     from Helm\" in hagen's docs/import.md.";
 
@@ -205,7 +205,7 @@ impl ImportedWorkload {
             .collect::<BTreeSet<_>>()
         {
             own.notes.push(format!(
-                "`{field}` is left out, because it holds a credential. Add it again before you apply."
+                "`{field}` is left out, because it contains a credential. Add it again before you apply."
             ));
         }
         let unfilled = own.rest.values().flat_map(find_placeholders).collect::<BTreeSet<_>>();
@@ -242,7 +242,7 @@ impl ImportedWorkload {
         if !keys.is_empty() {
             let keys = keys.join(", ");
             self.notes.push(format!(
-                "A blueprint holds no credential. Before you apply, create the Secret {secret} with: {keys}."
+                "A blueprint must not contain credentials. Before you apply, create the Secret {secret} with: {keys}."
             ));
         }
     }

@@ -25,12 +25,15 @@ pub(super) use conversion::{ManagedService, Misfit};
 pub(crate) const MANAGED_KINDS: [(&str, &str); 1] = [("policy", "PodDisruptionBudget")];
 
 /// The comments at the top of the blueprint.
-pub(super) const HEADER: [&str; 7] = [
-    "Pods will restart when you apply this. Services without `adopted` gain a spread, a disruption budget, short",
-    "tolerations for lost nodes, and with a port also a drain. Read `hagen diff` first.",
-    "`kubernetes.keep` lists what stays as it runs. To turn a service's NetworkPolicy on, complete its `needs` and",
-    "its callers', add its `route`, and remove `network` there. Then remove `sharedNamespace` for the default deny.",
-    "ASSUMED: the sources hold every PodDisruptionBudget. A pod under two of them cannot be evicted.",
+pub(super) const HEADER: [&str; 10] = [
+    "Pods will restart when you apply this. Review the changes with `hagen diff` first.",
+    "Services without `adopted` get topology spread constraints, a PodDisruptionBudget and a short",
+    "`tolerationSeconds` for lost nodes. If they have a port, they also get a preStop delay.",
+    "`kubernetes.keep` lists the settings that hagen leaves unchanged.",
+    "To enable a service's NetworkPolicy, complete the `needs` of the service and of its clients, add its `route`,",
+    "and remove `network` from `kubernetes.keep`.",
+    "Then remove `sharedNamespace` to get the default-deny policy for the namespace.",
+    "ASSUMED: the sources contain every PodDisruptionBudget. A pod that two budgets select cannot be evicted.",
     "ASSUMED: the cluster runs Kubernetes 1.30 or later, unless `platform.kubernetes.version` says otherwise.",
     "ASSUMED: no service has metrics. Remove `metrics: {enabled: false}` from those that serve them.",
 ];
@@ -66,7 +69,7 @@ fn check_kind(draft: &Draft<'_>, name: &str, workload: &ImportedWorkload) -> Res
         kind if !matches!(kind, "Deployment" | "CronJob") => {
             format!("hagen manages only Deployments and CronJobs, not a {kind}")
         }
-        _ if runs_database(draft, name) => "it runs a data store, which a restart would interrupt".to_owned(),
+        _ if runs_database(draft, name) => "it runs a datastore, which a restart would interrupt".to_owned(),
         _ if spec["selector"].is_object() => "its selector has `matchExpressions`".to_owned(),
         _ if spec["replicas"] == 0 => "it is scaled to 0".to_owned(),
         _ if workload.rest.contains_key("autoscaler") => "its autoscaler has another name or other settings".to_owned(),
@@ -138,7 +141,7 @@ impl Conversion<'_> {
             self.note("ASSUMED: no run takes longer than `job.deadline`, after which it is stopped.");
         }
         if !self.spec.contains_key("timeZone") {
-            self.note("ASSUMED: the schedule is in UTC. Otherwise write `kubernetes.spec.timeZone`.");
+            self.note("ASSUMED: the schedule is in UTC. Otherwise set `kubernetes.spec.timeZone`.");
         }
         insert_nonempty(&mut self.fields, "job", job);
     }

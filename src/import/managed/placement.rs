@@ -19,7 +19,7 @@ impl Conversion<'_> {
             let key = str_or_empty(&constraint["topologyKey"]);
             if ![names::ZONE, names::HOSTNAME].contains(&key) {
                 return Err(Misfit(format!(
-                    "`spread` knows only zones and nodes, but it is spread by {key}"
+                    "`spread` supports only zones and nodes, but its topology spread constraint uses {key}"
                 )));
             }
             if constraint["maxSkew"] != 1
@@ -27,7 +27,7 @@ impl Conversion<'_> {
                 || !selects_labels(&constraint["labelSelector"], &self.workload.labels)
             {
                 self.note(&format!(
-                    "`spread` replaces its constraint for {key}, with a skew of 1 among its own pods."
+                    "`spread` replaces its topology spread constraint for {key}, with a skew of 1 among its own pods."
                 ));
             }
         }
@@ -56,7 +56,7 @@ impl Conversion<'_> {
             self.spec.insert("strategy".to_owned(), json!({"type": "Recreate"}));
             self.fields.shift_remove("rollout");
         } else if self.fields.contains_key("autoscale") && ["maxSurge", "maxUnavailable"].iter().any(is_share) {
-            self.note("`rollout` takes its percentages of `replicas.min`. Raise `maxSurge` if many more pods run.");
+            self.note("The percentages in `rollout` are calculated from `replicas.min`. Raise `maxSurge` if many more pods run.");
         }
     }
 

@@ -48,10 +48,10 @@ impl DeadEnd {
     pub(super) fn describe(self) -> &'static str {
         match self {
             Self::NoService => "a host without a Service in the sources",
-            Self::NoWorkload => "a Service that routes to no known workload or store",
-            Self::Ring => "a gossip ring, which does not show who calls whom",
+            Self::NoWorkload => "a Service that routes to no known workload or datastore",
+            Self::Ring => "a gossip ring, which does not show dependencies",
             Self::OtherNamespace => "a host in another namespace",
-            Self::OutsideStore => "a store outside the sources",
+            Self::OutsideStore => "a datastore outside the sources",
             Self::OutsideHost => "a private host outside the sources",
         }
     }

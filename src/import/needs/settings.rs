@@ -242,7 +242,7 @@ impl<'a> SettingsReader<'a> {
         for SettingsReference { object, key, .. } in unread {
             let label = format!("{} {}", object.kind(), object.name);
             let part = key.map(|key| format!("the key {key} of ")).unwrap_or_default();
-            let text = format!("{part}{label} was not read, and may hold an address");
+            let text = format!("{part}{label} was not read, and may contain an address");
             found.unread.entry(label).or_insert(text);
         }
         let aliases = array_or_empty(&workload.pod["hostAliases"])
@@ -257,7 +257,7 @@ impl<'a> SettingsReader<'a> {
             .retain(|host, _| !own_names.contains(host.as_str()) && *host != workload.name);
         for volume in array_or_empty(&workload.pod["volumes"]) {
             if let Some(class) = volume["csi"]["volumeAttributes"]["secretProviderClass"].as_str() {
-                let text = format!("SecretProviderClass {class} supplies files that may hold an address");
+                let text = format!("SecretProviderClass {class} supplies files that may contain an address");
                 found.unread.insert(text.clone(), text);
             }
         }

@@ -52,7 +52,7 @@ pub(super) fn import_places(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_
             let kind = &workload.kind;
             let name = &workload.name;
             draft.unread.insert(format!(
-                "{kind} {name} is scaled to 0: its figures apply only once it runs"
+                "{kind} {name} is scaled to 0: its results apply only once it runs"
             ));
         }
         let places = if is_idle || workload.fields.contains_key("job") {
@@ -214,7 +214,7 @@ fn add_placement_origins(service: &str, workload: &ImportedWorkload, origins: &m
 fn add_claim_origins(origins: &mut Origins, claim: &str, (kind, name): (&str, &str), prefix: &str) {
     let origin = |field: &str| Origin::new(kind, name, format!("{prefix}{field}").trim_end_matches('.'));
     origins.add(path!["claims", claim], origin(""));
-    let advice = "back it up, as with a Velero Schedule. If it may start empty, write `scratch: true` in an overlay";
+    let advice = "back it up, for example with a Velero Schedule. If it may start empty, set `scratch: true` in an overlay";
     origins.add_default(path!["claims", claim, "backup"], origin("").advice(advice));
     origins.add(path!["claims", claim, "scope"], origin("spec.storageClassName"));
     origins.add(
@@ -278,7 +278,7 @@ fn push_claims(out: &mut CommentedYaml, mut claims: ClaimsByName) {
     }
     for (name, claim) in claims {
         if claim.scope.or(claim.assumed_scope).is_none() {
-            out.push_comment(2, "The sources do not show its `scope`. Write node, zone or region.");
+            out.push_comment(2, "The sources do not show its `scope`. Set it to node, zone or region.");
         }
         out.push_entry(2, &name, &json!(claim));
     }

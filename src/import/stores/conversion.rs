@@ -135,7 +135,7 @@ impl<'a> StoreConversion<'a> {
             self.stop(
                 self.origin(at.field)
                     .at(at.span)
-                    .advice("remove this setting to start the store"),
+                    .advice("remove this setting to start the datastore"),
             );
         }
         if let Some(at) = store.switch(StoreDuty::Failover) {
@@ -148,7 +148,7 @@ impl<'a> StoreConversion<'a> {
         if let Some(at) = store.switch(StoreDuty::Reconciliation) {
             self.spec
                 .unread
-                .push(format!("{} keeps its operator from replacing lost members", at.field));
+                .push(format!("{} keeps its operator from replacing lost instances", at.field));
         }
     }
 
@@ -158,7 +158,7 @@ impl<'a> StoreConversion<'a> {
         let Some(wanted) = self.spec.sync_standbys else { return };
         if self.spec.strict && wanted >= members {
             let field = vendor_field(self.store, "members").map_or("", |(_, field, _)| field);
-            let advice = format!("have {} members ready: with fewer, no commit is confirmed", wanted + 1);
+            let advice = format!("get {} instances ready: with fewer, no commit is confirmed", wanted + 1);
             self.stop(self.origin(field).advice(advice));
         }
         self.spec.sync_standbys = Some(wanted.min(members - 1)).filter(|count| *count > 1);

@@ -40,7 +40,7 @@ pub(super) fn import_listed(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_
         }
         add_proxy(&mut conversion);
         if listed.classes.len() > 1 && listed.traits.replication.is_none() {
-            conversion.assume("its groups of members count together, whatever their roles");
+            conversion.assume("its groups of instances are counted together, whatever their roles");
         }
         let entry = ImportedStore {
             name: store.name.to_owned(),
@@ -63,7 +63,7 @@ fn advise_at<T>(conversion: &mut StoreConversion<'_>, path: &str, at: Option<Sta
 }
 
 fn add_advice(conversion: &mut StoreConversion<'_>, listed: &ListedStore<'_>) {
-    const CLAIM: &str = "keep the data on a claim whose volume is known to outlive a node";
+    const CLAIM: &str = "keep the data on a PVC whose volume is known to outlive a node";
     let store = &listed.store;
     let apart = match store.over_zones.map(|spread| spread.value) {
         _ if store
@@ -72,12 +72,12 @@ fn add_advice(conversion: &mut StoreConversion<'_>, listed: &ListedStore<'_>) {
         {
             "let it run on several nodes"
         }
-        Some(MemberSpread::Preferred | MemberSpread::Required) => "run 3 or 5 members, spread evenly over 3 zones",
+        Some(MemberSpread::Preferred | MemberSpread::Required) => "run 3 or 5 instances, spread evenly over 3 zones",
         Some(MemberSpread::Together) => "let it run in several zones",
-        _ if listed.classes.len() > 1 => "spread each of its groups of members by `topology.kubernetes.io/zone`",
-        _ => "spread its members by `topology.kubernetes.io/zone`, with a selector that matches them",
+        _ if listed.classes.len() > 1 => "spread each of its groups of instances by `topology.kubernetes.io/zone`",
+        _ => "spread its instances by `topology.kubernetes.io/zone`, with a selector that matches them",
     };
-    let replicate = "run 3 members that replicate, in different zones";
+    let replicate = "run 3 replicated instances in different zones";
     advise_at(conversion, "members", store.members, replicate);
     let unreplicated = store
         .members
@@ -140,7 +140,7 @@ fn count_members(
         conversion
             .spec
             .unread
-            .push("the members that are not ready may hold votes or data".to_owned());
+            .push("the instances that are not ready may count towards the quorum or contain data".to_owned());
     }
 }
 

@@ -51,7 +51,7 @@ pub(super) fn import_managed<'a>(objects: &NamespaceObjects<'a>, all: &'a [DataS
         if store.is_standby {
             own.spec
                 .unread
-                .push("it is a replica of a store that the sources do not have".to_owned());
+                .push("it is a replica of a datastore that the sources do not have".to_owned());
         }
         let followers = replicas.remove(&resource.span).unwrap_or_default();
         let mut entry = new_entry(&index, resource);

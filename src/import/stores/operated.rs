@@ -56,7 +56,7 @@ pub(super) fn import_operated(objects: &NamespaceObjects<'_>, all: &[DataStore<'
         if store.is_standby {
             own.spec
                 .unread
-                .push("it replicates from another store, whose loss is not judged here".to_owned());
+                .push("it replicates from another datastore, whose loss is not checked here".to_owned());
         }
         let labels = groups().take(1).flat_map(|group| &group.labels);
         let entry = ImportedStore {
@@ -112,11 +112,11 @@ fn count_without_pods(own: &mut StoreConversion<'_>, objects: &NamespaceObjects<
     } else if object["metadata"]["uid"].is_string() && !own.spec.stopped && objects.of_kind("Pod").next().is_some() {
         own.spec
             .unread
-            .push("the sources have pods, but none that belongs to this store".to_owned());
+            .push("the sources have pods, but none that belongs to this datastore".to_owned());
     } else if let Some(fenced) = own.store.switch(StoreDuty::SomeMembers) {
         own.spec
             .unread
-            .push(format!("{} stops some of its members", fenced.field));
+            .push(format!("{} stops some of its instances", fenced.field));
     }
 }
 
@@ -127,11 +127,11 @@ pub(super) fn count_ready(own: &mut StoreConversion<'_>, ready: u32) {
         return;
     }
     if ready < wanted {
-        own.assume(&format!("only its ready members are counted ({ready} of {wanted})"));
+        own.assume(&format!("only its ready instances are counted ({ready} of {wanted})"));
         own.advise(
             "members",
             "status",
-            &format!("repair the members that are not ready (ready: {ready} of {wanted})"),
+            &format!("repair the instances that are not ready (ready: {ready} of {wanted})"),
         );
     }
     own.spec.members = Some(ready);

@@ -131,11 +131,11 @@ impl<'a> HelperSources<'a> {
         let is_off = helper.members == Some(0);
         if !is_used && (is_off || store.services.iter().any(|service| is_named(&service.name))) {
             own.assume(&format!(
-                "no caller connects through the pooler {name}, since none names it"
+                "no client connects through the pooler {name}, since none names it"
             ));
             return;
         }
-        own.assume(&format!("all callers connect through the pooler {name}"));
+        own.assume(&format!("all clients connect through the pooler {name}"));
         let paused = store
             .switched_off
             .iter()
@@ -162,7 +162,7 @@ impl<'a> HelperSources<'a> {
         let quorum = own.store.sentinel_option("quorum").map_or(0, |quorum| quorum.value);
         let needed = quorum.max(group.count.map_or(running, |count| count.value) / 2 + 1);
         if running < needed {
-            own.stop_failover(origin.advice(format!("have {needed} Sentinels ready; now there are {running}")));
+            own.stop_failover(origin.advice(format!("get {needed} Sentinels ready; now there are {running}")));
             return;
         }
         if needed > running / 2 + 1 {
@@ -170,7 +170,7 @@ impl<'a> HelperSources<'a> {
                 .unread
                 .push(format!("a failover needs {needed} of its {running} running Sentinels"));
         }
-        own.assume("callers ask the Sentinels, or its operator keeps running to move the primary's Service");
+        own.assume("clients ask the Sentinels, or its operator keeps running to move the primary's Service");
         insert_helper(own, "sentinels", helper, origin.advice("run 3 Sentinels, in 3 zones"));
     }
 

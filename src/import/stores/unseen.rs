@@ -126,7 +126,7 @@ impl<'a> UnseenStores<'a> {
             return name.clone();
         }
         let name = self.take_name(wanted);
-        let notes = vec!["A workload calls it, but the sources do not define it. Write its fields.".to_owned()];
+        let notes = vec!["A workload calls it, but the sources do not define it. Fill in its fields.".to_owned()];
         add_unknown(
             draft,
             ImportedStore {
@@ -144,7 +144,7 @@ impl<'a> UnseenStores<'a> {
     /// Adds the SQLite database of a workload that has no lasting volume.
     pub(in crate::import) fn add_embedded(&mut self, draft: &mut Draft<'_>, service: &str, origin: Origin) {
         let name = self.take_name(service);
-        let origin = origin.advice("keep its SQLite database on a claim, or use a database server");
+        let origin = origin.advice("keep its SQLite database on a PVC, or use a database server");
         for at in [
             path!["stores", name],
             path!["stores", name, "volume"],

@@ -6,8 +6,8 @@ use crate::scan::stores::model::{DataStore, ManagedService, StoreRunner};
 pub(super) type VendorField = (&'static str, &'static str, &'static str);
 
 const APART: &str = "add a required podAntiAffinity on topology.kubernetes.io/zone";
-const CLASS: &str = "use a storage class whose volumes outlive a node, or add members in other zones";
-const CLAIM: &str = "keep the data on a claim whose volume outlives a node";
+const CLASS: &str = "use a storage class whose volumes outlive a node, or add replicas in other zones";
+const CLAIM: &str = "keep the data on a PVC whose volume outlives a node";
 
 const CLOUDNATIVE_PG: &[VendorField] = &[
     ("members", "spec.instances", "run 3 instances, in different zones"),

@@ -22,7 +22,7 @@ use crate::scan::backups::{BackupJob, DumpDestination};
 use crate::scan::chain::jobs::DUMP_WORDS;
 use crate::scan::containers::{ContainerView, is_within};
 
-const UPLOAD: &str = "upload the copies to object storage in another region";
+const UPLOAD: &str = "upload the backups to object storage in another region";
 
 struct BackupCronJob<'a> {
     objects: &'a NamespaceObjects<'a>,
@@ -162,7 +162,7 @@ impl BackupCronJob<'_> {
         let mut backup = self.new_backup();
         let store = targets
             .find_store(self.workload, step, dump)
-            .ok_or("hagen cannot find the store that it dumps")?;
+            .ok_or("hagen cannot find the datastore that it dumps")?;
         let target = &self.draft.stores[store];
         let field = step.view.origin("command").field;
         if dump.is_partial {
@@ -174,7 +174,7 @@ impl BackupCronJob<'_> {
         } else if dump.is_filtered {
             return Err("its dump has a filter, which may leave data out");
         } else if target.spec.shard_count() > 1 {
-            return Err("a dump holds only one of several shards");
+            return Err("a dump contains only one of several shards");
         } else if !dump.has_all_databases {
             if target
                 .spec
@@ -219,7 +219,7 @@ impl BackupCronJob<'_> {
             backup.advise(
                 "isolated",
                 &field,
-                "upload the copies to a locked bucket, or to another account",
+                "upload the backups to a locked bucket, or to another account",
             );
         }
         Ok((BackupSubject::Store(store), backup))

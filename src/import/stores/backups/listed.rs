@@ -111,10 +111,10 @@ impl ListedBackup<'_> {
             } else if !claim.is_whole && row.selection.is_none() {
                 backup.doubt(
                     row.claim.name(),
-                    "if the other volumes are saved too, write its `maxAge` in an overlay",
+                    "if the other volumes are saved too, set its `maxAge` in an overlay",
                 );
             } else if claim.object.is_null() && row.selection.is_some() {
-                backup.doubt("", "add the claims to the sources: they show whether it takes them");
+                backup.doubt("", "add the PVCs to the sources, so that hagen can tell whether the backup selects them");
             }
             found.backups.push((claim.subject.clone(), backup));
         }

@@ -93,7 +93,7 @@ fn add_unlisted(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, found: &mut B
         object: Origin::new(*kind, "unlisted", ""),
         ..FoundBackup::default()
     };
-    backup.doubt("", "ask for `list` on this kind");
+    backup.doubt("", "ask for the `list` permission on this kind");
     let stores = draft
         .stores
         .iter()
@@ -158,7 +158,7 @@ fn add_to_claim(draft: &mut Draft<'_>, name: &str, backup: FoundBackup) {
     let object = backup.object;
     let reason = match spec.unusable.as_deref() {
         Some(reason) => reason,
-        None if spec.in_cluster || spec.claim.is_some() => "its copies are in the same cluster",
+        None if spec.in_cluster || spec.claim.is_some() => "its backups are in the same cluster",
         None => {
             claim.backup = Some(VolumeBackup {
                 max_age: spec.max_age,

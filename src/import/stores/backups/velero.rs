@@ -211,7 +211,7 @@ impl ScheduleReader<'_> {
             backup.reject(
                 "it saves no volume data",
                 &field,
-                "include pods, claims and their volumes",
+                "include pods, PVCs and their volumes",
             );
         }
         if backup.spec.retention.is_some_and(|ttl| Some(ttl) < backup.spec.max_age) {
@@ -254,7 +254,7 @@ impl ScheduleReader<'_> {
         let runs = &self.schedule.runs;
         let Some(newest) = runs.first() else {
             if self.objects.cluster.unlisted.contains(&("velero.io", "Backup")) {
-                backup.doubt("status", "ask for `list` on backups.velero.io");
+                backup.doubt("status", "ask for the `list` permission on backups.velero.io");
             }
             return;
         };

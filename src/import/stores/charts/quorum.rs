@@ -19,7 +19,7 @@ pub(super) fn read_quorum(group: &mut ServerGroup<'_>) {
     group.spec.replication = Some(replication_mode(quorum.replication));
     group.spec.failover.mode = Some(FailoverMode::Automatic);
     group.spec.majority = Some(true);
-    group.assume("all of its pods have joined one cluster, and they alone vote");
+    group.assume("all of its pods have joined one cluster, and the cluster has no other voters");
 }
 
 pub(super) fn read_seal(group: &mut ServerGroup<'_>) {
@@ -37,7 +37,7 @@ pub(super) fn read_seal(group: &mut ServerGroup<'_>) {
         return group.assume("a sidecar or a hook unseals it after each start");
     }
     group.spec.sealed = true;
-    let advice = "add a `seal` stanza, or write `sealed: false` in an overlay if something else unseals it";
+    let advice = "add a `seal` stanza, or set `sealed: false` in an overlay if something else unseals it";
     group
         .origins
         .insert("sealed", writer.main.origin("args").advice(advice));

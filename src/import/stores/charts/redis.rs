@@ -195,5 +195,5 @@ fn read_sentinels(group: &mut ServerGroup<'_>) {
             .unread
             .push(format!("a failover needs {needed} of its {count} Sentinels"));
     }
-    group.assume("its callers find the primary through the Sentinels, or through a proxy that follows them");
+    group.assume("its clients find the primary through the Sentinels, or through a proxy that follows them");
 }
