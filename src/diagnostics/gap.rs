@@ -93,14 +93,14 @@ impl GapReason {
             Self::Release => "render it with its values: `helm template CHART -f VALUES | hagen check --files -`",
             Self::Patch => "add `--build`, or run `kustomize build DIRECTORY | hagen check --files -`",
             Self::SyncPatch => "pipe `flux build kustomization` or `argocd app manifests` into `hagen check --files -`",
-            Self::Base => "check a path that holds it, or run `kustomize build DIRECTORY | hagen check --files -`",
+            Self::Base => "check a path that contains it, or run `kustomize build DIRECTORY | hagen check --files -`",
             Self::Build => "build it yourself, and pipe the result into `hagen check --files -`",
             Self::Source => "correct the `path`, or run hagen in the repository that has it",
             Self::Terraform => "check a plan or the state: `terraform show -json PLAN | hagen check --files -`",
             Self::Resource => "no rule can read it from the plan: review it yourself",
             Self::Template => "fill it in first, and check the result",
             Self::Unreadable => "repair the file, or exclude it",
-            Self::Untyped => "kubectl rejects it: write its `apiVersion` and `kind`, or remove a stray `---`",
+            Self::Untyped => "kubectl rejects it: add its `apiVersion` and `kind`, or remove a stray `---`",
             Self::Selector => "also check the files with the workloads of this namespace",
             Self::Unsupported => "`hagen check --help` lists the supported kinds; `exclude` hides the others",
             Self::Blueprint => "run `hagen check BLUEPRINT [OVERLAY]…`, without `--files`",
@@ -162,7 +162,7 @@ impl CoverageGap {
             Place::Span(self.span),
             self.reason.title(&self.subject),
         );
-        let why = "coverage is required, and a fault here would pass; `exclude` or a baseline accepts the gap";
+        let why = "coverage is required, and a problem here would go unnoticed; `exclude` or a baseline accepts the gap";
         Some(error.because(why).fix(self.reason.next_step()))
     }
 }
