@@ -32,7 +32,7 @@ pub(super) fn add_replay_step(builder: &mut ProcedureBuilder<'_>, here: SiteData
     let id = here.site.step_id(here.step_id(StepKind::PgReplay));
     let mut step = RecoveryStep::new(
         id,
-        format!("Make {} skip WAL archives that do not answer", here.title()),
+        format!("Configure {} to skip unreachable WAL archives", here.title()),
     )
     .at_site(here.site)
     .note(
@@ -68,7 +68,7 @@ pub(super) fn add_resume_steps(builder: &mut ProcedureBuilder<'_>) {
             let Some(archives) = SiteArchives::new(here).filter(|_| has_left) else {
                 continue;
             };
-            let title = format!("Let {} read the reachable WAL archives again", here.title());
+            let title = format!("Re-enable the reachable WAL archives of {}", here.title());
             let step = RecoveryStep::new(site.step_id(here.step_id(StepKind::PgFetch)), title).at_site(&site);
             builder.add_step(
                 step.with_action(StepAction::Warn(archives.resume_command()))

@@ -9,7 +9,7 @@ pub(super) fn add_tell_step(builder: &mut ProcedureBuilder<'_>) {
     let intent = builder.intent;
     let Some(lost) = &intent.lost else { return };
     let mut step = builder.manual_step(StepKind::Tell, "Announce the incident").note(
-        "Send the first messages now; the rendered tree has them in runbooks/incident.md. The recovery \
+        "Send the first announcements now; their texts are in runbooks/incident.md of the rendered output. The recovery \
          continues in the meantime.",
     );
     step.notes.extend(
@@ -23,7 +23,7 @@ pub(super) fn add_tell_step(builder: &mut ProcedureBuilder<'_>) {
     );
     if intent.to.is_some() && !blueprint.is_run_by_providers() {
         step = step.note(
-            "Ask everybody to deploy nothing until the step git.merge. After the failover, use the pages in \
+            "Announce a deployment freeze until the step git.merge. After the failover, use the runbooks in \
              alone/runbooks.",
         );
         if blueprint.spec.prometheus().is_some() {
@@ -47,7 +47,7 @@ pub(super) fn add_tell_step(builder: &mut ProcedureBuilder<'_>) {
     let jobs: Vec<&str> = blueprint.jobs.iter().map(|job| job.name.as_str()).collect();
     if !jobs.is_empty() && builder.moves_primary() {
         step = step.note(format!(
-            "Tell the owners of these jobs that they move with the primary region: {}. A job that belongs to a \
+            "Tell the owners of these jobs that the jobs move to the new primary region: {}. A job that belongs to a \
              release runs again.",
             jobs.join(", ")
         ));
@@ -61,7 +61,7 @@ pub(super) fn project_warning(builder: &ProcedureBuilder<'_>) -> Option<String> 
     lost.is_called(&builder.blueprint.spec.platform.supabase.as_ref()?.region)
         .then(|| {
             format!(
-                "The Supabase project is in {}. A new project has another URL and other keys.",
+                "The Supabase project is in {}. A new project has a different URL and different keys.",
                 lost.name
             )
         })

@@ -244,8 +244,8 @@ impl<'a> ProcedureBuilder<'a> {
     pub(crate) fn loss_decision(&self, lost: &str) -> RecoveryStep {
         let time = self.blueprint.spec.operations.decision.region_failover;
         let step = self
-            .manual_step(StepKind::DecideLost, format!("Give up {lost}?"))
-            .note("The coordinator of the incident decides. Until one has joined, that is you.")
+            .manual_step(StepKind::DecideLost, format!("Fail over from {lost}?"))
+            .note("The incident coordinator makes this decision. If no coordinator has joined yet, you decide.")
             .with_estimate(Estimate::from_field(
                 time,
                 &crate::path!["operations", "decision", "regionFailover"],
@@ -384,7 +384,7 @@ impl<'a> ProcedureBuilder<'a> {
                      apply there, with the existing state.",
                     stage.name()
                 ))
-                .note("To go back, apply the previous tree in the same way."),
+                .note("To roll back, apply the previous rendered output in the same way."),
         };
         step.after([Self::dns_script(stage, &["--check"])
             .into_check(Expect::Succeeds, description)
@@ -415,7 +415,7 @@ impl<'a> ProcedureBuilder<'a> {
             }
             let promotes = step.irreversible && !step.is_manual() && self.phase == Phase::Failover;
             if promotes && site.role == SiteRole::Primary {
-                let advice = "If the GitOps tool runs again, stop what resumed it, and suspend it once more.";
+                let advice = "If the GitOps tool has been resumed, stop whatever resumed it, and suspend it again.";
                 step.before.insert(0, hold.check_held());
                 step = step.cause_with_command(advice, hold.command(true));
             }

@@ -36,7 +36,7 @@ pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>, to: &RecoverySite) {
         _ => format!("{} public names", names.len()),
     };
     let title = match builder.intent.lost.as_ref().filter(|_| !builder.moves_primary()) {
-        Some(lost) => format!("Remove {lost} from {subject}, if it gets clients"),
+        Some(lost) => format!("Remove {lost} from the DNS records of {subject}, if it receives traffic"),
         None => format!("Point {subject} at {}", to.region),
     };
     let balancer = builder
@@ -49,7 +49,7 @@ pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>, to: &RecoverySite) {
     let public = || builder.blueprint.services.iter().filter(|service| service.is_public());
     let change = DNS_CHANGE
         .for_services(builder.blueprint, public())
-        .with_description("people move the public names");
+        .with_description("the on-call engineer updates the public DNS records");
     let step = builder
         .manual_step(StepKind::DnsMove, title)
         .note(format!(
@@ -62,7 +62,7 @@ pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>, to: &RecoverySite) {
             to.region,
             address.unwrap_or_default()
         ))
-        .note("A step of the phase dns in operations.recovery.steps would replace this one.")
+        .note("To replace this manual step, add a step with the phase dns to operations.recovery.steps.")
         .with_estimate(change.then(DNS_TTL.for_services(builder.blueprint, public())).into());
     // After a planned move, the former region goes on serving unless the strategy stops its services.
     let is_urgent = builder.moves_primary() && (builder.intent.lost.is_some() || builder.has_cold_standby());
@@ -77,9 +77,9 @@ pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>, to: &RecoverySite) {
 pub(super) fn admit_new_region(builder: &mut ProcedureBuilder<'_>, new: &RecoverySite) {
     let names = unmanaged_names(builder);
     if !names.is_empty() {
-        let title = format!("Add {} at your DNS provider", new.region);
+        let title = format!("Add {} to the records at your DNS provider", new.region);
         let note = format!(
-            "hagen does not manage {}. If only the primary region should get clients, just approve.",
+            "hagen does not manage {}. If only the primary region should receive traffic, just approve.",
             names.join(", ")
         );
         builder.add_step(

@@ -50,7 +50,7 @@ pub(crate) fn await_restart_step(here: CnpgDatabase<'_>) -> RecoveryStep {
     )
     .at_site(database.site)
     .note(
-        "The operator restarts every member after a promotion. The primary comes last, so writes fail once more, for \
+        "The operator restarts every instance after a promotion. The primary comes last, so writes fail once more, for \
          the length of one switchover.",
     )
     .after(

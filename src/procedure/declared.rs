@@ -156,16 +156,16 @@ impl StoreMove<'_> {
         match &self.store.url {
             _ if !services.is_empty() => {
                 format!(
-                    "Start only {} for this step. Keep the store's callers stopped until it has the data.",
+                    "Start only {} for this step. Keep the datastore's clients stopped until the datastore has its data.",
                     services.join(", ")
                 )
             }
             Some(_) => format!(
-                "The callers use {}.url. Point its host name to the new primary. If you cannot, change that field and \
+                "The clients use {}.url. Point its host name to the new primary. If you cannot, change that field and \
                  plan again before you go on.",
                 self.item()
             ),
-            None => "Give the callers the address of the new primary.".to_owned(),
+            None => "Give the clients the address of the new primary.".to_owned(),
         }
     }
 }
@@ -195,12 +195,11 @@ pub(super) fn add_stop(builder: &mut ProcedureBuilder<'_>) {
         Some(_) => builder
             .manual_step(StepKind::FenceProvided.qualified("stores"), title)
             .note(
-                "Stop each old primary, or cut it off, so that it takes no write if the region returns. hagen does \
-                 not watch it, and two stores that both take writes cannot be merged.",
+                "Stop each old primary, or isolate it, so that it accepts no writes if the region returns. hagen does not monitor the old primary, and two primaries that have both accepted writes cannot be merged.",
             ),
         None => builder
             .manual_step(StepKind::StoreDrain, title)
-            .note("Make each primary read-only, or stop its callers. Then wait until its standby has every write."),
+            .note("Make each primary read-only, or stop its clients. Then wait until its standby has fully caught up."),
     };
     let time = INTERVENTION.for_items(builder.blueprint, moves.iter().map(StoreMove::item));
     builder.add_step(step.with_estimate(time.into()).with_mark(Mark::Stops));
@@ -248,19 +247,19 @@ fn left_behind_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> O
         return None;
     }
 
-    let title = format!("{} stays in {}", change.item(), change.from);
+    let title = format!("Check the connection to {}, which stays in {}", change.item(), change.from);
     let step = builder
         .manual_step(StepKind::StoreStay.qualified(change.name), title)
-        .note("It has no standby in the new primary region. Check that its callers reach it from there.");
+        .note("It has no standby in the new primary region. Check that its clients can reach it from there.");
     Some(step.non_blocking())
 }
 
 fn empty_cache_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> RecoveryStep {
     let item = change.item();
-    let title = format!("Create {item} in {}, empty", change.to);
+    let title = format!("Create an empty {item} in {}", change.to);
     builder
         .manual_step(StepKind::StoreEmpty.qualified(change.name), title)
-        .note("It is a cache. Expect more load behind it until it has filled.")
+        .note("It is a cache. Expect more load on the systems behind it until it has warmed up.")
         .with_estimate(NEW_DATABASE.to_term(builder.blueprint, &item.to_string()).into())
 }
 
@@ -268,9 +267,9 @@ fn promotion_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Opt
     // A planned move loses no writes, because the step from `add_stop` has waited for the standby to catch up.
     let is_planned = builder.intent.lost.is_none();
     let note = if is_planned {
-        "Use the store's own tools, and check that it takes a write."
+        "Use the datastore's own tools, and check that the new primary accepts a write."
     } else {
-        "Use the store's own tools. Note the time of its last write first: later ones are lost."
+        "Use the datastore's own tools. First note the time of the standby's last write: later writes are lost."
     };
 
     let title = format!("Promote the standby of {} in {}", change.item(), change.to);
@@ -286,8 +285,8 @@ fn restore_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>, backup_n
     let title = format!("Restore {} in {}", change.item(), change.to);
     let step = builder
         .manual_step(change.takeover_id()?, title)
-        .note(format!("Take the newest copy of the backup {backup_name}{place}."))
-        .note("Check the restored data, and note the time of its last write: later ones are lost.");
+        .note(format!("Restore from the latest run of the backup {backup_name}{place}."))
+        .note("Check the restored data, and note the time of its last write: later writes are lost.");
     Some(step)
 }
 
@@ -295,7 +294,7 @@ fn copy_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Option<R
     let title = format!("Copy {} from {} to {}", change.item(), change.from, change.to);
     let step = builder
         .manual_step(change.takeover_id()?, title)
-        .note("It has no standby there, and its volumes do not move. Take a last backup, and restore that.");
+        .note("It has no standby there, and its volumes do not move. Take a final backup, and restore it in the new primary region.");
     Some(step)
 }
 
@@ -308,12 +307,12 @@ fn loss_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>, need: &Requ
             StepKind::StoreLost.qualified(name),
             format!("Continue without the data of {item}?"),
         )
-        .note(format!("hagen knows no way to bring it back: {}.", need.reason))
+        .note(format!("hagen knows no way to recover the data: {}.", need.reason))
         .note(format!(
-            "If you have another copy, restore it in {to} now. Otherwise ALL ITS DATA IS LOST unless {from} returns: \
-             wait for that, or start it empty in {to}."
+            "If you have another backup, restore it in {to} now. Otherwise ALL ITS DATA IS LOST unless {from} returns: \
+             wait for that region, or start the datastore empty in {to}."
         ))
-        .with_estimate(Estimate::up_to(0, "the decision to give the region up includes it"));
+        .with_estimate(Estimate::up_to(0, "included in the decision to fail over"));
     RecoveryStep {
         confirm: Some((*name).to_owned()),
         ..step
@@ -338,7 +337,7 @@ pub(super) fn add_protection(builder: &mut ProcedureBuilder<'_>) {
             format!("Set up the backups and standbys of {item} again"),
         );
         if !matches!(method, StoreMethod::Stay) && !store.cache {
-            step = step.note(format!("Turn on its backups in {to}, and take the first one."));
+            step = step.note(format!("Turn on its backups in {to}, and take a first backup."));
         } else if intent
             .lost
             .as_ref()
@@ -349,21 +348,21 @@ pub(super) fn add_protection(builder: &mut ProcedureBuilder<'_>) {
         if change.loses_standby(intent) {
             step = step.note(match intent.new.as_ref().filter(|new| new.name != *to) {
                 Some(new) => format!(
-                    "Build a standby in {} from a new copy. A planned move there needs it.",
+                    "Build a standby in {} from the current primary's data. A planned move to that region needs this standby.",
                     new.name
                 ),
-                None => "The store has lost a standby. Make sure that the primary no longer retains its log for that \
+                None => "The datastore has lost a standby. Make sure that the primary no longer retains its log for that \
                          standby."
                     .to_owned(),
             });
         }
         if intent.lost.is_some() && change.takeover_id().is_some() {
             step = step.note(format!(
-                "Never start the old primary in {from} as it is. Keep its data aside."
+                "Never start the old primary in {from} in its current state. Set its data aside, and keep it."
             ));
         } else if matches!(method, StoreMethod::Promote(_)) {
             step = step.note(format!(
-                "Make the old primary in {from} a standby. The move back needs it."
+                "Make the old primary in {from} a standby. You need that standby to fail back."
             ));
         }
         if !step.notes.is_empty() {

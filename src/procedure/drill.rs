@@ -64,7 +64,7 @@ pub(super) fn add_announcement(builder: &mut ProcedureBuilder<'_>) {
     let step = RecoveryStep::new(StepKind::DrillAnnounce, "Mark the alerts as part of a drill");
     let by_hand = RecoveryStep {
         mode: Mode::Drill,
-        ..builder.manual_step(StepKind::DrillAnnounce, "Tell everybody on call that a drill begins")
+        ..builder.manual_step(StepKind::DrillAnnounce, "Announce the drill to everyone on call")
     };
     let roles = [SiteRole::Primary, SiteRole::Secondary, SiteRole::Lost];
     builder.add_step(push_metrics(builder, step, &roles, &format!("{UNTIL} {{later}}\n")).unwrap_or(by_hand));

@@ -119,7 +119,7 @@ fn add_bucket_steps(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
         ));
         builder.add_step(
             step.note(format!(
-                "End the replication from {}: see runbooks/bucket-{name}.md of the previous tree.",
+                "Stop the replication from {}: see runbooks/bucket-{name}.md in the previous rendered output.",
                 lost.region
             ))
             .non_blocking(),
@@ -152,9 +152,9 @@ fn add_witness_step(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> 
     }
     let witness_count = witnesses.len();
 
-    let mut step = RecoveryStep::new(StepKind::SeeLost, format!("Confirm that {} is silent", lost.region))
+    let mut step = RecoveryStep::new(StepKind::SeeLost, format!("Confirm that {} is unreachable", lost.region))
         .note(
-            "Silence does not prove that the region is down. Its own clients may still reach it. Look at the \
+            "An unreachable region is not necessarily down: its own clients may still reach it. Check the \
              provider's status page.",
         )
         // A region can answer although its database is beyond repair, so an approval can overrule each witness.
@@ -171,8 +171,7 @@ fn add_witness_step(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> 
         );
     if has_standby_witness {
         step = step.note(
-            "While you wait, the value of committed must not advance on any standby: a primary that is only cut \
-             off still sends its writes through the archive. After any sign of life, make sure that the old \
+            "While you wait, the field \"committed\" must not advance on any standby: in a network partition, the primary still sends its writes through the WAL archive. After any sign of life, make sure that the old \
              primary is stopped before you promote.",
         );
     }
@@ -303,10 +302,9 @@ fn add_decision(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite, witness
     }
 
     let cost = if lost.region == builder.blueprint.primary().name {
-        "Writes that have not left the region are lost. If the region will be back before this recovery ends, \
-         waiting loses nothing."
+        "Writes that have not reached another region will be lost. If the region will be back before this recovery ends, you can wait for it instead and lose no data."
     } else {
-        "The primary stops keeping WAL for that region, so the region will need a new copy of the data."
+        "The primary stops keeping WAL for that region, so its standby will have to be rebuilt."
     };
     let step = builder.loss_decision(&lost.region).note(cost);
     let progress = standbys.iter().map(|here| here.last_commit()).collect();
@@ -360,10 +358,10 @@ fn add_standby_promotion(builder: &mut ProcedureBuilder<'_>, standby: SiteDataba
             other_standby.check_standby(1).overrulable(),
             standby.has_caught_up(other_standby).overrulable(),
         ]);
-        step = step.cause(format!("If {0} is ahead or promoted, plan with --to {0}.", site.region));
+        step = step.cause(format!("If the standby in {0} is further ahead or already promoted, plan with --to {0}.", site.region));
     }
 
-    builder.add_step(step.cause("If WAL still arrives, the old primary is still running. Stop it, or cut it off."));
+    builder.add_step(step.cause("If WAL still arrives, the old primary is still running. Stop it, or isolate it from the network."));
 }
 
 /// The slot of a lost secondary would fill the primary's disk.
@@ -387,10 +385,10 @@ fn drop_slot(builder: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, lost: &
     }
     let step = builder.manual_step(
         here.step_id(StepKind::PgRelease),
-        format!("Drop the slot of {} in {}", lost.region, here.title()),
+        format!("Drop the replication slot of {} in {}", lost.region, here.title()),
     );
     builder.add_step(step.note(format!(
-        "On a member, run: patronictl edit-config --force --set slots.{slot}=null"
+        "On a Patroni member, run: patronictl edit-config --force --set slots.{slot}=null"
     )));
 }
 

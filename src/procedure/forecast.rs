@@ -53,12 +53,12 @@ impl ForecastFigure {
             .target
             .map_or_else(|| "none".to_owned(), |seconds| Duration::from_secs(seconds).human());
         match (&self.reason, self.misses_target) {
-            (Some(reason), true) => format!("{value}, because {reason}; it MISSES the target of {target}"),
+            (Some(reason), true) => format!("{value}, because {reason}; it MISSES the objective of {target}"),
             (Some(reason), false) if self.target.is_none() => format!("{value}, because {reason}"),
-            (Some(reason), false) => format!("{value}, because {reason} (target: {target})"),
-            (None, true) => format!("{value}, which MISSES the target of {target}"),
-            (None, false) if self.target.is_none() => format!("{value} (no target)"),
-            (None, false) => format!("{value} (target: {target})"),
+            (Some(reason), false) => format!("{value}, because {reason} (objective: {target})"),
+            (None, true) => format!("{value}, which MISSES the objective of {target}"),
+            (None, false) if self.target.is_none() => format!("{value} (no objective)"),
+            (None, false) => format!("{value} (objective: {target})"),
         }
     }
 

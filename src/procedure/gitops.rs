@@ -29,7 +29,7 @@ pub(super) fn add_suspend_steps(builder: &mut ProcedureBuilder<'_>) {
             format!("Pause automatic deployments to {}", site.region),
         )
         .at_site(&site)
-        .note("A GitOps tool would apply the previous tree again and undo the next steps.");
+        .note("A GitOps tool would apply the previous rendered output again and undo the next steps.");
         let step = match builder.gitops_hold(&site) {
             Some(hold) => with_suspension(builder, step, &hold),
             None => with_untracked_check(step, &site),
@@ -46,7 +46,7 @@ pub(super) fn add_suspend_steps(builder: &mut ProcedureBuilder<'_>) {
 /// Makes the step suspend the tool, and lists the reasons why that may fail.
 fn with_suspension(builder: &ProcedureBuilder<'_>, step: RecoveryStep, hold: &GitOpsHold) -> RecoveryStep {
     let advice = match builder.intent.restore {
-        Some(_) => "If the tool's object is gone, create it suspended.",
+        Some(_) => "If the GitOps tool's object was deleted, recreate it in the suspended state.",
         None => "If the tool ran in the lost region, make sure that it stays off, and approve.",
     };
     let mut step = step
@@ -132,7 +132,7 @@ pub(super) fn add_resume_steps(builder: &mut ProcedureBuilder<'_>, stage: Recove
         )
         .note(format!(
             "The plan's overlays/{name}.yaml describes the system as it is after this recovery. Copy it to your \
-             blueprint's overlays, render and commit, because the clusters now refuse the previous tree. Then plan \
+             blueprint's overlays, render and commit, because the clusters now reject the previous rendered output. Then plan \
              again for the loss of each region."
         ));
     let Some(gitops) = &builder.blueprint.spec.operations.gitops else {
@@ -156,7 +156,7 @@ pub(super) fn add_resume_steps(builder: &mut ProcedureBuilder<'_>, stage: Recove
             site.step_id(StepKind::GitopsRelease),
             format!("Resume automatic deployments to {}", site.region),
         );
-        let step = step.note("The tool will undo what people have changed in the cluster and not in git.");
+        let step = step.note("The GitOps tool will revert manual changes to the cluster that are not in git.");
         builder.add_step(
             step.at_site(&site)
                 .before([applied])

@@ -99,7 +99,7 @@ fn switch_buckets(builder: &mut ProcedureBuilder<'_>) {
         let step = builder
             .manual_step(
                 StepKind::Bucket.qualified(name),
-                format!("Give the services the bucket {replica}"),
+                format!("Switch the services to the bucket {replica}"),
             )
             .note(format!(
                 "Change their variables before you deploy. See runbooks/bucket-{name}.md."
@@ -173,7 +173,7 @@ pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
 /// Adds the manual step that gives the new project backups and monitoring.
 fn add_project_protection(builder: &mut ProcedureBuilder<'_>) {
     let protect = builder
-        .manual_step(StepKind::ProjectProtect, "Back up and watch the new project")
+        .manual_step(StepKind::ProjectProtect, "Set up backups and monitoring for the new project")
         .note(
             "Give the new project's secrets to your backup jobs and your monitoring. If the old project returns, keep \
              clients away.",
@@ -195,7 +195,7 @@ fn limit_drill_to(steps: &mut [RecoveryStep], copy_steps: Range<usize>) {
 fn add_drill_cleanup(builder: &mut ProcedureBuilder<'_>) {
     let delete = builder
         .manual_step(StepKind::ProjectDelete, "Delete the project that this drill created")
-        .note("Until you delete it, only read from it, because its webhooks call the real receivers.");
+        .note("Do not write to the project in the meantime, because its webhooks call the real receivers.");
     builder.add_step(RecoveryStep {
         mode: Mode::Drill,
         ..delete
@@ -206,7 +206,7 @@ fn turn_switches_on(builder: &mut ProcedureBuilder<'_>) {
     let bash = |line: &str| CommandCall::of_user(&["bash", "-c", line]).with_timeout(60);
     for (name, switch) in maintenance_switches(builder.blueprint) {
         let is_on = bash(&switch.check).into_check(Expect::Passes, "the check of the switch ends with status 0");
-        let mut step = RecoveryStep::new(StepKind::SwitchOn.qualified(name), format!("Turn on the switch {name}"))
+        let mut step = RecoveryStep::new(StepKind::SwitchOn.qualified(name), format!("Turn on the maintenance switch {name}"))
             .with_command(bash(&switch.on))
             .after([is_on.check_once().overrulable()])
             .superseded_by([StepKind::ProjectRepoint])
@@ -231,7 +231,7 @@ fn copy_project(builder: &mut ProcedureBuilder<'_>, region: &str) {
     });
     let create = builder
         .manual_step(StepKind::ProjectCreate, "Create an empty Supabase project")
-        .note("Choose the compute, the disk and the extensions of the old one. Its reference is NEW in later steps.")
+        .note("Choose the same compute, disk and extensions as in the old project. In later steps, replace NEW with the new project's reference.")
         .note(section_note(1))
         .by_hand(vec![creation_line(blueprint, region)]);
     builder.add_step(create.with_estimate(NEW_DATABASE.to_term(blueprint, &database_item(blueprint)).into()));
@@ -246,7 +246,7 @@ fn copy_project(builder: &mut ProcedureBuilder<'_>, region: &str) {
         {
             Some(export) => step
                 .note("Export the URL of the new project's session pooler as TARGET_URL.")
-                .note("Expect \"restored\". Give the time in that line as your reason: later writes are lost.")
+                .note("Expect \"restored\". Give the time in that line as the reason for your approval: later writes are lost.")
                 .note(section_note(2))
                 .by_hand(restore_lines(export, region))
                 .with_estimate(dump::load_time(blueprint, cluster).into()),
@@ -275,7 +275,7 @@ fn repoint_step(builder: &ProcedureBuilder<'_>) -> RecoveryStep {
         let step = builder
             .manual_step(
                 StepKind::ProjectRepoint,
-                "Redo the settings that no dump holds, and point everything at the new project",
+                "Recreate the settings that dumps do not include, and point everything at the new project",
             )
             .note("Follow sections 3 and 4 of runbooks/supabase-lost.md. Users must sign in again.")
             .note("That changes the blueprint, so from here on run this plan with --keep-plan.");
@@ -290,7 +290,7 @@ fn repoint_step(builder: &ProcedureBuilder<'_>) -> RecoveryStep {
         };
         let step = builder.manual_step(
             StepKind::FunctionsMove,
-            "Make the functions run outside the lost region",
+            "Move the functions out of the lost region",
         );
         step.note(how).with_mark(Mark::Serves)
     };
@@ -305,7 +305,7 @@ fn admit_clients(builder: &mut ProcedureBuilder<'_>) {
     if !lines.is_empty() {
         // The check of a switch also fails when it cannot ask, so it does not show that the switch is off.
         let step = builder
-            .manual_step(StepKind::SwitchOff, "Turn the switches off")
+            .manual_step(StepKind::SwitchOff, "Turn off the maintenance switches")
             .by_hand(lines);
         builder.add_step(
             step.with_estimate(builder.constant_time(INTERVENTION))

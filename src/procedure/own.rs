@@ -154,17 +154,16 @@ pub(super) fn add_promotions(builder: &mut ProcedureBuilder<'_>) {
     };
     if !has_steps(builder, stop) {
         let title = format!(
-            "Stop the writes to your own stores in {}",
+            "Stop the writes to your own datastores in {}",
             builder.blueprint.primary().name
         );
         let step = builder
             .manual_step(StepKind::StoresStop, title)
             .note(
-                "Your steps of the phase promote come next and promote the copies of these stores, and two stores \
-                 that both take writes cannot be merged.",
+                "Your custom steps of the phase promote run next, and promote the replicas of these datastores. Two primaries that have both accepted writes cannot be merged.",
             )
             .note(format!(
-                "A step of the phase {name} in operations.recovery.steps would replace this one."
+                "To replace this manual step, add a step with the phase {name} to operations.recovery.steps."
             ));
         builder.add_step(step.with_estimate(builder.constant_time(constants::INTERVENTION)));
     }
@@ -176,24 +175,24 @@ fn own_step(builder: &ProcedureBuilder<'_>, own: &OwnStep, name: &str, regions: 
     let to = &regions.to.region;
     let seconds = own.timeout.secs();
     let (kind, mark, effect) = match own.phase {
-        OwnPhase::Fence => (StepKind::FenceOwn, Some(Mark::Stops), format!("fences {from}")),
-        OwnPhase::Demote => (StepKind::Own, Some(Mark::Stops), format!("stops the writes in {from}")),
-        OwnPhase::Promote => (StepKind::Own, Some(Mark::Writes), format!("promotes {to}")),
-        OwnPhase::Dns => (StepKind::Own, Some(Mark::Serves), format!("sends the clients to {to}")),
+        OwnPhase::Fence => (StepKind::FenceOwn, Some(Mark::Stops), format!("fence {from}")),
+        OwnPhase::Demote => (StepKind::Own, Some(Mark::Stops), format!("stop the writes in {from}")),
+        OwnPhase::Promote => (StepKind::Own, Some(Mark::Writes), format!("promote {to}")),
+        OwnPhase::Dns => (StepKind::Own, Some(Mark::Serves), format!("route traffic to {to}")),
         OwnPhase::Rebuild => (
             StepKind::Own,
             Some(Mark::Redundant),
-            format!("prepares {}", regions.new.region),
+            format!("prepare {}", regions.new.region),
         ),
-        OwnPhase::Finish => (StepKind::Own, None, "is done".to_owned()),
+        OwnPhase::Finish => (StepKind::Own, None, "finish the recovery".to_owned()),
     };
     let id = kind.qualified(name);
-    let title = format!("Your step {} {effect}", own.name);
+    let title = format!("Run your step {} to {effect}", own.name);
     let mut step = match regions.command(&own.run, seconds) {
         Some(call) => RecoveryStep::new(id, title)
             .with_action(StepAction::Run(call.clone()))
             .cause_with_command(
-                "The journal keeps none of its output. To see all of it, run the command.",
+                "The journal does not record the command's output. To see the full output, run the command yourself.",
                 call,
             )
             .cause("If you do this step in another way, use hagen recover skip. You may then overrule the check."),

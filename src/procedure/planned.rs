@@ -94,8 +94,8 @@ fn replication_check_step(old: SiteDatabase<'_>, new: SiteDatabase<'_>) -> Recov
 fn decision_step(builder: &ProcedureBuilder<'_>, target: &RecoverySite) -> RecoveryStep {
     let step = builder
         .manual_step(StepKind::DecideMove, format!("Move the primary to {}?", target.region))
-        .note("Writes fail from the step pg.demote until the pools connect to the new primary. Clients must retry.")
-        .note("Tell people about that pause before you approve.");
+        .note("Writes fail from the step pg.demote until the connection poolers connect to the new primary. Clients must retry.")
+        .note("Announce this write outage before you approve.");
     RecoveryStep {
         confirm: Some(target.region.clone()),
         ..step
@@ -105,7 +105,7 @@ fn decision_step(builder: &ProcedureBuilder<'_>, target: &RecoverySite) -> Recov
 /// The step that makes `old` a standby of `new`, which stops the writes. Its rollback promotes `old` again.
 fn demotion_step(old: SiteDatabase<'_>, new: SiteDatabase<'_>) -> RecoveryStep {
     let failure_cause = match old.cluster.runtime() {
-        PostgresRuntime::Cnpg => "The operator archives the last WAL before the members start again.",
+        PostgresRuntime::Cnpg => "The operator archives the last WAL before the instances start again.",
         PostgresRuntime::Patroni | PostgresRuntime::External => {
             "Patroni may be paused, or the shutdown waits for the archive."
         }
@@ -140,7 +140,7 @@ fn catch_up_step(old: SiteDatabase<'_>, new: SiteDatabase<'_>) -> RecoveryStep {
         PostgresRuntime::Patroni | PostgresRuntime::External => times::restart_time(old.cluster),
     };
 
-    let title = format!("Wait until {} has every write", new.title());
+    let title = format!("Wait until {} has fully caught up", new.title());
     RecoveryStep::new(new.step_id(StepKind::PgFar), title)
         .at_site(new.site)
         .after([new.has_caught_up(old)])
@@ -226,7 +226,7 @@ fn router_step(builder: &ProcedureBuilder<'_>, old: SiteDatabase<'_>, new: SiteD
         .check_once();
     let step = RecoveryStep::new(
         old.step_id(StepKind::PgRoute),
-        format!("Let the router of {} also route to a standby", old.title()),
+        format!("Configure the router of {} to also route to a standby", old.title()),
     )
     .at_site(old.site)
     .note(

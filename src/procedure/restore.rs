@@ -92,7 +92,7 @@ fn readiness_step(
         .map(|cluster| waves::has_no_volumes(site, &builder.database(cluster, site).volume_selector()));
     let secrets_exist = waves::check_secrets(site, model, Maker::People);
 
-    let title = format!("Check that {} can take the restored data", site.region);
+    let title = format!("Check that {} is ready for the restore", site.region);
     let step = RecoveryStep::new(StepKind::RestoreReady, title)
         .at_site(site)
         // The region exists before the incident, so a dry run can find these faults in advance.
@@ -102,8 +102,7 @@ fn readiness_step(
         .superseded_by([StepKind::RestoreBase])
         .cause("Create the Secrets that alone/README.md lists, with the passwords of the lost region.")
         .cause(
-            "Old volumes would start with old data. Follow \"Start over, with the old volumes kept\" on the cluster's \
-             page in alone/.",
+            "On existing volumes, the database would start with stale data. Follow \"Start over, with the old volumes kept\" in the database's README in alone/.",
         );
     RecoveryStep { strict: true, ..step }
 }
@@ -183,7 +182,7 @@ pub(super) fn restore_step(builder: &ProcedureBuilder<'_>, here: SiteDatabase<'_
         format!("Restore {} from its backups", here.title()),
     )
     .note(
-        "Writes that the archive lacks are lost. Without a readable backup the cluster does not start; it \
+        "Writes that were not archived are lost. Without a readable backup the cluster does not start; it \
          never starts empty.",
     )
     .before(lost.iter().map(|lost| builder.database(here.cluster, lost).is_fenced()))
@@ -196,7 +195,7 @@ pub(super) fn restore_step(builder: &ProcedureBuilder<'_>, here: SiteDatabase<'_
             }),
     )
     .cause_with_command(
-        "The members must reach the backups, with their keys and passphrase.",
+        "The instances need access to the backups, including the keys and the passphrase.",
         here.logs_command(),
     );
     let step = builder
@@ -247,7 +246,7 @@ pub(super) fn forget_archives(builder: &mut ProcedureBuilder<'_>, site: &Recover
         let title = format!("Remove the former archive from the settings of {}", here.title());
         let mut step = RecoveryStep::new(here.step_id(StepKind::PgForget), title)
             .at_site(site)
-            .note("With restoreGeneration, a cluster that loses its volumes would go back to that archive.")
+            .note("With restoreGeneration, a cluster that loses its volumes would be restored from the former archive.")
             .with_command(change)
             .after([applied.check_once().overrulable()]);
         let saved = here.step_id(StepKind::PgSaved);

@@ -48,7 +48,7 @@ pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
         Some(lost) => format!("region-{lost}"),
     };
     let back = builder
-        .manual_step(StepKind::RunReturn, "Move the clients back")
+        .manual_step(StepKind::RunReturn, "Move the traffic back")
         .note(format!("Follow \"The way back\" in runbooks/{page}.md."));
     if let Some(new) = intent.new.as_ref().filter(|_| intent.to.is_some()) {
         builder.phase = Phase::Rebuild;
@@ -67,8 +67,8 @@ pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
 fn decision_step(builder: &ProcedureBuilder<'_>, to: &str) -> RecoveryStep {
     let Some(lost) = &builder.intent.lost else {
         let step = builder
-            .manual_step(StepKind::DecideMove, format!("Move the clients to {to}?"))
-            .note("Tell people first. The keys and messages in Memorystore do not move with the clients.");
+            .manual_step(StepKind::DecideMove, format!("Move the traffic to {to}?"))
+            .note("Announce the move first. The keys and messages in Memorystore do not move with the traffic.");
         return RecoveryStep {
             confirm: Some(to.to_owned()),
             ..step
@@ -80,7 +80,7 @@ fn decision_step(builder: &ProcedureBuilder<'_>, to: &str) -> RecoveryStep {
     );
     if builder.intent.to.is_none() && builder.blueprint.regions.len() > 1 {
         return RecoveryStep {
-            title: format!("Give up EVERY running region for {to}?"),
+            title: format!("Fail over from EVERY running region to {to}?"),
             ..step
         };
     }
@@ -98,11 +98,11 @@ fn prepare_region(builder: &mut ProcedureBuilder<'_>, name: &str) {
             builder
                 .manual_step(
                     StepKind::NewName,
-                    format!("Add {name} as a reserve, or wait for Google"),
+                    format!("Add {name} as a reserve region, or wait until Google has repaired the outage"),
                 )
-                .note("Write it into the blueprint with the role reserve, render, and plan again.")
+                .note("Add the region to the blueprint with the role reserve, render, and plan again.")
         };
-        let source = "no reserve is used, and Google's repair has no time limit".to_owned();
+        let source = "no reserve region is used, and Google's repair has no time limit".to_owned();
         let time = builder.constant_time(PROVIDER_REPAIR);
         builder.add_step(step.with_estimate(if time.seconds.is_some() {
             time

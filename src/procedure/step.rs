@@ -12,13 +12,13 @@ use crate::assess::derivation::Term;
 use crate::blueprint::raw::Basis;
 
 /// Introduces [`RecoveryStep::by_hand`].
-pub(crate) const BY_HAND: &str = "Run this in the root of the deployed tree, with any words in CAPITALS replaced:";
+pub(crate) const BY_HAND: &str = "Run this in the root of the deployed output directory, with any words in CAPITALS replaced:";
 
 /// A part of a recovery. Once a phase that sorts after `Failover` has begun, the attempt cannot be aborted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Phase {
-    /// In a restore: a copy proves the target.
+    /// In a restore: a restored copy verifies the recovery target.
     Copy,
     /// In a restore: the writes stop. The database is still there.
     Stop,
@@ -213,7 +213,7 @@ impl RecoveryStep {
     /// Converts the step for the assessment. Command times are a guess until the step has been measured.
     pub(super) fn to_term(&self) -> Term {
         let what = if self.id.kind().is_some_and(StepKind::is_question) {
-            format!("people decide ({})", self.title)
+            format!("the on-call engineer decides ({})", self.title)
         } else {
             self.title.clone()
         };

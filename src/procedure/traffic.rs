@@ -165,7 +165,7 @@ fn balancer_name_query(builder: &ProcedureBuilder<'_>, site: &RecoverySite) -> O
 
 /// Requests the health path of each public name directly from `balancer`, because DNS does not lead there yet.
 fn add_balancer_health_step(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite, balancer: &str) {
-    let title = format!("Check that the load balancer of {} serves", site.region);
+    let title = format!("Check that the load balancer of {} serves requests", site.region);
     let mut step = RecoveryStep::new(StepKind::EdgeReady, title);
     if site.on_kubernetes {
         // The stage is applied again, because it includes the region's probe only once the load balancer has a name.
@@ -217,10 +217,10 @@ fn shift_traffic(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     }
     builder.add_step(builder.manual_step(
         StepKind::DecideTraffic,
-        format!("Let DNS send clients to {}?", site.region),
+        format!("Route traffic to {} through DNS?", site.region),
     ));
 
-    let title = format!("Give {} its full share in DNS", site.region);
+    let title = format!("Raise the traffic to {} to its full share", site.region);
     let full_share = builder
         .dns_step(StepKind::DnsApply, title, RecoveryStage::Serving)
         .with_mark(if has_survivor { Mark::Redundant } else { Mark::Serves });
@@ -255,7 +255,7 @@ fn add_partial_share_steps(builder: &mut ProcedureBuilder<'_>, site: &RecoverySi
         // A resumed run must not go back to this share once a larger share has been applied.
         let later_changes = later_dns_changes(&SHARES[index + 1..]);
 
-        let title = format!("Give {} {percent}% of its clients", site.region);
+        let title = format!("Raise the traffic to {} to {percent}% of its share", site.region);
         let change = builder
             .dns_step(
                 StepKind::DnsShare.qualified(percent),
@@ -323,7 +323,7 @@ fn budget_watch_step(builder: &ProcedureBuilder<'_>, id: StepId, site: &Recovery
         return builder
             .manual_step(id, title)
             .note(format!(
-                "Watch the error rate. Go back if the budget burns {BURN} times too fast."
+                "Watch the error rate. Roll back if the burn rate of the error budget reaches {BURN}."
             ))
             .with_estimate(time);
     };
@@ -375,7 +375,7 @@ fn retire_lost_region(builder: &mut ProcedureBuilder<'_>, stage: RecoveryStage) 
     }
     let step = builder.manual_step(StepKind::FenceEnd, format!("Make sure that {lost} cannot start again"));
     let step = step.note(
-        "Delete its cluster or cut it off. Keep any database volumes there: they hold the writes that never left it.",
+        "Delete its cluster or isolate it. Keep any database volumes there: they contain the writes that were never replicated.",
     );
     builder.add_step(
         step.note(
@@ -390,7 +390,7 @@ fn retire_lost_region(builder: &mut ProcedureBuilder<'_>, stage: RecoveryStage) 
         let gone = prune
             .clone()
             .with_args(&["--check"])
-            .into_check(Expect::Succeeds, "none of them is left")
+            .into_check(Expect::Succeeds, "none of these records and health checks is left")
             .check_once();
         let step = RecoveryStep::new(
             StepKind::Clean,

@@ -115,7 +115,7 @@ fn check_redis_formed(site: &RecoverySite, labels: &str) -> StepCheck {
     site.kubectl(&["get", "jobs", &site.selector(labels), &output])
         .into_check(
             Expect::Lists(vec!["succeeded=1".to_owned()]),
-            "the job that forms the store has succeeded",
+            "the Job that initializes Redis has succeeded",
         )
         .check_once()
 }
@@ -143,7 +143,7 @@ fn redis_restore_decision(
         if let Some(backup_store) = blueprint.spec.backup.get(name) {
             let path = store.snapshots(&site.system, lost, backup_store);
             step = step.note(format!(
-                "The snapshots are in the store {name} or its replica, under {path}."
+                "The snapshots are in the backup location {name} or its replica, under {path}."
             ));
         }
     }

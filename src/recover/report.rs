@@ -423,7 +423,7 @@ impl RecoveryReport {
             self.from.unwrap_or("no outage has begun")
         );
         text.push_str(
-            "| | target | expected | achieved | spent on people and alerting | spent confirming the loss \
+            "| | objective | expected | achieved | spent on manual steps and alerting | spent confirming the loss \
              |\n|---|---|---|---|---|---|\n",
         );
         let dash = |millis: Option<u64>| millis.map_or_else(|| "-".to_owned(), format_millis);
@@ -472,7 +472,7 @@ impl RecoveryReport {
                 (None, None) => "unknown".to_owned(),
             };
             let misses = self.rpo_target.is_some() && loss.at_most.or(loss.at_most_if_down) > self.rpo_target;
-            let warning = if misses { ", which **may miss** the target" } else { "" };
+            let warning = if misses { ", which **may miss** the RPO" } else { "" };
             let bytes = match (loss.bytes_at_least, self.kind) {
                 (Some(bytes), _) => format!("{bytes} bytes of WAL are known to be lost"),
                 (None, RunKind::PlannedMove) => "hagen did not compare the positions".to_owned(),
@@ -495,7 +495,7 @@ impl RecoveryReport {
         if self.kind != RunKind::PlannedMove && self.losses.iter().any(|loss| loss.at_most.is_none()) {
             text.push_str(
                 "\nhagen cannot give an upper limit for the loss, because it does not know when the old primary \
-                 stopped. A region that is only cut off keeps writing. Check its volumes to find out.\n",
+                 stopped. In a network partition, the old primary keeps accepting writes. Check its volumes to find out.\n",
             );
         }
         if self.kind == RunKind::Incident && !self.signs_of_life.is_empty() {

@@ -116,7 +116,7 @@ impl RestoreFacts {
         }
     }
 
-    /// The statements that an approval of the replacement is bound to.
+    /// The statements that an approval of the replacement is bound to. Journals store them.
     #[cfg(feature = "live")]
     pub(crate) fn evidence(&self) -> Vec<String> {
         let mut lines = self.describe_source();
@@ -141,7 +141,7 @@ impl RestoreFacts {
                      --restore {} --at {time}.",
                     self.store
                 ),
-                None => "The archive may lack the last writes of what was replaced. Only kept volumes can have them."
+                None => "The archive may lack the last writes of the replaced database. Only the retained volumes can still have them."
                     .to_owned(),
             });
         }

@@ -177,7 +177,7 @@ fn describe_progress(procedure: &Procedure, journal: &RecoveryJournal, current: 
     let elapsed = format_millis(now.saturating_sub(began));
     let mut headline = format!("phase {phase}, {elapsed} since {}", start.description());
     if let Some(rto) = procedure.rto {
-        let _ = write!(headline, " (target {})", format_millis(rto * 1000));
+        let _ = write!(headline, " (RTO {})", format_millis(rto * 1000));
     }
     headline
 }

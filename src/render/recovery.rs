@@ -1,14 +1,16 @@
 //! The page of a recovery: the steps that `hagen recover` runs, for people who read along or do them by hand.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
+use regex_lite::Regex;
 use serde::Serialize;
 
 use super::{ArtifactKind, Engine, File, Jobs, TemplateError};
 use crate::blueprint::units::Duration;
 use crate::path;
 use crate::plan::Plan;
-use crate::procedure::call::{CommandCall, StepCheck};
+use crate::procedure::call::{CommandCall, StepCheck, display_check};
 use crate::procedure::forecast::{ForecastFigure, StoreForecast};
 use crate::procedure::intent::{Intent, NewRegion, RecoveryStage, RestoreTarget};
 use crate::procedure::restore::restores_itself;
@@ -315,7 +317,7 @@ fn build_page(procedure: &Procedure) -> RecoveryPage {
             Some(reason) => format!("{} ({})", outage.value(), reason.replace('`', "")),
             None => outage.value(),
         }),
-        notice: format!("{} ({})", procedure.notice, procedure.notice.source),
+        notice: format!("{} ({})", procedure.notice, without_fact_ids(&procedure.notice.source)),
         functions: named
             .iter()
             .map(|(name, call)| format!("{name}() {{ {}; }}", call.shell_line()))
@@ -336,6 +338,13 @@ fn describe_store(store: &StoreForecast) -> String {
     )
 }
 
+/// Removes citations such as ` (X-RC-1)` from the source of an estimate. `--explain` shows them, but runbooks do not.
+fn without_fact_ids(source: &str) -> String {
+    static CITATION: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r" \(([A-Z]-[A-Z0-9]+-[0-9]+(, )?)+\)").expect("the pattern is valid"));
+    CITATION.replace_all(source, "").into_owned()
+}
+
 fn step_view(step: &RecoveryStep) -> RecoveryStepView {
     let line = |call: &CommandCall| call.name.clone().unwrap_or_else(|| call.shell_line());
     // A run reads JSON where people read a table.
@@ -345,7 +354,7 @@ fn step_view(step: &RecoveryStep) -> RecoveryStepView {
             .to_owned()
     };
     let check = |when: &str, check: &StepCheck| CommandBlock {
-        description: format!("{when} {}:", check.description),
+        description: format!("{when} {}:", display_check(&check.description)),
         commands: check
             .other
             .iter()
@@ -380,33 +389,34 @@ fn step_view(step: &RecoveryStep) -> RecoveryStepView {
     };
     blocks.extend(step.after.iter().map(|after| check(&wait, after)));
     blocks.push(CommandBlock {
-        description: "Only to go back:".to_owned(),
+        description: "Only if you need to roll back:".to_owned(),
         commands: step.undo_commands().map(line).collect(),
     });
     blocks.retain(|block| !block.commands.is_empty());
-    let mut facts = vec![format!("Expected time: {} ({}).", step.expected, step.expected.source)];
+    let source = without_fact_ids(&step.expected.source);
+    let mut facts = vec![format!("Expected time: {} ({source}).", step.expected)];
     let mut fact = |applies: bool, text: &str| facts.extend(applies.then(|| text.to_owned()));
     fact(
         !step.credentials.is_empty(),
         &format!("Credentials: {}.", step.credentials.join(", ")),
     );
-    fact(step.irreversible, "You cannot undo it.");
+    fact(step.irreversible, "You cannot undo this step.");
     fact(
         !step.actions.is_empty(),
         if step.repeat_policy == RepeatPolicy::Once {
-            "Do it once."
+            "Run this step only once."
         } else {
-            "You can repeat it."
+            "You can repeat this step."
         },
     );
     fact(
         !step.needs.is_empty(),
         &format!(
-            "It waits for {}.",
+            "This step waits for {}.",
             Vec::from_iter(step.needs.iter().map(StepId::as_str)).join(", ")
         ),
     );
-    fact(!step.blocks, "The next step need not wait for it.");
+    fact(!step.blocks, "The next step can start before this step is done.");
     let cause = |cause: &FailureCause| CommandBlock {
         description: cause.description.clone(),
         commands: cause.look.iter().map(line).collect(),

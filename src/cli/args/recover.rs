@@ -15,7 +15,7 @@ pub enum Recover {
     /// Write the steps of a recovery and the files that they apply into a directory. This needs no network and no
     /// credentials.
     ///
-    /// The plan has one rendered tree for each stage. A stage is the state of the system at one point of the recovery:
+    /// The plan has one output directory for each stage. A stage is the state of the system at one point of the recovery:
     /// `alone` (without the lost region), `joining` (the new region runs but gets no clients), `serving` (it has
     /// replaced the lost one), `moved` (after a planned move) or `settled` (after a restore).
     Plan(Plan),
@@ -27,13 +27,14 @@ pub enum Recover {
     Approve(Decide),
     /// Skip the commands of a step, because you did it another way. The checks of its result must still pass.
     Skip(Decide),
-    /// End an attempt that has promoted and replaced nothing, discard its approvals, and print the commands that undo it.
+    /// End a recovery attempt, discard its approvals, and print the rollback commands. This is possible only before a
+    /// database is promoted or replaced.
     Abort(Abort),
-    /// Apply only the differences between two rendered trees to one cluster. The steps of a plan run this.
+    /// Apply only the differences between two rendered outputs to one cluster. The steps of a plan run this command.
     Apply(ApplyStage),
     /// Show the progress of the recovery.
     Status(Status),
-    /// Show the measured times beside the targets. Several directories give a table of drills and incidents.
+    /// Show the measured times beside the RTO and RPO. Several directories give a table of drills and incidents.
     Report(Report),
 }
 
@@ -48,10 +49,11 @@ pub struct Plan {
     /// Move a healthy primary to the region of `--to`, without losing a write.
     #[arg(long, requires = "to")]
     pub planned: bool,
-    /// Restore a database from its backups, such as 'postgres.main'. A copy proves the target before you decide.
+    /// Restore a database from its backups, such as 'postgres.main'. hagen first restores a copy, so that you can
+    /// check the recovery target before you decide.
     #[arg(long, value_name = "STORE", requires = "at", conflicts_with_all = ["to", "new", "balancer", "with"])]
     pub restore: Option<String>,
-    /// The last moment that the restore keeps, with its zone: '2026-03-02T14:05:00Z'. Or 'latest', for all that is archived.
+    /// The point in time to restore to, with its time zone: '2026-03-02T14:05:00Z'. Or 'latest', for all archived WAL.
     #[arg(long, value_name = "TIME", conflicts_with_all = ["lost", "planned", "again"])]
     pub at: Option<String>,
     /// Make the plan in the output directory again, from its own copy of the blueprint.
@@ -103,7 +105,8 @@ pub struct ApplyStage {
     /// Only create the objects that the cluster lacks, and give the Namespace its labels.
     #[arg(long, conflicts_with = "from")]
     pub missing: bool,
-    /// The field manager that applies your tree, for objects that name several or none. It gets the changed fields.
+    /// The field manager that applies your rendered output, for objects that have several field managers or none. It
+    /// becomes the owner of the changed fields.
     #[arg(long, value_name = "NAME", default_value = "hagen")]
     pub field_manager: String,
     /// Do not raise the epoch of the objects, so that the change can be undone. A cluster refuses a lower epoch.
@@ -138,7 +141,7 @@ pub struct Ready {
     /// always those of the plan.
     #[arg(long = "endpoint", value_name = "KIND[/NAME]=ADDRESS", value_parser = parse_endpoint)]
     pub endpoints: Vec<Endpoint>,
-    /// Accept differences between a surviving region and its tree up to this risk.
+    /// Accept differences between a surviving region and its rendered output up to this risk.
     #[arg(long, value_enum, value_name = "RISK", default_value = "rolling-restart")]
     pub max_risk: Risk,
     /// Accept the differences that hagen cannot rate in this object or field, as for `diff`.
@@ -152,7 +155,7 @@ pub struct Ready {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum ReadyFormat {
-    /// For people.
+    /// Human-readable text.
     #[value(alias = "text")]
     Human,
     /// For programs: one JSON document.
@@ -176,13 +179,13 @@ pub struct Run {
     #[arg(long, conflicts_with_all = ["take_over", "wait", "until", "phase"])]
     pub dry_run: bool,
     /// Run the plan as an exercise. This really stops the region, so the blueprint must set `operations.recovery.allowDrills`.
-    /// A restore ends after its copy instead, and needs no permission.
+    /// A restore drill only restores a copy, and does not need that setting.
     #[arg(long)]
     pub drill: bool,
-    /// Take the recovery over from somebody who is running it now.
+    /// Take the recovery over from another engineer who is running it now.
     #[arg(long)]
     pub take_over: bool,
-    /// Keep running while people decide, and keep watching the lost region. Approve from another terminal.
+    /// Keep running while a step waits for approval, and keep watching the lost region. Approve from another terminal.
     #[arg(long)]
     pub wait: bool,
     /// How the rendered files reach the clusters.
@@ -212,7 +215,7 @@ pub struct Decide {
     /// The reason, for the journal and the report.
     #[arg(long, value_name = "TEXT")]
     pub because: String,
-    /// The name of the region that you give up, or of the database that you replace. Default: hagen asks for it.
+    /// The name of the region that you fail over from, or of the database that you replace. Default: hagen asks for it.
     #[arg(long, value_name = "NAME")]
     pub confirm: Option<String>,
     /// The id in the command that the run printed. hagen refuses an approval if the evidence has changed since.

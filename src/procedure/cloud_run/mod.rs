@@ -94,7 +94,7 @@ fn new_root_module_step(builder: &ProcedureBuilder<'_>, to: &str) -> RecoverySte
     builder
         .manual_step(StepKind::RunCreate, format!("Create the services on Cloud Run in {to}"))
         .note(
-            "Copy the Terraform files from the plan's serving/ into your tree. Apply the region's root module, \
+            "Copy the Terraform files from the plan's serving/ into your output directory. Apply the region's root module, \
              then the global one.",
         )
         .with_estimate(apply_time.then(builder.constant_time(BALANCER_CHANGE)))
@@ -109,7 +109,7 @@ fn public_names_step(builder: &ProcedureBuilder<'_>, change: &ClientMove<'_>) ->
     }
 
     let step = RecoveryStep::new(StepKind::RunAnswers, "Check that the public names of Cloud Run answer")
-        .note("A request reaches only the region nearest to you, so ask somebody elsewhere to try too.")
+        .note("A request reaches only the region nearest to you, so ask a colleague in another location to try too.")
         .after(answers.into_iter().map(|check| check.check_once().overrulable()))
         .with_estimate(builder.constant_time(BALANCER_CHANGE))
         .cause("The change takes minutes to reach all of Google's proxies. See runbooks/google-balancer.md.");
@@ -119,12 +119,12 @@ fn public_names_step(builder: &ProcedureBuilder<'_>, change: &ClientMove<'_>) ->
 /// The manual step that keeps the next `terraform apply` from reverting the backends that gcloud has changed.
 fn record_in_terraform_step(builder: &ProcedureBuilder<'_>, change: &ClientMove<'_>) -> RecoveryStep {
     builder
-        .manual_step(StepKind::BalancerKeep, "Write the move into Terraform")
+        .manual_step(StepKind::BalancerKeep, "Record the load balancer change in Terraform")
         .note(
-            "Until you do, an apply of the global root module undoes the move. If incident.auto.tfvars exists, \
+            "Until you do, an apply of the global root module reverts the change. If incident.auto.tfvars exists, \
              edit it instead.",
         )
-        .note("Expect a plan that changes only backend services. Commit the file.")
+        .note("Expect a Terraform plan that changes only backend services. Commit the file.")
         .by_hand(change.drain_lines())
         .non_blocking()
 }
@@ -174,7 +174,7 @@ fn creation_steps(
             format!("Create the services on Cloud Run in {to}"),
         )
         .note(
-            "Expect a plan that only adds. If a new service account is denied access to a secret, apply again. Commit \
+            "Expect a Terraform plan that only adds resources. If a new service account is denied access to a secret, apply again. Commit \
              the file.",
         )
         .by_hand(change.creation_lines())
@@ -274,7 +274,7 @@ fn draining_steps(change: &ClientMove<'_>) -> Vec<RecoveryStep> {
                 .with_command(change.remove_backend(service, region))
                 .after([stays, gone.check_once()])
                 .cause_with_command(
-                    format!("If an earlier incident took {} out, put it back first.", change.to),
+                    format!("If an earlier incident removed {} from the backends, add it again first.", change.to),
                     change.add_backend(service, change.to),
                 );
             steps.push(RecoveryStep {

@@ -143,7 +143,7 @@ impl<'a> SiteDatabase<'a> {
     }
 
     pub(crate) fn check_writer(self) -> StepCheck {
-        self.check_members(Members::OneWrites, "has exactly one writable member")
+        self.check_members(Members::OneWrites, "has exactly one writable instance")
     }
 
     pub(crate) fn check_standby(self, answers: usize) -> StepCheck {
@@ -175,7 +175,7 @@ impl<'a> SiteDatabase<'a> {
 
     pub(crate) fn check_no_divergence(self, to: Self) -> StepCheck {
         let statement = format!(
-            "has no member that is writable or whose system identifier differs from that in {}",
+            "has no instance that is writable or whose system identifier differs from that in {}",
             to.site.region
         );
         self.check_members(Members::NoSecondDatabase, &statement)

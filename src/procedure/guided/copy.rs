@@ -23,16 +23,16 @@ pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
         .scripted(
             StepKind::RestoreLook,
             "look",
-            "Read the archive, and suspend the scheduled backups",
+            "Inspect the backup archive, and suspend the scheduled backups",
         )
         .with_undo(script_command(&["end"]));
     steps.add_timed(RestoreWork::Look, look);
     let flush = steps
-        .scripted(StepKind::RestoreFlush, "flush", "Archive the newest writes")
+        .scripted(StepKind::RestoreFlush, "flush", "Archive the latest WAL")
         .unless(is_database_gone())
         .after([has_fact("flushed", "the archive reaches the present").overrulable()])
         .with_undo(script_command(&["end"]))
-        .cause("Repair the archiving. Without it, you can only restore what the archive has already.");
+        .cause("Repair WAL archiving. Until then, you can restore only the writes that are already archived.");
     steps.add_timed(RestoreWork::Flush, flush);
     add_copy(steps);
     add_decision(steps);
@@ -40,7 +40,7 @@ pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
     let end = steps.scripted(
         StepKind::RestoreEnd,
         "end",
-        "Remove the copy, and resume the scheduled backups",
+        "Delete the restored copy, and resume the scheduled backups",
     );
     let mode = if steps.replaces { Mode::Drill } else { Mode::Always };
     steps.builder.add_step(RecoveryStep {
@@ -76,13 +76,13 @@ fn hold_empty_cluster(steps: &mut RestoreSteps<'_, '_>) {
     ]);
     let step = RecoveryStep::new(
         StepKind::GitopsHold.qualified("first"),
-        "Keep GitOps from creating an empty database",
+        "Suspend GitOps so that it does not create an empty database",
     )
     .at_site(site)
     .unless(claims.into_check(Expect::PrintsSomething, "the command lists a volume of the database"))
     .with_command(hold.command(true))
     .after([hold.check_held()])
-    .cause("If the tool's object is gone too, create it suspended.");
+    .cause("If the GitOps tool's object was deleted too, recreate it in the suspended state.");
     steps.builder.add_step(RecoveryStep {
         mode: Mode::Incident,
         ..step
@@ -98,7 +98,7 @@ fn prepare_namespace(steps: &mut RestoreSteps<'_, '_>) {
     let usual = Estimate::up_to(0, "nothing to do, unless they were deleted");
     let operators = steps
         .builder
-        .manual_step(StepKind::NewOperators, "Have the operators installed")
+        .manual_step(StepKind::NewOperators, "Check that the operators are installed")
         .note("See \"Prerequisites\" in settled/README.md.")
         .after([waves::check_apis(site, RecoveryStage::Settled).overrulable()]);
     steps
@@ -107,8 +107,8 @@ fn prepare_namespace(steps: &mut RestoreSteps<'_, '_>) {
     if let Some(check) = waves::check_secrets(site, model, Maker::People) {
         let secrets = steps
             .builder
-            .manual_step(StepKind::NewSecrets, "Have the Secrets in place")
-            .note("Create the namespace first. The archive's keys and passphrase must open the existing backups.")
+            .manual_step(StepKind::NewSecrets, "Check that the Secrets exist")
+            .note("Create the namespace first. The archive's keys and passphrase must be valid for the existing backups.")
             .after([check.overrulable()]);
         steps
             .builder
@@ -123,7 +123,7 @@ fn prepare_namespace(steps: &mut RestoreSteps<'_, '_>) {
     let exists = site.kubectl(&["get", &reader, "--ignore-not-found", "--output=name"]);
     let base = RecoveryStep::new(
         StepKind::NewBase,
-        "Create the namespace and the settings that are missing",
+        "Create the namespace and its configuration, if missing",
     )
     .at_site(site)
     .unless(exists.into_check(Expect::PrintsSomething, "the command prints a name"))
@@ -138,12 +138,12 @@ fn prepare_namespace(steps: &mut RestoreSteps<'_, '_>) {
 
 fn add_copy(steps: &mut RestoreSteps<'_, '_>) {
     let copy = steps
-        .scripted(StepKind::RestoreCopy, "copy", "Restore a copy beside production")
-        .after([has_fact("copied", "the copy has reached the target")])
+        .scripted(StepKind::RestoreCopy, "copy", "Restore a copy of the database alongside production")
+        .after([has_fact("copied", "the restored copy has reached the recovery target")])
         .with_undo(script_command(&["end"]));
     let is_needless = script_command(&["facts", "proved"]).into_check(
         Expect::Prints("needless".into()),
-        "no volume could be lost, and the command prints needless",
+        "no volume could be lost, and the command prints \"needless\"",
     );
     if steps.replaces {
         steps.add_timed(RestoreWork::Copy, copy.clone().unless(is_needless));
@@ -151,9 +151,9 @@ fn add_copy(steps: &mut RestoreSteps<'_, '_>) {
             .scripted(
                 StepKind::DrillCopy,
                 "copy",
-                "Restore the copy all the same, for the drill",
+                "Restore a copy of the database for the drill",
             )
-            .unless(has_fact("copied", "there is a copy"))
+            .unless(has_fact("copied", "a restored copy exists"))
             .after(copy.after);
         steps.add_timed(
             RestoreWork::Copy,
@@ -167,7 +167,7 @@ fn add_copy(steps: &mut RestoreSteps<'_, '_>) {
     }
     if let Some(step) = steps.data_checks(StepKind::RestoreCheck, "check-copy", "copyChecked") {
         steps.builder.add_step(
-            step.unless(lacks_fact("copied", "there is no copy"))
+            step.unless(lacks_fact("copied", "no restored copy exists"))
                 .with_undo(script_command(&["end"])),
         );
     }
@@ -188,11 +188,11 @@ fn add_decision(steps: &mut RestoreSteps<'_, '_>) {
     } else {
         steps
             .builder
-            .manual_step(StepKind::RestoreRead, "Take what you need from the copy")
-            .note("Approve to remove it.")
+            .manual_step(StepKind::RestoreRead, "Extract the data that you need from the restored copy")
+            .note("Approve to delete the restored copy.")
     };
-    step = step.note("For another time, plan and run again.").note(format!(
-        "In the plan's directory, \"bash {SCRIPT} psql\" reads the copy, and \"bash {SCRIPT} rows TABLE\" loads a \
+    step = step.note("To restore to a different point in time, plan and run again.").note(format!(
+        "In the plan's directory, \"bash {SCRIPT} psql\" connects to the restored copy, and \"bash {SCRIPT} rows TABLE\" loads a \
          table into a new schema in production."
     ));
     let others = DatabaseCallers::find(blueprint, steps.here.cluster).others;

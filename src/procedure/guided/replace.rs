@@ -38,7 +38,7 @@ pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
         admit_clients(steps);
         await_backup(steps);
     }
-    let title = "Make the cluster refuse the tree from before the restore";
+    let title = "Raise the epoch of the remaining objects to block manifests from before the restore";
     steps
         .builder
         .add_step(epoch_step(steps, StepKind::RestoreEpoch, title, None));
@@ -75,38 +75,38 @@ fn stop_writes(steps: &mut RestoreSteps<'_, '_>) {
         .scripted(
             StepKind::RestoreStop,
             "stop",
-            "Stop the services and the pool, and close the database to clients",
+            "Stop the services and the connection pooler, and close the database to clients",
         )
         .before([may_keep
             .into_check(Expect::Succeeds, "you may set volumes to Retain")
             .required_in_dry_run()
             .overrulable()])
         .after([
-            has_fact("stopped", "they are scaled to 0 and the database is closed"),
+            has_fact("stopped", "the services and the connection pooler are scaled to 0 and the database is closed"),
             check_no_clients(),
         ])
         .with_undo(script_command(&["cancel"]))
         .with_mark(Mark::Stops)
-        .cause("A client that can still log in would write rows that only the kept volumes have.");
+        .cause("A client that can still log in would write rows that end up only on the retained volumes.");
     steps.add_timed(RestoreWork::Stop, stop);
     let seal = steps
         .scripted(
             StepKind::RestoreSeal,
             "seal",
-            "Archive the last writes, so that the replacement can be undone",
+            "Archive the final WAL, so that the replacement can be rolled back",
         )
         .unless(is_database_gone())
         .after([has_fact("undo", "the archive can undo the replacement").overrulable()])
         .with_undo(script_command(&["cancel"]))
-        .cause("If you go on without that, only the kept volumes have the last writes.");
+        .cause("If you continue without archiving the final WAL, the last writes exist only on the retained volumes.");
     steps.add_timed(RestoreWork::Seal, seal);
     let keep = steps
         .scripted(
             StepKind::RestoreKeep,
             "keep",
-            "Set every volume of the database to Retain",
+            "Set the reclaim policy of every database volume to Retain",
         )
-        .after([has_fact("kept", "the volumes are kept")])
+        .after([has_fact("kept", "the volumes are retained")])
         .with_undo(script_command(&["cancel"]));
     steps.add_timed(RestoreWork::Keep, keep);
 }
@@ -115,18 +115,18 @@ fn stop_writes(steps: &mut RestoreSteps<'_, '_>) {
 fn creation_step(steps: &RestoreSteps<'_, '_>, kind: StepKind, title: &str, labels: Option<&str>) -> RecoveryStep {
     steps
         .step(kind, title)
-        .unless(has_fact("own", "the database of the archive still ran"))
+        .unless(has_fact("own", "the original database was still running"))
         .with_command(steps.create_missing(&RecoveryStage::Settled.name(), labels))
 }
 
 fn replace_database(steps: &mut RestoreSteps<'_, '_>) {
-    let title = "Create the objects of the database that are missing";
+    let title = "Create the database's missing Kubernetes objects";
     let objects = creation_step(steps, StepKind::RestoreObjects, title, Some(&steps.own_label()));
     let replace = steps
         .scripted(
             StepKind::RestoreReplace,
             "replace",
-            "Remove the database, and restore it under its name",
+            "Delete the database, and restore it under the same name",
         )
         .before(steps.builder.gitops_hold(steps.here.site).map(|hold| hold.check_held()))
         .after([has_fact(
@@ -163,18 +163,18 @@ fn admit_clients(steps: &mut RestoreSteps<'_, '_>) {
         .scripted(
             StepKind::RestorePool,
             "start-pool",
-            "Open the database, and log in as the services do",
+            "Open the database to clients, and test the services' login",
         )
         .after([
-            has_fact("pooled", "the database is open and the pool is started"),
+            has_fact("pooled", "the database is open and the connection pooler is started"),
             here.accepts_clients(&here.site.region).check_once(),
         ])
         .with_mark(Mark::Writes)
-        .cause("A restore brings back the passwords of its time. Give the role the one that its Secret has now.");
+        .cause("The restored database has the passwords from the restored point in time. Set the role's password to the current value in its Secret.");
     pool.actions.insert(0, StepAction::Run(policies));
     steps.add_timed(RestoreWork::Pool, pool);
 
-    let title = "Create the other objects that are missing";
+    let title = "Create the other missing Kubernetes objects";
     let others: Vec<String> = other_databases(steps).map(Postgres::object).collect();
     let labels = (!others.is_empty()).then(|| format!("{} notin ({})", names::INSTANCE, others.join(",")));
     steps
@@ -187,11 +187,11 @@ fn admit_clients(steps: &mut RestoreSteps<'_, '_>) {
             "start-callers",
             "Start the services and their jobs",
         )
-        .after([has_fact("opened", "they are scaled up")])
+        .after([has_fact("opened", "the services are scaled up")])
         .after(check_serving(steps))
         .with_mark(Mark::Serves)
         .cause("Start each service that you have stopped yourself, and remove any pause of its autoscaler.")
-        .cause("If a service needs another datastore that is not back yet, overrule the check, and restore that next.");
+        .cause("If a service needs another datastore that is not back yet, overrule the check, and restore that datastore next.");
     steps.add_timed(
         RestoreWork::Open,
         RecoveryStep {
@@ -234,22 +234,22 @@ fn opening_decision(steps: &RestoreSteps<'_, '_>) -> RecoveryStep {
     let blueprint = steps.here.blueprint;
     let mut step = steps
         .builder
-        .manual_step(StepKind::DecideOpen, "Is the cause of the damage gone?")
+        .manual_step(StepKind::DecideOpen, "Has the cause of the damage been fixed?")
         .note("The database is closed to all clients until you approve.")
-        .note("A bad release would repeat the damage. Undo it with kubectl rollout undo or set image; apply no tree.")
-        .note("Undo it in the blueprint too, and plan again into this directory. Finished steps stay finished.")
-        .note("The database has the schema of the restored time. You may approve while it is being replaced.")
-        .with_estimate(Estimate::up_to(0, "people work beside the replacement"));
+        .note("A bad release would repeat the damage. Roll it back with kubectl rollout undo or set image. Do not apply any rendered output.")
+        .note("Revert the release in the blueprint too, and plan again into this directory. Finished steps stay finished.")
+        .note("The database has the schema from the restored point in time. You may approve while the database is being replaced.")
+        .with_estimate(Estimate::up_to(0, "done while the database is being replaced"));
     let caches: Vec<&str> = blueprint.redis.iter().map(|store| store.name.as_str()).collect();
     if !caches.is_empty() {
         step = step.note(format!(
-            "Clear the cached rows in Redis, which may be discarded ones: {}.",
+            "Clear the cached rows in Redis, because they may include writes that the restore discards: {}.",
             caches.join(", ")
         ));
     }
     for other in other_databases(steps) {
         step = step.note(format!(
-            "If postgres.{} was deleted too, restore it after this run. Its callers cannot become ready before that.",
+            "If postgres.{} was deleted too, restore it after this run. Its clients cannot become ready before that.",
             other.name
         ));
     }
@@ -261,12 +261,12 @@ fn await_backup(steps: &mut RestoreSteps<'_, '_>) {
         .scripted(
             StepKind::RestoreSettle,
             "settle",
-            "Wait for a full backup and for all members",
+            "Wait until a full backup is complete and all instances are ready",
         )
-        .after([has_fact("settled", "the backup is complete and all members are ready")])
+        .after([has_fact("settled", "the backup is complete and all instances are ready")])
         .with_mark(Mark::Redundant);
     if !steps.here.cluster.uses_cnpg() {
-        step = step.note("The restored member is restarted at the end, so writes fail for one switchover.");
+        step = step.note("The restored member is restarted at the end, so writes fail for the length of one switchover.");
     }
     steps.add_timed(RestoreWork::Settle, step);
 }

@@ -32,7 +32,7 @@ pub(super) fn lacks_fact(name: &str, statement: &str) -> StepCheck {
 }
 
 pub(super) fn is_database_gone() -> StepCheck {
-    lacks_fact("own", "the database of the archive did not run")
+    lacks_fact("own", "the original database was not running")
 }
 
 pub(super) struct RestoreSteps<'s, 'a> {
@@ -72,7 +72,7 @@ impl RestoreSteps<'_, '_> {
         let step = self
             .scripted(kind, verb, "Run backup.checks on the restored data")
             .after([has_fact(fact, "every data check holds").overrulable()])
-            .cause("The target may include the damage. A check may also be newer than the schema of that time.");
+            .cause("The recovery target may be later than the damage. A check may also expect a newer schema than the restored data has.");
         Some(step)
     }
 

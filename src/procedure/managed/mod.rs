@@ -71,13 +71,13 @@ pub(super) fn restore_backup_replica(builder: &ProcedureBuilder<'_>, here: SiteD
         step = step.with_estimate(replica.restore_time(blueprint).into());
     } else {
         step = step.note(format!(
-            "That instance runs in {region}. Copy a snapshot of it here, and restore that."
+            "That instance runs in {region}. Copy a snapshot of it to this region, and restore the snapshot."
         ));
     }
     let step = step
         .note(match store.address_in(blueprint.primary()) {
             Some(_) => format!(
-                "Write the new address as {} into an overlay, and plan again with --with FILE before you go on.",
+                "Set {} to the new address in an overlay, and plan again with --with FILE before you go on.",
                 store.address_field(&replica.region)
             ),
             None => "Put the new address into the Secret from which the services read it.".to_owned(),
@@ -121,8 +121,8 @@ fn add_promotion(
     let blueprint = builder.blueprint;
     let is_planned = builder.intent.lost.is_none();
     let Some(region) = blueprint.region(&site.region).filter(|region| store.in_region(region)) else {
-        let instruction = "This region has no copy. Restore a backup that is stored outside the old primary region, \
-                           and write the new address into the blueprint.";
+        let instruction = "This region has no replica. Restore a backup that is stored outside the old primary region, \
+                           and set the new address in the blueprint.";
         add_manual_promotion(builder, store, site, promotion_id, instruction);
         return;
     };
@@ -148,9 +148,9 @@ fn add_promotion(
 
     let Some(mut promotion) = promotion else {
         let instruction = if is_planned {
-            "Stop the writes, wait until this copy has them all, and promote it."
+            "Stop the writes, wait until this replica has fully caught up, and promote it."
         } else {
-            "Promote this copy."
+            "Promote this replica."
         };
         add_manual_promotion(builder, store, site, promotion_id, instruction);
         return;
@@ -170,7 +170,7 @@ fn add_promotion(
 fn add_stop_writes_step(builder: &mut ProcedureBuilder<'_>, store: &ManagedStore<'_>, id: StepId) {
     let step = builder
         .manual_step(id, format!("Stop the writes to {}", store.item_ref()))
-        .note("Stop the services that write, in every region. Then wait until the copy has replayed everything.");
+        .note("Stop the services that write, in every region. Then wait until the replica has fully caught up.");
     builder.add_step(step.note(runbook_hint(store)).with_mark(Mark::Stops));
 }
 
@@ -221,7 +221,7 @@ fn add_automated_promotion(
         step = step.cause_with_command(advice, call);
     }
     let step = step.cause(format!(
-        "If the store is not found, correct {}.instance in the blueprint. {}",
+        "If the datastore is not found, correct {}.instance in the blueprint. {}",
         store.item_ref(),
         runbook_hint(store)
     ));
@@ -243,7 +243,7 @@ fn add_protection_step(
         StepKind::Complete.qualified(store.object_name()),
         format!("Turn on backups and a standby for {}", store_title(store, site)),
     );
-    let why = "A promoted replica has no backups and no standby. Turning them on restarts it, so choose the moment.";
+    let why = "A promoted replica has no backups and no standby. Turning them on restarts it, so choose a suitable time.";
     builder.add_step(
         step.note(why)
             .note(format!("Run: {}", commands::display_command(call)))
@@ -259,7 +259,7 @@ fn add_demotion_step(builder: &mut ProcedureBuilder<'_>, store: &ManagedStore<'_
         format!("Make {} in {old_region} a replica", store.item_ref()),
     );
     builder.add_step(
-        step.note("The old primary still takes writes, and does not replicate from the new one.")
+        step.note("The old primary still accepts writes, and does not replicate from the new primary.")
             .note(runbook_hint(store))
             .non_blocking(),
     );
@@ -292,12 +292,12 @@ pub(super) fn promote_other_stores(builder: &mut ProcedureBuilder<'_>, site: &Re
         let region = &site.region;
         let step = match (broker.endpoints.contains_key(region), &broker.mirror) {
             (false, _) if broker.endpoints.contains_key(home) => {
-                let step = builder.manual_step(id, format!("Provide the broker {name} in {region}"));
+                let step = builder.manual_step(id, format!("Provision the broker {name} in {region}"));
                 step.note("It starts without the queued messages. Check its address in the plan's overlays/.")
             }
             (true, Some(_)) => {
-                let step = builder.manual_step(id, format!("Make the broker {name} in {region} the active one"));
-                step.note("Stop the mirror, and set where the consumers continue.")
+                let step = builder.manual_step(id, format!("Switch to the broker {name} in {region}"));
+                step.note("Stop the mirror, and set the position from which the consumers resume.")
             }
             _ => continue,
         };
@@ -322,11 +322,11 @@ fn cloud_run_clients(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     let stage = builder.first_stage().name();
     let step = builder.manual_step(
         StepKind::RunClients,
-        format!("Point the services on Cloud Run to the stores of {}", site.region),
+        format!("Point the services on Cloud Run to the datastores of {}", site.region),
     );
     let step = step.note(format!(
         "Copy {stage}/{0}/terraform/*.tf over the root module of {0}, and run terraform apply there. Do the same in \
-         every other region that serves. Until then the services use the old addresses.",
+         every other region that serves traffic. Until then the services use the old addresses.",
         site.region
     ));
     builder.add_step(step.with_mark(Mark::Writes));
@@ -357,7 +357,7 @@ pub(super) fn in_new_region(builder: &mut ProcedureBuilder<'_>, site: &RecoveryS
     {
         let step = builder.manual_step(
             StepKind::Copy.qualified(format_args!("broker-{name}")),
-            format!("Provide the broker {name} in {}", site.region),
+            format!("Provision the broker {name} in {}", site.region),
         );
         builder.add_step(
             step.note(format!("Follow \"The way back\" in runbooks/broker-{name}.md."))

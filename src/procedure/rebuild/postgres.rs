@@ -132,7 +132,7 @@ impl<'a> NewDatabases<'a> {
         builder
             .with_restore_time(step, database.cluster)
             .note(instruction)
-            .note("Send no clients there before that, or they write into an empty database.")
+            .note("Do not route traffic to the region until the data is loaded, or clients will write into an empty database.")
     }
 
     /// The preconditions of the last wave: each standby streams, and each loaded cluster on Kubernetes has a primary.
@@ -198,13 +198,12 @@ fn seed_step(builder: &ProcedureBuilder<'_>, standby: SiteDatabase<'_>, source: 
     let labels = waves::database_selector(cluster);
     let step = RecoveryStep::new(
         standby.step_id(StepKind::PgSeed),
-        format!("Create {} as a copy of {}", standby.title(), source.site.region),
+        format!("Create {} as a standby cluster of {}", standby.title(), source.site.region),
     )
     .before([source.check_writer(), standby.check_no_divergence(source)])
     .with_estimate(times::copy_time(cluster).then(times::pod_start_time(2)))
     .cause(
-        "A member that is writable or has another system identifier is a second database. Send no clients there, and \
-         start it over.",
+        "An instance that is writable or has a different system identifier is a separate database, not a standby. Do not route traffic to it, and rebuild it.",
     )
     .cause_with_command(
         format!(
@@ -224,7 +223,7 @@ fn seed_step(builder: &ProcedureBuilder<'_>, standby: SiteDatabase<'_>, source: 
 /// Waits until all instances have caught up with `source` and are spread over the zones. Under CloudNativePG, a cluster
 /// with backups must also archive its WAL.
 fn catch_up_step(standby: SiteDatabase<'_>, source: SiteDatabase<'_>) -> RecoveryStep {
-    let title = format!("Wait until all members of {} are up to date", standby.title());
+    let title = format!("Wait until all instances of {} have caught up", standby.title());
     let mut step = RecoveryStep::new(standby.step_id(StepKind::PgMembers), title)
         .at_site(standby.site)
         .after([standby.has_caught_up(source).overrulable()])
@@ -234,7 +233,7 @@ fn catch_up_step(standby: SiteDatabase<'_>, source: SiteDatabase<'_>) -> Recover
 
     if let Some(cnpg) = standby.as_cnpg() {
         step = step.after(cnpg.check_archiving()).cause(
-            "The plugin refuses an archive that is not empty. If a region had this name before, raise \
+            "The Barman Cloud plugin refuses an archive that is not empty. If a region had this name before, raise \
              backup.generation with --with FILE.",
         );
     }

@@ -17,7 +17,7 @@ use crate::procedure::waves;
 pub(super) fn add_prerequisite_steps(builder: &mut ProcedureBuilder<'_>, site: &RecoverySite, model: &RegionPlan<'_>) {
     builder.add_step(review_step(builder, site));
 
-    let title = format!("Provide the machines and the network of {}", site.region);
+    let title = format!("Provision the machines and the network of {}", site.region);
     let infrastructure = builder.manual_step(StepKind::NewInfra, title).at_site(site);
     if !site.on_kubernetes {
         builder.add_step(infrastructure.note("joining/README.md lists the hosts and what they need."));
@@ -46,7 +46,7 @@ fn review_step(builder: &ProcedureBuilder<'_>, site: &RecoverySite) -> RecoveryS
     let mut step = builder
         .estimated_manual_step(StepKind::NewName, title, BLUEPRINT_REVIEW)
         .note(
-            "Read overlays/joining.yaml. To correct a value, write it into an overlay and plan again with --with FILE.",
+            "Read overlays/joining.yaml. To correct a value, set it in an overlay and plan again with --with FILE.",
         );
     for guess in builder.inputs.guessed {
         step = step.note(format!("Guessed: {guess}"));
@@ -57,7 +57,7 @@ fn review_step(builder: &ProcedureBuilder<'_>, site: &RecoverySite) -> RecoveryS
 /// Makes the infrastructure step ask for a Kubernetes cluster and wait for its nodes.
 fn with_kubernetes_cluster(builder: &ProcedureBuilder<'_>, step: RecoveryStep, site: &RecoverySite) -> RecoveryStep {
     let mut step = step.note(format!(
-        "Provide a Kubernetes cluster with the context {}.",
+        "Provision a Kubernetes cluster with the context {}.",
         site.context
     ));
 
@@ -141,14 +141,14 @@ fn no_old_data_step(builder: &ProcedureBuilder<'_>, site: &RecoverySite) -> Reco
     let has_patroni_pods = blueprint.postgres_in_pods().next().is_some();
     let has_cnpg = blueprint.cnpg_clusters().next().is_some();
     let cause = if has_cnpg && !has_patroni_pods {
-        "Old data, or a tree with a renamed region, starts a second primary. Send no clients there."
+        "Old data, or rendered output with a renamed region, would start a second primary. Do not route traffic to this region."
     } else {
-        "Old data, or a tree with a renamed region, starts a second primary. Send no clients there. Follow \
-         \"Start over, with the old volumes kept\" on the cluster's page in joining/."
+        "Old data, or rendered output with a renamed region, would start a second primary. Do not route traffic to this region. Follow \
+         \"Start over, with the old volumes kept\" in the database's README in joining/."
     };
 
     let pvc_selector = site.selector(&format!("{}=database", names::COMPONENT));
-    let title = format!("Check that {} holds no old data", site.region);
+    let title = format!("Check that {} has no old data", site.region);
     let mut step = RecoveryStep::new(StepKind::NewReady, title)
         .at_site(site)
         .after([waves::has_no_volumes(site, &pvc_selector)])

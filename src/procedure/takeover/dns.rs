@@ -45,7 +45,7 @@ pub(crate) fn public_names(builder: &mut ProcedureBuilder<'_>, site: &RecoverySi
             check
         });
     } else if clients_need_update(builder, &records) {
-        builder.add_step(update.note("A record without failover moves only by this change."));
+        builder.add_step(update.note("A record without DNS failover keeps its old destination until you make this change."));
         builder.add_step(check.with_mark(Mark::Serves));
     } else {
         builder.add_step(check.with_mark(Mark::Serves));
@@ -84,7 +84,7 @@ fn check_names_step(builder: &ProcedureBuilder<'_>, site: &RecoverySite, records
         .after(health_checks(builder, site, records))
         .with_estimate(remaining_dns_time(builder, records))
         .cause_with_command(
-            "If the load balancer answers and the public name does not, DNS has not moved. Move it.",
+            "If the load balancer answers and the public name does not, DNS has not failed over. Update the DNS records.",
             dns_command,
         );
     RecoveryStep {
@@ -126,7 +126,7 @@ fn remaining_dns_time(builder: &ProcedureBuilder<'_>, records: &[Record<'_>]) ->
     let starts_at_loss = is_automatic && !builder.has_cold_standby();
     let ends_during_witness_wait = failover_time.seconds <= Some(witness_seconds);
     if starts_at_loss && ends_during_witness_wait {
-        return Estimate::up_to(0, "DNS has moved while hagen confirmed the loss (X-DN-2)");
+        return Estimate::up_to(0, "DNS has failed over while hagen confirmed the loss (X-DN-2)");
     }
     failover_time
 }
@@ -173,10 +173,10 @@ fn gates_to_open(builder: &ProcedureBuilder<'_>, site: &RecoverySite, records: &
 fn open_gates_step(builder: &ProcedureBuilder<'_>, site: &RecoverySite, gates: &DnsGates) -> RecoveryStep {
     let old_primary = &builder.blueprint.primary().name;
     builder
-        .manual_step(StepKind::DecideGate, format!("Let DNS send clients to {}", site.region))
+        .manual_step(StepKind::DecideGate, format!("Open the DNS gate to route traffic to {}", site.region))
         .note(format!("Delete {}.", gates.hold_urls.join(" and ")))
         .note(format!(
-            "Create {}, readable by anybody. This keeps clients away from {old_primary} if it comes back.",
+            "Create {}, with public read access. This keeps clients away from {old_primary} if it comes back.",
             gates.shut_out_urls.join(" and ")
         ))
 }

@@ -25,7 +25,7 @@ pub(crate) fn promotion_step(
         .at_site(standby.site)
         .note(
             "Do this only after the decision. Two regions that both accept writes cannot be merged again. After this \
-             step, never start the old primary as it is.",
+             step, never start the old primary in its current state.",
         )
         .note(
             "If PostgresReplayPaused fires here, follow its runbook first. A standby with a lower limit than its \
@@ -38,7 +38,7 @@ pub(crate) fn promotion_step(
         .with_estimate(times::promotion_time(standby.cluster));
     if standby.blueprint.has_fence(standby.cluster) {
         step = step.note(
-            "Never promote a standby by hand as a test. The fence then closes production until you stop the promoted \
+            "Never promote a standby by hand as a test. The fence then blocks the production database until you stop the promoted \
              region and run fence.sh lift.",
         );
     }
@@ -59,7 +59,7 @@ fn with_failure_causes(step: RecoveryStep, standby: SiteDatabase<'_>) -> Recover
                 cnpg.phase_command(),
             )
             .cause_with_command(
-                "WAL may still be replayed, or the archive does not answer.",
+                "WAL replay may still be in progress, or the archive may be unreachable.",
                 standby.logs_command(),
             ),
         None => step
@@ -99,7 +99,7 @@ pub(crate) fn promote_by_hand(builder: &ProcedureBuilder<'_>, database: SiteData
     };
     let title = match role {
         Some(_) => format!("Make {} the primary", database.title()),
-        None => format!("Bring back {}, which has no copy there", database.title()),
+        None => format!("Recover {}, where it has no standby", database.title()),
     };
     let instructions = if database.cluster.is_self_hosted() {
         self_hosted_instructions(builder, database, role)
@@ -138,19 +138,17 @@ fn self_hosted_instructions(
 
     match role {
         Some(PostgresRole::Standby) => format!(
-            "Stop or cut off the hosts of the old primary. Then follow \"Take over this region\" in {readme} of the \
-             tree that is deployed: promote.sh --plan, then promote.sh --fenced."
+            "Stop or cut off the hosts of the old primary. Then follow \"Take over this region\" in {readme} of the deployed output directory: promote.sh --plan, then promote.sh --fenced."
         ),
         Some(_) => format!(
-            "This region is a logical subscriber, so its sequences are behind. Follow {readme} of the tree that is \
-             deployed."
+            "This region is a logical subscriber, so its sequences are behind. Follow {readme} of the deployed output directory."
         ),
         None if database.cluster.spec.backup.is_none() => format!(
-            "It has no copy here and no backup, so ALL ITS DATA IS LOST. Start it empty: {}/{readme}.",
+            "It has no standby in this region and no backup, so ALL ITS DATA IS LOST. Start it empty: {}/{readme}.",
             builder.first_stage().name()
         ),
         None => format!(
-            "This region has no copy. Restore the newest backup here before any service starts: {}/{readme}.",
+            "This region has no standby. Restore the newest backup here before any service starts: {}/{readme}.",
             builder.first_stage().name()
         ),
     }
@@ -159,16 +157,14 @@ fn self_hosted_instructions(
 /// How to promote or restore a cluster that hagen does not render. `role` is `None` if the region has no replica.
 fn external_instructions(database: SiteDatabase<'_>, role: Option<PostgresRole>) -> &'static str {
     if is_supabase_project(database) {
-        "If the Supabase project still answers, approve. If it is lost too, follow runbooks/supabase-lost.md of \
-         the tree that is deployed: sections 1 to 3, then steps 1, 2 and 4 of section 4. Step 2 deploys the edge \
+        "If the Supabase project still answers, approve. If it is lost too, follow runbooks/supabase-lost.md in the deployed output directory: sections 1 to 3, then steps 1, 2 and 4 of section 4. Step 2 deploys the edge \
          functions, if there are any. Then plan again into a new directory."
     } else if role.is_some() {
         "hagen does not run this database. Fail it over with the tools of its operator or provider."
     } else if database.cluster.spec.logical_dumps().is_some() {
-        "Restore it with the tools of its provider, or from your own dump: runbooks/own-backups.md of the tree \
-         that is deployed."
+        "Restore it with the tools of its provider, or from your own dump: runbooks/own-backups.md in the deployed output directory."
     } else {
-        "It has no copy here. Restore a backup that is stored outside the lost region, with the tools \
-         of its operator or provider. Without one, ALL ITS DATA IS LOST unless that region returns."
+        "It has no standby in this region. Restore a backup that is stored outside the lost region, with the tools \
+         of its operator or provider. Without such a backup, ALL ITS DATA IS LOST unless that region returns."
     }
 }

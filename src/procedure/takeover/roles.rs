@@ -56,7 +56,7 @@ fn host_files_step(builder: &ProcedureBuilder<'_>) -> RecoveryStep {
             format!("Install the files of {stage}/ on the hosts"),
         )
         .note(format!(
-            "{stage}/README.md lists the files. The pools then connect to the new primary."
+            "{stage}/README.md lists the files. The connection poolers then connect to the new primary."
         ))
         .with_mark(Mark::Writes)
 }
@@ -127,7 +127,7 @@ pub(crate) fn repoint_other_regions(builder: &mut ProcedureBuilder<'_>, primary:
         .iter()
         .filter(|site| site.on_kubernetes)
     {
-        let title = format!("Make {} follow {}", site.region, primary.region);
+        let title = format!("Point {} at the primary region {}", site.region, primary.region);
         let mut step = RecoveryStep::new(StepKind::PgFollow.qualified(&site.region), title);
         step.needs.push(site.step_id(StepKind::GitopsHold));
         let mut streams = Vec::new();
@@ -142,7 +142,7 @@ pub(crate) fn repoint_other_regions(builder: &mut ProcedureBuilder<'_>, primary:
             step.actions
                 .extend((!cluster.uses_cnpg()).then(|| StepAction::Run(here.demote_command(there))));
             step = step.cause_with_command(
-                "A standby that was ahead of the new primary must be copied again.",
+                "A standby that was ahead of the new primary must be rebuilt.",
                 here.logs_command(),
             );
             streams.extend(

@@ -24,10 +24,10 @@ pub(crate) fn create_slots(kind: StepKind, here: SiteDatabase<'_>, regions: &[&s
     );
     let step = RecoveryStep::new(
         here.step_id(kind),
-        format!("Make {} keep WAL for {}", here.title(), regions.join(", ")),
+        format!("Create replication slots in {} for {}", here.title(), regions.join(", ")),
     )
     .at_site(here.site)
-    .note("Without its slot, a standby becomes Ready and receives nothing.")
+    .note("Without its slot, a standby becomes Ready but receives no WAL.")
     .with_command(here.edit_config(&settings))
     .after([here.list_slots().into_check(Expect::Lists(slots), description)])
     .with_estimate(times::patroni_reload_time(here.cluster));

@@ -50,7 +50,7 @@ pub(crate) fn publish_stage(
     let branch = format!("hagen/recover-{name}-{}", &digest(&stage_lock)[..8]);
     let stage_overlay = overlay_destination(gitops, epoch, 0);
     let mut advice = format!(
-        "open a pull request from {branch} into {}, and merge it; the branch holds the tree that your blueprint \
+        "open a pull request from {branch} into {}, and merge it; the branch contains the output that your blueprint \
          renders with the overlay {stage_overlay}",
         gitops.branch
     );
@@ -61,7 +61,7 @@ pub(crate) fn publish_stage(
     let has_merged_stage = git(&["cat-file", "-e", &format!("{base}:{stage_overlay}")]).is_ok();
     if !has_merged_stage && let Some(file) = base_lock.files.iter().find(|file| differs_from_plan(directory, file)) {
         advice += &format!(
-            "\nWARNING: {path}/{} on {base} differs from the tree that this plan was made from, so the merge may undo \
+            "\nWARNING: {path}/{} on {base} differs from the rendered output that this plan was made from, so the merge may undo \
              a release. To keep that release, pull and plan again; finished steps stay finished.",
             file.path
         );

@@ -65,7 +65,7 @@ pub(crate) fn identify_cluster(store: &JournalStore<'_>, site: &RecoverySite) ->
     if site.zones.iter().any(|zone| zones.contains(zone.as_str())) {
         Ok(uid)
     } else if zones.is_empty() {
-        let fix = format!("if it is the right cluster, write `clusterId: {uid}` into the region");
+        let fix = format!("if it is the right cluster, add `clusterId: {uid}` to the region");
         Err(CheckResult::Unknown(format!(
             "context {}: no node has a zone; {fix}",
             site.context
@@ -110,7 +110,7 @@ pub(crate) fn check_epoch(store: &JournalStore<'_>) -> CheckResult {
         RecoveryStage::Alone
     };
     let stale_message = format!(
-        "the plan is stale: it starts from epoch {}, but in {} it is at epoch {epoch}; plan again from the blueprint \
+        "the plan is stale: it starts from epoch {}, but {} is at epoch {epoch}; plan again from the blueprint \
          that is deployed, with the overlay of the last restore or recovery",
         procedure.epoch, site.region
     );

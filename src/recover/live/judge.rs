@@ -456,7 +456,7 @@ fn scales_from_zero(autoscaler: &Value) -> bool {
 
 fn check_members(wanted: &Members, here: &[MemberStatus], there: &[MemberStatus]) -> CheckResult {
     let writers = here.iter().filter(|member| member.writes).count();
-    let counts = format!("members that answer: {}, of which writable: {writers}", here.len());
+    let counts = format!("instances that answer: {}, of which writable: {writers}", here.len());
     let streams = |host: &String| here.iter().any(|member| member.source.as_ref() == Some(host));
     match wanted {
         Members::OneWrites => return pass_if(writers == 1, counts),
@@ -468,19 +468,19 @@ fn check_members(wanted: &Members, here: &[MemberStatus], there: &[MemberStatus]
         Members::Follow(_) | Members::CaughtUp(_) | Members::NoSecondDatabase => {}
     }
     let Some(source) = there.iter().max_by_key(|member| member.position) else {
-        return CheckResult::Unknown("no member of the other region answers".to_owned());
+        return CheckResult::Unknown("no instance in the other region answers".to_owned());
     };
     if let Some(stranger) = here.iter().find(|member| member.system != source.system) {
         return CheckResult::No(format!(
-            "it holds ANOTHER DATABASE: its system identifier is {} instead of {}",
+            "it is ANOTHER DATABASE: its system identifier is {} instead of {}",
             stranger.system, source.system
         ));
     }
     match wanted {
-        _ if writers > 0 => CheckResult::No("a member TAKES WRITES".to_owned()),
+        _ if writers > 0 => CheckResult::No("an instance ACCEPTS WRITES".to_owned()),
         Members::Follow(host) => pass_if(
             streams(host),
-            format!("no member streams from that host (members that answer: {})", here.len()),
+            format!("no instance streams from that host (instances that answer: {})", here.len()),
         ),
         Members::CaughtUp(count) => {
             let behind = here
@@ -491,7 +491,7 @@ fn check_members(wanted: &Members, here: &[MemberStatus], there: &[MemberStatus]
             pass_if(
                 here.len() >= *count && behind == 0,
                 format!(
-                    "members that answer: {} (wanted: {count}); the slowest is {behind} bytes behind",
+                    "instances that answer: {} (wanted: {count}); the slowest is {behind} bytes behind",
                     here.len()
                 ),
             )

@@ -67,8 +67,8 @@ impl Claim {
             .map(|lost| format!("--lost {lost} "))
             .unwrap_or_default();
         Denied::Held(format!(
-            "another run has begun to promote {to}, which may take writes by now. Finish that recovery: plan with \
-             `{lost}--to {to}` into a new directory, and run it. Only if the databases of {to} are stopped for good, \
+            "another run has begun to promote {to}, which may already accept writes. Finish that recovery: plan with \
+             `{lost}--to {to}` into a new directory, and run it. Only if the databases of {to} are permanently stopped, \
              remove the record of that promotion: {}",
             site.kubectl(&["delete", "lease", OBJECT]).shell_line()
         ))
@@ -179,7 +179,7 @@ fn check_may_become_holder(site: &RecoverySite, change: Change<'_>, holder: Opti
         // This run has lost the Lease. Even if the Lease is free again, another run may have acted in the meantime.
         (Change::Renew(_) | Change::Claim, holder) => Err(Denied::Held(format!(
             "the recovery was taken over by {}; follow it with `status --watch`, or run again when that run has ended",
-            holder.as_deref().unwrap_or("somebody else")
+            holder.as_deref().unwrap_or("another engineer")
         ))),
     }
 }

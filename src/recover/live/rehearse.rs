@@ -128,7 +128,7 @@ impl Rehearsal<'_> {
         let executor = &self.store.executor;
         match (&copy.source, self.kind) {
             (LagSource::Members(probe), RehearsalKind::DryRun) if absent.contains(&probe.primary_region) => {
-                let subject = format!("{} agrees that {} is silent", copy.name, probe.primary_region);
+                let subject = format!("{} agrees that {} is unreachable", copy.name, probe.primary_region);
                 vec![ReadyTopic::Witness.judge(subject, judge_silence(executor, probe))]
             }
             (LagSource::Members(probe), kind) => {

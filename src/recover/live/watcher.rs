@@ -72,7 +72,7 @@ fn keep_fence(stepper: &Stepper<'_>, step: &RecoveryStep, poll: &WitnessPoll<'_>
         // The step shows the other objections. A growing lag among them would repeat this warning with every poll.
         objections.truncate(1);
         return Err(format!(
-            "the lost region is back, and hagen may not stop it\n{}",
+            "the lost region is back, but hagen is not allowed to fence it\n{}",
             describe_objections(&objections)
         ));
     }
@@ -84,7 +84,7 @@ fn keep_fence(stepper: &Stepper<'_>, step: &RecoveryStep, poll: &WitnessPoll<'_>
     // During a partition, another engineer may have failed over in the opposite direction. A lease that cannot be read
     // is no evidence of that, and does not delay the fence.
     if let Err(Denied::Held(why)) = lease::confirm_lease(store, step) {
-        return Err(format!("the lost region is back, and hagen may not stop it: {why}"));
+        return Err(format!("the lost region is back, but hagen is not allowed to fence it: {why}"));
     }
 
     let target = if database_index.is_some() {

@@ -44,7 +44,7 @@ pub(super) fn move_stores(edit: &mut StageEditor<'_>, intent: &Intent, stage: Re
             edit.set_guessed(&standby(&new.name), times, why);
         }
         for name in change.backups_in(lost) {
-            let why = format!("{lost} is lost; correct it if the step store.protect gives the backup another place");
+            let why = format!("{lost} is lost; correct it if the step store.protect moves the backup to another location");
             edit.set_derived(&at(&format!("backups.{name}.region")), change.to.as_str(), &why);
         }
     }
@@ -59,12 +59,11 @@ fn move_primary(edit: &mut StageEditor<'_>, change: &StoreMove<'_>) {
         edit.get(&format!("regions.{to}.role")).as_str(),
         Some("primary" | "secondary")
     ) {
-        edit.set_derived(&field, to, "the store's primary runs there after the recovery");
+        edit.set_derived(&field, to, "the datastore's primary runs there after the recovery");
     } else {
         edit.remove(&field);
         edit.notes.add_guessed(format!(
-            "`{item}` is promoted in {to}, where no service runs: add that region to `regions` and write it as \
-             `{field}`, or its loss is not assessed."
+            "`{item}` is promoted in {to}, where no service runs: add that region to `regions` and set `{field}` to it, or its loss is not assessed."
         ));
     }
     let count = change.store.places.len() / change.store.shard_count();

@@ -20,7 +20,7 @@ pub(crate) fn promote_stores(edit: &mut StageEditor<'_>, change: RegionMove<'_>)
         }
         if store.instance().is_some() && store.vendor.offer().longest_id > 0 {
             for region in [change.from, change.to] {
-                let why = "the store keeps its name when the roles change";
+                let why = "the datastore keeps its name when the roles change";
                 edit.set_derived(&format!("{at}.instance.ids.{}", region.name), store.id_in(region), why);
             }
         }
@@ -69,7 +69,7 @@ pub(crate) fn keep_reserve_instances(edit: &mut StageEditor<'_>, to: &Region) {
             .chain([to]);
         let regions: Vec<_> = regions.map(|region| region.name.as_str()).collect();
         let why = format!(
-            "the instance in {} keeps its data until you take it out",
+            "the instance in {} keeps its data until you remove that region from this list",
             blueprint.primary().name
         );
         edit.set_derived(&format!("redis.{}.regions", store.name), regions, &why);
@@ -112,12 +112,12 @@ fn move_backup_replica(edit: &mut StageEditor<'_>, store: &ManagedStore<'_>, cha
         edit.set_derived(
             &at,
             change.to.name.as_str(),
-            "the new region takes the backups of the lost one",
+            "the new region replaces the lost region as the backup destination",
         );
     } else if region == change.from.name || (becomes_primary && region == change.to.name) {
         edit.remove(&at);
         edit.notes.add_guessed(format!(
-            "`{at}` is left out, so no backup leaves the region: name another one."
+            "`{at}` is left out, so no backup leaves the region: set it to another region."
         ));
     }
 }
@@ -127,7 +127,7 @@ fn note_stale_address(edit: &mut StageEditor<'_>, store: &ManagedStore<'_>, chan
     // The address of a Supabase project follows `platform.supabase`.
     if store.endpoint().is_some() && store.vendor != Vendor::Supabase {
         edit.notes.add_guessed(format!(
-            "`{}.endpoint` is still the address in {}: set the new store's address with `--with`.",
+            "`{}.endpoint` is still the address in {}: set the new datastore's address with `--with`.",
             store.item_ref(),
             change.from.name
         ));

@@ -51,7 +51,7 @@ impl RegionMove<'_> {
                     address.to_string().replace(['.', ':'], "-").trim_matches('-'),
                     self.to.name
                 ),
-                format!("hagen cannot know the machine that replaces {address}; write its address"),
+                format!("hagen cannot know the machine that replaces {address}; set its address"),
             ),
             None => self.map_address(text),
         }

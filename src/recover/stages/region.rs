@@ -27,7 +27,7 @@ pub(crate) fn promote_region(edit: &mut StageEditor<'_>, to: &Region) {
     edit.set_derived(
         &format!("{at}.role"),
         "primary",
-        "this region takes the writes, and its services scale to the primary region's replica counts",
+        "this region becomes primary, and its services scale to the primary region's replica counts",
     );
     edit.remove(&format!("{at}.traffic"));
     super::buckets::pin_buckets(edit);

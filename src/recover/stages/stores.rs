@@ -25,7 +25,7 @@ pub(crate) fn promote_stores(edit: &mut StageEditor<'_>, change: RegionMove<'_>)
             relocate_store(edit, &at, change);
             if !start_from_backups(edit, cluster) {
                 edit.notes.add_guessed(format!(
-                    "`{at}` has no copy in {to}: restore it there before clients use it."
+                    "`{at}` has no standby in {to}: restore it there before clients use it."
                 ));
             }
             continue;
@@ -59,7 +59,7 @@ pub(crate) fn promote_stores(edit: &mut StageEditor<'_>, change: RegionMove<'_>)
         let at = ItemRef::Redis(&cluster.name).to_string();
         relocate_store(edit, &at, change);
         edit.notes.add_guessed(format!(
-            "`{at}` moves to {to} and starts empty: it ran only beside the primary."
+            "`{at}` moves to {to} and starts empty: it ran only in the primary region."
         ));
     }
 }
@@ -81,7 +81,7 @@ fn start_from_backups(edit: &mut StageEditor<'_>, cluster: &Postgres) -> bool {
     edit.set_derived(
         &format!("{at}.restoreGeneration"),
         backup.generation,
-        "no copy survives, so it starts from these backups",
+        "no standby survives, so the database is restored from these backups",
     );
     edit.set_derived(
         &format!("{at}.generation"),
@@ -293,7 +293,7 @@ fn replace_destination(
         } else {
             "container"
         };
-        edit.set_derived(&path(field), bucket, &format!("this copy in {region} survives"));
+        edit.set_derived(&path(field), bucket, &format!("this replica bucket in {region} survives"));
         edit.set(&path("region"), provider_region(blueprint, region));
     }
     edit.remove(&path("replicateTo"));
@@ -316,7 +316,7 @@ fn replace_destination(
     };
     if let Some(lost_bucket) = lost_bucket {
         let bucket = guess_backup_replica_name(destination, lost_bucket, RegionMove { from: lost, to });
-        let why = format!("{} needs a copy that outlives the other region", to.name);
+        let why = format!("{} needs a replica bucket that survives the loss of the other region", to.name);
         edit.set_guessed(&path("replicaBucket"), bucket, &why);
     }
 }

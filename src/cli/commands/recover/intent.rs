@@ -22,7 +22,7 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
     for region in args.lost.iter().chain(&args.to) {
         if blueprint.spec.reserve_regions.contains_key(region) {
             return refuse(
-                format!("{region} is a reserve, so nothing runs there yet"),
+                format!("{region} is a reserve region, so nothing runs there yet"),
                 &format!("build it with --lost REGION --as {region}"),
             );
         }
@@ -55,7 +55,7 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
                 rendered.find(|cluster| blueprint.region(to).and_then(|to| cluster.role(to)).is_none())
             {
                 return refuse(
-                    format!("PostgreSQL {} has no copy in {to}", cluster.name),
+                    format!("PostgreSQL {} has no standby cluster in {to}", cluster.name),
                     "add the region to its `crossRegion.to` first",
                 );
             }
@@ -164,8 +164,8 @@ pub(super) fn refuse_restore_time(stage: &Blueprint) -> Result<(), Failure> {
             .and_then(|backup| backup.restore_until.as_ref())
         {
             return Err(
-                Failure::new(format!("`restoreUntil` would discard every write after {time} unseen")).hint(format!(
-                    "remove it, and go back in time with `--restore postgres.{} --at {time}`; if the region is lost, \
+                Failure::new(format!("`restoreUntil` would discard every write after {time} without asking you")).hint(format!(
+                    "remove it, and do a point-in-time restore with `--restore postgres.{} --at {time}`; if the region is lost, \
                      recover it first",
                     cluster.name
                 )),

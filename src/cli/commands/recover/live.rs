@@ -14,7 +14,7 @@ use crate::cli::{ExitStatus, Failure, paths};
 use crate::diagnostics::nearest;
 use crate::env::{Env, Os, clock};
 use crate::plan::address::shell_word;
-use crate::procedure::call::CommandCall;
+use crate::procedure::call::{CommandCall, display_check};
 use crate::procedure::step::{Phase, RecoveryStep};
 use crate::procedure::step_id::StepKind;
 use crate::recover::journal::{JournalEntry, JournalEvent};
@@ -86,7 +86,7 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
             .filter(|phase| is_restore(*phase) != saved.procedure.intent.restore.is_some())
         {
             return Err(Failure::new(format!("this plan has no phase `{}`", phase.name()))
-                .hint("a restore has copy, stop and replace; other plans have failover, rebuild and traffic"));
+                .hint("a restore has the phases copy, stop and replace; other plans have failover, rebuild and traffic"));
         }
         if args.apply == Some(Apply::Git) && saved.procedure.gitops.is_none() {
             return Err(
@@ -160,11 +160,10 @@ fn identify_lease_cluster(store: &JournalStore<'_>) -> anyhow::Result<()> {
 
 fn describe_refusal(refusal: AnswerRefusal, id: &str) -> Failure {
     match refusal {
-        AnswerRefusal::NotSkippable => Failure::new(format!("{id} needs a person's approval, so it cannot be skipped"))
+        AnswerRefusal::NotSkippable => Failure::new(format!("{id} needs manual approval, so it cannot be skipped"))
             .hint("use `hagen recover approve`"),
         AnswerRefusal::NothingToApprove => Failure::new(format!("{id} has nothing to approve")).hint(
-            "the step is done when its checks pass; `hagen recover run` runs them, and shows whether you may overrule \
-             one",
+            "the step is done when its checks pass; `hagen recover run` runs them, and shows whether you may overrule a failed check",
         ),
         AnswerRefusal::NotReached => Failure::new(format!("the run has not reached {id}")).hint("run the plan first"),
         AnswerRefusal::EvidenceChanged => {
@@ -198,7 +197,7 @@ pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut C
     answer
         .checks
         .iter()
-        .for_each(|check| output.note(&format!("You {verb}: {check}")));
+        .for_each(|check| output.note(&format!("You {verb}: {}", display_check(check))));
     if let Some(region) = step.confirm.as_ref().filter(|_| event == JournalEvent::Approved) {
         let typed = args.confirm.clone().unwrap_or_else(|| {
             output.print_stderr(&format!(
@@ -254,7 +253,7 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
         return Ok(ExitStatus::Ok);
     }
 
-    output.note("The attempt has ended. Unless somebody promoted a database by hand, these commands undo what it did:");
+    output.note("The attempt has ended. Unless a database was promoted manually, these commands roll back the attempt's changes:");
     for line in changes.undo_lines() {
         output.print_result(&format!("{line}\n"));
     }

@@ -257,7 +257,7 @@ fn check_replaceable(root: &Path, saved: &SavedPlan) -> Result<(), Failure> {
         let mut entries = std::fs::read_dir(root).into_iter().flatten().flatten();
         let has_files = entries.any(|entry| !entry.file_name().as_encoded_bytes().starts_with(b"."));
         return if has_files {
-            taken("is not empty and holds no plan")
+            taken("is not empty and contains no plan")
         } else {
             Ok(())
         };
@@ -283,7 +283,7 @@ fn check_replaceable(root: &Path, saved: &SavedPlan) -> Result<(), Failure> {
         .iter()
         .any(|entry| entry.event == JournalEvent::Acts && !is_taken_over(&entry.step))
     {
-        return taken("holds the journal of another recovery");
+        return taken("contains the journal of another recovery");
     }
 
     // An idle attempt has ended, but only its own plan has the commands that undo its changes.
@@ -291,7 +291,7 @@ fn check_replaceable(root: &Path, saved: &SavedPlan) -> Result<(), Failure> {
     if !changes.was_aborted && changes.steps.iter().any(|step| !is_taken_over(&step.id)) {
         let named = root.display().to_string();
         return Err(Failure::new(format!(
-            "{named} holds another recovery, whose changes are still in place"
+            "{named} contains another recovery, whose changes are still in place"
         ))
         .hint(format!(
             "name another directory, or first run `hagen recover abort {}`",
@@ -465,7 +465,7 @@ fn print_summary(root: &Path, procedure: &Procedure, overlays: &Overlays, output
         output.note(&format!("  {}: {}", store.item, store.loss.describe()));
     }
     if procedure.intent.restore.is_some() {
-        output.note("the run restores a copy beside production, and then asks you");
+        output.note("the run restores a copy alongside production, and then waits for your approval");
         return output.note(&format!("next: hagen recover run {}", shell_word(&named)));
     }
     output.note(&format!("next: hagen recover run {} --dry-run", shell_word(&named)));

@@ -93,7 +93,7 @@ pub(super) fn dry_run(
         print(&format!("  {:8} {}", dry_run_word(&result), result.text()));
     });
     if store.saved.procedure.intent.restore.is_some() {
-        print("A dry run does not read the archive. To prove the target, use --drill.");
+        print("A dry run does not read the archive. To test that the recovery target can be reached, use --drill.");
     }
     print(&format!(
         "Nothing was changed. Problems that would stop a run: {problems}."

@@ -31,11 +31,11 @@ fn find_cluster<'a>(blueprint: &'a Blueprint, store: &str) -> Result<&'a Postgre
             format!("name {}; ", known.join(" or "))
         };
         return Err(Failure::new(format!(
-            "`{}` is no PostgreSQL cluster of this blueprint",
+            "`{}` is not a PostgreSQL cluster of this blueprint",
             store.escape_debug()
         ))
         .hint(format!(
-            "{choice}for other stores, follow runbooks/data-corruption.md in the rendered tree"
+            "{choice}for other datastores, follow runbooks/data-corruption.md in the rendered output"
         )));
     };
     if !cluster.is_self_hosted() || !cluster.on_kubernetes() {
@@ -44,7 +44,7 @@ fn find_cluster<'a>(blueprint: &'a Blueprint, store: &str) -> Result<&'a Postgre
         return Err(Failure::new(format!(
             "a guided restore needs a cluster that hagen renders for Kubernetes; postgres.{name} runs elsewhere"
         ))
-        .hint(format!("follow runbooks/{page}.md in the rendered tree")));
+        .hint(format!("follow runbooks/{page}.md in the rendered output")));
     }
     if cluster.spec.backup.is_none() {
         return Err(Failure::new(format!(
@@ -70,8 +70,8 @@ fn parse_zoned(text: &str) -> Option<DateTime<FixedOffset>> {
 fn parse_moment(text: &str) -> Result<RestoreMoment, Failure> {
     let shown = text.escape_debug();
     if parse_zoned(&format!("{text}Z")).is_some() {
-        return Err(Failure::new(format!("the time `{shown}` has no zone"))
-            .hint(format!("write `{shown}Z` for UTC, or add the offset, such as `+01:00`")));
+        return Err(Failure::new(format!("the time `{shown}` has no time zone"))
+            .hint(format!("use `{shown}Z` for UTC, or add the offset, such as `+01:00`")));
     }
     let Some(time) = parse_zoned(text).filter(|time| time.timestamp() > 0) else {
         return Err(Failure::new(format!("`{shown}` is not a time that hagen can read"))
@@ -84,8 +84,8 @@ fn parse_moment(text: &str) -> Result<RestoreMoment, Failure> {
     };
     if moment.seconds > clock::seconds() {
         return Err(
-            Failure::new(format!("{} lies in the future, so no archive reaches it", moment.text))
-                .hint("check the zone, or pass `--at latest`"),
+            Failure::new(format!("{} is in the future, so the database cannot be restored to that time", moment.text))
+                .hint("check the time zone, or pass `--at latest`"),
         );
     }
     Ok(moment)

@@ -166,12 +166,12 @@ impl Objection {
                 "WAL still arrives or is replayed; it may be from before the loss".to_owned(),
             ),
             Self::Early { held, wanted } => (
-                format!("a silence of {}", format_millis(*wanted)),
+                format!("no sign of life from the region for {}", format_millis(*wanted)),
                 format!("{} so far", format_millis(*held)),
             ),
-            Self::NoSuccessor { copy, why } => (format!("{copy} can take the writes"), why.clone()),
+            Self::NoSuccessor { copy, why } => (format!("{copy} is available to serve as the primary"), why.clone()),
             Self::UnexpectedPrimary { copy } => (
-                format!("{copy} takes no writes"),
+                format!("{copy} accepts no writes"),
                 "ANOTHER RECOVERY made it a primary".into(),
             ),
             Self::Behind { copy, millis, bytes } => {
@@ -184,7 +184,7 @@ impl Objection {
             ),
             Self::Unfenced { copy, state } => (format!("{copy} is stopped"), describe_unfenced(state).to_owned()),
             Self::Draining { copy } => (
-                format!("{copy} sends nothing after its fence"),
+                format!("{copy} sends no WAL after it is fenced"),
                 "WAL still arrives".into(),
             ),
         }
@@ -195,7 +195,7 @@ impl Objection {
         match self {
             Self::Alive(_) => {
                 "The region has shown signs of life. If only a link is down, do not fail over. If the region is \
-                 healthy, a planned move loses nothing. If you give it up anyway, its databases must be fenced first."
+                 healthy, a planned move loses nothing. If you fail over anyway, the region's databases must be fenced first."
             }
             Self::WitnessFailed { .. } => {
                 "hagen could not run this check, so it cannot tell whether the region is down. Fix your access \
@@ -206,11 +206,11 @@ impl Objection {
                  must be fenced."
             }
             Self::Early { .. } => {
-                "The region has not been silent for long enough without a break. Run again to wait longer."
+                "The region has not been continuously unreachable for long enough. Run again to wait longer."
             }
-            Self::NoSuccessor { .. } => "Repair that database, and run again. Until then hagen stops no primary.",
+            Self::NoSuccessor { .. } => "Repair that database, and run again. Until then, hagen does not stop any primary.",
             Self::UnexpectedPrimary { .. } => {
-                "Find out who promoted that database, and continue with their plan. Do not continue this one."
+                "Find out who promoted that database, and continue with their plan. Do not continue this plan."
             }
             Self::Behind { .. } => "A promotion loses those writes. Waiting for the region loses nothing.",
             Self::Paused { .. } => {
@@ -254,7 +254,7 @@ fn describe_unfenced(state: &LostRegionState) -> &str {
         LostRegionState::Unknown(why) => why,
         LostRegionState::Stopped => "it has no pods",
         LostRegionState::Runs => "it still has pods",
-        LostRegionState::Writes | LostRegionState::UnexpectedPrimary => "it TAKES WRITES",
+        LostRegionState::Writes | LostRegionState::UnexpectedPrimary => "it ACCEPTS WRITES",
     }
 }
 

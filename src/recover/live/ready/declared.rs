@@ -9,7 +9,7 @@ use crate::recover::live::executor::CheckResult;
 pub(crate) fn judge_stores(blueprint: &Blueprint, intent: &Intent) -> Vec<ReadyResult> {
     let unasked = || {
         CheckResult::Unknown(
-            "hagen cannot query a store that is declared under `stores`; check it with its own tools".to_owned(),
+            "hagen cannot query a datastore that is declared under `stores`; check it with its own tools".to_owned(),
         )
     };
     let judge = |change: &StoreMove<'_>| {

@@ -125,7 +125,7 @@ fn check_tag(program: OutsideProgram, region: &str, tag: &str) -> ReadyResult {
         ),
         None => ReadyTopic::Tools.warn(
             format!("the version of {name} in {region} was not checked"),
-            format!("no image that hagen can read has it in its tag; check it yourself ({requirement})"),
+            format!("hagen found no image tag that shows the version; check it yourself ({requirement})"),
         ),
     }
 }

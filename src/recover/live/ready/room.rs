@@ -86,7 +86,7 @@ pub(crate) fn judge_room(
             _ if left_over.is_empty() => CheckResult::Yes,
             Some(most) => CheckResult::Unknown(format!(
                 "no node has room for {left_over}; nodes.count allows {most} nodes, but only the provider knows \
-                 whether it would deliver them"
+                 whether it has the capacity"
             )),
             None => CheckResult::No(format!("no node has room for {left_over}; add nodes")),
         })

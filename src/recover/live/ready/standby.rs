@@ -14,7 +14,7 @@ use crate::recover::live::executor::{CheckResult, CommandExecutor};
 const CATCH_UP: u64 = 3;
 /// AWS publishes once a minute, and several minutes late.
 const METRIC_WINDOW_MILLIS: u64 = 600_000;
-const NO_RPO: &str = "set objectives.rpo, so that hagen can judge that lag";
+const NO_RPO: &str = "set objectives.rpo, so that hagen can evaluate that lag";
 
 pub(crate) fn copy_result(copy: &CopyProbe, seen: anyhow::Result<CheckResult>) -> ReadyResult {
     let within = copy
@@ -27,7 +27,7 @@ pub(crate) fn copy_result(copy: &CopyProbe, seen: anyhow::Result<CheckResult>) -
 
 fn ask_members(executor: &CommandExecutor, call: &CommandCall) -> anyhow::Result<Vec<MemberStatus>> {
     let members = parse_members(&executor.output(call)?);
-    ensure!(!members.is_empty(), "no member reported its status");
+    ensure!(!members.is_empty(), "no instance reported its status");
     Ok(members)
 }
 
@@ -42,7 +42,7 @@ pub(crate) fn judge_standby(
         .find(|member| member.writes)
     else {
         return Ok(CheckResult::Unknown(format!(
-            "no member that answers in {} takes writes",
+            "no reachable instance in {} accepts writes",
             probe.primary_region
         )));
     };
@@ -87,11 +87,11 @@ fn find_leader<'a>(
     probe: &StandbyProbe,
 ) -> Result<&'a MemberStatus, String> {
     if members.iter().any(|member| member.writes) {
-        return Err("a member TAKES WRITES, so there are two primaries".to_owned());
+        return Err("an instance ACCEPTS WRITES, so there are two primaries".to_owned());
     }
     if let Some(stranger) = members.iter().find(|member| member.system != primary.system) {
         return Err(format!(
-            "it holds ANOTHER DATABASE: its system identifier is {} instead of {}",
+            "it is ANOTHER DATABASE: its system identifier is {} instead of {}",
             stranger.system, primary.system
         ));
     }
@@ -139,17 +139,17 @@ pub(crate) fn judge_metric(
     let answer = executor.output(&metric.query.clone().with_args(&period))?;
     let Some(value) = answer.parse::<f64>().ok().filter(|value| value.is_finite()) else {
         return Ok(CheckResult::Unknown(
-            "CloudWatch has no lag data for the last 10 min; check the store's `instance` in the blueprint".to_owned(),
+            "CloudWatch has no lag data for the last 10 min; check the datastore's `instance` in the blueprint".to_owned(),
         ));
     };
     let lag = Duration::from_millis((value * 1000.0 / metric.units_per_second as f64) as u64);
     let seen = format!("CloudWatch reports a lag of {lag:#}");
     Ok(match rpo {
-        _ if value < 0.0 => CheckResult::No("AWS reports that this copy does not replicate".to_owned()),
+        _ if value < 0.0 => CheckResult::No("AWS reports that this replica is not replicating".to_owned()),
         None => CheckResult::Unknown(format!("{seen}; {NO_RPO}")),
         Some(rpo) if lag <= rpo => CheckResult::Yes,
         Some(_) if metric.idle.is_some_and(|idle| lag <= idle) => CheckResult::Unknown(format!(
-            "{seen}, which an idle primary can also cause; commit something every minute, so that hagen can tell"
+            "{seen}, which an idle primary can also cause; commit something every minute, so that hagen can tell the difference"
         )),
         Some(_) => CheckResult::No(seen),
     })

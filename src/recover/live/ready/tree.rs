@@ -22,7 +22,7 @@ pub(crate) fn judge_tree(region: &str, comparison: &Comparison, unread: &[String
     for difference in &comparison.differences {
         let name = difference.subject.as_str();
         match difference.what {
-            ChangeKind::Missing => faults.push(CheckResult::No(format!("{name} is missing; apply the tree"))),
+            ChangeKind::Missing => faults.push(CheckResult::No(format!("{name} is missing; apply the rendered output"))),
             ChangeKind::Changed | ChangeKind::Foreign(_) if difference.exceeds(max) => {
                 let how = format!("`hagen diff --live --region {region}` shows the difference");
                 faults.push(if difference.is_rated() {
@@ -67,7 +67,7 @@ pub(crate) fn judge_store(store: &StoreReadiness, copies: &[CopyProbe]) -> Optio
     {
         Some((copy, LagSource::Alerts)) => Some(match (health, store.is_copy_watched) {
             (CheckResult::Yes, true) => ReadyResult {
-                detail: Some("judged by its alerts, none of which is firing".to_owned()),
+                detail: Some("based on its alerts, none of which is firing".to_owned()),
                 ..copy_result(copy, Ok(CheckResult::Yes))
             },
             (CheckResult::Yes, false) => {

@@ -1,7 +1,7 @@
 //! Evaluates the preconditions and postconditions of a step, and waits until the postconditions pass.
 
 use super::{Halt, OBSERVED, PROGRESS_SECONDS, Stepper, poll_interval};
-use crate::procedure::call::{Expect, StepCheck};
+use crate::procedure::call::{Expect, StepCheck, display_check};
 use crate::procedure::step::RecoveryStep;
 use crate::procedure::step_id::StepKind;
 use crate::recover::journal::{JournalEvent, RecoveryJournal};
@@ -25,7 +25,7 @@ impl FailingChecks<'_> {
         let mut lines = Vec::new();
         for (check, result) in &self.0 {
             let seen = result.failure_message().unwrap_or_default();
-            lines.push(format!("wanted: {}{OBSERVED} {seen}", check.description));
+            lines.push(format!("wanted: {}{OBSERVED} {seen}", display_check(&check.description)));
         }
         lines.join("\n")
     }

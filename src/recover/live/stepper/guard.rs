@@ -381,7 +381,7 @@ impl<'a> Stepper<'a> {
             .as_ref()
             .is_some_and(|it| it.silent_since.is_none());
         let title = if is_overruled {
-            "The region is given up although it was not confirmed to be silent"
+            "The failover continues, although the region was not confirmed to be unreachable"
         } else {
             &step.title
         };

@@ -221,14 +221,14 @@ impl<'a> Stepper<'a> {
         if step.phase > Phase::Failover {
             lines.extend(
                 step.undo_commands()
-                    .map(|call| format!("To go back, run in {}: {}", self.display_path, call.shell_line())),
+                    .map(|call| format!("To roll back, run in {}: {}", self.display_path, call.shell_line())),
             );
         } else if (step.undo.is_some() || self.proposal(step).is_some())
             && !self.store.read_journal().is_final(self.store.saved)
         {
             let directory = shell_word(self.display_path);
             lines.push(format!(
-                "To go back, stop this run and end the attempt: hagen recover abort {directory}"
+                "To roll back, stop this run and end the attempt: hagen recover abort {directory}"
             ));
         }
         lines
