@@ -8,13 +8,13 @@ use super::raw::{LINE, prose};
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub(crate) struct PolicyExtensions {
-    /// The missed targets that do not fail `hagen assess`, each for one scenario and item.
-    /// The report shows them as accepted. `hagen check` goes by `waive` alone.
+    /// Missed objectives that do not fail `hagen assess`, each for one scenario and item.
+    /// The report shows them as ACCEPTED. They do not affect `hagen check`, which uses only `waive`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub accept: Vec<AcceptedRisk>,
 }
 
-/// A missed target that you accept for a limited time. All fields are required.
+/// A missed objective that you accept for a limited time. All fields are required.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(extend("examples" = [{
@@ -28,14 +28,14 @@ pub(crate) struct AcceptedRisk {
     /// The scenario, by its name in `hagen assess`.
     #[schemars(regex(pattern = LINE), extend("examples" = ["zone-loss"]))]
     pub scenario: String,
-    /// The service, store or dependency. The services that only wait for it are covered too.
+    /// The service, datastore or dependency. Services that are down only because they wait for it are covered too.
     #[schemars(regex(pattern = LINE), extend("examples" = ["postgres.main"]))]
     pub at: String,
     /// The reason why the risk is acceptable.
     #[schemars(regex(pattern = prose::PROSE), extend("examples" = ["a second zone costs more than the outage"]))]
     #[serde(deserialize_with = "prose::joined")]
     pub reason: String,
-    /// The person or team that answers for the risk.
+    /// The person or team responsible for the risk.
     #[schemars(regex(pattern = prose::PROSE), extend("examples" = ["shop-team"]))]
     #[serde(deserialize_with = "prose::joined")]
     pub owner: String,

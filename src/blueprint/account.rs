@@ -17,11 +17,11 @@ pub(crate) const ACCOUNT_LOSS: &str = "account-loss";
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct DestinationExtensions {
-    /// Whether it belongs to an account or project that the system's administrators do not control. Terraform does not
-    /// create such a bucket. Without this field, one provider counts as one account.
+    /// Whether the bucket belongs to an account or project that the system's administrators do not control. Terraform
+    /// does not create such a bucket. Without this field, hagen assumes one account per provider.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub other_account: Option<bool>,
-    /// Who can lift `immutable`. The assessment reads this; it changes no lock.
+    /// Who can remove the `immutable` lock. This field informs the assessment and does not configure the lock.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lock: Option<LockMode>,
 }

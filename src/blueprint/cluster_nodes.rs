@@ -14,10 +14,10 @@ use crate::kubernetes::tree::array_or_empty;
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"zonesAssumed": true}]))]
 pub(crate) struct ObservedCluster {
-    /// Whether no node confirms the region's `zones`. The assessment then prints them as an assumption.
+    /// Whether the region's `zones` are unconfirmed by any node. The assessment then lists them as an assumption.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub zones_assumed: bool,
-    /// Whether `free` leaves out the pods of other namespaces. The assessment then prints the room as an assumption.
+    /// Whether `free` ignores the pods of other namespaces. The assessment then lists spare capacity as an assumption.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub room_assumed: bool,
     /// The ready nodes. They decide whether the lost pods of a service with `adopted.places` are replaced.
@@ -50,7 +50,7 @@ pub(crate) struct ObservedNode {
     #[schemars(inner(regex(pattern = r"^[A-Za-z0-9][-A-Za-z0-9_./=:]*$")))]
     #[schemars(extend("examples" = [["pool=gpu:NoSchedule"]]))]
     pub taints: Vec<String>,
-    /// The allocatable resources that no pod requests. Without it, room is an assumption.
+    /// The allocatable resources that no pod requests. Without it, spare capacity is an assumption.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub free: Option<NodeRoom>,
     /// The requests of other namespaces' pods that need a new node when this one is lost.

@@ -15,7 +15,7 @@ pub(crate) struct CnpgBlock {
     /// More fields of the Cluster's `spec`, as CloudNativePG spells them.
     pub(crate) spec: CnpgFields,
     /// The number of nodes that `spec.affinity` allows, by zone. With a `nodeSelector`, `hagen assess` needs it to
-    /// judge the loss of a node or a zone.
+    /// evaluate the loss of a node or a zone.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"zone-a": 1, "zone-b": 1, "zone-c": 1}]))]
     pub(crate) eligible_nodes: BTreeMap<String, u32>,
@@ -24,7 +24,7 @@ pub(crate) struct CnpgBlock {
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct CnpgFields {
-    /// The nodes of the members. The Pooler, restored copies and the test restore use them too.
+    /// The nodes that the instances may run on. It also applies to the Pooler, restored copies and the test restore.
     pub(crate) affinity: CnpgPlacement,
     /// Settings of the server.
     pub(crate) postgresql: CnpgServer,
@@ -35,9 +35,9 @@ pub(crate) struct CnpgFields {
     enable_superuser_access: Option<bool>,
     /// Metadata for everything that the operator creates for the Cluster.
     pub(crate) inherited_metadata: CnpgMetadata,
-    /// The CPU limit of the members.
+    /// The CPU limit of the instances.
     pub(crate) resources: CnpgResources,
-    /// The first start of an empty cluster.
+    /// The initialization of an empty cluster.
     bootstrap: CnpgBootstrap,
 }
 
@@ -57,7 +57,7 @@ pub(crate) struct CnpgPlacement {
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct CnpgToleration {
-    /// The key of the taint, without which the pods would also tolerate a lost node.
+    /// The key of the taint. It is required, because the pods would otherwise also tolerate a lost node.
     pub(crate) key: LabelKey,
     /// The comparison with the taint's value. Default: `Equal`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -120,7 +120,7 @@ pub(crate) struct CnpgRole {
     /// Whether it may create databases. Default: false.
     #[serde(skip_serializing_if = "Option::is_none")]
     createdb: Option<bool>,
-    /// The most connections that it may have. Default: no limit.
+    /// The role's connection limit. Default: no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(max = 262_143), extend("examples" = [10]))]
     connection_limit: Option<u32>,
@@ -166,7 +166,7 @@ pub(crate) struct CnpgMetadata {
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct CnpgResources {
-    /// The limits of a member.
+    /// The resource limits of an instance.
     pub(crate) limits: CnpgLimits,
 }
 

@@ -15,7 +15,7 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// A database, cache or search index that something else creates.
+/// A database, cache or search index that hagen does not create.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"engine": "mysql", "members": 1, "volume": "zone"}]))]
@@ -24,11 +24,11 @@ pub(crate) struct DeclaredStore {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = LINE), extend("examples" = ["mysql"]))]
     pub engine: Option<String>,
-    /// The operator or provider that runs it. Its known times apply to those that you leave out.
+    /// The operator or provider that runs the datastore. It determines the defaults for durations that you do not set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub run_by: Option<RunBy>,
-    /// The services whose pods are its members, the writer first. They give the places and volumes, and have the
-    /// callers.
+    /// The services whose pods run the datastore, the primary first. Placement, volumes and clients are taken from
+    /// these services.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["db"]]))]
     pub services: Vec<Name>,
@@ -36,43 +36,43 @@ pub(crate) struct DeclaredStore {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = REGION_NAME), extend("examples" = ["us-east-1"]))]
     pub region: Option<String>,
-    /// The copies of the data, including the primary; with `shards`, those of each shard. Default: counted from
+    /// The number of instances, including the primary; with `shards`, the number per shard. Default: counted from
     /// `services` or `places`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 10_000), extend("examples" = [3]))]
     pub members: Option<u32>,
-    /// The parts into which the data is split. The store needs all of them. Default: 1.
+    /// The number of shards. The datastore needs all of them. Default: 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 10_000), extend("examples" = [3]))]
     pub shards: Option<u32>,
-    /// The places of the members, the primary first. The members that are left out follow `spread`.
+    /// The zone and node of each instance, the primary first. Instances that are not listed follow `spread`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [[{"zone": "us-east-1a"}]]))]
     pub places: Vec<PodPlace>,
-    /// The rules that keep apart the members without a known place.
+    /// The placement rules for instances whose zone or node is unknown.
     #[serde(default, skip_serializing_if = "is_default")]
     pub spread: StoreSpread,
-    /// The smallest loss that takes a member's data with it.
+    /// The smallest failure domain whose loss destroys an instance's data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub volume: Option<MemberVolume>,
-    /// How the other members get a write.
+    /// How writes are replicated to the other instances.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replication: Option<ReplicationMode>,
-    /// The standbys that must have a write before it is confirmed, with `replication: sync`. Default: 1.
+    /// The number of standbys that must confirm a write, with `replication: sync`. Default: 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 10_000), extend("examples" = [1]))]
     pub sync_standbys: Option<u32>,
     /// Whether writes stop while fewer than `syncStandbys` standbys run.
     #[serde(default, skip_serializing_if = "is_default")]
     pub strict: bool,
-    /// Whether the members elect the primary, so that more than half of them must run. Default: true with
+    /// Whether the instances elect the primary, so that more than half of them must run. Default: true with
     /// automatic failover if the `engine` elects that way, as `mongodb`, `opensearch` and `etcd` do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub majority: Option<bool>,
-    /// How another member replaces a lost primary.
+    /// How a replica replaces a lost primary.
     #[serde(default, skip_serializing_if = "is_default")]
     pub failover: StoreFailover,
-    /// The most by which an asynchronous member is behind.
+    /// The maximum replication lag of an asynchronous replica.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["5s"]))]
     pub lag: Option<Duration>,
@@ -80,24 +80,24 @@ pub(crate) struct DeclaredStore {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"pooler": {"role": "proxy", "members": 2}}]))]
     pub helpers: BTreeMap<Name, StoreHelper>,
-    /// The copies that follow it in other regions, by region.
+    /// The replicas in other regions, by region.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"us-west-2": {"lag": "1m", "failover": "10m"}}]))]
     pub standbys: BTreeMap<String, StoreStandby>,
-    /// The backups of the store, by name. Without any, hagen says that none was found.
+    /// The backups of the datastore, by name. Without any, hagen reports that no backup was found.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"nightly": {"maxAge": "1d", "restoreTime": "30m"}}]))]
     pub backups: BTreeMap<Name, DeclaredBackup>,
-    /// Whether `backups` is complete. With no entry there, the store has no backup.
+    /// Whether `backups` lists all backups. If so, an empty `backups` means that the datastore has no backup.
     #[serde(default, skip_serializing_if = "is_default")]
     pub no_other_backups: bool,
-    /// Whether it may start empty, so that its loss is no loss of data.
+    /// Whether the datastore may start empty, so that losing it does not count as data loss.
     #[serde(default, skip_serializing_if = "is_default")]
     pub cache: bool,
-    /// Whether it serves nothing even without a failure, as when it is hibernated.
+    /// Whether the datastore is unavailable even without a failure, for example because it is hibernated.
     #[serde(default, skip_serializing_if = "is_default")]
     pub stopped: bool,
-    /// Whether a member that restarts serves nothing until the holders of its keys unseal it.
+    /// Whether a restarted instance is unavailable until the key holders unseal it.
     #[serde(default, skip_serializing_if = "is_default")]
     pub sealed: bool,
     /// The assumptions behind these fields, which `hagen assess` prints.
@@ -105,25 +105,26 @@ pub(crate) struct DeclaredStore {
     #[schemars(extend("examples" = [["The operator has its default settings."]]))]
     #[serde(deserialize_with = "prose::joined")]
     pub assumptions: Vec<String>,
-    /// The settings that could not be read. With any, no failover of the store counts as certain.
+    /// The settings that could not be read. If there are any, hagen treats every failover of the datastore as
+    /// uncertain.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["its configuration is in a Secret"]]))]
     #[serde(deserialize_with = "prose::joined")]
     pub unread: Vec<String>,
-    /// The address from which rendered callers get their variable and their egress rule.
+    /// The datastore's address. hagen renders each client's environment variable and egress rule from it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String", regex(pattern = ENDPOINT), extend("examples" = ["tcp://db.example.com:3306"]))]
     pub url: Option<Url>,
-    /// The tier whose targets apply (`objectives.tiers`).
+    /// The tier whose objectives apply (`objectives.tiers`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["critical"]))]
     pub tier: Option<Name>,
-    /// Targets that override those of the tier and the global ones.
+    /// Objectives that override the tier's and the global objectives.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub objectives: Option<Tier>,
 }
 
-/// The operator, failover manager or provider of a store.
+/// The operator, failover manager or provider of a datastore.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum RunBy {
@@ -137,13 +138,13 @@ pub(crate) enum RunBy {
     Patroni,
     /// repmgr.
     Repmgr,
-    /// Redis Sentinel. Without sentinels in `helpers`, each member has one.
+    /// Redis Sentinel. If `helpers` lists no sentinels, hagen assumes one sentinel per Redis node.
     Sentinel,
     /// Redis Cluster.
     RedisCluster,
-    /// The members themselves, which elect a leader by majority.
+    /// The instances themselves, which elect a leader by majority.
     Quorum,
-    /// Another operator of Kubernetes. It implies neither replication nor failover.
+    /// Another Kubernetes operator. It implies neither replication nor failover.
     Operator,
     /// Amazon RDS.
     Rds,
@@ -157,7 +158,7 @@ pub(crate) enum RunBy {
     Memorystore,
 }
 
-/// The rules that keep members apart.
+/// The placement rules that keep instances apart.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"nodes": "required", "zones": "preferred"}]))]
@@ -170,21 +171,21 @@ pub(crate) struct StoreSpread {
     pub zones: Option<SpreadRule>,
 }
 
-/// How members are placed over nodes or over zones.
+/// How instances are placed across nodes or zones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum SpreadRule {
-    /// All are bound to one.
+    /// All instances are pinned to the same node or zone.
     Together,
     /// Nothing keeps them apart.
     Unconstrained,
-    /// They are kept apart if there is room.
+    /// They are kept apart if capacity allows.
     Preferred,
     /// They are spread evenly.
     Required,
 }
 
-/// The smallest loss that takes a member's data with it.
+/// The smallest failure domain whose loss destroys an instance's data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum MemberVolume {
@@ -198,36 +199,37 @@ pub(crate) enum MemberVolume {
     Region,
 }
 
-/// How the other members get a write.
+/// How writes are replicated to the other instances.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum ReplicationMode {
-    /// They do not: each member has its own data.
+    /// No replication: each instance has its own data.
     None,
-    /// After it is confirmed.
+    /// Asynchronously, after the write is acknowledged.
     Async,
-    /// Before it is confirmed.
+    /// Synchronously, before the write is acknowledged.
     Sync,
 }
 
-/// How another member replaces a lost primary.
+/// How a replica replaces a lost primary.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"mode": "automatic", "time": "30s"}]))]
 pub(crate) struct StoreFailover {
-    /// Who promotes a member. Default: `automatic` with `runBy`, `majority` or `time`.
+    /// Who promotes a replica. Default: `automatic` with `runBy`, `majority` or `time`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mode: Option<FailoverMode>,
-    /// The longest time until another member takes writes. With `mode: manual`, it counts from when people begin.
+    /// The longest time until another instance accepts writes. With `mode: manual`, it counts from when the on-call
+    /// engineer starts the failover.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["30s"]))]
     pub time: Option<Duration>,
-    /// The time after which a silent primary counts as lost: Patroni's `ttl`, Sentinel's `down-after-milliseconds` or
-    /// `cluster-node-timeout`. Default: that of `runBy`.
+    /// The time after which an unreachable primary counts as lost: Patroni's `ttl`, Sentinel's
+    /// `down-after-milliseconds` or `cluster-node-timeout`. The default depends on `runBy`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["30s"]))]
     pub detection: Option<Duration>,
-    /// A wait that is added to the time of `runBy`.
+    /// A delay that is added to the failover time that `runBy` implies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["10s"]))]
     pub delay: Option<Duration>,
@@ -241,100 +243,100 @@ pub(crate) struct StoreFailover {
     pub failsafe: Option<bool>,
 }
 
-/// Who promotes a member.
+/// Who promotes a replica.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum FailoverMode {
-    /// The store or its operator.
+    /// The datastore or its operator.
     Automatic,
-    /// People.
+    /// The on-call engineer.
     Manual,
     /// Nobody: writes wait until the primary returns.
     None,
 }
 
-/// A group of processes that hold no data and that a store relies on.
+/// A group of processes that a datastore relies on and that store no data.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"role": "proxy", "members": 2}]))]
 pub(crate) struct StoreHelper {
-    /// The job that these pods do for the store.
+    /// The role of these pods for the datastore.
     pub role: HelperRole,
-    /// The number of processes. Default: that of `places`, or 1.
+    /// The number of processes. Default: the number of `places`, or 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 10_000), extend("examples" = [2]))]
     pub members: Option<u32>,
-    /// Their places. Those that are left out follow `spread`.
+    /// The zone and node of each process. Processes that are not listed follow `spread`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [[{"zone": "us-east-1a"}]]))]
     pub places: Vec<PodPlace>,
-    /// The rules that keep apart those without a known place.
+    /// The placement rules for processes whose zone or node is unknown.
     #[serde(default, skip_serializing_if = "is_default")]
     pub spread: StoreSpread,
 }
 
-/// The job of a store's helper.
+/// The role of a datastore's helper.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum HelperRole {
-    /// Callers connect through it, and stop while none runs.
+    /// Clients connect through a proxy, and are down while no proxy runs.
     Proxy,
-    /// A failover needs more than half of them.
+    /// A failover needs more than half of these processes.
     Sentinels,
-    /// A failover waits while none runs.
+    /// A failover waits until at least one of these processes runs.
     Operator,
 }
 
-/// A copy that follows a store in another region.
+/// A replica of a datastore in another region.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"lag": "1m", "failover": "10m"}]))]
 pub(crate) struct StoreStandby {
-    /// The most by which it is behind.
+    /// The maximum replication lag.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["1m"]))]
     pub lag: Option<Duration>,
-    /// The time to promote it, once people have decided.
+    /// The time to promote the replica, excluding decision time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["10m"]))]
     pub failover: Option<Duration>,
 }
 
-/// A backup that is taken again and again.
+/// A recurring backup.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"maxAge": "1d", "restoreTime": "30m"}]))]
 pub(crate) struct DeclaredBackup {
-    /// The greatest age of the newest state that can be restored: the interval plus the time that a copy takes.
+    /// The maximum age of the latest recovery point: the backup interval plus the duration of a backup.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["1d"]))]
     pub max_age: Option<Duration>,
-    /// Whether it includes a log from which any moment can be restored.
+    /// Whether the backup includes a log for point-in-time recovery.
     #[serde(default, skip_serializing_if = "is_default")]
     pub point_in_time: bool,
-    /// How long a copy is kept.
+    /// How long a backup is kept.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["7d"]))]
     pub retention: Option<Duration>,
-    /// The region that keeps the copies, or `global` if they outlive any one region.
+    /// The region that stores the backups, or `global` if they survive the loss of any one region.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = REGION_NAME), extend("examples" = ["us-west-2"]))]
     pub region: Option<String>,
-    /// The claim that holds the copies, by its name in `claims`.
+    /// The PVC that contains the backups, by its name in `claims`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = LINE), extend("examples" = ["dumps"]))]
     pub claim: Option<String>,
-    /// Whether the copies lie in the store's own cluster, on a volume whose place is unknown.
+    /// Whether the backups are in the datastore's own cluster, on a volume whose location is unknown.
     #[serde(default, skip_serializing_if = "is_default")]
     pub in_cluster: bool,
-    /// Whether the place of the copies is unknown, so that they may be lost with any node, zone or region.
+    /// Whether the location of the backups is unknown, so that they may be lost with any node, zone or region.
     #[serde(default, skip_serializing_if = "is_default")]
     pub unlocated: bool,
-    /// Whether the copies are immutable or lie outside the system's account. Default: false in the cluster.
+    /// Whether the backups are immutable or outside the system's account. Default: false for backups in the cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [true]))]
     pub isolated: Option<bool>,
-    /// The time to restore it, once people have decided.
+    /// The time to restore the backup, excluding decision time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["30m"]))]
     pub restore_time: Option<Duration>,
@@ -348,11 +350,11 @@ pub(crate) struct DeclaredBackup {
 impl DeclaredBackup {
     pub(crate) fn describe_place(&self) -> String {
         match (&self.claim, &self.region) {
-            (Some(claim), _) => format!("on the claim {claim}"),
+            (Some(claim), _) => format!("on the PVC {claim}"),
             (None, _) if self.in_cluster => "in the same cluster".to_owned(),
             (None, Some(region)) if region == "global" => "in several regions".to_owned(),
             (None, Some(region)) => format!("in {region}"),
-            (None, None) => "in an unknown place".to_owned(),
+            (None, None) => "in an unknown location".to_owned(),
         }
     }
 }

@@ -25,7 +25,7 @@ pub(crate) struct EdgeExtensions {
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct GatewayExtensions {
-    /// The namespace of a Gateway that exists. hagen then renders only the routes, and no certificate. It is also the
+    /// The namespace of an existing Gateway. hagen then renders only the routes, and no certificate. It is also the
     /// default of `edge.namespace`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["gateways"]))]

@@ -57,8 +57,8 @@ pub(crate) struct Extensions {
     pub independent_liveness: IndependentLiveness,
     pub(crate) assessment: AssessmentExtensions,
     backup: std::collections::BTreeMap<raw::Name, DestinationExtensions>,
-    /// What `hagen assess` cannot see of the volumes that pods mount, by the name of the claim. A claim template or an
-    /// inline volume is called `VOLUME-SERVICE`. hagen creates neither claims nor their backups.
+    /// Details of the volumes that pods mount, for `hagen assess`, by PVC name. A volume claim template or an inline
+    /// volume is called `VOLUME-SERVICE`. hagen creates neither the PVCs nor their backups.
     #[serde(skip_serializing_if = "std::collections::BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"uploads": {"scope": "region"}}]))]
     pub(crate) claims: std::collections::BTreeMap<raw::ObjectName, super::volume_claims::VolumeClaim>,
@@ -72,7 +72,8 @@ pub(crate) struct Extensions {
     pub(crate) policy: super::accepted_risks::PolicyExtensions,
     pub(crate) services: std::collections::BTreeMap<raw::Name, ServiceExtensions>,
     postgres: std::collections::BTreeMap<raw::Name, super::fence::PostgresExtensions>,
-    /// The stores that hagen assesses and does not render, by name. A service needs one as `stores.NAME`.
+    /// The datastores that hagen assesses but does not render, by name. A service lists them in `needs` as
+    /// `stores.NAME`.
     #[serde(skip_serializing_if = "std::collections::BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"orders": {"engine": "mysql", "members": 1, "volume": "zone"}}]))]
     pub(crate) stores: std::collections::BTreeMap<raw::Name, super::declared_stores::DeclaredStore>,
@@ -82,7 +83,7 @@ pub(crate) struct Extensions {
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct AssessmentExtensions {
     /// The parts of the system that this blueprint leaves out, one sentence each. `hagen import` writes what it could
-    /// not read. `hagen assess` lists them as not judged, and its headline is then never green.
+    /// not read. `hagen assess` lists them as not checked, and its headline is then never green.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["Kafka events: hagen does not know this kind"]]))]
     #[serde(deserialize_with = "raw::prose::joined")]
@@ -92,8 +93,8 @@ pub(crate) struct AssessmentExtensions {
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct ServiceExtensions {
-    /// Fields in Kubernetes' own shape, which are laid over the objects that hagen renders. `hagen validate` refuses
-    /// those that another field derives, or that would undo a guarantee.
+    /// Native Kubernetes fields, which are merged into the objects that hagen renders. `hagen validate` rejects fields
+    /// that hagen derives from another setting, or that would break a guarantee.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) kubernetes: Option<super::block::ServiceBlock>,
     pub(crate) security: super::block::SecurityExtensions,
@@ -109,10 +110,10 @@ pub(crate) struct ServiceExtensions {
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct PlatformExtensions {
     /// The Pod Security level that the namespace enforces. Default: `restricted`. A shared namespace gets no label,
-    /// and hagen holds its pods against a level only if you write one.
+    /// and hagen checks its own pods there against a level only if you set this field.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) pod_security: Option<super::pod_security::PodSecurityLevel>,
-    /// The defaults of every service's `kubernetes` block. Adopted workloads and data stores do not get them.
+    /// The defaults of every service's `kubernetes` block. Adopted workloads and datastores do not get them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) workloads: Option<super::block::RegionalBlock>,
     pub(crate) secrets: super::secret_entries::SecretsExtensions,

@@ -20,7 +20,7 @@ impl Blueprint {
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct ExternalExtensions {
-    /// The region with which it is lost, or `global` if it answers after the loss of any of your regions.
+    /// The region that the service depends on, or `global` if it survives the loss of any of your regions.
     /// Default: the region that its host name contains. Otherwise `hagen assess` assumes that it survives.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^[a-z0-9-]+$"), extend("examples" = ["global"]))]

@@ -15,8 +15,8 @@ const DOCKER_HUB: &str = "docker.io";
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct RegionExtensions {
-    /// The registries that this region pulls from. In every image that starts with a key, the value replaces that
-    /// start; the longest key wins. Tags and digests stay. You replicate the images.
+    /// The registries that this region pulls from. If an image starts with a key, the value replaces that prefix; the
+    /// longest key wins. Tags and digests do not change. You must replicate the images yourself.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"registry.example.com": "eu.registry.example.com"}]))]
     pub(crate) registries: BTreeMap<RegistryPrefix, RegistryPrefix>,

@@ -14,8 +14,8 @@ pub(crate) struct MonitoringExtensions {
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct AlertmanagerExtensions {
-    /// Whether others configure the Alertmanager. hagen then renders no routing, and `hagen assess` assumes that a
-    /// critical alert pages the person on call. Default: false.
+    /// Whether Alertmanager is configured outside hagen. hagen then renders no routing, and `hagen assess` assumes that
+    /// a critical alert pages the on-call engineer. Default: false.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) existing: Option<bool>,
 }
@@ -23,7 +23,7 @@ pub(crate) struct AlertmanagerExtensions {
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct MetricsExtensions {
-    /// Whether Prometheus scrapes the pods. Write `false` for a service that has no metrics. Default: true.
+    /// Whether Prometheus scrapes the pods. Set it to `false` for a service that has no metrics. Default: true.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) enabled: Option<bool>,
 }

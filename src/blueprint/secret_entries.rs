@@ -16,8 +16,8 @@ use crate::document::de::TEXT_OR_MAP;
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct SecretsExtensions {
-    /// The place of each Secret in the store, by the Secret's name: a path, which fetches the whole entry, or fields of
-    /// its ExternalSecret. Default: the entry that has the Secret's name, with a property for each key.
+    /// The location of each Secret in the secret store, by the Secret's name: a path, which fetches the whole entry, or
+    /// fields of its ExternalSecret. Default: the entry that has the Secret's name, with a property for each key.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"web": {"dataFrom": [{"extract": {"key": "prod/shop/web"}}]}}]))]
     pub(crate) entries: BTreeMap<ObjectName, SecretEntry>,
@@ -54,14 +54,14 @@ pub(crate) struct FetchedValue {
     /// The key in the Secret.
     #[schemars(regex(pattern = raw::SECRET_KEY), extend("examples" = ["token"]))]
     secret_key: String,
-    /// The value in the store.
+    /// The value in the secret store.
     remote_ref: RemoteRef,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct FetchedEntry {
-    /// The entry in the store.
+    /// The entry in the secret store.
     extract: RemoteRef,
 }
 

@@ -11,20 +11,22 @@ use super::units::Duration;
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"scope": "zone"}]))]
 pub(crate) struct VolumeClaim {
-    /// The smallest loss that takes the volume with it. Without it, the effect of a lost node or zone is unknown.
+    /// The smallest failure domain whose loss destroys the volume. Without it, the effect of node or zone loss is
+    /// unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scope: Option<VolumeScope>,
-    /// A guess that stands in for `scope`. The assessment prints it as an assumption.
+    /// An estimate that is used if `scope` is not set. The assessment prints it as an assumption.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub assumed_scope: Option<VolumeScope>,
-    /// Whether it has copies on several nodes. Without `scope`, it then outlives a node, but may be lost with a zone.
+    /// Whether the volume is replicated across nodes. Without `scope`, it then survives node loss, but may be lost with
+    /// a zone.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub replicated: bool,
-    /// The zone in which the volume lies. Default: any zone.
+    /// The zone of the volume. Default: any zone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^[A-Za-z0-9][-A-Za-z0-9_.]*$"), extend("examples" = ["us-east-1a"]))]
     pub zone: Option<String>,
-    /// The zones in which the volumes of a claim template lie, or in which a regional disk can be mounted.
+    /// The zones of the PVCs of a volume claim template, or the zones in which a regional disk can be mounted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(inner(regex(pattern = r"^[A-Za-z0-9][-A-Za-z0-9_.]*$")))]
     #[schemars(extend("examples" = [["us-east-1a", "us-east-1b"]]))]
@@ -33,21 +35,21 @@ pub(crate) struct VolumeClaim {
     /// otherwise `ReadWriteOnce`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub access_mode: Option<VolumeAccess>,
-    /// Whether the pods can start again from an empty volume, so that its loss is no loss of data.
+    /// Whether the pods can restart with an empty volume, so that losing it does not count as data loss.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub scratch: bool,
-    /// The snapshots or copies that you make of it. The constant `volume-restore` is the time to restore one.
+    /// Your snapshots or backups of the volume. The constant `volume-restore` is the restore time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup: Option<VolumeBackup>,
 }
 
-/// The smallest loss that takes a volume with it.
+/// The smallest failure domain whose loss destroys a volume.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum VolumeScope {
     /// A disk or a directory of one node.
     Node,
-    /// A volume in one zone, such as one of EBS.
+    /// A volume in one zone, such as an EBS volume.
     Zone,
     /// A volume that is kept in several zones, such as a regional disk or file system.
     Region,
@@ -55,7 +57,7 @@ pub(crate) enum VolumeScope {
     Global,
 }
 
-/// The access mode of a claim.
+/// The access mode of a PVC.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 pub(crate) enum VolumeAccess {
     /// One pod mounts it at a time.
@@ -69,24 +71,24 @@ pub(crate) enum VolumeAccess {
     Shared,
 }
 
-/// The snapshots or copies of a volume.
+/// The snapshots or backups of a volume.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"maxAge": "1h"}]))]
 pub(crate) struct VolumeBackup {
-    /// The greatest age of the newest complete copy: the interval plus the time that a copy takes. Without it, every
-    /// verdict that needs the backup is unknown.
+    /// The maximum age of the latest complete backup: the interval plus the duration of a backup. Without it, every
+    /// verdict that needs the backup is UNKNOWN.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["1h"]))]
     pub max_age: Option<Duration>,
-    /// The region that keeps the copies. Default: that of the volume.
+    /// The region that stores the backups. Default: the volume's region.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^[a-z0-9-]+$"), extend("examples" = ["us-west-2"]))]
     pub region: Option<String>,
-    /// Whether the copies are immutable or lie outside the system's account.
+    /// Whether the backups are immutable or outside the system's account.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub isolated: bool,
-    /// Whether the place of the copies is unknown, so that they may be lost with any node, zone or region.
+    /// Whether the location of the backups is unknown, so that they may be lost with any node, zone or region.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unlocated: bool,
 }

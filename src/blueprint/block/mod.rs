@@ -40,8 +40,8 @@ pub(crate) struct BlockFields {
     /// Labels and annotations of the Ingress or HTTPRoute.
     #[serde(skip_serializing_if = "Fields::is_empty")]
     route_metadata: Fields,
-    /// The number of nodes that the pods may use, by zone. Without it, the loss of a node or a zone is unknown for
-    /// pods that select a node pool. Nothing is rendered from this field.
+    /// The number of nodes that the pods may use, by zone. Without it, node loss and zone loss are UNKNOWN for pods
+    /// that select a node pool. Nothing is rendered from this field.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"us-east-1a": 2, "us-east-1b": 2}]))]
     eligible_nodes: BTreeMap<String, u32>,
@@ -70,12 +70,12 @@ pub(crate) struct ServiceBlock {
     #[schemars(extend("examples" = [["probes"]]))]
     pub keep: BTreeSet<KeptPart>,
     /// The references that `hagen import` could not follow, so `needs` may be incomplete. `hagen assess` lists the
-    /// workload and its callers as not judged until this list is empty.
+    /// workload and its clients as not checked until this list is empty.
     #[serde(
         skip_serializing_if = "Vec::is_empty",
         deserialize_with = "super::raw::prose::joined"
     )]
-    #[schemars(extend("examples" = [["Secret web-env was not read, and may hold an address"]]))]
+    #[schemars(extend("examples" = [["Secret web-env was not read, and may contain an address"]]))]
     pub unread: Vec<String>,
 }
 
@@ -86,14 +86,14 @@ pub(crate) enum KeptPart {
     /// hagen renders no NetworkPolicy for the pods, and the Service prefers no zone. It needs
     /// `platform.sharedNamespace`.
     Network,
-    /// A need for a service or an entry of `stores` sets no variables, unless the service asks for one.
+    /// A dependency on a service or on an entry of `stores` sets no variables, unless the service asks for them.
     Variables,
     /// The block may name the main container and the Service, set their `app.kubernetes.io` labels, and set the
     /// Service's selector.
     Names,
-    /// Containers get only the requests and limits that are written. `hagen assess` counts the default requests.
+    /// Containers get only the requests and limits that you set. `hagen assess` counts the default requests.
     Resources,
-    /// The main container gets only the probes that are written.
+    /// The main container gets only the probes that you set.
     Probes,
     /// The autoscaler measures the whole pod, and scales at the speed of Kubernetes' defaults.
     Scaling,
@@ -101,7 +101,7 @@ pub(crate) enum KeptPart {
     Token,
     /// hagen renders no PodDisruptionBudget.
     DisruptionBudget,
-    /// The block may set `priorityClassName`. `hagen assess` takes the lowest priority for it.
+    /// The block may set `priorityClassName`. `hagen assess` then assumes the lowest priority.
     Priority,
 }
 
@@ -122,7 +122,7 @@ pub(crate) enum SecurityProfile {
     /// The container runs as `runAsUser`, without capabilities and with a read-only root file system.
     Hardened,
     /// It keeps the image's user, the default capabilities and a writable root. `runAsUser` and `writable` apply only
-    /// if you write them.
+    /// if you set them.
     Image,
 }
 

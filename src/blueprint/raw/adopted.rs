@@ -12,8 +12,8 @@ use crate::kubernetes::node_selection::has_topology;
 use crate::kubernetes::selector::selects_labels;
 use crate::kubernetes::tree::array_or_empty;
 
-/// The rest of a workload that exists. With it, hagen renders the workload from the fields that are written and from this rest,
-/// and adds none of its own defaults or objects. `hagen import` writes it.
+/// The remaining fields of an existing workload. hagen then renders the workload only from these fields and the
+/// service's explicit settings, and adds none of its own defaults or objects. `hagen import` writes this block.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"container": {"name": "server"}}]))]
@@ -35,9 +35,9 @@ pub struct Adopted {
     #[schemars(regex(pattern = super::text::LINE), extend("examples" = ["nginx:1.27"]))]
     pub image: Option<String>,
     /// The references that could not be read or resolved, so `needs` may be incomplete. `hagen assess` lists the
-    /// workload and its callers as not judged until this list is empty.
+    /// workload and its clients as not checked until this list is empty.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("examples" = [["Secret web-env was not read, and may hold an address"]]))]
+    #[schemars(extend("examples" = [["Secret web-env was not read, and may contain an address"]]))]
     #[serde(deserialize_with = "super::prose::joined")]
     pub(crate) unread: Vec<String>,
     /// The order of the environment variables. Kubernetes restarts the pods if it changes.
@@ -76,8 +76,8 @@ pub struct Adopted {
     /// The labels and annotations of the autoscaler.
     #[serde(default, skip_serializing_if = "Fields::is_empty")]
     pub autoscaler_metadata: Fields,
-    /// The places of the ready pods in the primary region. Only these pods count, and an empty list means that the
-    /// workload is down. Without it, `hagen assess` takes the worst placement that the constraints allow.
+    /// The zone and node of each ready pod in the primary region. Only these pods count, and an empty list means that
+    /// the workload is down. Without it, `hagen assess` assumes the worst placement that the constraints allow.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [[{"zone": "us-east-1a", "node": "node-1"}]]))]
     pub(crate) places: Option<Vec<crate::blueprint::pod_place::PodPlace>>,
@@ -88,7 +88,7 @@ pub struct Adopted {
     pub(crate) eligible_nodes: BTreeMap<String, u32>,
 }
 
-/// The kind of a workload that runs all the time.
+/// The kind of a long-running workload.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub enum WorkloadKind {

@@ -9,7 +9,7 @@ use crate::blueprint::units::{Duration, Percent};
 
 const DATE: &str = "^[0-9]{4}-[0-9]{2}-[0-9]{2}$";
 
-/// Your own figures for `hagen assess`, each with its basis and date.
+/// Your own values for `hagen assess`, each with its basis and date.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(
@@ -23,12 +23,12 @@ pub struct Assessment {
     pub constants: BTreeMap<String, OwnTime>,
     /// The frequency of each scenario, by its name in `hagen assess`.
     /// Without it, hagen prints no expected downtime.
-    /// It applies to each region, store or external service of the scenario.
+    /// It applies to each region, datastore or external service of the scenario.
     /// `region-loss/us-east-1` names one of them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"node-loss": {"every": "30d", "basis": "guess", "date": "2026-11-30"}}]))]
     pub frequency: BTreeMap<String, Frequency>,
-    /// The availability of what requests pass through, in place of the published one.
+    /// The availability of components on the request path. It overrides the published availability.
     /// The keys are `dns`, `balancer`, `compute` (the machines of one region), or an item such as `postgres.main`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"compute": {"share": "99.99%", "basis": "guess", "date": "2026-11-30"}}]))]
@@ -49,9 +49,9 @@ pub struct Frequency {
     /// The share of requests that fail during the outage. Default: 100%.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub share: Option<Percent>,
-    /// The basis of the figure.
+    /// The basis of the value.
     pub basis: Basis,
-    /// The day on which you measured, read or guessed it.
+    /// The day on which you measured, read or estimated it.
     #[schemars(regex(pattern = DATE), extend("examples" = ["2026-11-30"]))]
     pub date: String,
     /// A source that a reader can check.
@@ -68,9 +68,9 @@ pub struct Frequency {
 pub struct OwnShare {
     /// The percentage.
     pub share: Percent,
-    /// The basis of the figure.
+    /// The basis of the value.
     pub basis: Basis,
-    /// The day on which you measured, read or guessed it.
+    /// The day on which you measured, read or estimated it.
     #[schemars(regex(pattern = DATE), extend("examples" = ["2026-11-30"]))]
     pub date: String,
     /// A source that a reader can check.
@@ -93,12 +93,12 @@ pub struct OwnTime {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["2m"]))]
     pub typical: Option<Duration>,
-    /// The longest time. Targets are compared with it.
+    /// The longest time. Objectives are compared with it.
     #[schemars(extend("examples" = ["4m"]))]
     pub worst: Duration,
-    /// The basis of the figure. A verdict says when it rests on a guess.
+    /// The basis of the value. A verdict says when it depends on an estimate.
     pub basis: Basis,
-    /// The day on which you measured, read or guessed it.
+    /// The day on which you measured, read or estimated it.
     #[schemars(regex(pattern = DATE))]
     #[schemars(extend("examples" = ["2026-11-30"]))]
     pub date: String,
@@ -110,15 +110,15 @@ pub struct OwnTime {
     pub source: Option<String>,
 }
 
-/// The basis of a figure.
+/// The basis of a value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Basis {
-    /// Somebody measured it.
+    /// A measurement.
     Measured,
-    /// The maker or provider states it.
+    /// The vendor or provider states it.
     Vendor,
-    /// Somebody assumes it.
+    /// An estimate.
     Guess,
 }
 

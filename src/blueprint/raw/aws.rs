@@ -19,13 +19,13 @@ pub struct Aws {
     pub account: String,
 }
 
-/// One of your Terraform modules. The root module of every region calls it, also that of a reserve region.
+/// One of your Terraform modules. The root module of every region calls it, including reserve regions.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"source": "app.terraform.io/example/network/aws"}]))]
 #[non_exhaustive]
 pub struct Module {
-    /// The module's source. A local path starts at `REGION/terraform/` in the rendered tree.
+    /// The module's source. A local path starts at `REGION/terraform/` in the rendered output.
     #[schemars(regex(pattern = super::text::LINE))]
     #[schemars(extend("examples" = ["app.terraform.io/example/network/aws"]))]
     pub source: String,
@@ -35,7 +35,7 @@ pub struct Module {
     #[schemars(extend("examples" = ["~> 1.2"]))]
     pub version: Option<String>,
     /// The values of its variables, by their names in the module.
-    /// A value may hold `{name}`, `{namespace}`, `{region}`, `{context}`, `{kubernetes}`, `{nodes.count}`, `{nodes.cpu}` (in
+    /// A value may contain `{name}`, `{namespace}`, `{region}`, `{context}`, `{kubernetes}`, `{nodes.count}`, `{nodes.cpu}` (in
     /// millicores) and `{nodes.memory}` (in MiB). `{zones}` is a list and stands alone. `{module.NAME.OUTPUT}` is an output of
     /// another module, and `{var.NAME}` a variable of any type that you set for each region.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]

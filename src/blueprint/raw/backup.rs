@@ -81,7 +81,7 @@ pub struct Destination {
     #[schemars(regex(pattern = r"^[a-z0-9]{3,24}$"))]
     #[schemars(extend("examples" = ["mybackups"]))]
     pub account: Option<String>,
-    /// The provider's region that holds the destination. With `directory`: the region or site that it is lost with.
+    /// The provider's region of the destination. With `directory`: the region or site whose loss destroys it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^[a-z0-9-]+$"))]
     #[schemars(extend("examples" = ["us-east-1"]))]
@@ -107,7 +107,7 @@ pub struct Destination {
     #[schemars(regex(pattern = r"^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$"))]
     #[schemars(extend("examples" = ["my-backups-eu-west-1"]))]
     pub replica_bucket: Option<String>,
-    /// The replication time that you buy from the provider; only `15m` is on sale. Without it, the lag is unknown.
+    /// The provider's paid replication time guarantee; only `15m` is offered. Without it, the lag is unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["15m"]))]
     pub replicate_within: Option<Duration>,
@@ -145,7 +145,7 @@ pub struct Destination {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum DestinationKind {
-    /// Amazon S3 or a compatible store.
+    /// Amazon S3 or a compatible object store.
     S3,
     /// Azure Blob Storage.
     AzureBlob,
@@ -205,7 +205,8 @@ pub struct PostgresBackup {
     #[schemars(range(max = 1_000_000))]
     pub generation: u32,
     /// The generation of backups from which a cluster without data starts, on Kubernetes.
-    /// `hagen recover` sets it for a region that has no copy, and removes it after the first new backup (BK106).
+    /// `hagen recover` sets it for a region without a standby cluster, and removes it after the first new backup
+    /// (BK106).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [0]))]
     #[schemars(range(max = 1_000_000))]
@@ -221,7 +222,7 @@ pub struct PostgresBackup {
     #[schemars(regex(pattern = r"^[0-9]{4}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]Z$"))]
     #[schemars(extend("examples" = ["2026-01-31T14:05:00Z"]))]
     pub restore_until: Option<String>,
-    /// The schedule of test restores. Each restores a random moment and counts as the drill `restore`.
+    /// The schedule of test restores. Each restores to a random point in time and counts as the drill `restore`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["0 4 1 * *"]))]
     pub verify: Option<Cron>,
@@ -229,7 +230,7 @@ pub struct PostgresBackup {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"has-orders": {"sql": "SELECT count(*) > 0 FROM orders"}}]))]
     pub checks: BTreeMap<Name, DataCheck>,
-    /// The member that backups read from.
+    /// The instance that backups read from.
     /// Default: a standby if the cluster has one, otherwise the primary. On hosts, reading from a standby also needs `tls`, because
     /// members read each other's files through the pgBackRest server, which requires a client certificate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -257,7 +258,7 @@ fn default_retention() -> Duration {
     Duration::from_secs(30 * 86_400)
 }
 
-/// The member that backups read from.
+/// The instance that backups read from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum BackupSource {

@@ -23,7 +23,7 @@ pub const BROKER_ADDRESS: &str = concat!(
 pub struct Broker {
     /// The product.
     pub kind: BrokerKind,
-    /// The tier whose targets apply (`objectives.tiers`).
+    /// The tier whose objectives apply (`objectives.tiers`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["critical"]))]
     pub tier: Option<Name>,
@@ -51,7 +51,7 @@ pub struct Broker {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "jobs", "key": "password"}]))]
     pub credential: Option<SecretRef>,
-    /// Targets that override those of the tier and the global ones.
+    /// Objectives that override the tier's and the global objectives.
     #[serde(default)]
     pub objectives: Tier,
 }
@@ -79,7 +79,7 @@ pub struct Mirror {
     #[schemars(regex(pattern = super::prose::PROSE), extend("examples" = ["MirrorMaker 2"]))]
     #[serde(deserialize_with = "super::prose::joined")]
     pub by: String,
-    /// The longest lag that you allow the copy. The loss of a region loses the messages of this period.
+    /// The maximum lag that you allow the mirror. The loss of a region loses the messages of this period.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["30s"]))]
     pub lag: Option<Duration>,

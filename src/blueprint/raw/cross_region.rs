@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Host;
 
-/// Copies in other regions.
+/// Replica clusters in other regions.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(
@@ -22,7 +22,7 @@ pub struct CrossRegion {
     /// The mode of replication to the other regions.
     #[serde(default)]
     pub mode: CrossRegionMode,
-    /// The regions that hold a copy.
+    /// The regions that run a replica cluster.
     #[schemars(length(min = 1))]
     #[schemars(extend("examples" = [["eu-west-1"]]))]
     pub to: Vec<String>,
@@ -34,7 +34,7 @@ pub struct CrossRegion {
     )]
     pub endpoints: BTreeMap<String, Host>,
     /// With CloudNativePG, the address of each region's pool, routable from the other regions.
-    /// Services outside the primary region write through the primary region's. Without it they connect to `endpoints`.
+    /// Services in other regions write through the primary region's pool. Without it they connect to `endpoints`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(
         extend("examples" = [{"us-east-1": "pool.us-east-1.example.com", "eu-west-1": "pool.eu-west-1.example.com"}])

@@ -58,7 +58,8 @@ impl Dns {
 pub enum DnsManager {
     /// The rendered script applies change batches. `hagen recover` runs it.
     Batches,
-    /// The global root module has the records. The script only reads, and `hagen recover` waits for people to apply each stage.
+    /// Terraform manages the records in the global root module. The script only reads, and `hagen recover` waits for
+    /// you to apply each stage.
     Terraform,
 }
 
@@ -71,7 +72,8 @@ pub struct Record {
     #[serde(default)]
     pub routing: Routing,
     /// The way a failed region is removed from DNS.
-    /// Default: `gated` if `strategy` is not `active-active` and a service behind the record writes to PostgreSQL, which an operator must promote first.
+    /// Default: `gated` if `strategy` is not `active-active` and a service behind the record writes to PostgreSQL,
+    /// which must first be promoted manually.
     /// Otherwise `automatic`.
     /// A record with `routing: simple` never fails over.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -110,7 +112,7 @@ pub enum Routing {
 pub enum DnsFailover {
     /// As soon as its health checks fail.
     Automatic,
-    /// Once its health checks fail and an operator has opened the gate.
+    /// Once its health checks fail and the on-call engineer has opened the gate.
     Gated,
     /// Never.
     None,

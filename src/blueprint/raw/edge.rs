@@ -69,7 +69,7 @@ pub struct EdgeTls {
     /// The minimum TLS version, if the ingress supports this setting.
     #[serde(default)]
     pub minimum: TlsVersion,
-    /// The Secret that holds the certificate. Default: `NAME-tls`.
+    /// The Secret that contains the certificate. Default: `NAME-tls`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["shop-tls"]))]
     pub secret: Option<ObjectName>,

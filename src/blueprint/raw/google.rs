@@ -14,7 +14,7 @@ pub struct Google {
     /// The project id.
     #[schemars(extend("examples" = ["shop-production"]))]
     pub project: Name,
-    /// The VPC network of services and stores. Default: `default`.
+    /// The VPC network of services and datastores. Default: `default`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["shop"]))]
     pub network: Option<Name>,

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{DomainName, Name};
 
-/// The Supabase project. It holds the database with `manager: supabase`, the edge functions and the Storage buckets.
+/// The Supabase project. It contains the database with `manager: supabase`, the edge functions and the Storage buckets.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"project": "abcdefghijklmnopqrst", "region": "us-east-1"}]))]
@@ -15,7 +15,7 @@ pub struct Supabase {
     #[schemars(regex(pattern = r"^[a-z]{20}$"))]
     #[schemars(extend("examples" = ["abcdefghijklmnopqrst"]))]
     pub project: String,
-    /// The region of AWS that the project lies in. A project cannot move.
+    /// The AWS region of the project. A project cannot move.
     #[schemars(regex(pattern = r"^[a-z]{2}-[a-z]+-[0-9]$"))]
     #[schemars(extend("examples" = ["us-east-1"]))]
     pub region: String,

@@ -82,7 +82,7 @@ pub struct Blueprint {
     pub kind: Kind,
     /// The name and owner of the system.
     pub metadata: Metadata,
-    /// The targets: availability, RTO and RPO, globally, by tier and by scenario.
+    /// The objectives: availability, RTO and RPO, globally, by tier and by scenario.
     #[serde(default)]
     pub objectives: Objectives,
     /// The division of work between the regions.
@@ -175,7 +175,7 @@ pub struct Blueprint {
     /// Incident response: contacts, escalation, decision times and drills.
     #[serde(default)]
     pub operations: Operations,
-    /// Your own figures for `hagen assess`, each with its basis and date.
+    /// Your own values for `hagen assess`, each with its basis and date.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub assessment: Option<Assessment>,
     /// Rule levels and waivers for `hagen check`.
@@ -227,7 +227,7 @@ pub struct Metadata {
     #[serde(deserialize_with = "prose::joined")]
     pub description: Option<String>,
     /// The number of recovery stages that this system has gone through. `hagen recover` raises it; never lower it.
-    /// A cluster that has seen one epoch refuses the trees of earlier ones.
+    /// A cluster that has seen an epoch rejects rendered output from earlier epochs.
     #[serde(default)]
     #[schemars(range(max = 1_000_000))]
     pub epoch: u32,
@@ -276,7 +276,7 @@ pub enum PolicyLevel {
     Info,
     /// Likely to cause problems.
     Warning,
-    /// A target cannot be met, or the real system fails.
+    /// An objective cannot be met, or the real system fails.
     #[default]
     Error,
 }

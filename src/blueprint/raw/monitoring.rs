@@ -169,7 +169,7 @@ pub struct AlertOverride {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Severity {
-    /// Pages the person on call.
+    /// Pages the on-call engineer.
     Critical,
     /// Opens a ticket for working hours.
     Warning,
@@ -177,7 +177,7 @@ pub enum Severity {
     Info,
 }
 
-/// The exporters that run beside the data stores on Kubernetes. If an image is not set, you must run that exporter yourself.
+/// The exporters that run beside the datastores on Kubernetes. If an image is not set, you must run that exporter yourself.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Exporters {

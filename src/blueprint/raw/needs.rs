@@ -43,14 +43,15 @@ pub struct Need {
     #[schemars(extend("examples" = ["external.openai"]))]
     pub fallback: Option<Reference>,
     /// The maximum number of concurrent calls per pod.
-    /// The service gets it as `NAME_BULKHEAD` and must enforce it in its own client. A mesh limit would apply to all callers
+    /// The service gets it as `NAME_BULKHEAD` and must enforce it in its own client. A mesh limit would apply to all clients
     /// together.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     #[schemars(extend("examples" = [20]))]
     pub bulkhead: Option<u32>,
     /// The one variable from which the service reads the dependency's URL.
-    /// The password in a store's URL comes from a Secret. If the blueprint has no address of the store, the whole URL does.
+    /// The password in a datastore's URL comes from a Secret. If the blueprint has no address for the datastore, the
+    /// whole URL comes from a Secret.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["DATABASE_URL"]))]
     pub env: Option<EnvName>,

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::Name;
 use crate::blueprint::units::{Duration, Percent};
 
-/// The targets of the whole system.
+/// The objectives of the whole system.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"availability": "99.9%", "rto": "15m", "rpo": "5m"}]))]
@@ -24,16 +24,16 @@ pub struct Objectives {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["5m"]))]
     pub rpo: Option<Duration>,
-    /// The regions in which data and its copies may lie. A final `*` stands for any ending, as in `us-*`.
+    /// The regions in which data, replicas and backups may be stored. A trailing `*` is a wildcard, as in `us-*`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(min = 1), inner(regex(pattern = r"^[a-z0-9][-a-z0-9]*[*]?$")))]
     #[schemars(extend("examples" = [["eu-central-1", "eu-west-1"]]))]
     pub residency: Vec<String>,
-    /// Named sets of targets that services and clusters can refer to.
+    /// Named sets of objectives that services and clusters can refer to.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"critical": {"rto": "15m", "rpo": "5m"}}]))]
     pub tiers: BTreeMap<Name, Tier>,
-    /// Tighter or looser targets for one scenario.
+    /// Tighter or looser objectives for one scenario.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("propertyNames" = {"enum": ["pod-loss", "node-loss", "zone-loss", "region-loss", "primary-loss",
         "consensus-loss", "data-corruption", "dependency-loss", "network-partition", "bad-deployment", "backup-loss",
@@ -43,7 +43,7 @@ pub struct Objectives {
     pub scenarios: BTreeMap<Scenario, Target>,
 }
 
-/// A named set of targets.
+/// A named set of objectives.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"rto": "15m", "rpo": "5m"}]))]
@@ -59,7 +59,7 @@ pub struct Tier {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["5m"]))]
     pub rpo: Option<Duration>,
-    /// Targets of this tier for one scenario.
+    /// Objectives of this tier for one scenario.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("propertyNames" = {"enum": ["pod-loss", "node-loss", "zone-loss", "region-loss", "primary-loss",
         "consensus-loss", "data-corruption", "dependency-loss", "network-partition", "bad-deployment", "backup-loss",
@@ -72,7 +72,7 @@ pub struct Tier {
     #[schemars(range(min = 1, max = 1_000_000_000))]
     #[schemars(extend("examples" = [100_000]))]
     pub priority: Option<u32>,
-    /// The regions in which data and its copies may lie. This list replaces the wider ones.
+    /// The regions in which data, replicas and backups may be stored. This list replaces any inherited list.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(min = 1), inner(regex(pattern = r"^[a-z0-9][-a-z0-9]*[*]?$")))]
     #[schemars(extend("examples" = [["eu-central-1", "eu-west-1"]]))]
@@ -82,7 +82,7 @@ pub struct Tier {
     pub strategy: Option<Strategy>,
 }
 
-/// The recovery targets for one scenario.
+/// The RTO and RPO for one scenario.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"rto": "10m", "rpo": "0s"}]))]
@@ -97,7 +97,7 @@ pub struct Target {
     pub rpo: Option<Duration>,
 }
 
-/// A failure that targets can be declared for.
+/// A failure that objectives can be declared for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Scenario {
@@ -133,7 +133,7 @@ pub enum Scenario {
     CertificateExpiry,
     /// The Kubernetes API fails.
     ControlPlaneLoss,
-    /// Every region that runs fails, and a reserve region must be built.
+    /// All running regions fail, and a reserve region must be built.
     AllRegionsLoss,
 }
 
@@ -146,7 +146,7 @@ pub enum Strategy {
     ActiveActive,
     /// One region serves traffic; the other runs on standby.
     ActivePassive,
-    /// One region serves traffic; the other runs only the data stores.
+    /// One region serves traffic; the other runs only the datastores.
     PilotLight,
     /// One region serves traffic; the other is rebuilt from backups.
     BackupAndRestore,

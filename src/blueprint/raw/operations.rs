@@ -13,7 +13,7 @@ use crate::blueprint::units::Duration;
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"decision": {"regionFailover": "5m"}}]))]
 pub struct Operations {
-    /// The time that operators take to decide. This counts towards the RTO of every manual recovery (X-HU-1).
+    /// The on-call engineer's decision time. This counts towards the RTO of every manual recovery (X-HU-1).
     #[serde(default)]
     pub decision: Decision,
     /// The longest time that corrupted or deleted data may go unnoticed. Backups must be kept for longer (X-PG-4).
@@ -45,7 +45,7 @@ pub struct Operations {
     /// Settings of `hagen recover`.
     #[serde(default)]
     pub recovery: Recovery,
-    /// The tool that applies the rendered tree from a repository.
+    /// The tool that applies the rendered output from a repository.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub gitops: Option<GitOps>,
     /// Alertmanager's mail settings.
@@ -87,13 +87,14 @@ impl Default for Operations {
     }
 }
 
-/// The time that operators take to decide.
+/// The on-call engineer's decision time.
 #[derive(Debug, Clone, Default, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"regionFailover": "5m"}]))]
 pub struct Decision {
     /// The time to decide on a region failover, or `automatic`.
-    /// With `automatic`, `hagen recover run` gives a silent region up without asking anybody; the time counts as 0s.
+    /// With `automatic`, `hagen recover run` fails over from an unreachable region without asking.
+    /// The time then counts as 0s.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<String>")]
     #[schemars(extend("pattern" = format!("^{AUTOMATIC}$|{}", crate::blueprint::units::duration_pattern())))]
@@ -180,11 +181,11 @@ pub struct Contact {
     #[schemars(regex(pattern = super::text::MAIL))]
     #[schemars(extend("examples" = ["on-call@example.com"]))]
     pub email: Option<String>,
-    /// The Secret that holds a phone number, for runbooks only. It may be unreadable in an outage, so prefer `number`.
+    /// The Secret that contains a phone number, for runbooks only. It may be unreadable in an outage, so prefer `number`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "contacts", "key": "on-call"}]))]
     pub phone: Option<SecretRef>,
-    /// A phone number that the runbooks print. Everyone who can read the rendered tree sees it. Alertmanager cannot make calls.
+    /// A phone number that the runbooks print. Everyone who can read the rendered output sees it. Alertmanager cannot make calls.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^[+(0-9][-0-9 ()./x]{1,38}[0-9]$"))]
     #[schemars(extend("examples" = ["+1 202 555 0100"]))]
@@ -284,7 +285,7 @@ pub struct Slack {
 pub struct DeadMan {
     /// The file that contains the heartbeat URL, which is a credential.
     /// With several regions, each region that no global Prometheus scrapes has its own URL, in a file of this name with the suffix
-    /// `-REGION`. With a shared URL, heartbeats from the other regions would hide a silent one.
+    /// `-REGION`. With a shared URL, heartbeats from the other regions would hide an unreachable region.
     #[schemars(extend("examples" = ["/etc/alertmanager/secrets/dead-man/url"]))]
     pub url_file: AbsolutePath,
     /// The interval between heartbeats.

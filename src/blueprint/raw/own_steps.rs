@@ -19,16 +19,17 @@ pub(crate) struct OwnStep {
     pub name: Name,
     /// When the step runs.
     pub phase: OwnPhase,
-    /// The program and its arguments. It runs only if `check` fails. Without it, a person does the work.
+    /// The program and its arguments. It runs only if `check` fails. Without it, the step is manual.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(inner(regex(pattern = super::text::LINE)))]
     #[schemars(extend("examples" = [["./dns", "move", "{from}", "{to}"]]))]
     pub run: Vec<String>,
-    /// A program that ends with status 0 only when the step is done. It must change nothing: a dry run starts it, too.
+    /// A program that exits with status 0 only when the step is done. It must change nothing, because dry runs also run
+    /// it.
     #[schemars(length(min = 1), inner(regex(pattern = super::text::LINE)))]
     #[schemars(extend("examples" = [["./dns", "is", "{to}"]]))]
     pub check: Vec<String>,
-    /// The program that takes the step back. hagen prints it and never runs it.
+    /// The program that rolls the step back. hagen prints it and never runs it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(inner(regex(pattern = super::text::LINE)))]
     #[schemars(extend("examples" = [["./dns", "move", "{to}", "{from}"]]))]
@@ -42,13 +43,13 @@ fn default_timeout() -> Duration {
     Duration::from_secs(120)
 }
 
-/// The place of your own step in a recovery.
+/// The phase of a recovery in which your step runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum OwnPhase {
     /// After the loss of any region, before any promotion. It must stop every write in that region.
     Fence,
-    /// In a planned move, before any promotion. It stops the writes to a store and lets its copy catch up.
+    /// In a planned switchover, before any promotion. It stops writes to a datastore and lets its replica catch up.
     Demote,
     /// When another region becomes primary, after hagen's promotions and before the services move.
     Promote,

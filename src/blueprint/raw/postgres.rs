@@ -18,7 +18,7 @@ use crate::blueprint::units::{Bytes, Duration, Throughput};
     0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", "consensus": {"kind": "kubernetes"},
     "pool": {"kind": "none"}, "storage": {"size": "100Gi"}}]))]
 pub struct Postgres {
-    /// The tier whose targets apply (`objectives.tiers`).
+    /// The tier whose objectives apply (`objectives.tiers`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["critical"]))]
     pub tier: Option<Name>,
@@ -26,14 +26,14 @@ pub struct Postgres {
     #[serde(default = "default_version")]
     #[schemars(range(min = 13, max = 19))]
     pub version: u32,
-    /// The system that manages the cluster. hagen renders `patroni`, and `cloudnative-pg` if `storage` is written.
+    /// The system that manages the cluster. hagen renders `patroni`, and `cloudnative-pg` if `storage` is set.
     /// For other managers, hagen renders connection settings for services, and alerts if there is an exporter.
     #[serde(default)]
     pub manager: Manager,
-    /// The platform that the data store runs on.
+    /// The platform that the datastore runs on.
     #[serde(default)]
     pub platform: StorePlatform,
-    /// The address that services write to, for a store that hagen does not render.
+    /// The address that services write to, for a datastore that hagen does not render.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["pg.internal.example.com"]))]
     pub endpoint: Option<Host>,
@@ -41,20 +41,20 @@ pub struct Postgres {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["pg-ro.internal.example.com"]))]
     pub reader_endpoint: Option<Host>,
-    /// The store's identifier and class at its provider.
+    /// The datastore's identifier and class at its provider.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub instance: Option<super::Instance>,
     /// The point-in-time recovery window of the provider's own backups. Default with `instance.class`: 7d.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["7d"]))]
     pub point_in_time: Option<Duration>,
-    /// The number of members per region on Kubernetes. Default: 3. With `hosts`, each host is a member.
+    /// The number of instances per region on Kubernetes. Default: 3. With `hosts`, each host runs one instance.
     /// At RDS, Aurora and Cloud SQL it counts the primary and its standbys, and the default is 2.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 15))]
     #[schemars(extend("examples" = [3]))]
     pub members: Option<u32>,
-    /// The image of the members; required for Patroni on Kubernetes, with PostgreSQL, Patroni and pgBackRest.
+    /// The image of the instances; required for Patroni on Kubernetes, with PostgreSQL, Patroni and pgBackRest.
     /// With CloudNativePG the default is that project's image of `version`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<Image>,
@@ -68,7 +68,7 @@ pub struct Postgres {
     /// Patroni's failover settings.
     #[serde(default)]
     pub failover: Failover,
-    /// The consensus store that holds Patroni's leader key.
+    /// The consensus store for Patroni's leader key.
     #[serde(default)]
     pub consensus: Consensus,
     /// The connection pool in front of the cluster.
@@ -77,10 +77,10 @@ pub struct Postgres {
     /// The router that sends clients to the primary. It runs on hosts, and on Kubernetes if it has an image.
     #[serde(default)]
     pub router: Router,
-    /// The volume of each member; required on Kubernetes, ignored on hosts.
+    /// The volume of each instance; required on Kubernetes, ignored on hosts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub storage: Option<Storage>,
-    /// CPU and memory of each member on Kubernetes.
+    /// CPU and memory of each instance on Kubernetes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"cpu": "2", "memory": "8Gi"}]))]
     pub resources: Option<Requests>,
@@ -99,7 +99,7 @@ pub struct Postgres {
     /// References to the passwords. On hosts, the passwords are in the file `directories.config`/NAME.env.
     #[serde(default)]
     pub credentials: PostgresCredentials,
-    /// Copies in other regions.
+    /// Replica clusters in other regions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cross_region: Option<CrossRegion>,
     /// The Patroni cluster whose database this one takes over, with `manager: cloudnative-pg`. The rendered `move.sh` starts
@@ -107,7 +107,7 @@ pub struct Postgres {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["postgres.main"]))]
     pub follows: Option<super::Reference>,
-    /// Targets that override those of the tier and the global ones.
+    /// Objectives that override the tier's and the global objectives.
     #[serde(default)]
     pub objectives: super::Tier,
     /// Backup settings.
@@ -130,7 +130,7 @@ pub struct Postgres {
     #[serde(default = "default_account")]
     #[schemars(regex(pattern = r"^[a-z_][-a-z0-9_]{0,31}$"))]
     pub account: String,
-    /// TLS for clients, members and the REST API. Without it, traffic is not encrypted.
+    /// TLS for clients, instances and the REST API. Without it, traffic is not encrypted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tls: Option<StoreTls>,
 }
@@ -180,7 +180,7 @@ pub enum Manager {
     Other,
 }
 
-/// The platform that the data store runs on.
+/// The platform that the datastore runs on.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum StorePlatform {
@@ -288,7 +288,7 @@ pub enum Watchdog {
     Required,
 }
 
-/// The consensus store that holds Patroni's leader key.
+/// The consensus store for Patroni's leader key.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"kind": "kubernetes"}]))]
@@ -338,7 +338,7 @@ fn default_etcd_data() -> AbsolutePath {
     AbsolutePath::new("/var/lib/etcd/hagen")
 }
 
-/// The consensus store that holds Patroni's leader key.
+/// The consensus store for Patroni's leader key.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum ConsensusKind {

@@ -13,20 +13,20 @@ use crate::blueprint::units::Duration;
 #[schemars(extend("examples" = [{"witness": "2m"}]))]
 #[non_exhaustive]
 pub struct Recovery {
-    /// The time for which a region must stay silent before it counts as lost.
+    /// How long a region must be unreachable before it counts as lost.
     #[serde(default = "two_minutes")]
     pub witness: Duration,
-    /// The time for which the error budget is watched after each move of traffic.
+    /// How long the error budget is watched after each traffic shift.
     #[serde(default = "ten_minutes")]
     pub watch: Duration,
     /// The global Prometheus. It tells when the lost region last answered and how much it had written.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["https://prometheus.example.com"]))]
     pub prometheus: Option<Url>,
-    /// Whether `hagen recover run --drill` may stop a region here. Set it in the environment that you exercise in.
+    /// Whether `hagen recover run --drill` may stop a region here. Set it in the environment that you use for drills.
     #[serde(default)]
     pub allow_drills: bool,
-    /// Your own steps, for what hagen does not manage. Those of one phase run in this order.
+    /// Your own steps, for what hagen does not manage. Steps of the same phase run in the listed order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [[{"name": "names", "phase": "dns", "check": ["./dns", "is", "{to}"]}]]))]
     pub(crate) steps: Vec<OwnStep>,
@@ -80,7 +80,7 @@ impl SmokeTest {
     }
 }
 
-/// The tool that applies the rendered tree from a repository. A recovery suspends it first and resumes it last.
+/// The tool that applies the rendered output from a repository. A recovery suspends it first and resumes it last.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"tool": "flux", "name": "shop", "path": "out"}]))]
@@ -96,12 +96,12 @@ pub struct GitOps {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["argocd"]))]
     pub namespace: Option<Name>,
-    /// The kubeconfig context of the cluster that holds that object. Default: the region's own.
+    /// The kubeconfig context of the cluster that contains that object. Default: the region's own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = super::text::FOREIGN_NAME))]
     #[schemars(extend("examples" = ["management"]))]
     pub kube_context: Option<String>,
-    /// The directory of the rendered tree, from the root of the repository.
+    /// The directory of the rendered output, from the root of the repository.
     #[schemars(regex(pattern = GIT_PATH))]
     #[schemars(extend("examples" = ["out"]))]
     pub path: String,

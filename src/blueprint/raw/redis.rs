@@ -14,14 +14,14 @@ use crate::blueprint::units::{Bytes, Duration};
 #[schemars(extend("examples" = [{"image": "registry.example.com/team/app:1.4.2@sha256:\
     0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", "memory": "1Gi"}]))]
 pub struct Redis {
-    /// The tier whose targets apply (`objectives.tiers`).
+    /// The tier whose objectives apply (`objectives.tiers`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["critical"]))]
     pub tier: Option<Name>,
-    /// The platform that the data store runs on.
+    /// The platform that the datastore runs on.
     #[serde(default)]
     pub platform: StorePlatform,
-    /// The address that services write to, for a store that hagen does not render.
+    /// The address that services write to, for a datastore that hagen does not render.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["redis.internal.example.com"]))]
     pub endpoint: Option<Host>,
@@ -29,10 +29,10 @@ pub struct Redis {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["redis-ro.internal.example.com"]))]
     pub reader_endpoint: Option<Host>,
-    /// The store's identifier and class at its provider.
+    /// The datastore's identifier and class at its provider.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub instance: Option<super::Instance>,
-    /// The provider's copies in other regions.
+    /// The provider's replicas in other regions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cross_region: Option<super::RedisCrossRegion>,
     /// A cluster of shards, one primary under Sentinel, or one instance at a provider.
@@ -40,7 +40,7 @@ pub struct Redis {
     pub topology: Topology,
     /// The number of primaries that share the slots.
     /// With `topology: cluster`, the minimum and the default are 3, so that a majority survives the loss of one (F-RD-07).
-    /// Sentinel has one primary. For a managed service, write `1` for a non-clustered instance and more for a cluster.
+    /// Sentinel has one primary. For a managed service, use `1` for a non-clustered instance and more for a cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 100))]
     #[schemars(extend("examples" = [3]))]
@@ -66,7 +66,7 @@ pub struct Redis {
     /// The image of the nodes; required on Kubernetes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<Image>,
-    /// The amount of data that one node may hold (`maxmemory`); request and limit leave room for the fork.
+    /// The amount of data that one node may store (`maxmemory`); request and limit leave room for the fork.
     #[schemars(extend("examples" = ["1Gi"]))]
     pub memory: Bytes,
     /// CPU and memory of one node on Kubernetes. Default: 500m and `memory` / 0.6, which leaves room for a fork (R-RD-15).
@@ -80,13 +80,13 @@ pub struct Redis {
     /// The keys to evict when memory is full. The default depends on `use`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub eviction: Option<Eviction>,
-    /// The kind of data that Redis holds, which determines the cost of a lost key.
+    /// The kind of data that Redis stores, which determines the cost of a lost key.
     #[serde(rename = "use", default)]
     pub usage: Usage,
     /// Backup settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup: Option<RedisBackup>,
-    /// Targets that override those of the tier and the global ones.
+    /// Objectives that override the tier's and the global objectives.
     #[serde(default)]
     pub objectives: super::Tier,
     /// The regions that run this cluster. Default: all regions, or only the primary one with `backup-and-restore`.
@@ -234,7 +234,7 @@ impl Default for Persistence {
 pub enum AppendFsync {
     /// After each write.
     Always,
-    /// Once a second. About one second of writes is lost if all copies restart (F-RD-13).
+    /// Once a second. About one second of writes is lost if a primary and all its replicas restart (F-RD-13).
     #[default]
     Everysec,
     /// No append-only file.
@@ -259,7 +259,7 @@ pub enum Eviction {
     VolatileTtl,
 }
 
-/// The kind of data that Redis holds.
+/// The kind of data that Redis stores.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Usage {

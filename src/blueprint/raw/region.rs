@@ -15,8 +15,9 @@ use crate::blueprint::units::{Bytes, Cpu, Duration, Percent};
 pub struct Region {
     /// Whether the region accepts writes or is a failover target.
     pub role: RegionRole,
-    /// Whether the region is given up. References to it drop out. If an overlay sets this, what ran there is rendered as stopped.
-    /// Its hosts drop out too, and the primary region gets its `geo` locations. Its own `role` no longer counts.
+    /// Whether the region is declared lost. References to it and its hosts are ignored, as is its `role`, and the
+    /// primary region gets its `geo` locations. If an overlay sets this, the region's workloads are rendered as
+    /// stopped.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     #[schemars(extend("examples" = [false]))]
     pub lost: bool,
@@ -223,7 +224,8 @@ pub struct Platform {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["shop"]))]
     pub namespace: Option<Name>,
-    /// Whether the namespace holds workloads that hagen must not confine. If so, it gets no pod security level and no default deny.
+    /// Whether the namespace has workloads that hagen must not restrict. If so, it gets no Pod Security level and no
+    /// default-deny NetworkPolicy.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub shared_namespace: bool,
     /// The delivery of secrets to the pods.
@@ -246,7 +248,7 @@ pub struct Platform {
     /// The location of the CloudNativePG operator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cloudnative_pg: Option<CloudnativePg>,
-    /// The image of scheduled dumps and copies on Kubernetes: the official PostgreSQL image, with curl, openssl and rclone.
+    /// The image of scheduled dumps and backups on Kubernetes: the official PostgreSQL image, with curl, openssl and rclone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub job_image: Option<super::Image>,
     /// The Google Cloud project.
@@ -309,14 +311,14 @@ pub struct Secrets {
     /// The way the Secret objects are created.
     #[serde(default)]
     pub backend: SecretsBackend,
-    /// The store that External Secrets reads; required with that backend.
+    /// The secret store that External Secrets reads; required with that backend.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["aws-secrets"]))]
     pub store: Option<ObjectName>,
-    /// Whether the store is for one namespace or the whole cluster.
+    /// Whether the secret store is for one namespace or the whole cluster.
     #[serde(default)]
     pub store_kind: SecretStoreKind,
-    /// The interval at which External Secrets reads the store again.
+    /// The interval at which External Secrets reads the secret store again.
     #[serde(default = "default_refresh")]
     pub refresh: Duration,
 }

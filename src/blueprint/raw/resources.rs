@@ -56,7 +56,7 @@ impl Resources {
     }
 }
 
-/// The resource requests of a data store's pod.
+/// The resource requests of a datastore's pod.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Requests {

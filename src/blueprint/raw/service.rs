@@ -17,7 +17,7 @@ use crate::blueprint::units::{Duration, Percent, Rate};
 #[schemars(extend("examples" = [{"image": "registry.example.com/team/app:1.4.2@sha256:\
     0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", "port": 8080}]))]
 pub struct Service {
-    /// The tier whose targets apply (`objectives.tiers`).
+    /// The tier whose objectives apply (`objectives.tiers`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["critical"]))]
     pub tier: Option<Name>,
@@ -38,14 +38,14 @@ pub struct Service {
     #[serde(default, skip_serializing_if = "no_port")]
     #[schemars(range(min = 1), extend("examples" = [8080]))]
     pub port: u16,
-    /// The port of the Service, which callers use. Default: `port`.
+    /// The port of the Service, which clients use. Default: `port`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1), extend("examples" = [80]))]
     pub service_port: Option<u16>,
     /// The protocol on `port`.
     #[serde(default, skip_serializing_if = "Protocol::is_http")]
     pub protocol: Protocol,
-    /// More TCP ports, by name. The Service has them too, and callers may reach them.
+    /// More TCP ports, by name. The Service has them too, and clients may reach them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"admin": 8081}]))]
     pub ports: BTreeMap<Name, u16>,
@@ -79,7 +79,7 @@ pub struct Service {
     /// Shutdown settings.
     #[serde(default)]
     pub shutdown: Shutdown,
-    /// The spread of pods across zones and nodes.
+    /// The topology spread constraints for zones and nodes.
     #[serde(default)]
     pub spread: Spread,
     /// Rolling update settings.
@@ -107,7 +107,7 @@ pub struct Service {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 1000), extend("examples" = [250]))]
     pub concurrency: Option<u32>,
-    /// The store that holds the service's sessions. The service itself keeps none.
+    /// The datastore for the service's sessions. The service itself keeps no sessions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["redis.sessions"]))]
     pub sessions: Option<Reference>,
@@ -121,9 +121,10 @@ pub struct Service {
     /// The route for external requests; only for a public service.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub route: Option<Route>,
-    /// Environment variables. A value is a text, or `{from: NEED, text: TEXT}` to fill a text with what a dependency provides.
+    /// Environment variables. A value is a string, or `{from: NEED, text: TEXT}` for a template with a dependency's
+    /// connection settings.
     /// As in Kubernetes, `$(NAME)` expands to another variable of the service, including one that hagen sets or that comes from a
-    /// secret. Write `$$(NAME)` for the literal text `$(NAME)`.
+    /// secret. Use `$$(NAME)` for the literal text `$(NAME)`.
     #[serde(rename = "env", default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"LOG_LEVEL": "info"}]))]
     pub variables: BTreeMap<EnvName, Variable>,
@@ -134,7 +135,7 @@ pub struct Service {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"/etc/app/app.conf": "workers = 4"}]))]
     pub files: BTreeMap<AbsolutePath, String>,
-    /// Claims, ConfigMaps and Secrets that exist, by the directory at which they are mounted.
+    /// Existing PVCs, ConfigMaps and Secrets, by mount path.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"/srv/uploads": {"claim": "uploads"}}]))]
     pub volumes: BTreeMap<AbsolutePath, Volume>,
@@ -154,17 +155,19 @@ pub struct Service {
     /// The metrics endpoint of the service, and the metric that its SLO uses.
     #[serde(default)]
     pub metrics: Metrics,
-    /// Targets that override those of the tier and the global ones.
+    /// Objectives that override the tier's and the global objectives.
     #[serde(default)]
     pub objectives: super::Tier,
     /// An objective for the time that requests take, with burn-rate alerts. It needs `metrics.durations`, or a mesh.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub latency: Option<Latency>,
-    /// The labels that select the pods, instead of hagen's own. Use it for a Deployment that exists: its selector cannot change.
+    /// The labels that select the pods, instead of hagen's own. Use it for an existing Deployment: its selector cannot
+    /// change.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"app": "web"}]))]
     pub selector: BTreeMap<LabelKey, LabelValue>,
-    /// The rest of a workload that exists. With it, hagen renders only what is written, so that taking over restarts nothing.
+    /// The remaining fields of an existing workload. hagen then renders only explicit settings, so adoption restarts
+    /// nothing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub adopted: Option<Adopted>,
 }
@@ -363,10 +366,11 @@ fn two_seconds() -> Duration {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"drain": "15s"}]))]
 pub struct Shutdown {
-    /// The time for which a terminating pod keeps serving, so that load balancers can stop sending it requests.
+    /// The preStop delay: how long a terminating pod keeps serving, so that load balancers can stop sending it
+    /// requests.
     #[serde(default = "ten_seconds")]
     pub drain: Duration,
-    /// The total termination grace period. Default: drain + longest request + 5 s.
+    /// The total termination grace period. Default: `drain` + longest request + 5 s.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["90s"]))]
     pub grace: Option<Duration>,
@@ -381,14 +385,14 @@ impl Default for Shutdown {
     }
 }
 
-/// The spread of pods across zones and nodes.
+/// The topology spread constraints for zones and nodes.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Spread {
-    /// The strictness of the spread across zones.
+    /// The strictness of the topology spread constraint for zones.
     #[serde(default = "hard")]
     pub zone: SpreadMode,
-    /// The strictness of the spread across nodes.
+    /// The strictness of the topology spread constraint for nodes.
     #[serde(default = "soft")]
     pub node: SpreadMode,
 }
@@ -410,7 +414,7 @@ impl Default for Spread {
     }
 }
 
-/// The strictness of a spread.
+/// The strictness of a topology spread constraint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum SpreadMode {
@@ -537,7 +541,7 @@ pub struct Metrics {
     #[schemars(regex(pattern = r"^[a-zA-Z_:][a-zA-Z0-9_:]*$"))]
     #[schemars(extend("examples" = ["http_requests_total"]))]
     pub requests: Option<String>,
-    /// The label of that counter that holds the status code.
+    /// The label of that counter that contains the status code.
     #[serde(default = "code_label")]
     #[schemars(regex(pattern = r"^[a-zA-Z_][a-zA-Z0-9_]*$"))]
     pub code: String,

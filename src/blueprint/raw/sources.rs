@@ -19,7 +19,7 @@ pub struct Source {
     #[schemars(extend("examples" = ["github.com/example/shop"]))]
     #[serde(deserialize_with = "super::prose::joined")]
     pub at: String,
-    /// The provider's region that holds it, or `global` if it depends on none of your regions.
+    /// The provider's region that stores it, or `global` if it depends on none of your regions.
     /// Default: the region of the destination, or the one in the address of a registry. Otherwise it is unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^[a-z0-9-]+$"))]
@@ -30,15 +30,15 @@ pub struct Source {
     #[schemars(inner(regex(pattern = r"^[a-z0-9-]+$")))]
     #[schemars(extend("examples" = [["eu-west-1"]]))]
     pub replicate_to: Vec<String>,
-    /// Whether it belongs to an account that the system's administrators do not control. If `at` is a destination, that
-    /// decides. Without this field, one provider counts as one account.
+    /// Whether it belongs to an account that the system's administrators do not control. If `at` is a destination, the
+    /// destination's setting applies. Without this field, hagen assumes one account per provider.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) other_account: Option<bool>,
-    /// The destinations of your own copies.
+    /// The destinations of your own backups.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["backup.store"]]))]
     pub to: Vec<Reference>,
-    /// The schedule of those copies. Without it, you copy after every change.
+    /// The schedule of those backups. Without it, you back up after every change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["0 3 * * *"]))]
     pub copy: Option<Cron>,

@@ -14,7 +14,7 @@ use crate::blueprint::units::Duration;
 pub struct ObjectStorage {
     /// The provider.
     pub kind: ObjectStorageKind,
-    /// The tier whose targets apply (`objectives.tiers`).
+    /// The tier whose objectives apply (`objectives.tiers`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["critical"]))]
     pub tier: Option<Name>,
@@ -23,7 +23,7 @@ pub struct ObjectStorage {
     #[schemars(regex(pattern = r"^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$"))]
     #[schemars(extend("examples" = ["shop-images"]))]
     pub bucket: Option<String>,
-    /// The provider's region that holds the bucket, with `s3` and `gcs`.
+    /// The provider's region of the bucket, with `s3` and `gcs`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^[a-z0-9-]+$"))]
     #[schemars(extend("examples" = ["us-east-1"]))]
@@ -42,19 +42,19 @@ pub struct ObjectStorage {
     #[schemars(regex(pattern = r"^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$"))]
     #[schemars(extend("examples" = ["shop-images-eu-west-1"]))]
     pub replica_bucket: Option<String>,
-    /// The replication time that you buy from the provider; only `15m` is on sale. Without it, the lag is unknown.
+    /// The provider's paid replication time guarantee; only `15m` is offered. Without it, the lag is unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["15m"]))]
     pub replicate_within: Option<Duration>,
-    /// The schedule of your own copies, with `supabase`.
+    /// The schedule of your own backups, with `supabase`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["0 * * * *"]))]
     pub copy: Option<Cron>,
-    /// The destinations of those copies.
+    /// The destinations of those backups.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["backup.store"]]))]
     pub to: Vec<Reference>,
-    /// Targets that override those of the tier and the global ones.
+    /// Objectives that override the tier's and the global objectives.
     #[serde(default)]
     pub objectives: Tier,
 }

@@ -48,12 +48,12 @@ pub struct Switch {
     #[schemars(extend("examples" = ["flags is search off"]))]
     #[serde(deserialize_with = "super::prose::joined")]
     pub check: String,
-    /// The item that holds the switch's state. It must work while the switch is needed.
+    /// The item that stores the switch's state. It must work while the switch is needed.
     /// A service on Vercel means its Edge Config.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["redis.cache"]))]
     pub lives_in: Option<Reference>,
-    /// The stores during whose restore the switch is on, as with a maintenance page.
+    /// The switch is on while any of these datastores is being restored, for example to show a maintenance page.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["postgres.main"]]))]
     pub during: Vec<Reference>,

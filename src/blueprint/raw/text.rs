@@ -243,7 +243,7 @@ impl JsonSchema for Patch {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"secret": "api", "key": "password"}]))]
 pub struct SecretRef {
-    /// The Secret's name; with External Secrets also the name of the entry in the store, unless
+    /// The Secret's name; with External Secrets also the name of the entry in the secret store, unless
     /// `platform.secrets.entries` gives another.
     #[schemars(extend("examples" = ["api"]))]
     pub secret: ObjectName,

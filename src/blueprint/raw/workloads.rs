@@ -17,13 +17,13 @@ use crate::document::de::TEXT_OR_MAP;
 #[serde(untagged)]
 #[non_exhaustive]
 pub enum Variable {
-    /// A text, passed on as it is written.
+    /// A string, passed on unchanged.
     Plain(Verbatim),
-    /// A text that is filled with what a dependency provides.
+    /// A template that is filled with a dependency's connection settings.
     Composed(Composed),
 }
 
-/// A text that is filled with what a dependency provides.
+/// A template that is filled with a dependency's connection settings.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -32,7 +32,7 @@ pub struct Composed {
     #[schemars(extend("examples" = ["postgres.main"]))]
     pub from: Reference,
     /// The value, with placeholders such as `{host}`, `{port}`, `{user}`, `{password}`, `{database}` and `{url}`.
-    /// Write `{{` and `}}` for a brace itself.
+    /// Use `{{` and `}}` for literal braces.
     #[schemars(extend("examples" = ["{host}:{port}"]))]
     pub text: String,
 }
@@ -118,7 +118,7 @@ impl Protocol {
     }
 }
 
-/// Something that exists in the namespace, mounted as a directory. Write exactly one of `claim`, `configMap` and `secret`.
+/// An existing PVC, ConfigMap or Secret, mounted as a directory. Set exactly one of `claim`, `configMap` and `secret`.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"claim": "uploads"}]))]
@@ -136,7 +136,7 @@ pub struct Volume {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["signing-keys"]))]
     pub secret: Option<ObjectName>,
-    /// Whether a claim is mounted read-only. The other two always are.
+    /// Whether a PVC is mounted read-only. ConfigMaps and Secrets are always read-only.
     #[serde(default)]
     pub read_only: bool,
 }
