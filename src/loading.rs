@@ -89,11 +89,10 @@ fn check_environment_limit(files: &Files, base: usize) -> Option<Diagnostic> {
         );
         Diagnostic::error("BP301", Place::Key(path!["environments"]), title)
             .because(format!(
-                "each is held against all others as a blueprint of its own: up to {MAX_ENVIRONMENTS}, and up to {} \
-                 MiB together",
+                "each environment is loaded as a full blueprint and compared with all others, so the limits are {MAX_ENVIRONMENTS} environments and {} MiB in total",
                 MAX_TOTAL_BYTES >> 20
             ))
-            .fix("write some of them as overlays, in files of their own")
+            .fix("move some environments into separate overlay files")
     })
 }
 

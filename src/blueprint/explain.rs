@@ -94,7 +94,7 @@ fn parse_steps(path: &str) -> Result<Vec<String>, Unknown> {
         .parse()
         .map_err(|error| Unknown {
             message: format!("`{}` is not a valid path: {error}", path.escape_debug()),
-            fix: "write it as messages print it: `services.*.replicas.min`".to_owned(),
+            fix: "use the path format that messages print: `services.*.replicas.min`".to_owned(),
         })?;
     let mut steps: Vec<String> = Vec::new();
     for step in path.steps() {

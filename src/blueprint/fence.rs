@@ -18,8 +18,8 @@ pub(crate) const SITE_PARAMETER: &str = "hagen.site";
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct PostgresExtensions {
-    /// Whether the pool asks the other regions, and refuses clients once one of them was promoted. This works while
-    /// hagen does not run. It needs Kubernetes and a pool, and has no effect without `crossRegion`. Default: false.
+    /// Whether the pool polls the other regions, and refuses clients once another region is promoted. This works
+    /// without hagen running. It needs Kubernetes and a pool, and has no effect without `crossRegion`. Default: false.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) fence: Option<bool>,
     /// More settings of a cluster under CloudNativePG: its nodes, roles and extensions.
@@ -39,21 +39,21 @@ impl Postgres {
             )
         } else if !self.on_kubernetes() {
             (
-                "it runs only on Kubernetes",
-                "remove `fence`, and keep the hosts of a lost region off or cut off",
+                "the fence runs only on Kubernetes",
+                "remove `fence`, and keep the hosts of a lost region powered off or isolated",
             )
         } else if cross.mode == raw::CrossRegionMode::Logical {
             (
-                "a subscriber always takes writes",
-                "remove `fence`, or write `crossRegion.mode: streaming-standby`",
+                "a logical subscriber always accepts writes",
+                "remove `fence`, or set `crossRegion.mode: streaming-standby`",
             )
         } else if !self.has_pool() {
             (
-                "it runs in the pods of the pool",
-                "write `pool.kind: pgbouncer`, or remove `fence`",
+                "the fence runs in the pods of the pool",
+                "set `pool.kind: pgbouncer`, or remove `fence`",
             )
         } else if self.spec.pool.port == METRICS_PORT {
-            ("its metrics need the port of the pool", "choose another `pool.port`")
+            ("the pool uses the fence's metrics port", "choose another `pool.port`")
         } else if cross
             .to
             .iter()
@@ -61,7 +61,7 @@ impl Postgres {
             .any(|region| self.endpoint(region).is_none())
         {
             (
-                "it asks every region at its address",
+                "the fence needs the address of every region to poll it",
                 "give each region an entry in `crossRegion.endpoints`",
             )
         } else {

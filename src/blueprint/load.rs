@@ -208,7 +208,7 @@ fn check_overlay_version(overlay: &Node) -> Option<Diagnostic> {
             Diagnostic::error("BP008", Place::Span(start), "`apiVersion` is missing in this overlay")
         }
     };
-    Some(problem.fix("write `apiVersion: hagen.dev/v1`"))
+    Some(problem.fix("set `apiVersion: hagen.dev/v1`"))
 }
 
 /// A file beside a base that is neither base nor overlay.
@@ -223,7 +223,7 @@ fn unclear_kind(node: &Node) -> Diagnostic {
     };
     Diagnostic::error("BP169", Place::Span(place), title)
         .because("a base blueprint was also given, so this file must be an overlay")
-        .fix("write `kind: Overlay`")
+        .fix("set `kind: Overlay`")
 }
 
 impl Files {
@@ -431,7 +431,7 @@ fn check_not_empty(blueprint: &Blueprint) -> Option<Diagnostic> {
         problem
             .because("the blueprint has no `services`, `postgres` or `redis`, so there is almost nothing to render")
             .fix(
-                "add a service or data store, such as `services: {api: {…}}`; `hagen init --from one-service` writes \
+                "add a service or datastore, such as `services: {api: {…}}`; `hagen init --from one-service` writes \
                  an example",
             )
     })

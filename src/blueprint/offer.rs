@@ -385,7 +385,7 @@ const ELASTICACHE: Offer = Offer {
     reader_infix: None,
     copy_limit: Some(CopyLimit {
         max: 2,
-        title: "a Global Datastore has at most two copies",
+        title: "a Global Datastore has at most two secondary clusters",
         reason: "ElastiCache refuses a third secondary region (F-MS-144)",
         fix: "list at most two regions",
     }),
@@ -454,9 +454,9 @@ const MEMORYSTORE: Offer = Offer {
     reader_infix: None,
     copy_limit: Some(CopyLimit {
         max: 0,
-        title: "a Memorystore instance has no copies in other regions",
-        reason: "each region's instance holds its own data",
-        fix: "leave `to` out; for Memorystore's clusters, write `platform: other`",
+        title: "a Memorystore instance has no replicas in other regions",
+        reason: "each region's instance has its own data",
+        fix: "leave `to` out; for Memorystore's clusters, set `platform: other`",
     }),
     backup_location: BackupLocation::Unknown,
     replacement: Replacement::FromBackup,

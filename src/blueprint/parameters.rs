@@ -77,11 +77,11 @@ pub fn check(name: &str, value: &str) -> Result<(), UnitError> {
             "replica" | "logical" => Ok(()),
             "minimal" => error(
                 "Patroni needs replication, and `minimal` writes too little WAL for a standby or an archive",
-                "write `replica`, or `logical` for subscribers".to_owned(),
+                "use `replica`, or `logical` for subscribers".to_owned(),
             ),
             _ => error(
                 "PostgreSQL under Patroni accepts `replica` and `logical`",
-                "write `replica` or `logical`".to_owned(),
+                "use `replica` or `logical`".to_owned(),
             ),
         };
     }
@@ -94,7 +94,7 @@ pub fn check(name: &str, value: &str) -> Result<(), UnitError> {
     if COUNTS.contains(&name) && !(is_number && unit.is_empty()) {
         return error(
             "PostgreSQL requires a whole number here",
-            "write digits only: `100`".to_owned(),
+            "use digits only: `100`".to_owned(),
         );
     }
     if SIZES.contains(&name) && !(is_number && postgres_size_unit(unit, 1).is_some()) {
@@ -106,8 +106,8 @@ pub fn check(name: &str, value: &str) -> Result<(), UnitError> {
             _ => None,
         };
         let fix = near.filter(|_| is_number).map_or_else(
-            || "write an amount as `256MB` or `4GB`".to_owned(),
-            |unit| format!("write `{number}{unit}`"),
+            || "use a size such as `256MB` or `4GB`".to_owned(),
+            |unit| format!("use `{number}{unit}`"),
         );
         return error(
             "PostgreSQL accepts only the units B, kB, MB, GB and TB, which are case-sensitive",
@@ -115,10 +115,10 @@ pub fn check(name: &str, value: &str) -> Result<(), UnitError> {
         );
     }
     if TIMES.contains(&name) && !(is_number && postgres_time_unit(unit, 1).is_some()) {
-        let near = matches!(unit, "m" | "minute" | "minutes").then(|| format!("write `{number}min`"));
+        let near = matches!(unit, "m" | "minute" | "minutes").then(|| format!("use `{number}min`"));
         return error(
             "PostgreSQL accepts only the units us, ms, s, min, h and d",
-            near.unwrap_or_else(|| "write a time as `30s`, `5min` or `1h`".to_owned()),
+            near.unwrap_or_else(|| "use a duration such as `30s`, `5min` or `1h`".to_owned()),
         );
     }
     Ok(())

@@ -130,7 +130,7 @@ pub fn renders_into(path: &[String]) -> Option<&'static str> {
         ("regions", "nodes") => "REGION/terraform/modules.tf, if a module takes it; `hagen check` uses it",
         ("regions", _) => "REGION/ and every DNS record",
         ("backup", _) => "repositories of pgBackRest and destinations of Redis snapshots",
-        ("objectives", _) => "thresholds of alerts, tolerations, priorities",
+        ("objectives", _) => "alert thresholds, `tolerationSeconds`, priorities",
         ("platform", _) => "everything below REGION/kubernetes/",
         _ => return None,
     })

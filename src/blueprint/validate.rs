@@ -131,7 +131,7 @@ impl Walker {
                     format!("`{path}` has no value"),
                 )
                 .because("`null` is allowed only in overlays and environments, where it deletes a value")
-                .fix("write a value, or leave the key out"),
+                .fix("set a value, or leave the key out"),
             );
             return;
         }
@@ -166,8 +166,8 @@ impl Walker {
         };
         let fix = match (suggest::type_fix(node, outer, path), example::for_schema(outer)) {
             (Some(instead), _) => instead,
-            (None, Some(example)) => format!("write something like `{name}{example}`"),
-            (None, None) => format!("write {wanted}"),
+            (None, Some(example)) => format!("use something like `{name}{example}`"),
+            (None, None) => format!("use {wanted}"),
         };
         self.problems.push(problem.fix(fix));
     }
@@ -217,7 +217,7 @@ impl Walker {
                     self.problems.push(
                         Diagnostic::error("BP009", Place::Span(entry.key_span), title)
                             .because("a dependency is identified by its full path in the blueprint")
-                            .fix(format!("write `{whole}`")),
+                            .fix(format!("use `{whole}`")),
                     );
                 }
                 None if !patterns.is_empty() => {
@@ -284,7 +284,7 @@ impl Walker {
                 Place::Key(path.clone()),
                 format!("`{required}` is missing in {path}"),
             )
-            .fix(format!("write `{required}: {example}`"));
+            .fix(format!("add `{required}: {example}`"));
             if path.steps().is_empty() {
                 problem.primary.place = Place::Span(Span {
                     end: node.span.start,
@@ -446,9 +446,9 @@ impl Walker {
 fn empty_collection_fix(outer: &Value, path: &Path) -> String {
     match (path.steps().last(), example::for_schema(outer)) {
         (Some(crate::document::Step::Key(name)), Some(example)) => {
-            format!("write at least one, such as `{name}: {example}`")
+            format!("add at least one entry, such as `{name}: {example}`")
         }
-        _ => "write at least one".to_owned(),
+        _ => "add at least one entry".to_owned(),
     }
 }
 

@@ -20,13 +20,13 @@ pub fn problem(wanted: &str, place: Place) -> Option<Diagnostic> {
             )
             .because("another version may render different files and report different findings")
             .fix(format!(
-                "install hagen {shown}; or, to upgrade, write `{VERSION}` and render again"
+                "install hagen {shown}; or, to upgrade, use `{VERSION}` and render again"
             )),
         ),
         None => Some(
             Diagnostic::error("BP302", place, format!("`{shown}` is not a valid version of hagen"))
                 .because("a version is three numbers, a prefix of them, or a range such as \">=0.2, <0.4\"")
-                .fix(format!("write `{VERSION}`")),
+                .fix(format!("use `{VERSION}`")),
         ),
     }
 }

@@ -26,7 +26,7 @@ impl Alike {
 }
 
 const BLANK: &str = "replace it with ordinary spaces; text copied from a web page or a chat often contains it";
-const QUOTE: &str = "write plain quotes: \"…\" or '…'";
+const QUOTE: &str = "use plain quotes: \"…\" or '…'";
 const WIDE: &str = "replace it with the ASCII character";
 
 /// Whether a character looks like a space or is invisible.
@@ -67,7 +67,7 @@ fn describe_char(at: usize, c: char) -> Alike {
         ),
         _ => (
             format!("`{c}` is a typographic dash, which YAML reads as part of the text"),
-            "write `- `",
+            "use `- `",
         ),
     };
     Alike {

@@ -464,7 +464,7 @@ impl YamlTreeBuilder {
             self.fatal = true;
         }
         if let Some(YamlFrame::Map { key: None, .. }) = self.stack.last() {
-            self.report_error(span, "a key must be a text", "write a text as the key");
+            self.report_error(span, "a key must be a string", "use a string as the key");
             self.fatal = true;
         }
         self.stack.push(frame);
@@ -554,7 +554,7 @@ impl YamlTreeBuilder {
                         *key = Some((scalar.text, node.span, scalar.plain));
                     }
                     _ => {
-                        self.report_error(node.span, "a key must be a text", "write a text as the key");
+                        self.report_error(node.span, "a key must be a string", "use a string as the key");
                         self.fatal = true;
                     }
                 },

@@ -341,7 +341,7 @@ fn parse_field(word: &str, low: u8, high: u8) -> Result<BTreeSet<u8>, String> {
             None => (number(range)?, number(range)?),
         };
         if from > to {
-            return Err("the range runs backwards; write it as two ranges, with a comma".to_owned());
+            return Err("the range runs backwards; split it into two ranges, with a comma".to_owned());
         }
         set.extend((from..=to).step_by(step.into()));
     }

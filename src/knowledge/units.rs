@@ -60,7 +60,7 @@ fn reject_comma<T: std::str::FromStr>(text: &str) -> Result<(), UnitError> {
     let fix = if valid.is_empty() {
         "use a decimal point".to_owned()
     } else {
-        format!("write {}", valid.join(" or "))
+        format!("use {}", valid.join(" or "))
     };
     unit_error(format!("the comma in `{text}` may mark decimals or thousands"), fix)
 }
@@ -190,7 +190,7 @@ impl Duration {
     /// The help for such a period.
     pub(crate) fn months_help(self) -> Option<String> {
         self.days_if_months()
-            .map(|days| format!("write `{days}d` if you mean months: `m` stands for minutes"))
+            .map(|days| format!("use `{days}d` if you mean months: `m` stands for minutes"))
     }
     /// In the form of Prometheus, Istio and Go, largest units first, without days: `1h30m`, `24h`, `500ms`.
     pub fn go(self) -> String {
@@ -255,13 +255,13 @@ const BYTE_UNITS: [(&str, u64); 10] = [
 ];
 
 fn parse_bytes(text: &str) -> Result<u64, UnitError> {
-    const FIX: &str = "write an amount as `256Mi`, `500Gi` or `4GB`";
+    const FIX: &str = "use a size such as `256Mi`, `500Gi` or `4GB`";
     reject_comma::<Bytes>(text)?;
     let (digits, unit) = split_unit(text);
     if unit.is_empty() && !digits.is_empty() {
         return unit_error(
             format!("`{text}` has no unit"),
-            format!("write `{text}Mi` for mebibytes or `{text}Gi` for gibibytes"),
+            format!("use `{text}Mi` for mebibytes or `{text}Gi` for gibibytes"),
         );
     }
     let bare = unit.strip_suffix('B').unwrap_or(unit);
@@ -269,11 +269,11 @@ fn parse_bytes(text: &str) -> Result<u64, UnitError> {
         if unit.contains(['i', 'I']) {
             return unit_error(
                 format!("`{text}` is not a valid size"),
-                format!("write `{digits}{name}`"),
+                format!("use `{digits}{name}`"),
             );
         }
         let fix = format!(
-            "write `{digits}{name}` for powers of 1024, or `{digits}{}B` for powers of 1000",
+            "use `{digits}{name}` for powers of 1024, or `{digits}{}B` for powers of 1000",
             &name[..1]
         );
         return unit_error(format!("`{text}` may be a binary or a decimal size"), fix);
@@ -388,7 +388,7 @@ fn split_time_unit(text: &str) -> Option<(&str, &str)> {
 impl std::str::FromStr for Throughput {
     type Err = UnitError;
     fn from_str(text: &str) -> Result<Self, UnitError> {
-        const FIX: &str = "write a throughput as `200MiB/s` or `20GiB/h`";
+        const FIX: &str = "use a throughput such as `200MiB/s` or `20GiB/h`";
         let (amount, factor) = match split_time_unit(text) {
             Some((amount, "s")) => (amount, 3600),
             Some((amount, "h")) => (amount, 1),
@@ -398,7 +398,7 @@ impl std::str::FromStr for Throughput {
             .iter()
             .any(|unit| amount.ends_with(unit))
         {
-            let fix = "write bytes, which are an eighth of the bits: 100 megabits a second are `12.5MB/s`";
+            let fix = "use bytes, so divide bits by 8: 100 megabits a second are `12.5MB/s`";
             return unit_error(format!("`{text}` may be in bits"), fix);
         }
         // The fixes for a size lack the unit of time.
@@ -446,7 +446,7 @@ impl std::str::FromStr for Cpu {
             Some(n) if n > 0 && n <= 10_000_000 => Ok(Self(n)),
             _ => unit_error(
                 format!("`{text}` is not a valid amount of CPU"),
-                "write thousandths of a core (`250m`) or cores (`2`, `0.5`)",
+                "use thousandths of a core (`250m`) or cores (`2`, `0.5`)",
             ),
         }
     }
@@ -504,12 +504,12 @@ impl std::str::FromStr for Percent {
                 // Between 0 and 1 a share is meant more often than less than one percent.
                 match Self(parts.saturating_mul(100)) {
                     share if parts > 0 && parts < Self::ONE => {
-                        format!("write `{share}`; or `{text}%` if you mean less than one percent")
+                        format!("use `{share}`; or `{text}%` if you mean less than one percent")
                     }
-                    _ => format!("write `{text}%`"),
+                    _ => format!("use `{text}%`"),
                 }
             } else {
-                "write a percentage as `99.95%`".to_owned()
+                "use a percentage such as `99.95%`".to_owned()
             };
             return unit_error(format!("`{text}` has no percent sign"), fix);
         };
@@ -517,7 +517,7 @@ impl std::str::FromStr for Percent {
             Some(n) if n <= 1000 * Self::ONE => Ok(Self(n)),
             _ => unit_error(
                 format!("`{text}` is not a valid percentage"),
-                "write it as `99.95%`, with at most six decimal places",
+                "use a percentage such as `99.95%`, with at most six decimal places",
             ),
         }
     }
@@ -547,12 +547,12 @@ impl fmt::Display for Rate {
 impl std::str::FromStr for Rate {
     type Err = UnitError;
     fn from_str(text: &str) -> Result<Self, UnitError> {
-        const FIX: &str = "write a rate as `100/s` or `60/m`";
+        const FIX: &str = "use a rate such as `100/s` or `60/m`";
         let (digits, factor) = match split_time_unit(text) {
             Some((digits, "s" | "sec" | "second")) => (digits, 60),
             Some((digits, "m" | "min" | "minute")) => (digits, 1),
             _ if text.bytes().all(|b| b.is_ascii_digit()) && !text.is_empty() => {
-                return unit_error(format!("`{text}` has no time unit"), format!("write `{text}/s`"));
+                return unit_error(format!("`{text}` has no time unit"), format!("use `{text}/s`"));
             }
             _ => return unit_error(format!("`{text}` is not a valid rate"), FIX),
         };

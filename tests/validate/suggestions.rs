@@ -41,6 +41,18 @@ const LEADS_ON: [(&str, &str); 4] = [
     ("BP118", "there is no replica to promote"), // More replicas need more hosts.
 ];
 
+/// How a fix starts if it gives a value to paste.
+const SUGGESTION_STARTS: [&str; 4] = ["set `", "add `", "use `", "write `"];
+
+/// Fixes that start like a suggestion, but only name a field or give an item to append to a list.
+const NOT_PASTEABLE: [&str; 5] = [
+    "set `edge.namespace`",
+    "set `edge.gateway.listener`",
+    "use `crossRegion`",
+    "use `kubernetes`",
+    "add `{secretKey:",
+];
+
 /// The number of occurrences of each problem.
 type ProblemCounts = BTreeMap<(String, Level, String), usize>;
 
@@ -238,9 +250,9 @@ fn apply_suggestion(document: &Value, problem: &Diagnostic, steps: &[Step]) -> V
 /// Whether a message tells what to write, and not only where to look.
 fn has_suggestion(problem: &Diagnostic) -> bool {
     let fix = problem.fix.as_deref().unwrap_or_default();
-    let names_a_field = fix.starts_with("write `edge.namespace`");
-    let writes = fix.starts_with("write `") && !fix.contains('…') && !names_a_field || fix.starts_with("did you mean");
-    writes || fix == "leave it out"
+    let starts_with_any = |starts: &[&str]| starts.iter().any(|start| fix.starts_with(start));
+    let has_value = starts_with_any(&SUGGESTION_STARTS) && !starts_with_any(&NOT_PASTEABLE) && !fix.contains('…');
+    has_value || fix.starts_with("did you mean") || fix == "leave it out"
 }
 
 #[test]

@@ -60,7 +60,7 @@ fn unset_paths(root: &mut Node, paths: &Node, merge: &mut Merge) {
                     Place::Span(item.span),
                     "`unset` names a field that does not exist",
                 )
-                .fix("write the path of a field, such as `regions.eu-west-1`, or leave it out"),
+                .fix("use the path of a field, such as `regions.eu-west-1`, or leave it out"),
             );
         }
     }

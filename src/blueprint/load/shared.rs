@@ -41,11 +41,11 @@ const fn describe_conflict(kind: ClaimKind) -> (&'static str, &'static str) {
         ClaimKind::Database => ("use the same database", "each can change or delete the other's data"),
         ClaimKind::Instance => (
             "use the same identifier at the provider",
-            "within one account it names one store, so Terraform, a drill or a recovery would change the other's",
+            "within one account an identifier names one datastore, so Terraform, a drill or a recovery would change the other environment's datastore",
         ),
         ClaimKind::GoogleProject => (
             "use the same Google Cloud project",
-            "their services and stores have the same names there",
+            "their services and datastores have the same names there",
         ),
         ClaimKind::SupabaseProject => (
             "use the same Supabase project",
@@ -171,7 +171,7 @@ fn report_conflict(own: &Loaded, other: &Loaded, kind: ClaimKind, pairs: &[(&Cla
         _ => "",
     };
     Some(problem.fix(format!(
-        "write something like `{}` in `environments.{name}`{next_step}; if the sharing is intended, waive {id} at \
+        "set something like `{}` in `environments.{name}`{next_step}; if the sharing is intended, waive {id} at \
          `environments.{name}`",
         claim.patch
     )))

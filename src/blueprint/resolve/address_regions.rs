@@ -64,11 +64,11 @@ impl Resolver<'_> {
 
 fn check_host_region(at: Path, host: &str, region: &Region) -> Option<Diagnostic> {
     let named = region_of(host).filter(|named| *named != region.aws_region())?;
-    let title = format!("this address lies in {named}, but stands for {}", region.name);
+    let title = format!("this address is in {named}, but is used for {}", region.name);
     Some(
         Diagnostic::warning("BP434", Place::Value(at), title)
             .because(format!(
-                "it fails with {named}, and the recovery times assume that it fails with {}",
+                "the address goes down if {named} fails, but the recovery times assume that it depends on {}",
                 region.name
             ))
             .fix(format!("use the address in {}", region.aws_region())),

@@ -53,7 +53,7 @@ impl Resolver<'_> {
             let problem = Diagnostic::error(
                 "BP445",
                 Place::Value(path!["dns", "managedBy"]),
-                "Cloud DNS has no batches",
+                "change batches are not supported with Cloud DNS",
             );
             self.problems.push(
                 problem
@@ -109,7 +109,7 @@ impl Resolver<'_> {
     fn check_s3_bucket(&mut self, at: &Path, buckets: [&Option<String>; 2], regions: [&Option<String>; 2]) {
         for (field, name) in ["bucket", "replicaBucket"].into_iter().zip(buckets) {
             if name.as_deref().is_some_and(|name| !is_bucket_name(name)) {
-                let fix = "avoid `..`, the form of an address, and the beginnings and endings that AWS reserves";
+                let fix = "avoid `..`, names that look like an IP address, and the prefixes and suffixes that AWS reserves";
                 self.problems
                     .push(aws_error(at.key(field), "S3 refuses this name", fix));
             }
@@ -122,9 +122,9 @@ impl Resolver<'_> {
                     .find(|region| region.name == *name)
                     .map_or(name.as_str(), Region::aws_region),
             ) {
-                let title = format!("`{name}` is no region of AWS");
+                let title = format!("`{name}` is not an AWS region");
                 self.problems
-                    .push(aws_error(at.key(field), title, "write something like `eu-west-1`"));
+                    .push(aws_error(at.key(field), title, "use something like `eu-west-1`"));
             }
         }
         let partition = |name: &String| ["cn-", "us-gov-"].map(|start| name.starts_with(start));
@@ -160,9 +160,9 @@ impl Resolver<'_> {
             .as_deref()
             .is_some_and(|arn| IamRoleArn::parse(arn).is_none())
         {
-            let fix = "write `arn:aws:iam::ACCOUNT:role/NAME`, with a name of at most 64 characters";
+            let fix = "use `arn:aws:iam::ACCOUNT:role/NAME`, with a name of at most 64 characters";
             self.problems
-                .push(aws_error(at.key("workloadIdentity"), "this is no ARN of a role", fix));
+                .push(aws_error(at.key("workloadIdentity"), "this is not a role ARN", fix));
         }
         if let Some(time) = destination
             .immutable
@@ -171,7 +171,7 @@ impl Resolver<'_> {
             let title = "S3 locks versions for whole days";
             let fix = time
                 .months_help()
-                .unwrap_or_else(|| "write something like `30d`".to_owned());
+                .unwrap_or_else(|| "use something like `30d`".to_owned());
             self.problems.push(aws_error(at.key("immutable"), title, &fix));
         }
     }
@@ -273,8 +273,8 @@ fn placeholder_fault(
     let all = &spec.platform.modules;
     Some(match piece {
         InputSegment::Value("zones") if !is_alone => (
-            "`{zones}` is a list, so no text can hold it".into(),
-            "write it alone".into(),
+            "`{zones}` is a list, so it cannot be part of a string".into(),
+            "use it as the whole value".into(),
         ),
         InputSegment::Value(name) if !KNOWN.contains(&name) => {
             let fix = match nearest(name, KNOWN) {

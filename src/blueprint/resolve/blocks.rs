@@ -79,7 +79,7 @@ impl Resolver<'_> {
         let (place, fix) = if service.on_kubernetes() {
             (
                 "beside `adopted`",
-                "move the fields of `adopted` to `kubernetes`, or write them all in `adopted`",
+                "move the fields of `adopted` to `kubernetes`, or put them all in `adopted`",
             )
         } else {
             ("outside Kubernetes", "leave it out")
@@ -111,7 +111,7 @@ impl Resolver<'_> {
         let at = path!["services", service.name, "kubernetes", "keep"];
         if service.keeps(KeptPart::Network) && !self.spec.platform.shared_namespace {
             let title = "the namespace's default deny would cut off pods without a NetworkPolicy";
-            let fix = "complete `needs` and remove `network` here, or write `platform.sharedNamespace: true`";
+            let fix = "complete `needs` and remove `network` here, or set `platform.sharedNamespace: true`";
             self.report_workload_conflict(at.clone(), title, fix);
         } else if service.keeps(KeptPart::Network) && self.spec.edge.mesh.is_some() {
             let title = "the policies of the mesh would cut off pods without a NetworkPolicy";

@@ -72,7 +72,7 @@ impl Resolver<'_> {
                 Diagnostic::error("BP432", Place::Value(at), format!("this is not {what}"))
                     .because("services get it unchanged, and the NetworkPolicies open its ports")
                     .fix(format!(
-                        "write something like `{}`",
+                        "use something like `{}`",
                         example_address(broker.kind, region)
                     )),
             );

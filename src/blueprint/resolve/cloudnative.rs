@@ -99,7 +99,7 @@ impl Resolver<'_> {
             (
                 "failover",
                 changed_fields(&spec.failover),
-                "these are Patroni's settings, and the operator has its own times",
+                "these are Patroni's settings, and the operator has its own timeouts",
             ),
             ("ports", changed_fields(&spec.ports), "the operator's ports are fixed"),
             (
@@ -121,8 +121,8 @@ impl Resolver<'_> {
         if !spec.hosts.is_empty() {
             self.warn_cnpg_ignores(
                 at.key("hosts"),
-                "the members are pods",
-                "leave it out, and write `members`",
+                "the instances are pods",
+                "leave it out, and set `members`",
             );
         }
         let is_used = |role: &str| role == "application" || role == "replication" && spec.cross_region.is_some();
@@ -130,7 +130,7 @@ impl Resolver<'_> {
             .into_iter()
             .filter(|role| !is_used(role))
         {
-            let why = "the operator logs in with certificates and through the member's socket";
+            let why = "the operator logs in with certificates and through the instance's socket";
             self.warn_cnpg_ignores(at.key("credentials").key(role), why, "leave it out");
         }
     }
@@ -163,7 +163,7 @@ impl Resolver<'_> {
             self.problems.push(
                 Diagnostic::warning("BP402", Place::Value(at.key("to").index(index)), title)
                     .because("a CloudNativePG cluster archives to one object store, the first of the list (F-CN-123)")
-                    .fix("leave it out, and let the provider copy the first one: `replicateTo` and `replicaBucket`"),
+                    .fix("leave it out, and let the provider replicate the first destination: `replicateTo` and `replicaBucket`"),
             );
         }
     }
@@ -226,7 +226,7 @@ impl Resolver<'_> {
                          not count them",
                     )
                     .fix(format!(
-                        "write `poolEndpoints: {{{}}}`, with names of your own",
+                        "set `poolEndpoints: {{{}}}`, with names of your own",
                         all.join(", ")
                     )),
             );
@@ -251,7 +251,7 @@ impl Resolver<'_> {
             self.record_derived(&at.key("members"), spec.member_count(), "one for each of three zones");
         }
         if spec.member_count() == 1 && spec.replication.is_synchronous() {
-            self.record_derived(&at.key("replication"), "asynchronous", "a single member has no standby");
+            self.record_derived(&at.key("replication"), "asynchronous", "a single instance has no standby");
             spec.replication = raw::Replication::Asynchronous;
         }
         self.record_derived(

@@ -47,7 +47,7 @@ impl Resolver<'_> {
                         format!("`{}` is not a valid path", waiver.at.escape_debug()),
                     )
                     .because(why.to_string())
-                    .fix("write it as messages print it: `redis.sessions` or `services.api.needs.\"redis.cache\"`"),
+                    .fix("use the path format that messages print: `redis.sessions` or `services.api.needs.\"redis.cache\"`"),
                 );
             }
         }
@@ -72,7 +72,7 @@ impl Resolver<'_> {
                  start with the setting, so hagen does not render it here",
             )
             .fix(
-                "write `pool.preparedStatements: 200` for PgBouncer 1.21 or newer, or `0` if no driver prepares \
+                "set `pool.preparedStatements: 200` for PgBouncer 1.21 or newer, or `0` if no driver prepares \
                  statements",
             ),
         );
@@ -99,7 +99,7 @@ impl Resolver<'_> {
                         "`warm` is above 100%",
                     )
                     .because("`warm` is a share of the primary region's replicas, and would be silently capped at 100%")
-                    .fix("write `100%` or less"),
+                    .fix("use `100%` or less"),
                 );
             }
         }
@@ -135,8 +135,8 @@ impl Resolver<'_> {
                     Place::Value(at.key("availability")),
                     format!("an availability of {availability} allows no failure at all"),
                 )
-                .because("no system can meet this target, and burn-rate alerts need an error budget")
-                .fix("use a lower target: `99.95%` allows 22 min of outage in 30 days"),
+                .because("no system can meet this objective, and burn-rate alerts need an error budget")
+                .fix("use a lower objective: `99.95%` allows 22 min of outage in 30 days"),
             );
         }
         if rto.is_some_and(|rto| rto.millis() == 0) {
@@ -186,7 +186,7 @@ impl Resolver<'_> {
                 )
                 .because("Kubernetes rejects such a pod")
                 .fix(format!(
-                    "write `{field}: {request}` or more as the limit, or lower the request"
+                    "set `{field}: {request}` or more as the limit, or lower the request"
                 )),
             );
         }
@@ -208,7 +208,7 @@ impl Resolver<'_> {
             .rests_on(at_max.clone())
             .because("`replicas.max` defaults to `replicas.min`")
             .fix(format!(
-                "write `replicas: {{min: {}, max: {}}}`, or leave `autoscale` out",
+                "set `replicas: {{min: {}, max: {}}}`, or leave `autoscale` out",
                 replicas.min,
                 replicas.min * 3
             ));
@@ -222,7 +222,7 @@ impl Resolver<'_> {
                 Diagnostic::warning("BP155", Place::Value(at_max), "`replicas.max` has no effect")
                     .rests_on(at.key("autoscale"))
                     .because("only an autoscaler uses `replicas.max`, and this service has none")
-                    .fix("write `autoscale: {cpu: 60%}`, or leave `max` out"),
+                    .fix("set `autoscale: {cpu: 60%}`, or leave `max` out"),
             );
         }
     }
@@ -241,8 +241,8 @@ impl Resolver<'_> {
                 )
                 .label(format!("{grace:#} ≤ {:#}", shutdown.drain))
                 .also(Place::Value(at.key("drain")), "the pod keeps serving for this long")
-                .because("the grace period must cover the drain time and the requests in flight (X-K8-9)")
-                .fix("leave `grace` out: hagen derives it from the drain time and the longest request"),
+                .because("the grace period must cover the preStop delay and the requests in flight (X-K8-9)")
+                .fix("leave `grace` out: hagen derives it from the preStop delay and the longest request"),
             );
         }
         for (reference, need) in &service.needs {
@@ -262,7 +262,7 @@ impl Resolver<'_> {
                         "the timeout of the whole call, including retries",
                     )
                     .because("the call would time out before its first try does (R-RT-04)")
-                    .fix(format!("write `perTry: {timeout}` or less, or raise `timeout`")),
+                    .fix(format!("set `perTry: {timeout}` or less, or raise `timeout`")),
                 );
             }
         }
@@ -338,7 +338,7 @@ impl Resolver<'_> {
                 .rests_on(place)
                 .because("a commit would wait for a standby that does not exist")
                 .fix(format!(
-                    "write `synchronousNodes: {}` or less, or add {what}",
+                    "set `synchronousNodes: {}` or less, or add {what}",
                     members - 1
                 )),
             );
@@ -497,7 +497,7 @@ impl Resolver<'_> {
                         format!("other hosts cannot reach this host at {address}"),
                     )
                     .because("this is a loopback address, so each host would connect to itself")
-                    .fix("write the address of the host, such as `10.0.1.11`"),
+                    .fix("use the address of the host, such as `10.0.1.11`"),
                 );
             }
             let plain = address.trim_start_matches('[').trim_end_matches(']');
@@ -515,7 +515,7 @@ impl Resolver<'_> {
                     .because(
                         "it means all interfaces or a group of hosts, but other hosts need it to connect to this one",
                     )
-                    .fix("write the address of the host, such as `10.0.1.11`"),
+                    .fix("use the address of the host, such as `10.0.1.11`"),
                 );
             }
         }

@@ -22,7 +22,7 @@ impl Resolver<'_> {
             self.problems.push(problem.rests_on(store.blueprint_path()).fix(fix));
         } else if let Some((title, fix)) = self.backup_region_fault(name) {
             let problem = Diagnostic::error("BP575", Place::Value(at), title)
-                .because("the backups must lie in another region of AWS that can take over (F-MS-180)");
+                .because("the backups must be in another AWS region that can take over (F-MS-180)");
             self.problems.push(problem.rests_on(path!["regions"]).fix(fix));
         } else if store.retention().is_none() {
             let why = "RDS replicates only the backups that it keeps";
@@ -48,15 +48,15 @@ impl Resolver<'_> {
         };
         let partition = |region: &Region| ["cn-", "us-gov-"].map(|start| region.aws_region().starts_with(start));
         let (fault, fix) = if region.aws_region() == primary.aws_region() {
-            ("holds the database itself", "name a secondary or a reserve region")
+            ("is the database's own region", "name a secondary or a reserve region")
         } else if !region.has_aws_name() {
             (
-                "is no region of AWS",
-                "give that region or its zones their names at AWS",
+                "is not an AWS region",
+                "use the AWS names for that region or its zones",
             )
         } else if partition(region) != partition(primary) {
             (
-                "lies in another partition of AWS",
+                "is in another AWS partition",
                 "name a region of the database's own partition",
             )
         } else {
@@ -74,11 +74,11 @@ impl Resolver<'_> {
             let is_at_aws = destination.kind == DestinationKind::S3 && destination.endpoint.is_none();
             let is_created = is_at_aws && spec.platform.aws.is_some() && !written.is_in_other_account();
             if destination.immutable.is_none() {
-                self.report_missing(&at, "immutable", "30d", "a lock needs a period", at.key("lock"));
+                self.report_missing(&at, "immutable", "30d", "a lock needs a retention period", at.key("lock"));
             } else if is_created && mode == LockMode::Governance {
                 let title = "Terraform locks this bucket in compliance mode";
                 let problem = Diagnostic::error("BP576", Place::Value(at.key("lock")), title)
-                    .because("`lock` describes a lock and does not set it, so nobody could lift this one");
+                    .because("`lock` only describes the lock and does not change its mode, so not even an administrator could remove it");
                 self.problems.push(problem.fix("leave `lock` out"));
             }
         }
@@ -90,13 +90,13 @@ fn replication_obstacle(store: &ManagedStore<'_>) -> Option<(&'static str, &'sta
     const DUMPS: &str = "leave it out, and send dumps to another region with `backup`";
     let name = store.vendor.offer().name;
     match store.vendor {
-        Vendor::Rds => (store.standby_count() > 1).then_some(("a Multi-AZ cluster of three members", DUMPS)),
+        Vendor::Rds => (store.standby_count() > 1).then_some(("a Multi-AZ cluster of three instances", DUMPS)),
         Vendor::Aurora => Some((
             name,
             "use `crossRegion` for a global database, or send dumps there with `backup`",
         )),
         Vendor::CloudSql | Vendor::Supabase => Some((name, DUMPS)),
-        Vendor::Elasticache | Vendor::Memorydb => Some((name, "leave it out, and keep a copy with `crossRegion.to`")),
+        Vendor::Elasticache | Vendor::Memorydb => Some((name, "leave it out, and add a replica with `crossRegion.to`")),
         Vendor::Memorystore | Vendor::Other => Some((name, "leave it out")),
     }
 }

@@ -146,7 +146,7 @@ impl Resolver<'_> {
                     .rests_on(at.key("manager"))
                     .rests_on(at.key("platform"))
                     .because("a database on Kubernetes needs a volume, and its size has no default")
-                    .fix("write `storage: {size: 100Gi}`"),
+                    .fix("add `storage: {size: 100Gi}`"),
             );
         }
         if !spec.hosts.is_empty() {
@@ -158,7 +158,7 @@ impl Resolver<'_> {
                 )
                 .rests_on(at.key("platform"))
                 .also(Place::Value(at.key("platform")), "this cluster runs on Kubernetes")
-                .fix("write `platform: hosts`, or `members: 3` instead of the hosts"),
+                .fix("set `platform: hosts`, or `members: 3` instead of the hosts"),
             );
         }
         if spec.failover.watchdog == raw::Watchdog::Required {
@@ -189,7 +189,7 @@ impl Resolver<'_> {
                             Place::Value(at.key("backup").key("to").index(index)),
                             "a ServiceAccount can have only one identity per provider",
                         )
-                        .because("members and jobs would access one repository with the identity of the other")
+                        .because("database pods and jobs would access one repository with the identity of the other")
                         .fix("give both destinations the same `workloadIdentity`, or give one of them an access key"),
                     );
                 }
@@ -202,7 +202,7 @@ impl Resolver<'_> {
                         Place::Value(at.key("backup").key("to").index(index)),
                         "pods cannot back up to a directory on a host",
                     )
-                    .because("members and jobs run on several nodes and share no file system")
+                    .because("database pods and jobs run on several nodes and share no file system")
                     .fix("use a destination of kind `s3`, `gcs` or `azure-blob`"),
                 );
             }
@@ -214,7 +214,7 @@ impl Resolver<'_> {
             self.problems.push(
                 Diagnostic::error("BP044", Place::Key(at.key("hosts")), "the cluster has no hosts")
                     .rests_on(at.key("hosts"))
-                    .fix("write something like `hosts: {pg-1: {address: 10.0.1.11, zone: zone-a}}`"),
+                    .fix("add something like `hosts: {pg-1: {address: 10.0.1.11, zone: zone-a}}`"),
             );
         }
         if spec.members.is_some() {
@@ -235,7 +235,7 @@ impl Resolver<'_> {
                     Place::Value(at.key("consensus").key("kind")),
                     "a cluster on hosts cannot use the Kubernetes API for consensus",
                 )
-                .fix("write `kind: etcd`"),
+                .fix("set `kind: etcd`"),
             );
         }
         self.check_region_hosts(at, spec);
@@ -247,7 +247,7 @@ impl Resolver<'_> {
                     "the certificate directory is missing",
                 )
                 .because("a cluster on hosts cannot read certificates from a Kubernetes Secret")
-                .fix("write `certificates: /etc/hagen/tls`, the directory with tls.crt, tls.key and ca.crt"),
+                .fix("add `certificates: /etc/hagen/tls`, the directory with tls.crt, tls.key and ca.crt"),
             );
         }
         for (name, host) in &spec.hosts {
@@ -280,7 +280,7 @@ impl Resolver<'_> {
                      for the local standby `postgres-…-1` would accept a confirmation from the other region, and a \
                      failover would lose that commit",
                 )
-                .fix("write `consensus: {kind: etcd, …}`: member names then include the region"),
+                .fix("set `consensus: {kind: etcd, …}`: member names then include the region"),
             );
         }
         let pod = format!("{}-{}", names::postgres(name), spec.members.unwrap_or(3));
@@ -327,7 +327,7 @@ impl Resolver<'_> {
                      networks (R-PG-30)",
                 )
                 .fix(format!(
-                    "write `tls: {{{field}}}`, with certificates from the same certificate authority in all regions"
+                    "set `tls: {{{field}}}`, with certificates from the same certificate authority in all regions"
                 )),
             );
         }
@@ -369,7 +369,7 @@ impl Resolver<'_> {
                     format!("use an object store, or a share outside `{primary}` that both regions mount")
                 } else {
                     format!(
-                        "declare a copy in `{to}` with `replicateTo: {to}` and `replicaBucket: BUCKET`, or use a \
+                        "declare a replica bucket in `{to}` with `replicateTo: {to}` and `replicaBucket: BUCKET`, or use a \
                          destination in another region"
                     )
                 };
@@ -415,11 +415,11 @@ impl Resolver<'_> {
                         Diagnostic::error(
                             "BP081",
                             Place::Value(at.key("hosts").key(name).key("zone")),
-                            format!("this host is in `{}`, which holds no copy of the cluster", region.name),
+                            format!("this host is in `{}`, which has no replica cluster", region.name),
                         )
                         .because("a secondary region has members only if `crossRegion.to` lists it")
                         .fix(format!(
-                            "write `crossRegion: {{to: [{0}], endpoints: {{{primary}: HOST, {0}: HOST}}}}`, or leave \
+                            "set `crossRegion: {{to: [{0}], endpoints: {{{primary}: HOST, {0}: HOST}}}}`, or leave \
                              the host out",
                             region.name
                         )),
@@ -511,7 +511,7 @@ impl Resolver<'_> {
                     "add another host in a zone of the primary region, or leave `from` out",
                 )
             } else {
-                ("members", "write `members: 3`, or leave `from` out")
+                ("members", "set `members: 3`, or leave `from` out")
             };
             self.problems.push(
                 Diagnostic::error("BP085", place, "there is no standby to back up from")
@@ -527,7 +527,7 @@ impl Resolver<'_> {
                         "members read each other's files through the pgBackRest server, which requires a client \
                          certificate",
                     )
-                    .fix("write `tls: {certificates: /etc/hagen/tls}` in the cluster, or leave `from` out"),
+                    .fix("set `tls: {certificates: /etc/hagen/tls}` in the cluster, or leave `from` out"),
             );
         }
     }
@@ -579,7 +579,7 @@ impl Resolver<'_> {
                         format!("Patroni requires at least {floor} s here, in whole seconds"),
                     )
                     .because("Patroni rejects or replaces a smaller value (F-PT-01, R-PG-02)")
-                    .fix(format!("write `{floor}s` or more")),
+                    .fix(format!("use `{floor}s` or more")),
                 );
             }
         }
@@ -599,7 +599,7 @@ impl Resolver<'_> {
                     "Patroni requires loopWait + 2 × retryTimeout ≤ ttl; since 3.2 it adjusts the values itself \
                      and only logs the change (F-PT-02, R-PG-01)",
                 )
-                .fix(format!("write `ttl: {}s` or more", sum.div_ceil(1000))),
+                .fix(format!("set `ttl: {}s` or more", sum.div_ceil(1000))),
             );
         }
     }
@@ -623,7 +623,7 @@ impl Resolver<'_> {
                     |near| format!("did you mean `{near}`?"),
                 );
                 let title = if region == primary {
-                    format!("`{region}` is the primary region, so it cannot hold a copy")
+                    format!("`{region}` is the primary region, so it cannot run a replica cluster")
                 } else {
                     format!("there is no region `{}`", region.escape_debug())
                 };
@@ -654,7 +654,7 @@ impl Resolver<'_> {
                         "the other region must connect to this region's primary, and cluster-internal addresses are \
                          not routable between regions",
                     )
-                    .fix(format!("write `endpoints: {{{region}: HOST}}`")),
+                    .fix(format!("add `endpoints: {{{region}: HOST}}`")),
                 );
             }
         }
@@ -682,7 +682,7 @@ impl Resolver<'_> {
                             Place::Key(at.key(field)),
                             format!("destination `{name}` has no `{field}`"),
                         )
-                        .fix(format!("write something like `{field}: {example}`")),
+                        .fix(format!("add something like `{field}: {example}`")),
                     );
                 }
             }
@@ -693,7 +693,7 @@ impl Resolver<'_> {
                         Place::Value(at.key("encryption")),
                         "client-side encryption needs a passphrase",
                     )
-                    .fix("write `passphrase: {secret: NAME, key: KEY}`"),
+                    .fix("add `passphrase: {secret: NAME, key: KEY}`"),
                 );
             }
         }
@@ -732,7 +732,7 @@ fn images_fix(cluster: &Path, images: &[&Path]) -> String {
     };
     let all: Vec<String> = images.iter().map(snippet).collect();
     format!(
-        "write {} under `{cluster}`; `crane digest IMAGE` prints the digest",
+        "add {} under `{cluster}`; `crane digest IMAGE` prints the digest",
         all.join(", ")
     )
 }

@@ -24,13 +24,13 @@ impl Resolver<'_> {
                 let earlier = store_by_service.insert(service.to_string(), name.to_string());
                 let title = match (self.spec.services.get(service), earlier) {
                     (None, _) => format!("there is no service `{service}`"),
-                    (Some(spec), _) if spec.is_job() => format!("`{service}` is a job, so it cannot run a store"),
+                    (Some(spec), _) if spec.is_job() => format!("`{service}` is a job, so it cannot run a datastore"),
                     (_, Some(other)) => format!("`{service}` already runs `{}`", ItemRef::Store(&other)),
                     (Some(_), None) => continue,
                 };
                 let problem = Diagnostic::error("BP610", Place::Value(at), title).rests_on(path!["services", service]);
                 self.problems
-                    .push(problem.fix("list the keys of `services` whose pods hold the data, each once"));
+                    .push(problem.fix("list the keys of `services` whose pods store the data, each once"));
             }
         }
         store_by_service
@@ -46,7 +46,7 @@ impl Resolver<'_> {
                     Diagnostic::error("BP611", Place::Value(at.key("region")), title)
                         .rests_on(path!["regions"])
                         .because("its loss would not be assessed")
-                        .fix("add it to `regions`, or name one of those"),
+                        .fix("add it to `regions`, or use a region that is listed there"),
                 );
             }
             return;
@@ -58,10 +58,10 @@ impl Resolver<'_> {
                 .as_ref()
                 .filter(|zone| !zones.is_empty() && !zones.contains(zone))
             {
-                let title = format!("`{zone}` is no zone of {}", home.name);
+                let title = format!("`{zone}` is not a zone of {}", home.name);
                 self.problems.push(
                     Diagnostic::warning("BP612", Place::Value(at.key("places").index(index).key("zone")), title)
-                        .because("a misspelled zone would hide that two members share one")
+                        .because("a misspelled zone would hide that two instances share a zone")
                         .fix(format!(
                             "add it to the region's `zones`, or use one of: {}",
                             zones.join(", ")
@@ -76,13 +76,13 @@ fn find_ignored_fields(at: &Path, store: &DeclaredStore) -> Vec<Diagnostic> {
     let in_pods = (
         !store.services.is_empty(),
         "with `services`",
-        "write it on the first of those services",
+        "set it on the first of those services",
     );
     let is_sync = store.replication == Some(ReplicationMode::Sync);
     let not_sync = (
         !is_sync,
         "without `replication: sync`",
-        "write `replication: sync`, or remove it",
+        "set `replication: sync`, or remove it",
     );
     let fields = [
         ("tier", store.tier.is_some(), in_pods),
@@ -90,7 +90,7 @@ fn find_ignored_fields(at: &Path, store: &DeclaredStore) -> Vec<Diagnostic> {
         (
             "places",
             !store.places.is_empty(),
-            (in_pods.0, in_pods.1, "write `adopted.places` on those services"),
+            (in_pods.0, in_pods.1, "set `adopted.places` on those services"),
         ),
         ("syncStandbys", store.sync_standbys.is_some(), not_sync),
         ("strict", store.strict, not_sync),

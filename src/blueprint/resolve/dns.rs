@@ -54,7 +54,7 @@ impl Resolver<'_> {
                 .rests_on(at.key("routing"))
                 .rests_on(path!["regions", &region.name, "traffic"])
                 .rests_on(path!["regions", &region.name, "provider"])
-                .fix("write `loadBalancer: {dnsName: NAME}` with the DNS name from the provider"),
+                .fix("add `loadBalancer: {dnsName: NAME}` with the DNS name from the provider"),
             );
         }
         if record.ttl.millis() != ALIAS_TTL {
@@ -65,7 +65,7 @@ impl Resolver<'_> {
                     "the TTL of an alias to a load balancer cannot be changed",
                 )
                 .because("Route 53 always answers with a TTL of 60 s (F-DN-08)")
-                .fix("write `60s`, or leave it out"),
+                .fix("use `60s`, or leave it out"),
             );
         }
         let all = dns::records(self.spec, &regions);
@@ -109,7 +109,7 @@ impl Resolver<'_> {
                     "this health check interval is not supported",
                 )
                 .because("Route 53 checks only every 10 s or every 30 s (F-DN-01)")
-                .fix("write `10s` or `30s`"),
+                .fix("use `10s` or `30s`"),
             );
         }
         let mut paths = vec![(at.key("health").key("path"), health.path.as_str())];
@@ -163,7 +163,7 @@ impl Resolver<'_> {
                     .also(Place::Key(path!["regions"]), "the only region")
                     .rests_on(at.key("routing"))
                     .rests_on(at.key("failover"))
-                    .fix("write `routing: simple`, or add a second region"),
+                    .fix("set `routing: simple`, or add a second region"),
             );
         }
         if record.routing == raw::Routing::Failover && record.failover == Some(raw::DnsFailover::None) {
@@ -174,13 +174,13 @@ impl Resolver<'_> {
                     "the record uses failover routing, but failover is turned off",
                 )
                 .also(Place::Value(at.key("routing")), "the routing")
-                .fix("write `routing: simple` or leave `failover` out"),
+                .fix("set `routing: simple` or leave `failover` out"),
             );
         }
         if record.routing != raw::Routing::Simple && record.failover.is_none() {
             let (value, because) = match failover {
-                raw::DnsFailover::Gated => ("gated", "an operator must first promote a data store behind the record"),
-                _ => ("automatic", "no data store behind the record needs manual promotion"),
+                raw::DnsFailover::Gated => ("gated", "a datastore behind the record must first be promoted manually"),
+                _ => ("automatic", "no datastore behind the record needs manual promotion"),
             };
             self.record_derived(&at.key("failover"), value, because);
         }
@@ -199,12 +199,12 @@ impl Resolver<'_> {
                     .rests_on(at.key("failover"))
                     .rests_on(path!["strategy"])
                     .because(
-                        "an operator enables the secondary region by deleting an object that a health check watches, \
+                        "the on-call engineer enables the secondary region by deleting an object that a health check watches, \
                          so the failover needs no control-plane call. This mode is the default if PostgreSQL must be \
                          promoted first (F-DN-13)",
                     )
                     .fix(
-                        "write something like `gate: {host: gate.example.org, path: /open}`, an object hosted outside \
+                        "add something like `gate: {host: gate.example.org, path: /open}`, an object hosted outside \
                          the primary region",
                     ),
             );
@@ -253,7 +253,7 @@ impl Resolver<'_> {
                     .rests_on(record.key("routing"))
                     .rests_on(path!["regions"])
                     .because("without a default, clients in unmapped locations get no answer (F-DN-05, R-DN-01)")
-                    .fix("write `geo: {default: true}` in one region"),
+                    .fix("set `geo: {default: true}` in one region"),
             );
         }
         let mut seen: BTreeMap<String, (&String, crate::document::Path)> = BTreeMap::new();
@@ -275,8 +275,8 @@ impl Resolver<'_> {
                     )
                     .because("Route 53 rejects a batch with a code that is not in ISO 3166-1")
                     .fix(hint.map_or_else(
-                        || "write a code such as `DE`".to_owned(),
-                        |code| format!("write `{code}`"),
+                        || "use a code such as `DE`".to_owned(),
+                        |code| format!("use `{code}`"),
                     )),
                 );
             }
@@ -314,7 +314,7 @@ impl Resolver<'_> {
                     .also(Place::Key(path!["dns"]), "these records")
                     .because("the records are Route 53 aliases, which do not support load balancers of other providers")
                     .fix(
-                        "leave `dns` out and point the names to this region with its provider's tools, or write \
+                        "leave `dns` out and point the names to this region with its provider's tools, or set \
                          `provider: aws`",
                     ),
                 );
@@ -347,10 +347,10 @@ impl Resolver<'_> {
                     })
                     .rests_on(path!["regions", &region.name, "provider"])
                     .fix(if region.spec.provider == raw::Provider::Aws {
-                        "write `hostedZoneId: Z…`; `aws elbv2 describe-load-balancers` shows it as \
+                        "set `hostedZoneId: Z…`; `aws elbv2 describe-load-balancers` shows it as \
                          CanonicalHostedZoneId"
                     } else {
-                        "write `provider: aws` in this region; outside AWS, leave `dns` out, because records can \
+                        "set `provider: aws` in this region; outside AWS, leave `dns` out, because records can \
                          point only to AWS load balancers"
                     }),
                 ),
@@ -393,7 +393,7 @@ impl Resolver<'_> {
             )
             .also(Place::Value(at.key("kind")), "the kind")
             .fix(format!(
-                "write `kind: {other}`, or use the name of the `{kind}` load balancer"
+                "set `kind: {other}`, or use the name of the `{kind}` load balancer"
             ))
         } else {
             Diagnostic::error(
@@ -401,7 +401,7 @@ impl Resolver<'_> {
                 place,
                 format!("`{name}` is not a valid name for {kind} load balancers in {region}"),
             )
-            .fix("copy the DNS name from AWS, and write `kind: network` for a network load balancer")
+            .fix("copy the DNS name from AWS, and set `kind: network` for a network load balancer")
         };
         self.problems.push(problem.because(forms));
     }

@@ -42,7 +42,7 @@ impl Resolver<'_> {
                 "the NetworkPolicies would block these proxies; hagen knows the namespace and labels only for the \
                  class `istio` (R-K8-39)",
             )
-            .fix("write `edge.namespace` with the namespace of the proxies"),
+            .fix("set `edge.namespace` to the namespace of the proxies"),
         );
     }
 
@@ -71,7 +71,7 @@ impl Resolver<'_> {
                      NLB with its own hosted zone (R-DN-03)",
                 )
                 .fix(
-                    "write `kind: network` and the NLB's name, `NAME-HASH.elb.REGION.amazonaws.com`; or \
+                    "set `kind: network` and the NLB's name, `NAME-HASH.elb.REGION.amazonaws.com`; or \
                      `edge.ingress: alb`",
                 ),
             );
@@ -118,7 +118,7 @@ impl Resolver<'_> {
                 )
                 .also(Place::Key(record), "this record fails over based on the health check")
                 .because("they support only TLS 1.2 and older, so every region would be reported as down (F-DN-17)")
-                .fix("write `minimum: TLS1.2`; clients that support TLS 1.3 still use it"),
+                .fix("set `minimum: TLS1.2`; clients that support TLS 1.3 still use it"),
             );
         }
     }
@@ -156,7 +156,7 @@ impl Resolver<'_> {
                         "the standard channel of the Gateway API has no field for it; Istio uses its default retries \
                          or `meshConfig.defaultHttpRetryPolicy` (F-IS-04, F-IS-09)",
                     )
-                    .fix("leave `retries` and `perTry` out, or write `edge.mesh.dataPlane: cni`"),
+                    .fix("leave `retries` and `perTry` out, or set `edge.mesh.dataPlane: cni`"),
                 );
             }
         }
@@ -194,7 +194,7 @@ impl Resolver<'_> {
                     },
                 )
                 .because(why)
-                .fix("write `metrics: {requests: COUNTER}` with a request counter that the service exports"),
+                .fix("set `metrics: {requests: COUNTER}` with a request counter that the service exports"),
             );
         }
     }

@@ -32,7 +32,7 @@ impl Resolver<'_> {
         }
         if !added.shares_gateway() {
             if added.gateway.listener.is_some() {
-                let why = "`listener` names a listener of a Gateway that exists";
+                let why = "`listener` names a listener of an existing Gateway";
                 self.report_missing(&path!["edge", "gateway"], "namespace", "gateways", why, shared);
             }
         } else if edge.ingress != Ingress::GatewayApi {
@@ -134,7 +134,7 @@ impl Resolver<'_> {
                 )
             } else if index == MAX_GATEWAY_ALIASES && self.spec.edge.ingress == Ingress::GatewayApi {
                 (
-                    "is one name too many for an HTTPRoute",
+                    "exceeds the number of host names that an HTTPRoute allows",
                     "keep 14 aliases, and redirect the others",
                 )
             } else {

@@ -85,7 +85,7 @@ impl Resolver<'_> {
                     .because(format!(
                         "the program that reads this value accepts {least:#} to {most:#}"
                     ))
-                    .fix(format!("write a duration between `{least}` and `{most}`")),
+                    .fix(format!("use a duration between `{least}` and `{most}`")),
             );
         }
     }
@@ -110,7 +110,7 @@ impl Resolver<'_> {
                     format!("a stabilisation window of {window:#} is too long"),
                 )
                 .because("autoscaling/v2 rejects a `stabilizationWindowSeconds` above 3600")
-                .fix("write `1h` or less"),
+                .fix("use `1h` or less"),
             );
         }
     }
@@ -185,7 +185,7 @@ impl Resolver<'_> {
                         Diagnostic::error(
                             "BP123",
                             Place::Key(at.clone()),
-                            format!("two services claim {host}{path}: `{other}` and `{}`", service.name),
+                            format!("two services use the route {host}{path}: `{other}` and `{}`", service.name),
                         )
                         .also(Place::Key(path!["services", other, "route"]), "the other one")
                         .because("it is undefined which service would get the requests")

@@ -89,7 +89,7 @@ impl Resolver<'_> {
                         "the host name looks private, and by default the NetworkPolicies allow only public addresses \
                          for a name",
                     )
-                    .fix("write `private: true` next to the URL, or `private: false` if its addresses are public"),
+                    .fix("set `private: true` next to the URL, or `private: false` if its addresses are public"),
             );
         }
     }

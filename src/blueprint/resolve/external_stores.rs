@@ -44,13 +44,12 @@ impl Resolver<'_> {
                     Diagnostic::warning(
                         "BP286",
                         place,
-                        format!("the cross-region copy of `postgres.{name}` is not rendered"),
+                        format!("the cross-region replica of `postgres.{name}` is not rendered"),
                     )
                     .because(format!(
-                        "{manager} manages the cluster: hagen passes `endpoints` to services, but does not create a \
-                         copy with this `mode`"
+                        "{manager} manages the cluster: hagen passes `endpoints` to services, but does not create a replica with this `mode`"
                     ))
-                    .fix("create the copy with the manager's tools, test a failover, then waive BP286 here"),
+                    .fix("create the replica with the manager's tools, test a failover, then waive BP286 here"),
                 );
             }
             let at = path!["postgres", name, "manager"];
@@ -129,11 +128,11 @@ impl Resolver<'_> {
             return Some(
                 Diagnostic::warning("BP286", place, title)
                     .because(format!(
-                        "{} assigns the address when Terraform creates the store",
+                        "{} assigns the address when Terraform creates the datastore",
                         store.manager
                     ))
                     .fix(format!(
-                        "apply the rendered Terraform, and write the address that it prints as `{lacks}`"
+                        "apply the rendered Terraform, and set `{lacks}` to the address that it prints"
                     ))
                     .rests_on(path!["services"]),
             );
@@ -151,9 +150,9 @@ impl Resolver<'_> {
                     store.manager, service.name
                 ),
                 format!(
-                    "create it with the provider's tools, and write its address as `{lacks}`{}",
+                    "create it with the provider's tools, and set `{lacks}` to its address{}",
                     if store.topology_unknown {
-                        "; also write `topology: instance` if it is not a cluster"
+                        "; also set `topology: instance` if it is not a cluster"
                     } else {
                         ""
                     }
@@ -164,7 +163,7 @@ impl Resolver<'_> {
                     "{} manages it, and services cannot tell whether it is a cluster",
                     store.manager
                 ),
-                "write `topology: instance` if it is not a cluster; otherwise set the number of `shards`".to_owned(),
+                "set `topology: instance` if it is not a cluster; otherwise set the number of `shards`".to_owned(),
             ),
             None if callers.is_empty() => (
                 format!(

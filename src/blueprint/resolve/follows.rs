@@ -24,7 +24,7 @@ impl Resolver<'_> {
                 )
             } else if !old.uses_patroni() || !old.on_kubernetes() {
                 (
-                    format!("`{reference}` is no Patroni cluster on Kubernetes"),
+                    format!("`{reference}` is not a Patroni cluster on Kubernetes"),
                     "leave it out, and subscribe by hand",
                 )
             } else if followed.contains(&old.name.as_str()) {
@@ -74,7 +74,7 @@ impl Resolver<'_> {
                     "the schema of PostgreSQL {} may not load into {}",
                     old.spec.version, new.spec.version
                 ),
-                format!("write `version: {}` or higher under `{at}`", old.spec.version),
+                format!("set `version: {}` or higher under `{at}`", old.spec.version),
             ),
             (
                 new.user != old.user,
@@ -82,12 +82,12 @@ impl Resolver<'_> {
                     "the tables belong to `{}`, and the services would log in as `{}`",
                     old.user, new.user
                 ),
-                format!("write `user: {}` under `{at}`", old.user),
+                format!("set `user: {}` under `{at}`", old.user),
             ),
             (
                 level.map_or(!publishes, |(_, value)| value.0.trim() != "logical"),
-                format!("the WAL of `{source}` has too little for logical replication"),
-                format!("write `parameters: {{wal_level: logical}}` in `{source}`; it needs a restart"),
+                format!("the WAL of `{source}` has too little information for logical replication"),
+                format!("set `parameters: {{wal_level: logical}}` in `{source}`; it needs a restart"),
             ),
         ];
         for (_, title, fix) in faults.into_iter().filter(|(applies, ..)| *applies) {
@@ -110,7 +110,7 @@ impl Resolver<'_> {
                     Diagnostic::error("BP422", place, title)
                         .rests_on(path!["postgres", &new.name, "follows"])
                         .because(
-                            "nothing replicates back, and its sequences start at 1 until the switch, so a write there \
+                            "nothing replicates back, and its sequences start at 1 until the switchover, so a write there \
                              collides with the old cluster's rows (F-PG-07)",
                         )
                         .fix("remove `follows` in the same change, and apply that after `move.sh switch`"),

@@ -85,7 +85,7 @@ impl Resolver<'_> {
             let fix = "keep either `schedule` or `before`; use two services if you need both";
             return self.report_workload_conflict(
                 at.key("before"),
-                "a release cannot wait for a job that runs by the clock",
+                "a release cannot wait for a scheduled job",
                 fix,
             );
         }
@@ -95,7 +95,7 @@ impl Resolver<'_> {
             let waiting = self.spec.services.get(reference.parts().1).filter(|_| is_there);
             if waiting.is_some_and(|service| service.is_job() || service.platform != raw::ServicePlatform::Kubernetes) {
                 let title = format!("`{reference}` cannot wait for a job");
-                self.report_workload_conflict(here, title, "name only services that run all the time on Kubernetes");
+                self.report_workload_conflict(here, title, "name only long-running services on Kubernetes");
             }
         }
     }

@@ -24,7 +24,7 @@ pub(super) fn check_surviving_primary(spec: &raw::Blueprint) -> Option<Diagnosti
             )
             .rests_on(path!["regions"])
             .because("the role of a lost region no longer counts")
-            .fix("write `role: primary` in the region that takes over; `hagen recover plan` writes the whole overlay")
+            .fix("set `role: primary` in the region that takes over; `hagen recover plan` writes the whole overlay")
         })
 }
 

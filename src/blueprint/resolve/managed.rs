@@ -69,9 +69,9 @@ impl Resolver<'_> {
     }
 
     fn check_provider_only_fields(&mut self) {
-        const WHY: &str = "hagen or an operator runs this store, so no provider assigns this";
+        const WHY: &str = "hagen or an operator runs this datastore, so no provider assigns this value";
         let spec = self.spec;
-        let title = |field: &str| format!("`{field}` applies only to a store that a provider runs");
+        let title = |field: &str| format!("`{field}` applies only to a datastore that a provider runs");
         for (name, own) in spec
             .postgres
             .iter()
@@ -100,7 +100,7 @@ impl Resolver<'_> {
             let plain = (WHY, "leave it out, or name the provider in `platform`");
             let copies = (
                 "the Redis that hagen renders does not replicate between regions",
-                "write `platform: elasticache` or `memorydb`, declare a mirrored queue under `brokers`, or keep \
+                "set `platform: elasticache` or `memorydb`, declare a mirrored queue under `brokers`, or keep \
                  snapshots in another region with `backup`",
             );
             let written = [
@@ -115,7 +115,7 @@ impl Resolver<'_> {
             if own.topology == raw::Topology::Instance {
                 let advice = (
                     "without a provider, nothing would promote a replica or move the address",
-                    "write `topology: sentinel`, or name the provider in `platform`",
+                    "set `topology: sentinel`, or name the provider in `platform`",
                 );
                 self.reject_managed_field(
                     at.key("topology"),
@@ -137,7 +137,7 @@ impl Resolver<'_> {
             let field = if instance.id.is_some() { "id" } else { "ids" };
             let title = format!("`instance.{field}` has no effect with {}", offer.name);
             let advice = (
-                "no rendered command or alert names this store by an identifier",
+                "no rendered command or alert names this datastore by an identifier",
                 "leave it out",
             );
             return self.reject_managed_field(at.key(field), store.vendor_field(), title, advice);
@@ -167,7 +167,7 @@ impl Resolver<'_> {
                     "it may have at most {} characters, and no two hyphens in a row",
                     offer.longest_id
                 ))
-                .fix(format!("write a shorter `id`, or `ids: {{{region}: NAME}}`")),
+                .fix(format!("set a shorter `id`, or `ids: {{{region}: NAME}}`")),
         );
     }
 
@@ -196,9 +196,9 @@ impl Resolver<'_> {
                     Place::Key(store.blueprint_path().key("instance")),
                     format!("`{other}` has the identifier `{id}`, too"),
                 )
-                .also(Place::Key(other), "the other store")
+                .also(Place::Key(other), "the other datastore")
                 .because("Terraform would create both, and the provider refuses the second")
-                .fix("give each store its own `instance.id`"),
+                .fix("give each datastore its own `instance.id`"),
             );
         }
     }
@@ -225,7 +225,7 @@ impl Resolver<'_> {
                     Place::Value(path!["regions", &region.name, "provider"]),
                     "another cloud",
                 )
-                .fix("leave `class` out if the store exists elsewhere, or correct the region's `provider`"),
+                .fix("leave `class` out if the datastore exists elsewhere, or correct the region's `provider`"),
             );
         }
     }
@@ -250,8 +250,8 @@ impl Resolver<'_> {
             let at = store.blueprint_path().key("instance").key("snapshots");
             let title = "`snapshots` applies only to Redis";
             let advice = (
-                "PostgreSQL's backups restore to any moment",
-                "write `pointInTime` beside `instance`",
+                "PostgreSQL's backups use point-in-time recovery",
+                "set `pointInTime` beside `instance`",
             );
             self.reject_managed_field(at, store.blueprint_path(), title.to_owned(), advice);
         }
@@ -269,23 +269,23 @@ impl Resolver<'_> {
             Days::UpTo(most) if days.is_some_and(|days| (1..=most).contains(&days)) => return,
             Days::OneOf(all) if days.is_some_and(|days| all.contains(&days)) => return,
             Days::Any => (
-                "a period of zero restores nothing".to_owned(),
+                "a retention of zero leaves nothing to restore".to_owned(),
                 "leave it out".to_owned(),
             ),
             Days::None => (
-                format!("its snapshots serve only its own recovery ({})", offer.backups_fact),
+                format!("the provider uses its snapshots only for its own recovery ({})", offer.backups_fact),
                 "leave it out".to_owned(),
             ),
             Days::UpTo(most) => (
                 format!("it keeps them for 1 to {most} whole days ({})", offer.backups_fact),
-                format!("write `{}d`", wanted.clamp(1, most)),
+                format!("use `{}d`", wanted.clamp(1, most)),
             ),
             Days::OneOf(all) => {
                 let near = all.iter().find(|days| **days >= wanted).or(all.last()).unwrap_or(&0);
                 let all: Vec<String> = all.iter().map(|days| format!("{days}d")).collect();
                 (
-                    format!("it sells {} ({})", all.join(", "), offer.backups_fact),
-                    format!("write `{near}d`"),
+                    format!("it offers {} ({})", all.join(", "), offer.backups_fact),
+                    format!("use `{near}d`"),
                 )
             }
         };
@@ -306,7 +306,7 @@ impl Resolver<'_> {
             .collect();
         let each: Vec<String> = homes.iter().map(|region| format!("{region}: HOST")).collect();
         let (field, title, fix) = if store.endpoint().is_some() && store.endpoints().is_some() {
-            let fix = "leave it out, and write each region's address in `crossRegion.endpoints`".to_owned();
+            let fix = "leave it out, and set each region's address in `crossRegion.endpoints`".to_owned();
             ("endpoint", "`endpoint` contradicts `crossRegion`".to_owned(), fix)
         } else if homes.len() > 1 && !store.is_replicated() && store.endpoint().or(store.reader_endpoint()).is_some() {
             let field = if store.endpoint().is_some() {
@@ -315,7 +315,7 @@ impl Resolver<'_> {
                 "readerEndpoint"
             };
             let fix = format!(
-                "write `regions: [{}]` if only that region has the store; otherwise replace it with `crossRegion: \
+                "set `regions: [{}]` if only that region runs the datastore; otherwise replace it with `crossRegion: \
                  {{endpoints: {{{}}}}}`",
                 homes[0],
                 each.join(", ")
@@ -349,7 +349,7 @@ impl Resolver<'_> {
             let title = format!("{} is always a cluster", store.vendor.offer().name);
             let advice = (
                 "its clients must speak the cluster protocol, even with one shard",
-                "write `shards: 1` instead",
+                "set `shards: 1` instead",
             );
             self.reject_managed_field(at.key("topology"), at.key("platform"), title, advice);
         } else if own.shards() > 1 {
@@ -370,8 +370,8 @@ impl Resolver<'_> {
             let place = Place::Value(at.key("to").index(index));
             let is_primary = self.regions.first().is_some_and(|primary| primary.name == *region);
             if self.check_region_exists(place.clone(), region) && (is_primary || cross.to[..index].contains(region)) {
-                let title = format!("`{region}` already has this store");
-                let why = "the primary region holds the original, and every other region at most one copy";
+                let title = format!("`{region}` already runs this datastore");
+                let why = "the primary region runs the primary cluster, and every other region at most one replica cluster";
                 self.problems.push(
                     Diagnostic::error("BP013", place, title)
                         .because(why)
@@ -389,7 +389,7 @@ impl Resolver<'_> {
                 store.blueprint_path().key("regions"),
                 "`regions` contradicts `crossRegion.to`",
                 (
-                    "a replicated store runs in the primary region and in those of `to`",
+                    "a replicated datastore runs in the primary region and in the regions that `to` lists",
                     "leave `regions` out",
                 ),
             ),

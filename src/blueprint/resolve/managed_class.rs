@@ -34,7 +34,7 @@ impl Resolver<'_> {
                 Place::Value(at.clone()),
                 title,
                 why,
-                format!("write something like `{prefix}r7g.large`"),
+                format!("use something like `{prefix}r7g.large`"),
             ));
         } else if store.is_replicated() && !offer.replicates_burstable && class.starts_with(&format!("{prefix}t")) {
             let title = format!("`{class}` cannot be replicated to other regions");
@@ -44,7 +44,7 @@ impl Resolver<'_> {
                 Place::Value(at.clone()),
                 title,
                 why,
-                format!("write something like `{prefix}r7g.large`"),
+                format!("use something like `{prefix}r7g.large`"),
             ));
         }
         for region in self
@@ -53,11 +53,11 @@ impl Resolver<'_> {
             .filter(|home| store.in_region(home) && !home.has_aws_name())
         {
             let title = format!("`{}` is not a region of AWS", region.name);
-            let fix = "give the region or its zones their names at AWS, such as `us-east-1a`".to_owned();
+            let fix = "use the AWS names for the region or its zones, such as `us-east-1a`".to_owned();
             all.push((
                 Place::Key(at.clone()),
                 title,
-                "Terraform must say where to create the store",
+                "Terraform needs the AWS region in which to create the datastore",
                 fix,
             ));
         }
@@ -93,7 +93,7 @@ fn postgres_refusals(store: &ManagedStore<'_>, own: &raw::Postgres) -> Vec<Refus
     if own.ports.postgres < 1150 {
         let place = Place::Value(at.key("ports").key("postgres"));
         let why = "it accepts the ports from 1150 to 65535";
-        refuse(place, "AWS refuses this port", why, "write `5432`");
+        refuse(place, "AWS refuses this port", why, "use `5432`");
     }
     if own.database.as_ref().is_some_and(|name| name.as_str().starts_with('_')) {
         let why = "the name must begin with a letter";
@@ -114,7 +114,7 @@ fn postgres_refusals(store: &ManagedStore<'_>, own: &raw::Postgres) -> Vec<Refus
                 Place::Key(at.key("instance")),
                 "the volume size is missing",
                 why,
-                "write `storage: {size: 100Gi}` beside `instance`",
+                "add `storage: {size: 100Gi}` beside `instance`",
             );
         }
         Some(storage) if !VOLUME.contains(&storage.size.mebibytes().div_ceil(1024)) => {
@@ -124,7 +124,7 @@ fn postgres_refusals(store: &ManagedStore<'_>, own: &raw::Postgres) -> Vec<Refus
                 place,
                 "RDS has no volume of this size",
                 why,
-                "write a size from `20Gi` to `64Ti`",
+                "use a size from `20Gi` to `64Ti`",
             );
         }
         Some(storage) if storage.class.as_ref().is_some_and(|class| class.as_str() != "gp3") => {
@@ -143,9 +143,9 @@ fn postgres_refusals(store: &ManagedStore<'_>, own: &raw::Postgres) -> Vec<Refus
         let why = "a Multi-AZ instance has one standby (F-MS-140)";
         refuse(
             Place::Value(at.key("members")),
-            "RDS runs at most two members",
+            "RDS runs at most two instances",
             why,
-            "write `members: 2`, or `manager: aurora`",
+            "set `members: 2`, or `manager: aurora`",
         );
     }
     all
@@ -161,11 +161,11 @@ fn redis_refusals(store: &ManagedStore<'_>, own: &raw::Redis) -> Vec<Refusal> {
             Place::Value(at.key("topology")),
             "ElastiCache runs no sentinels",
             why,
-            "write `topology: instance`",
+            "set `topology: instance`",
         );
     } else if own.topology == raw::Topology::Cluster && own.shards.is_none() {
         let why = "Terraform must know whether to create a cluster";
-        let fix = "write `topology: instance`, or `shards: 3`, beside `instance`";
+        let fix = "set `topology: instance`, or `shards: 3`, beside `instance`";
         refuse(
             Place::Key(at.key("instance")),
             "the number of shards is missing",
@@ -175,7 +175,7 @@ fn redis_refusals(store: &ManagedStore<'_>, own: &raw::Redis) -> Vec<Refusal> {
     }
     if own.auth.enabled && own.tls.is_none() {
         let why = "it accepts a password only on encrypted connections (F-MS-144)";
-        let fix = "write `tls: {}` beside `instance`";
+        let fix = "add `tls: {}` beside `instance`";
         refuse(
             Place::Key(at.key("instance")),
             "ElastiCache needs TLS for a password",
@@ -185,12 +185,12 @@ fn redis_refusals(store: &ManagedStore<'_>, own: &raw::Redis) -> Vec<Refusal> {
     }
     if store.is_replicated() && store.standby_count() == 0 {
         let place = Place::Value(at.key("replicasPerShard"));
-        let why = "its members must have replication turned on (F-MS-144)";
+        let why = "its clusters must have replication turned on (F-MS-144)";
         refuse(
             place,
             "a Global Datastore needs replicas",
             why,
-            "write `replicasPerShard: 1`",
+            "set `replicasPerShard: 1`",
         );
     }
     all

@@ -66,7 +66,7 @@ impl Resolver<'_> {
             self.problems.push(
                 Diagnostic::warning("BP165", Place::Key(at), format!("`{field}` has no effect"))
                     .because(format!(
-                        "{} runs this store, and does not read this setting",
+                        "{} runs this datastore, and does not read this setting",
                         store.vendor.offer().name
                     ))
                     .fix("leave it out"),

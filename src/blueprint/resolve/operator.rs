@@ -77,23 +77,23 @@ fn parameter_error(spec: &raw::Postgres, name: &str, value: &str) -> Option<(Str
             )
         }
         _ if BOOLEANS.contains(&name) && parse_bool(value).is_none() => {
-            reject("this is no boolean", "write `on` or `off`")
+            reject("this is not a boolean", "use `on` or `off`")
         }
         "wal_log_hints" if parse_bool(value) == Some(false) && spec.member_count() > 1 => {
             reject("an old primary needs it to rejoin", "leave it out")
         }
         "wal_level" if !matches!(value, "replica" | "logical") => reject(
             "standbys and the archive need `replica` or `logical`",
-            "write `replica`",
+            "use `replica`",
         ),
         "shared_buffers" if value.parse::<u64>().is_ok() => Some((
             "the operator reads a bare number as megabytes, and PostgreSQL as blocks of 8 kB".to_owned(),
-            format!("write `{}`", Bytes::new(size(value, 8192)?).postgres()),
+            format!("use `{}`", Bytes::new(size(value, 8192)?).postgres()),
         )),
         "shared_buffers" if size(value, 8192)? > memory.get() => Some((
-            format!("a member requests only {memory} of memory"),
+            format!("an instance requests only {memory} of memory"),
             format!(
-                "write `{}`, or raise `resources.memory`",
+                "use `{}`, or raise `resources.memory`",
                 Bytes::new((memory.mebibytes() / 4) << 20).postgres()
             ),
         )),
@@ -107,7 +107,7 @@ fn parameter_error(spec: &raw::Postgres, name: &str, value: &str) -> Option<(Str
         {
             reject(
                 "pg_failover_slots needs the standbys' feedback",
-                "write `hot_standby_feedback: \"on\"`",
+                "set `hot_standby_feedback: \"on\"`",
             )
         }
         _ => None,
@@ -123,7 +123,7 @@ impl Resolver<'_> {
                 "BP405",
                 at.key("platform"),
                 title,
-                "leave `platform` out, or write `manager: patroni`",
+                "leave `platform` out, or set `manager: patroni`",
             );
         }
         if spec
@@ -131,12 +131,12 @@ impl Resolver<'_> {
             .as_ref()
             .is_some_and(|cross| cross.mode == raw::CrossRegionMode::Logical)
         {
-            let title = "hagen renders no logical copy for CloudNativePG".to_owned();
+            let title = "hagen renders no logical replica for CloudNativePG".to_owned();
             self.reject_value(
                 "BP405",
                 at.key("crossRegion").key("mode"),
                 title,
-                "leave `mode` out, or write `manager: patroni`",
+                "leave `mode` out, or set `manager: patroni`",
             );
         }
         if spec.cross_region.is_some() && spec.tls.as_ref().is_none_or(|tls| tls.secret.is_none()) {
@@ -152,7 +152,7 @@ impl Resolver<'_> {
                      standby trusts any server",
                 )
                 .fix(
-                    "write `tls: {secret: NAME}`, with certificates from the same certificate authority in all \
+                    "set `tls: {secret: NAME}`, with certificates from the same certificate authority in all \
                      regions",
                 ),
             );
@@ -180,7 +180,7 @@ impl Resolver<'_> {
                     "BP407",
                     at.key("version"),
                     title,
-                    "write `image`, or use a version from 13 to 19",
+                    "set `image`, or use a version from 13 to 19",
                 );
             }
             return;
@@ -256,11 +256,11 @@ impl Resolver<'_> {
             let (field, fix) = match members {
                 1 => (
                     "replication",
-                    "write `members: 3`, or `replication: asynchronous`".to_owned(),
+                    "set `members: 3`, or `replication: asynchronous`".to_owned(),
                 ),
                 _ => (
                     "synchronousNodes",
-                    format!("write `synchronousNodes: {}` or less, or add members", members - 1),
+                    format!("set `synchronousNodes: {}` or less, or add instances", members - 1),
                 ),
             };
             let title = format!(
@@ -278,15 +278,14 @@ impl Resolver<'_> {
                 Diagnostic::warning(
                     "BP410",
                     Place::Key(at.clone()),
-                    "the operator may promote no standby after the loss of a zone",
+                    "the operator may be unable to promote a standby after the loss of a zone",
                 )
                 .rests_on(at.key("members"))
                 .because(format!(
-                    "one zone may hold {share} of the {members} members, so the primary and all standbys that \
-                     confirmed a commit. The operator then waits instead of losing it (F-CN-122)"
+                    "one zone may run {share} of the {members} instances, which can include the primary and all standbys that confirmed a commit. The operator then waits rather than lose that commit (F-CN-122)"
                 ))
                 .fix(format!(
-                    "write `synchronousNodes: {share}`, or use no more members than zones"
+                    "set `synchronousNodes: {share}`, or use no more instances than zones"
                 )),
             );
         }
@@ -302,7 +301,7 @@ impl Resolver<'_> {
                 "BP085",
                 at.key("backup").key("from"),
                 title,
-                "write `members: 3`, or leave `from` out",
+                "set `members: 3`, or leave `from` out",
             );
         }
     }
@@ -338,7 +337,7 @@ impl Resolver<'_> {
         ];
         for (at, title, why, least) in found.into_iter().flatten() {
             let problem = Diagnostic::warning("BP415", Place::Value(at), title).because(format!("by default, {why}"));
-            self.problems.push(problem.fix(format!("write `{least}` or more")));
+            self.problems.push(problem.fix(format!("use `{least}` or more")));
         }
     }
 
@@ -371,8 +370,8 @@ impl Resolver<'_> {
             } else {
                 path!["metadata", "name"]
             };
-            let title = format!("PostgreSQL, PgBouncer or the operator keeps the name `{name}` for itself");
-            self.reject_value("BP411", place, title, &format!("write another `{field}` under `{at}`"));
+            let title = format!("PostgreSQL, PgBouncer or the operator reserves the name `{name}`");
+            self.reject_value("BP411", place, title, &format!("set another `{field}` under `{at}`"));
         }
         let object = cluster.object();
         let is_part = |name: &str| {
@@ -416,7 +415,7 @@ impl Resolver<'_> {
                     "BP412",
                     at.key("key"),
                     title,
-                    "write `key: password`, with the role's name under `username` in the same Secret",
+                    "set `key: password`, with the role's name under `username` in the same Secret",
                 );
             } else if role == "replication" && application.is_some_and(|other| other.secret == login.secret) {
                 self.reject_value(
@@ -450,7 +449,7 @@ impl Resolver<'_> {
                 suffix.is_some_and(|suffix| ["-ca", "-pooler", "-replication", "-superuser"].contains(&suffix))
             };
             if let Some(secret) = secret.filter(is_reserved) {
-                let title = format!("the operator keeps the Secret `{secret}` for itself");
+                let title = format!("the operator reserves the Secret `{secret}`");
                 self.reject_value("BP423", at.key("secret"), title, "give this Secret another name");
             }
         }
@@ -463,7 +462,7 @@ impl Resolver<'_> {
             ("restoreUntil", backup.restore_until.is_some()),
         ] {
             if is_written && backup.restore_generation.is_none() {
-                let fix = "write `restoreGeneration` and a higher `generation`, or leave it out";
+                let fix = "set `restoreGeneration` and a higher `generation`, or leave it out";
                 self.reject_value(
                     "BP414",
                     at.key(field),
@@ -508,7 +507,7 @@ impl Resolver<'_> {
                 "BP414",
                 at.key("restoreUntil"),
                 "there is no such day".to_owned(),
-                "write a time in UTC: `2026-01-31T14:05:00Z`",
+                "use a time in UTC: `2026-01-31T14:05:00Z`",
             );
         }
         let Some(store) = backup
@@ -529,7 +528,7 @@ impl Resolver<'_> {
             ),
             raw::DestinationKind::S3 if store.access_key.is_some() != store.secret_key.is_some() => (
                 "this destination has only half of an access key",
-                "write both `accessKey` and `secretKey` in it, or neither",
+                "set both `accessKey` and `secretKey` in it, or neither",
             ),
             raw::DestinationKind::Gcs if store.endpoint.is_some() => (
                 "the Barman Cloud plugin reaches Cloud Storage only at Google's address",

@@ -30,7 +30,7 @@ impl Resolver<'_> {
                 let problem = Diagnostic::error("BP550", Place::Value(at.key("name")), message);
                 self.problems.push(
                     problem
-                        .because("the journal knows a step by its name")
+                        .because("the journal identifies a step by its name")
                         .fix("rename one of them"),
                 );
             }
@@ -40,7 +40,7 @@ impl Resolver<'_> {
                 self.problems.push(
                     problem
                         .because("the step could never finish")
-                        .fix("write `timeout: 2m`"),
+                        .fix("set `timeout: 2m`"),
                 );
             }
             for (field, words) in [("run", &step.run), ("check", &step.check), ("undo", &step.undo)] {
@@ -75,9 +75,9 @@ fn placeholder_problem(step: &OwnStep, words: &[String], at: Path) -> Option<Dia
         Diagnostic::error(
             "BP552",
             Place::Value(at),
-            "this command of a fence is not told which region is lost",
+            "this fence command is not told which region is lost",
         )
-        .because("a fence runs after the loss of any region, so a fixed target could be the only healthy one")
+        .because("a fence runs after the loss of any region, so a hard-coded region could be the only healthy region")
         .fix("pass it \"{from}\" or \"{fromContext}\"")
     })
 }

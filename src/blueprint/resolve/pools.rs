@@ -86,8 +86,8 @@ impl Resolver<'_> {
             }
             let raise = format!("`parameters: {{max_connections: {}}}`", budget.wanted());
             self.problems.push(problem.fix(match budget.fits() {
-                Some(fits) => format!("write `pool: {{size: {fits}}}`, or {raise}"),
-                None => format!("write {raise}"),
+                Some(fits) => format!("set `pool: {{size: {fits}}}`, or {raise}"),
+                None => format!("set {raise}"),
             }));
         }
     }

@@ -72,7 +72,7 @@ impl Resolver<'_> {
                      between regions"
                 ),
                 format!(
-                    "write `crossRegion: {{to: [{to}], endpoints: {{{}}}}}` under `{}`",
+                    "set `crossRegion: {{to: [{to}], endpoints: {{{}}}}}` under `{}`",
                     endpoints.join(", "),
                     need.reference
                 ),

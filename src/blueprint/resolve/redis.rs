@@ -46,7 +46,7 @@ impl Resolver<'_> {
                     "a Redis Cluster needs at least three shards",
                 )
                 .because("with fewer primaries, losing one leaves no majority (F-RD-07, R-RD-04)")
-                .fix("write `shards: 3` or more"),
+                .fix("set `shards: 3` or more"),
             );
         }
         if spec.min_replicas_to_write > 0 && spec.min_replicas_to_write >= spec.replicas_per_shard {
@@ -59,7 +59,7 @@ impl Resolver<'_> {
                 .also(Place::Value(at.key("replicasPerShard")), "replicas of each shard")
                 .because("the promoted primary has one replica fewer until the failed node returns (measured)")
                 .fix(format!(
-                    "write `replicasPerShard: {}`, or leave `minReplicasToWrite` out",
+                    "set `replicasPerShard: {}`, or leave `minReplicasToWrite` out",
                     spec.min_replicas_to_write + 1
                 )),
             );
@@ -179,7 +179,7 @@ impl Resolver<'_> {
                     ),
                 )
                 .because(reason)
-                .fix(format!("write `key: {own}`, or another unique name")),
+                .fix(format!("set `key: {own}`, or another unique name")),
             );
         }
     }
@@ -197,7 +197,7 @@ impl Resolver<'_> {
                      over",
                 )
                 .because("a node is marked as failed if it does not answer within this time (F-RD-03, R-RD-11)")
-                .fix("write `nodeTimeout: 2s` or more"),
+                .fix("set `nodeTimeout: 2s` or more"),
             );
         }
         self.check_bus_port(at, spec);
@@ -211,7 +211,7 @@ impl Resolver<'_> {
                     Diagnostic::error("BP112", Place::Key(at.key("tls")), format!("`{field}` is missing"))
                         .because("TLS needs the location of the certificate, the key and the CA certificate")
                         .fix(format!(
-                            "write `tls: {{{field}: {}}}`",
+                            "set `tls: {{{field}: {}}}`",
                             if field == "secret" { "NAME" } else { "DIRECTORY" }
                         )),
                 );
@@ -278,7 +278,7 @@ impl Resolver<'_> {
                     "the cluster bus port of this node would be above 65535",
                 )
                 .because("the bus port defaults to the client port plus 10000, so redis-server would not start")
-                .fix("use a port up to 55535, or write `bus: PORT`"),
+                .fix("use a port up to 55535, or set `bus: PORT`"),
             );
         }
     }
@@ -316,7 +316,7 @@ impl Resolver<'_> {
                 )
                 .rests_on(at.key("platform"))
                 .also(Place::Value(at.key("platform")), "this cluster runs on Kubernetes")
-                .fix("write `platform: hosts`, or leave the hosts out"),
+                .fix("set `platform: hosts`, or leave the hosts out"),
             );
         }
     }

@@ -197,7 +197,7 @@ impl Resolver<'_> {
                 "hagen restricts its namespace with NetworkPolicies and pod security, which would break the \
                  workloads already there",
             )
-            .fix("write `platform: {namespace: NAME}` with a dedicated namespace"),
+            .fix("set `platform: {namespace: NAME}` with a dedicated namespace"),
         );
     }
 
@@ -226,7 +226,7 @@ impl Resolver<'_> {
                 )
                 .rests_on(at.key("user"))
                 .because("the services would log in as this role, and their password would replace its password")
-                .fix("write `user: NAME` with a dedicated role for the application"),
+                .fix("set `user: NAME` with a dedicated role for the application"),
             );
         }
         let database = cluster.database.as_str();
@@ -245,7 +245,7 @@ impl Resolver<'_> {
                 )
                 .rests_on(at.key("database"))
                 .because("this database already exists and belongs to another role")
-                .fix("write `database: NAME` with a dedicated database for the application"),
+                .fix("set `database: NAME` with a dedicated database for the application"),
             );
         }
     }

@@ -24,14 +24,14 @@ impl Resolver<'_> {
                     .because(
                         "data is written in the primary region, and standbys, DNS and failover decisions depend on it",
                     )
-                    .fix("write `role: primary` in exactly one region"),
+                    .fix("set `role: primary` in exactly one region"),
             ),
             [first, others @ ..] => {
                 let place = |name: &String| Place::Value(path!["regions", name, "role"]);
                 let mut problem = Diagnostic::error("BP020", place(others[0]), "more than one region is primary")
                     .also(place(first), "the other primary")
                     .because("PostgreSQL has one writer; two primaries would diverge (R-PG-31)")
-                    .fix("write `role: secondary` in all regions but one");
+                    .fix("set `role: secondary` in all regions but one");
                 for other in &others[1..] {
                     problem = problem.also(place(other), "and this one");
                 }
@@ -76,12 +76,12 @@ impl Resolver<'_> {
             let (title, fix) = if percent > 100 || written != Percent::whole(percent) {
                 (
                     "`traffic` must be a whole percentage from 0% to 100%",
-                    "write something like `5%`",
+                    "use something like `5%`",
                 )
             } else if region.is_primary() && percent < 100 && (percent > 0 || self.regions.len() > 1) {
                 (
-                    "the primary region cannot pass its clients on",
-                    "leave `traffic` out: the primary takes what the others leave",
+                    "the primary region cannot send its clients to another region",
+                    "leave `traffic` out: the primary region gets all traffic that the other regions do not take",
                 )
             } else {
                 continue;
@@ -152,7 +152,7 @@ impl Resolver<'_> {
             let fix = if left.is_empty() {
                 format!("give `{name}` its own zones, or leave one of the regions out")
             } else {
-                format!("write `zones: [{}]` in `{name}`", left.join(", "))
+                format!("set `zones: [{}]` in `{name}`", left.join(", "))
             };
             self.problems
                 .push(problem.because("the zone of a host determines its region").fix(fix));
@@ -170,7 +170,7 @@ impl Resolver<'_> {
             let reserved = matches!(name.as_str(), "global" | "runbooks");
             if !fits || reserved {
                 let why = if reserved {
-                    "the rendered tree already has a directory with that name"
+                    "the rendered output already has a directory with that name"
                 } else {
                     "the name is used for the region's directory and in labels"
                 };
@@ -205,7 +205,7 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP024",
                     Place::Value(path!["platform", "secrets", "backend"]),
-                    "External Secrets needs a store",
+                    "External Secrets needs a secret store",
                 )
                 .fix("name the SecretStore or ClusterSecretStore in `platform.secrets.store`"),
             );
@@ -226,7 +226,7 @@ impl Resolver<'_> {
                     "the nginx ingress controller is retired upstream",
                 )
                 .because("its security fixes ended in March 2026 (F-LB-07, R-K8-31)")
-                .fix("write `ingress: gateway-api` to render the same routes for a Gateway"),
+                .fix("set `ingress: gateway-api` to render the same routes for a Gateway"),
             );
         }
         for (name, cluster) in &spec.postgres {

@@ -24,7 +24,7 @@ pub(super) fn find_unused_registries(blueprint: &Blueprint) -> Vec<Diagnostic> {
                 "remove it; the blueprint has no image".to_owned()
             } else {
                 format!(
-                    "use the registry that the images name as the key, such as {}",
+                    "set the key to a registry that the images come from, such as {}",
                     hosts.join(" or ")
                 )
             };

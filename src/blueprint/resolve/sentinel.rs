@@ -19,7 +19,7 @@ impl Resolver<'_> {
                     )
                     .rests_on(at.key("topology"))
                     .because("its primaries vote on failovers themselves (F-RD-07)")
-                    .fix("write `topology: sentinel`, or leave `sentinel` out"),
+                    .fix("set `topology: sentinel`, or leave `sentinel` out"),
                 );
             }
             return;
@@ -33,7 +33,7 @@ impl Resolver<'_> {
                 )
                 .also(Place::Value(at.key("topology")), "one primary with replicas")
                 .because("Sentinel monitors one primary and its replicas; it does not shard keys")
-                .fix("leave `shards` out, or write `topology: cluster`"),
+                .fix("leave `shards` out, or set `topology: cluster`"),
             );
         }
         if let Some(sentinel) = &spec.sentinel
@@ -47,7 +47,7 @@ impl Resolver<'_> {
                 )
                 .rests_on(at.key("nodeTimeout"))
                 .because(format!("`nodeTimeout` is {:#} (F-RD-18, F-RD-20)", spec.node_timeout))
-                .fix("write `failoverTimeout: 10s` or more"),
+                .fix("set `failoverTimeout: 10s` or more"),
             );
         }
         if spec.require_full_coverage {
@@ -70,7 +70,7 @@ impl Resolver<'_> {
                 )
                 .rests_on(at.key("topology"))
                 .because("Sentinel fails over by promoting a replica (F-RD-18)")
-                .fix("write `replicasPerShard: 2`"),
+                .fix("set `replicasPerShard: 2`"),
             );
             return;
         }
@@ -89,7 +89,7 @@ impl Resolver<'_> {
                 )
                 .rests_on(at.key("platform"))
                 .because("on Kubernetes a sentinel runs in the pod of every node")
-                .fix("leave them out, or write `platform: hosts`"),
+                .fix("leave them out, or set `platform: hosts`"),
             );
             return;
         }
@@ -157,9 +157,9 @@ impl Resolver<'_> {
                         }
                     ))
                     .fix(if inside {
-                        "write `replicasPerShard: 2`"
+                        "set `replicasPerShard: 2`"
                     } else {
-                        "list three hosts in `sentinel.hosts`, in three zones, or write `replicasPerShard: 2`"
+                        "list three hosts in `sentinel.hosts`, in three zones, or set `replicasPerShard: 2`"
                     }),
                 );
                 continue;

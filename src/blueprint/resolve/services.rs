@@ -36,7 +36,7 @@ impl Resolver<'_> {
                     format!("service `{name}` has no image"),
                 )
                 .rests_on(at.key("platform"))
-                .fix("write `image: REGISTRY/NAME:TAG@sha256:DIGEST`; `crane digest IMAGE` prints the digest"),
+                .fix("add `image: REGISTRY/NAME:TAG@sha256:DIGEST`; `crane digest IMAGE` prints the digest"),
             );
         }
         if spec.platform == raw::ServicePlatform::CloudRun && spec.port == 0 {
@@ -44,7 +44,7 @@ impl Resolver<'_> {
                 &at,
                 "port",
                 "8080",
-                "the service's container, probes and callers use it",
+                "the service's container, probes and clients use it",
                 at.key("platform"),
             );
         }
@@ -57,7 +57,7 @@ impl Resolver<'_> {
                 )
                 .also(Place::Value(at.key("replicas").key("min")), "the minimum")
                 .because(format!("{max} < {}", spec.replicas.min))
-                .fix(format!("write `max: {}` or more", spec.replicas.min)),
+                .fix(format!("set `max: {}` or more", spec.replicas.min)),
             );
         }
         if spec.rollout.max_surge == 0 && spec.rollout.max_unavailable == 0 {
@@ -82,7 +82,7 @@ impl Resolver<'_> {
                     "the autoscaler has no target, so it never scales",
                 )
                 .rests_on(at.key("autoscale"))
-                .fix("write `cpu: 60%` or `memory: 80%`"),
+                .fix("set `cpu: 60%` or `memory: 80%`"),
             );
         }
         let needs = self.resolve_needs(&at, spec);
@@ -153,7 +153,7 @@ impl Resolver<'_> {
                         format!("`{reference}` has no pool"),
                     )
                     .also(Place::Key(path!["postgres", name, "pool"]), "no pool here")
-                    .fix("write `via: direct`, or give the cluster a pool"),
+                    .fix("set `via: direct`, or give the cluster a pool"),
                 );
             }
             let only_postgres = [("via", need.via.is_some()), ("read", need.read.is_some())];
@@ -202,7 +202,7 @@ impl Resolver<'_> {
                     )
                     .rests_on(at.key("exposure"))
                     .because("a route would expose the service publicly (R-K8-34)")
-                    .fix("write `exposure: public`, or leave the route out"),
+                    .fix("set `exposure: public`, or leave the route out"),
                 );
                 return None;
             }
@@ -216,7 +216,7 @@ impl Resolver<'_> {
                 self.problems.push(
                     Diagnostic::error("BP037", Place::Key(at.key("route")), "a public service needs a route")
                         .rests_on(at.key("exposure"))
-                        .fix(format!("write `route: {{{host}path: /}}`")),
+                        .fix(format!("add `route: {{{host}path: /}}`")),
                 );
                 return None;
             }
@@ -269,7 +269,7 @@ impl Resolver<'_> {
                     Diagnostic::error("BP039", Place::Key(at.key("route")), "the route has no host")
                         .rests_on(path!["dns"])
                         .because("the host has a default only if there is exactly one DNS record")
-                        .fix("write `host: api.example.com`"),
+                        .fix("add `host: api.example.com`"),
                 );
                 None
             }

@@ -30,7 +30,7 @@ impl Resolver<'_> {
                 bucket.objectives.priority.is_some(),
                 "a bucket has no pods",
             );
-            let why = "`replicateTo` decides what another region has of a bucket";
+            let why = "`replicateTo` controls whether a bucket is replicated to another region";
             self.reject_if_written(&objectives, "strategy", bucket.objectives.strategy.is_some(), why);
         }
         self.check_distinct_buckets();
@@ -70,9 +70,9 @@ impl Resolver<'_> {
             at,
             "region",
             bucket.region.is_some(),
-            "the bucket lies with its project",
+            "the bucket is in its project's region",
         );
-        let why = "Supabase Storage keeps no versions and no replica; `copy` and `to` make your own copies";
+        let why = "Supabase Storage keeps no versions and no replica; `copy` and `to` configure your own backups";
         self.reject_if_written(at, "versions", bucket.versions.is_some(), why);
         self.reject_if_written(at, "replicateTo", bucket.replicate_to.is_some(), why);
         self.reject_if_written(at, "replicaBucket", bucket.replica_bucket.is_some(), why);
@@ -118,7 +118,7 @@ impl Resolver<'_> {
                 at.key("kind"),
             );
         }
-        let why = "the provider copies this bucket better than a job can: use `versions` and `replicateTo`";
+        let why = "the provider's versioning and replication protect this bucket better than a backup job: use `versions` and `replicateTo`";
         self.reject_if_written(at, "copy", bucket.copy.is_some(), why);
         self.reject_if_written(at, "to", bucket.copy.is_none() && !bucket.to.is_empty(), why);
         self.check_whole_days(at.key("versions"), bucket.versions);
@@ -142,7 +142,7 @@ impl Resolver<'_> {
                     .any(|known| known.is_called(home) && known.is_called(to))
         };
         if bucket.region.as_ref().is_some_and(is_home) {
-            let title = "the replica lies in the bucket's own region";
+            let title = "the replica is in the bucket's own region";
             let why = "both would be lost together";
             self.report_bucket_error(at.key("replicateTo"), title, why, "name another region");
         }
@@ -176,10 +176,10 @@ impl Resolver<'_> {
         if let Some(time) = time.filter(|time| time.millis() == 0 || time.millis() % DAY != 0) {
             let fix = time
                 .months_help()
-                .unwrap_or_else(|| format!("write `{}d`", time.days().max(1)));
+                .unwrap_or_else(|| format!("use `{}d`", time.days().max(1)));
             self.report_bucket_error(
                 at,
-                "this is no whole number of days",
+                "this is not a whole number of days",
                 "a bucket expires versions by the day",
                 fix,
             );
@@ -190,9 +190,9 @@ impl Resolver<'_> {
         if !is_replicated && !self.is_dropped(&at.key("replicateTo")) {
             self.reject_if_written(at, "replicateWithin", time.is_some(), "`replicateTo` is not set");
         } else if time.is_some_and(|time| time != REPLICATION_TIME) {
-            let title = "the provider does not sell this time";
+            let title = "the provider does not offer this replication time";
             let why = "S3 and Cloud Storage promise only 15 min";
-            self.report_bucket_error(at.key("replicateWithin"), title, why, "write `15m`, or leave it out");
+            self.report_bucket_error(at.key("replicateWithin"), title, why, "use `15m`, or leave it out");
         }
     }
 
@@ -257,12 +257,12 @@ impl Resolver<'_> {
         {
             let title = "`retention` is shorter than `immutable`";
             let why = "nothing can expire a locked version";
-            self.report_bucket_error(at.key("retention"), title, why, format!("write `{locked}` or more"));
+            self.report_bucket_error(at.key("retention"), title, why, format!("use `{locked}` or more"));
         }
         if matches!(destination.kind, DestinationKind::S3 | DestinationKind::Gcs) && destination.endpoint.is_none() {
             self.check_replication_time(at, destination.replicate_within, destination.replicate_to.is_some());
         } else {
-            let why = "only S3 and Cloud Storage promise a time";
+            let why = "only S3 and Cloud Storage guarantee a replication time";
             self.reject_if_written(at, "replicateWithin", destination.replicate_within.is_some(), why);
         }
     }
@@ -282,7 +282,7 @@ impl Resolver<'_> {
                 at,
                 "to",
                 "[backup.NAME]",
-                "the copies need a destination",
+                "the backups need a destination",
                 at.key("copy"),
             );
         }
@@ -292,7 +292,7 @@ impl Resolver<'_> {
         self.check_copy_destinations(at, &source.to, source.copy.is_some());
         if source.destination_name().is_some() {
             self.check_reference(&at.key("at"), &source.at, &["backup"]);
-            let why = "the destination says where it lies and how long it keeps versions";
+            let why = "the destination already defines the location and the retention of versions";
             self.reject_if_written(at, "region", source.region.is_some(), why);
             self.reject_if_written(at, "replicateTo", !source.replicate_to.is_empty(), why);
             self.reject_if_written(at, "retention", source.retention.is_some(), why);
@@ -301,7 +301,7 @@ impl Resolver<'_> {
                 at,
                 "region",
                 source.region.is_some(),
-                &format!("the address lies in {region}"),
+                &format!("the address is in {region}"),
             );
         }
     }
@@ -318,10 +318,10 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP447",
                     Place::Value(at.key("workloadIdentity")),
-                    "this is no identity of AWS, Google or Azure",
+                    "this is not an AWS, Google or Azure identity",
                 )
                 .fix(
-                    "write `arn:aws:iam::ACCOUNT:role/NAME`, `NAME@PROJECT.iam.gserviceaccount.com`, or the \
+                    "use `arn:aws:iam::ACCOUNT:role/NAME`, `NAME@PROJECT.iam.gserviceaccount.com`, or the \
                      client id of an Azure identity",
                 ),
             );

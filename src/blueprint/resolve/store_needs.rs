@@ -35,9 +35,9 @@ impl Resolver<'_> {
             let title = format!("`{reference}` is reached through the service `{writer}`");
             return self.problems.push(
                 Diagnostic::error("BP630", place, title)
-                    .also(Place::Key(at.key("services")), "these services run the store")
-                    .because("their pods decide whether a caller gets an answer")
-                    .fix(format!("write `services.{writer}` here")),
+                    .also(Place::Key(at.key("services")), "these services run the datastore")
+                    .because("their pods decide whether a client gets an answer")
+                    .fix(format!("use `services.{writer}` here")),
             );
         }
         if store.url.is_some() || self.is_dropped(&at.key("url")) {
@@ -54,7 +54,7 @@ impl Resolver<'_> {
         let why = if caller.is_confined() {
             "the NetworkPolicy that hagen renders for it opens only known ports"
         } else if has_variable {
-            "one of its variables is made from the store's address"
+            "one of its variables is made from the datastore's address"
         } else {
             return;
         };
@@ -64,7 +64,7 @@ impl Resolver<'_> {
                 place,
                 format!("`{}` has no address for `{reference}`", caller.name),
             )
-            .also(Place::Key(at.clone()), "this store has no `url`")
+            .also(Place::Key(at.clone()), "this datastore has no `url`")
             .because(why)
             .fix(format!(
                 "add its address to `{at}`, as in `url: tcp://db.example.com:3306`"

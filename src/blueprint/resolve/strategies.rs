@@ -118,7 +118,7 @@ impl Resolver<'_> {
                         format!("a reserve region has no `{field}`"),
                     )
                     .because("nothing runs there, and it gets all clients when it is built")
-                    .fix("leave it out, or write `role: secondary`"),
+                    .fix("leave it out, or set `role: secondary`"),
                 );
             }
         }
@@ -127,9 +127,9 @@ impl Resolver<'_> {
     fn warn_strategy_conflict(&mut self, at: Path, title: String, field: Path, strategy: Strategy, instead: &str) {
         self.problems.push(
             Diagnostic::warning("BP460", Place::Key(at), title)
-                .also(Place::Value(field), format!("{} would not", strategy.as_str()))
+                .also(Place::Value(field), format!("{} alone would not keep this running", strategy.as_str()))
                 .because("hagen renders what this field asks for, so the region costs more than its strategy says")
-                .fix(format!("leave it out, or write `strategy: {instead}`")),
+                .fix(format!("leave it out, or set `strategy: {instead}`")),
         );
     }
 
@@ -149,7 +149,7 @@ impl Resolver<'_> {
         } else if from >= backup.generation {
             (
                 "the restored cluster needs a later generation than the one it reads",
-                format!("write `generation: {}`", from + 1),
+                format!("set `generation: {}`", from + 1),
             )
         } else {
             return;

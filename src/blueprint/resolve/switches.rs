@@ -41,11 +41,11 @@ impl Resolver<'_> {
             for (field, command) in switch.commands_by_field() {
                 let place = Place::Value(at.key(field));
                 if command.contains('`') {
-                    let problem = Diagnostic::error("BP463", place, "a backtick would end the command on its page");
-                    self.problems.push(problem.fix("write `$(COMMAND)`"));
+                    let problem = Diagnostic::error("BP463", place, "a backtick would cut the command short in the runbook's Markdown");
+                    self.problems.push(problem.fix("use `$(COMMAND)`"));
                 } else if field != "on" && command == switch.on {
                     let problem = Diagnostic::warning("BP463", place, "this command turns the switch on");
-                    self.problems.push(problem.fix("write a command of its own"));
+                    self.problems.push(problem.fix("use a different command than in `on`"));
                 }
             }
         }

@@ -34,12 +34,12 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP252",
                     Place::Value(store),
-                    format!("two stores on one machine both install the unit `{unit}`"),
+                    format!("two datastores on one machine both install the unit `{unit}`"),
                 )
                 .label(format!("on {machine}"))
                 .also(Place::Value(other.clone()), "the other one")
                 .because("one unit file would overwrite the other")
-                .fix("rename one store, or move it to another machine"),
+                .fix("rename one datastore, or move it to another machine"),
             );
         }
     }

@@ -155,7 +155,7 @@ impl Resolver<'_> {
                 let problem = Diagnostic::warning("BP165", place, title);
                 self.problems.push(
                     problem
-                        .because("a region holds only one copy of the cluster")
+                        .because("a region can run only one replica cluster")
                         .fix("leave it out"),
                 );
             }

@@ -121,7 +121,7 @@ fn check_applicable(cluster: &Postgres, written: &VirtualAddress, homes: &[&Regi
                 "`bind` and `virtualAddress` exclude each other",
             )
             .also(Place::Key(at), "the virtual address")
-            .because("with a virtual address, each router listens on that one and on its host's address")
+            .because("with a virtual address, each router listens on the virtual address and on its host's address")
             .fix("leave `bind` out"),
         );
     }
@@ -131,7 +131,7 @@ fn check_applicable(cluster: &Postgres, written: &VirtualAddress, homes: &[&Regi
             Place::Value(at),
             format!("one virtual address cannot serve {} regions", homes.len()),
         )
-        .because("a router in each region would hold it, and only one region takes writes")
+        .because("a router in each region would announce the address, and only one region takes writes")
         .fix(format!("give each region its own: `{}`", example_yaml(homes)))
     })
 }
@@ -147,10 +147,10 @@ const fn can_move(address: IpAddr) -> bool {
 
 fn invalid_address(text: &str, at: Path) -> Diagnostic {
     let error = |title: String| Diagnostic::error("BP530", Place::Value(at), title);
-    let fix = "write an unused address of the routers' network, such as `10.0.1.100`";
+    let fix = "use an unused address of the routers' network, such as `10.0.1.100`";
     match text.split_once('/') {
         Some((address, _)) if address.parse::<IpAddr>().is_ok() => {
-            error("a virtual address has no prefix length".to_owned()).fix(format!("write `{address}`"))
+            error("a virtual address has no prefix length".to_owned()).fix(format!("use `{address}`"))
         }
         _ if text.parse::<IpAddr>().is_ok() => error(format!("{text} cannot move between hosts"))
             .because("it is not an ordinary address of a single host")
@@ -209,7 +209,7 @@ fn find_host_conflict(spec: &raw::Blueprint, own: &ClaimedVip) -> Option<Diagnos
         )
         .also(Place::Value(at.key("hosts").key(name).key("address")), "the host")
         .because("two machines would answer at one address")
-        .fix("write an address that no machine has"),
+        .fix("use an address that no machine has"),
     )
 }
 
@@ -236,7 +236,7 @@ fn find_vip_conflict(own: &ClaimedVip, other: &ClaimedVip) -> Option<Diagnostic>
             own.address, other.address
         ))
         .because("the id comes from the last byte of the address, and both clusters have a router on one host")
-        .fix("write an address with another last byte")
+        .fix("use an address with another last byte")
     })
 }
 
@@ -270,17 +270,17 @@ fn check_routers(cluster: &Postgres, region: &Region, own: &ClaimedVip) -> Optio
                 family(address)
             ))
             .because("VRRP announces an address in packets of the same family")
-            .fix(format!("write an {} address", family(address))),
+            .fix(format!("use an {} address", family(address))),
             Ok(address) if address.is_loopback() => error(format!("router `{}` has a loopback address", router.name))
                 .because("VRRP runs between machines on a network")
-                .fix("write the addresses of real hosts, or leave the virtual address out"),
+                .fix("use the addresses of real hosts, or leave the virtual address out"),
             Ok(_) => return None,
             // A recovery is planned before the new machines exist. Nothing is installed on them until they have
             // addresses.
             Err(_) if router.address.ends_with(UNKNOWN_HOST) => return None,
             Err(_) => error(format!("router `{}` has a name instead of an IP address", router.name))
                 .because("keepalived needs the IP addresses of all routers")
-                .fix(format!("write the IP address of `{}`", router.name)),
+                .fix(format!("use the IP address of `{}`", router.name)),
         };
         Some(problem.also(
             Place::Value(list.key(&router.name).key("address")),
@@ -318,7 +318,7 @@ fn check_shared_bind(cluster: &Postgres, homes: &[&Region]) -> Option<Diagnostic
             .rests_on(store)
             .because("HAProxy does not start on a host that lacks the address")
             .fix(format!(
-                "leave `bind` out; for an address that moves between routers, write `{}`",
+                "leave `bind` out; for an address that moves between routers, set `{}`",
                 example_yaml(homes)
             )),
     )

@@ -84,11 +84,11 @@ impl Resolver<'_> {
                     .also(Place::Value(second_at), format!("then {second:#} for `{fallback}`"))
                     .also(caller_place.clone(), format!("waits {waits:#}"))
                     .because(
-                        "the caller times out before the fallback answers; an outer timeout must cover the inner ones \
+                        "the client times out before the fallback answers; an outer timeout must cover the inner ones \
                          (R-RT-14, X-IS-3)",
                     )
                     .fix(format!(
-                        "shorten the two timeouts to {waits:#} or less in total, or raise the caller's timeout"
+                        "shorten the two timeouts to {waits:#} or less in total, or raise the client's timeout"
                     )),
                 );
             }

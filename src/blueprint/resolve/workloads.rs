@@ -172,7 +172,7 @@ impl Resolver<'_> {
             self.report_workload_conflict(
                 at.key("durations"),
                 "name the histogram without `_bucket`",
-                format!("write `{name}`"),
+                format!("use `{name}`"),
             );
         }
     }
@@ -209,7 +209,7 @@ impl Resolver<'_> {
                             format!("`{name}` has no port, so nothing can call it"),
                         )
                         .rests_on(port)
-                        .fix(format!("give `{reference}` a `port`, or leave this need out")),
+                        .fix(format!("give `{reference}` a `port`, or remove this dependency")),
                     ),
                     _ => {}
                 }
@@ -305,7 +305,7 @@ impl Resolver<'_> {
             if above.any(|directory| taken.get(directory).is_some_and(|field| *field != "security.writable")) {
                 self.report_workload_conflict(
                     at.key("files").key(path),
-                    "this file lies in a volume or another file",
+                    "this file is inside a volume or another file",
                     "choose another path",
                 );
             }
@@ -318,13 +318,13 @@ impl Resolver<'_> {
                 != 1
             {
                 let fix = "name exactly one `claim`, `configMap` or `secret`";
-                self.report_workload_conflict(at.key("volumes").key(path), "this volume does not have one source", fix);
+                self.report_workload_conflict(at.key("volumes").key(path), "this volume does not have exactly one source", fix);
             }
         }
         if service.files.values().map(String::len).sum::<usize>() > MAX_CONFIG_MAP_BYTES {
             self.report_workload_conflict(
                 at.key("files"),
-                "a ConfigMap holds at most 1 MiB",
+                "a ConfigMap can contain at most 1 MiB",
                 "put large files into the image",
             );
         }
@@ -346,7 +346,7 @@ impl Resolver<'_> {
                     "services", "postgres", "redis", "storage", "brokers", "stores", "external",
                 ];
                 if self.check_reference(&here.key("from"), composed.from.as_str(), &sections) {
-                    let title = format!("the service does not need `{}`", composed.from);
+                    let title = format!("`{}` is not a dependency of the service", composed.from);
                     self.report_workload_conflict(
                         here.key("from"),
                         title,
@@ -364,8 +364,8 @@ impl Resolver<'_> {
         if latency.share >= Percent::whole(100) || latency.share.micro() == 0 {
             self.report_workload_conflict(
                 at.key("latency").key("share"),
-                "this share leaves no budget to burn",
-                "choose one between 0% and 100%",
+                "this share leaves no usable error budget",
+                "choose a share between 0% and 100%",
             );
         }
         if service.metrics.durations.is_some() {
@@ -387,7 +387,7 @@ impl Resolver<'_> {
                 .rfind(|bound| *bound < latency.within.millis())
                 .unwrap_or(1);
             let title = format!("Istio's histogram has no bucket that ends at {:#}", latency.within);
-            self.report_workload_conflict(at.key("latency").key("within"), title, format!("write `{below}ms`"));
+            self.report_workload_conflict(at.key("latency").key("within"), title, format!("use `{below}ms`"));
         }
     }
 

@@ -17,7 +17,7 @@ impl Fix {
         match (self, example) {
             (Self::Rule(text) | Self::Fallback(text), None) => text.to_owned(),
             (Self::Rule(text), Some(example)) => format!("{text}: `{example}`"),
-            (Self::Fallback(_), Some(example)) => format!("write something like `{example}`"),
+            (Self::Fallback(_), Some(example)) => format!("use something like `{example}`"),
         }
     }
 }
@@ -27,12 +27,12 @@ const FORMS: &[(&str, &str, Fix)] = &[
     (
         "(:[0-9]+)?|:[0-9]+)(/",
         "it must be the host of a registry, with an optional path and no scheme, tag or final slash",
-        Fix::Fallback("write something like `registry.example.com/team`"),
+        Fix::Fallback("use something like `registry.example.com/team`"),
     ),
     (
         "^([0-9A-Fa-f:]+|",
         "it must be a host name or an IP address, with an optional port and no scheme or path",
-        Fix::Fallback("write something like `s3.internal.example.com:9000`"),
+        Fix::Fallback("use something like `s3.internal.example.com:9000`"),
     ),
     (
         "^[0-9a-f]{8}(-",
@@ -42,12 +42,12 @@ const FORMS: &[(&str, &str, Fix)] = &[
     (
         "[0-5][0-9]Z$",
         "it must be a time in UTC",
-        Fix::Fallback("write something like `2026-01-31T14:05:00Z`"),
+        Fix::Fallback("use something like `2026-01-31T14:05:00Z`"),
     ),
     (
         "^[a-z][-a-z0-9.]{0,127}$",
         "it must be the id of a recovery step",
-        Fix::Fallback("write something like `new.infra`"),
+        Fix::Fallback("use something like `new.infra`"),
     ),
     (
         "[{]region[}]",
@@ -67,7 +67,7 @@ const FORMS: &[(&str, &str, Fix)] = &[
     (
         " ]*[!-~]",
         "it must be a query without control characters",
-        Fix::Fallback("write something like `SELECT true`"),
+        Fix::Fallback("use something like `SELECT true`"),
     ),
     (
         "^[a-z][a-z0-9+]*://",
@@ -87,17 +87,17 @@ const FORMS: &[(&str, &str, Fix)] = &[
     (
         "^[a-z0-9-]+$",
         "it must be the provider's name for a region",
-        Fix::Fallback("write something like `us-east-1`"),
+        Fix::Fallback("use something like `us-east-1`"),
     ),
     (
         "^1\\.(2[89]",
         "it must be a major and minor version of Kubernetes, 1.28 or later",
-        Fix::Fallback("write it in quotes: \"1.36\""),
+        Fix::Fallback("put it in quotes: \"1.36\""),
     ),
     (
         "^0\\.(2[5-9]",
         "it must be a major and minor version of Alertmanager, 0.25 or later",
-        Fix::Fallback("write it in quotes: \"0.35\""),
+        Fix::Fallback("put it in quotes: \"0.35\""),
     ),
     (
         "^Z[A-Z0-9]",
@@ -112,52 +112,52 @@ const FORMS: &[(&str, &str, Fix)] = &[
     (
         "^[0-9]{12}$",
         "an AWS account id has twelve digits",
-        Fix::Fallback("write it in quotes: \"123456789012\""),
+        Fix::Fallback("put it in quotes: \"123456789012\""),
     ),
     (
         "[*]?$",
         "it must be a region, or the beginning of one with `*`",
-        Fix::Fallback("write something like `eu-west-1` or `us-*`"),
+        Fix::Fallback("use something like `eu-west-1` or `us-*`"),
     ),
     (
         "^[A-Z]{2}$",
         "it must be an ISO 3166-1 country code of two capital letters",
-        Fix::Fallback("write something like `DE`"),
+        Fix::Fallback("use something like `DE`"),
     ),
     (
         "K8",
         "it must be a rule id",
-        Fix::Fallback("write something like `RD006`"),
+        Fix::Fallback("use something like `RD006`"),
     ),
     (
         "[0-9]{4}-[0-9]{2}-[0-9]{2}",
         "it must be a date: year, month and day",
-        Fix::Fallback("write something like `2027-06-30`"),
+        Fix::Fallback("use something like `2027-06-30`"),
     ),
     (
         "|6553[0-5])$",
         "it must be a host and a port",
-        Fix::Fallback("write something like `prometheus.monitoring:9090`"),
+        Fix::Fallback("use something like `prometheus.monitoring:9090`"),
     ),
     (
         ")*@[A-Za-z0-9]",
         "it must be an email address",
-        Fix::Fallback("write something like `on-call@example.com`"),
+        Fix::Fallback("use something like `on-call@example.com`"),
     ),
     (
         "^#[a-z0-9_-]",
         "a channel name is lower-case and begins with `#`",
-        Fix::Fallback("write it in quotes: \"#incidents\""),
+        Fix::Fallback("put it in quotes: \"#incidents\""),
     ),
     (
         "^[1-9][0-9]{0,8} ",
         "a snapshot rule is a number of seconds and a number of changes",
-        Fix::Fallback("write it in quotes: \"900 1\""),
+        Fix::Fallback("put it in quotes: \"900 1\""),
     ),
     (
         "weekly|monthly",
         "it must be a frequency",
-        Fix::Fallback("write `daily`, `weekly`, `monthly`, `quarterly`, `yearly` or `every 2 months`"),
+        Fix::Fallback("use `daily`, `weekly`, `monthly`, `quarterly`, `yearly` or `every 2 months`"),
     ),
     (
         "^[a-z_][-a-z0-9_]{0,31}$",
@@ -167,32 +167,32 @@ const FORMS: &[(&str, &str, Fix)] = &[
     (
         "^[a-zA-Z_:]",
         "it must be the name of a metric",
-        Fix::Fallback("write something like `http_requests_total`"),
+        Fix::Fallback("use something like `http_requests_total`"),
     ),
     (
         "^[a-zA-Z_][a-zA-Z0-9_]*$",
         "it must be the name of a label",
-        Fix::Fallback("write something like `code`"),
+        Fix::Fallback("use something like `code`"),
     ),
     (
         "[-a-z0-9.]{1,61}",
         "a bucket has 3 to 63 lower-case letters, digits, `-` and `.`",
-        Fix::Fallback("write something like `my-backups`"),
+        Fix::Fallback("use something like `my-backups`"),
     ),
     (
         "[-a-z0-9]{1,61}",
         "a container has 3 to 63 lower-case letters, digits and `-`",
-        Fix::Fallback("write something like `my-backups`"),
+        Fix::Fallback("use something like `my-backups`"),
     ),
     (
         "{3,24}",
         "a storage account has 3 to 24 lower-case letters and digits",
-        Fix::Fallback("write something like `mybackups`"),
+        Fix::Fallback("use something like `mybackups`"),
     ),
     (
         "^(@|",
         "it must be the label before the zone name",
-        Fix::Fallback("write something like `api`, or `@` for the zone itself"),
+        Fix::Fallback("use something like `api`, or `@` for the zone itself"),
     ),
     (
         "[-._a-zA-Z0-9]{0,251}$",
@@ -232,14 +232,14 @@ pub(super) fn describe_pattern(pattern: &str) -> (String, Fix) {
         return owned(
             "a reference must be a path in the blueprint",
             Fix::Fallback(
-                "write something like `postgres.main`, `redis.sessions`, `services.api` or `external.openai`",
+                "use something like `postgres.main`, `redis.sessions`, `services.api` or `external.openai`",
             ),
         );
     }
     if pattern == SCHEDULE {
         return owned(
             "a schedule has five fields, without seconds or a time zone, or is a single word such as @daily",
-            Fix::Fallback("write it in quotes: \"0 2 * * MON-FRI\""),
+            Fix::Fallback("put it in quotes: \"0 2 * * MON-FRI\""),
         );
     }
     if pattern.starts_with("^[A-Z][A-Za-z0-9]*$") {
@@ -251,7 +251,7 @@ pub(super) fn describe_pattern(pattern: &str) -> (String, Fix) {
     if pattern.starts_with("^[+(0-9]") {
         return owned(
             "it must be a phone number",
-            Fix::Fallback("write it in quotes: \"+1 202 555 0100\""),
+            Fix::Fallback("put it in quotes: \"+1 202 555 0100\""),
         );
     }
     if pattern == LINE {

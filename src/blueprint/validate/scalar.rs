@@ -56,7 +56,7 @@ impl Walker {
                     self.problems.push(
                         Diagnostic::error("BP006", Place::Span(node.span), format!("`{path}` must be a string"))
                             .because(why)
-                            .fix(format!("write it in quotes: \"{}\"", scalar.text)),
+                            .fix(format!("put it in quotes: \"{}\"", scalar.text)),
                     );
                     return;
                 }
@@ -107,9 +107,9 @@ impl Walker {
                         "`{}` is a boolean in YAML 1.1 and a string in YAML 1.2",
                         scalar.text
                     ))
-                    .fix(format!("write `{value}`"))
+                    .fix(format!("use `{value}`"))
             }
-            _ => problem.fix("write `true` or `false`"),
+            _ => problem.fix("use `true` or `false`"),
         });
     }
 
@@ -139,9 +139,9 @@ impl Walker {
                 .push(match yaml_ambiguity(&scalar.text).filter(|_| scalar.plain) {
                     Some((why, fix)) => problem.because(why).fix(fix),
                     None if scalar.text.bytes().all(|b| b.is_ascii_digit()) && !scalar.plain => {
-                        problem.fix(format!("write it without quotes: {}", scalar.text))
+                        problem.fix(format!("remove the quotes: {}", scalar.text))
                     }
-                    None => problem.fix("write digits only"),
+                    None => problem.fix("use digits only"),
                 });
             return;
         };
@@ -154,7 +154,7 @@ impl Walker {
                     Place::Span(node.span),
                     format!("`{path}` is {value}, but must be from {least} to {most}"),
                 )
-                .fix(format!("write a number from {least} to {most}")),
+                .fix(format!("use a number from {least} to {most}")),
             );
         }
     }
@@ -192,7 +192,7 @@ impl Walker {
                     Place::Span(node.span),
                     format!("`{}` is not a valid value of `{path}`", display_value(text, path)),
                 )
-                .fix(format!("write `{constant}`")),
+                .fix(format!("use `{constant}`")),
             );
             return;
         }
@@ -254,11 +254,11 @@ impl Walker {
         let image = pattern.contains("@sha256:");
         if image {
             what = if text.contains('@') {
-                "a digest has 64 hexadecimal digits, and a data store's image also needs a tag".to_owned()
+                "a digest has 64 hexadecimal digits, and a datastore's image also needs a tag".to_owned()
             } else {
                 "an image needs a lower-case name, and a tag of letters, digits, `-`, `_` and `.`".to_owned()
             };
-            fix = "write `REGISTRY/NAME:TAG@sha256:DIGEST`; `crane digest IMAGE` or `docker buildx imagetools inspect \
+            fix = "use `REGISTRY/NAME:TAG@sha256:DIGEST`; `crane digest IMAGE` or `docker buildx imagetools inspect \
                    IMAGE` prints the digest"
                 .to_owned();
         }
@@ -351,7 +351,7 @@ impl Walker {
                     format!("`{path}` still contains a placeholder: `{}`", text.escape_debug()),
                 )
                 .because("the placeholder would be rendered as a real value (R-RD-03)")
-                .fix("write the value, or leave the key out"),
+                .fix("set the real value, or leave the key out"),
             );
             return true;
         }
@@ -374,7 +374,7 @@ fn display_value(text: &str, path: &Path) -> String {
 
 /// The reason and fix if YAML 1.1 and 1.2 disagree on a plain scalar.
 fn yaml_ambiguity(text: &str) -> Option<(String, String)> {
-    let quoted = || format!("write it in quotes: \"{text}\"");
+    let quoted = || format!("put it in quotes: \"{text}\"");
     let folded = text.to_ascii_lowercase();
     if matches!(folded.as_str(), "yes" | "no" | "on" | "off" | "y" | "n") {
         let value = matches!(folded.as_str(), "yes" | "on" | "y");
@@ -392,7 +392,7 @@ fn yaml_ambiguity(text: &str) -> Option<(String, String)> {
         let value = u64::from_str_radix(rest, 8).unwrap_or_default();
         return Some((
             format!("YAML 1.2 reads `{text}` as the octal number {value}, YAML 1.1 as a string"),
-            format!("write `{value}`, or quote it if you mean a string"),
+            format!("use `{value}`, or quote it if you mean a string"),
         ));
     }
     if digits.strip_prefix("0x").is_some_and(|rest| all(rest, 16))
@@ -400,19 +400,19 @@ fn yaml_ambiguity(text: &str) -> Option<(String, String)> {
     {
         return Some((
             format!("some YAML parsers read `{text}` as a number, others as a string"),
-            "write it in decimal, or quote it if you mean a string".to_owned(),
+            "use decimal notation, or quote it if you mean a string".to_owned(),
         ));
     }
     if digits.len() > 1 && digits.starts_with('0') && all(&digits[1..], 10) {
         return Some((
             format!("YAML 1.1 reads `{text}` as an octal number, YAML 1.2 as a decimal one"),
-            "write it without the leading zero, or quote it if you mean a string".to_owned(),
+            "remove the leading zero, or quote it if you mean a string".to_owned(),
         ));
     }
     if digits.contains('_') && all(digits, 10) {
         return Some((
             format!("YAML 1.1 reads `{text}` as a number, YAML 1.2 as a string"),
-            format!("write `{}`", text.replace('_', "")),
+            format!("use `{}`", text.replace('_', "")),
         ));
     }
     let parts: Vec<&str> = digits.split(':').collect();
@@ -484,7 +484,7 @@ fn suggest_unit(unit: &str, text: &str, path: &Path) -> Option<String> {
     let in_days = IN_DAYS.contains(&field.as_str());
     if let Some(days) = calendar_days(text).filter(|_| in_days) {
         return Some(format!(
-            "write `{days}d`: days are the largest unit, and `m` stands for minutes"
+            "use `{days}d`: days are the largest unit, and `m` stands for minutes"
         ));
     }
     let number: u64 = text.parse().ok()?;
@@ -494,5 +494,5 @@ fn suggest_unit(unit: &str, text: &str, path: &Path) -> Option<String> {
         "rto" | "rpo" | "respondWithin" | "regionFailover" | "restore" => ("m", "s"),
         _ => ("s", "m"),
     };
-    Some(format!("write `{number}{first}`, or `{number}{second}`"))
+    Some(format!("use `{number}{first}`, or `{number}{second}`"))
 }

@@ -143,7 +143,7 @@ pub(crate) fn type_fix(node: &Node, outer: &Value, path: &Path) -> Option<String
         && get("type").and_then(Value::as_str) == Some("array")
         && get("items").is_some_and(|items| follow(items).get("type").and_then(Value::as_str) == Some("string"))
     {
-        return Some(format!("write `{name}: [{}]`", quote_if_needed(text)));
+        return Some(format!("set `{name}: [{}]`", quote_if_needed(text)));
     }
     // A secret reference under `env`.
     let in_env = path.steps().iter().rev().nth(1) == Some(&Step::Key("env".to_owned()));
@@ -158,7 +158,7 @@ pub(crate) fn type_fix(node: &Node, outer: &Value, path: &Path) -> Option<String
         let secret = lookup("secret", "NAME");
         let key = lookup("key", "KEY");
         return Some(format!(
-            "`env` holds no secret; next to it, write `secrets: {{{name}: {{secret: {secret}, key: {key}}}}}`"
+            "`env` cannot contain secrets; next to it, add `secrets: {{{name}: {{secret: {secret}, key: {key}}}}}`"
         ));
     }
     None

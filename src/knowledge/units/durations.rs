@@ -4,7 +4,7 @@ use super::{Duration, UnitError, parse_decimal, reject_comma, split_unit, unit_e
 
 const DAY: u64 = 86_400_000;
 const CENTURY: u64 = 36_525 * DAY;
-const FIX: &str = "write a duration as `500ms`, `30s`, `15m`, `1h30m` or `30d`, the largest unit first";
+const FIX: &str = "use a duration such as `500ms`, `30s`, `15m`, `1h30m` or `30d`, the largest unit first";
 
 /// The names of each unit, in any case, and its milliseconds. `m` is apart, because `M` may mean months.
 const UNIT_NAMES: [(&str, u64); 6] = [
@@ -48,16 +48,16 @@ impl std::str::FromStr for Duration {
             return unit_error("the duration is empty", FIX);
         }
         if parse_decimal(text, 1000).is_some() {
-            let fix = format!("write `{text}s` for seconds or `{text}m` for minutes");
+            let fix = format!("use `{text}s` for seconds or `{text}m` for minutes");
             return unit_error(format!("`{text}` has no unit"), fix);
         }
         if let Some(days) = calendar_days(text) {
             return match text.strip_suffix('M') {
                 Some(count) => unit_error(
                     format!("`{text}` may mean minutes or months"),
-                    format!("write `{}m` for minutes, or `{days}d` for months", count.trim()),
+                    format!("use `{}m` for minutes, or `{days}d` for months", count.trim()),
                 ),
-                None => unit_error(format!("`{text}` has no fixed length"), format!("write `{days}d`")),
+                None => unit_error(format!("`{text}` has no fixed length"), format!("use `{days}d`")),
             };
         }
         reject_comma::<Self>(text)?;

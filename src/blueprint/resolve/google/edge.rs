@@ -20,14 +20,14 @@ impl Resolver<'_> {
                 &path!["dns"],
                 "hostedZoneId",
                 "Z0931127EXAMPLE",
-                "Route 53 knows the zone by it",
+                "Route 53 identifies the zone by this id",
                 path!["dns", "provider"],
             );
         }
         self.reject_ineffective_fields(
             &path!["dns"],
             &[("managedZone", dns.managed_zone.is_some())],
-            "only Cloud DNS has it",
+            "this field applies only to Cloud DNS",
         );
     }
 
@@ -39,19 +39,19 @@ impl Resolver<'_> {
             let unrouted = public
                 .find(|candidate| spec.creates_cloud_run(&candidate.spec) && spec.edge.ingress != raw::Ingress::None);
             self.problems.extend(unrouted.map(|service| {
-                let title = format!("no load balancer leads to `{}`", service.name);
+                let title = format!("no load balancer routes to `{}`", service.name);
                 Diagnostic::warning("BP475", Place::Key(path!["services", &service.name, "route"]), title)
                     .rests_on(ingress)
                     .because("a public service on Cloud Run takes requests only through a load balancer")
-                    .fix("write `edge: {ingress: google-global}`, or add its endpoint groups to your own load balancer")
+                    .fix("set `edge: {ingress: google-global}`, or add its endpoint groups to your own load balancer")
             }));
             return;
         }
         let in_pods = public.clone().find(|service| service.on_kubernetes());
         if in_pods.is_some() || !public.clone().any(|candidate| spec.creates_cloud_run(&candidate.spec)) {
             let title = in_pods.map_or_else(
-                || "this load balancer has no service to lead to".to_owned(),
-                |service| format!("this load balancer cannot lead to `{}`", service.name),
+                || "this load balancer has no service to route to".to_owned(),
+                |service| format!("this load balancer cannot route to `{}`", service.name),
             );
             self.problems.push(
                 Diagnostic::error("BP475", Place::Value(ingress), title)
@@ -84,9 +84,9 @@ impl Resolver<'_> {
             let why = "it sends each client to the nearest region";
             self.report_google_limit(
                 at,
-                "the global load balancer has no shares",
+                "the global load balancer does not split traffic by percentage",
                 why,
-                "write `0%` or `100%`",
+                "use `0%` or `100%`",
             );
         }
     }
@@ -101,7 +101,7 @@ impl Resolver<'_> {
             let prefix = route.path.as_str().trim_end_matches('/');
             if hosts.insert(host) && (hosts.len() > CERTIFICATES || host.len() > 63 || host.contains('_')) {
                 let why =
-                    "each host has a certificate; a proxy takes 15, for names of at most 63 characters without `_`";
+                    "each host has a certificate; a proxy accepts at most 15 certificates, for names of at most 63 characters without `_`";
                 self.report_google_limit(
                     at.key("host"),
                     format!("`{host}` cannot get a certificate"),
@@ -135,7 +135,7 @@ impl Resolver<'_> {
         self.reject_ineffective_fields(
             &path!["dns"],
             &[("hostedZoneId", !dns.hosted_zone_id.is_empty())],
-            "only Route 53 has it",
+            "this field applies only to Route 53",
         );
         let balanced = services.iter().filter(|service| spec.balances_globally(&service.spec));
         let hosts: BTreeSet<&str> = balanced.filter_map(|service| service.host.as_deref()).collect();
@@ -148,7 +148,7 @@ impl Resolver<'_> {
                     at.key("routing"),
                     "this record cannot choose a region",
                     why,
-                    "write `routing: simple`",
+                    "set `routing: simple`",
                 );
             }
             let written = [
@@ -170,7 +170,7 @@ impl Resolver<'_> {
                         "records in Cloud DNS point to it, and it has neither a route nor a certificate for this name",
                     )
                     .fix(
-                        "give a service on Cloud Run a route with this host, and write `edge: {ingress: \
+                        "give a service on Cloud Run a route with this host, and set `edge: {ingress: \
                          google-global}`",
                     ),
                 );
@@ -218,7 +218,7 @@ impl Resolver<'_> {
         if monitoring.interval.millis() == 0 || !monitoring.interval.millis().is_multiple_of(30_000) {
             let at = path!["monitoring", "interval"];
             let title = "Cloud Monitoring refuses this interval";
-            self.report_google_limit(at, title, "it evaluates at multiples of 30 s", "write `30s` or `1m`");
+            self.report_google_limit(at, title, "it evaluates at multiples of 30 s", "use `30s` or `1m`");
         }
     }
 }

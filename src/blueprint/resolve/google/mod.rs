@@ -37,7 +37,7 @@ impl Resolver<'_> {
             self.reject_ineffective_fields(
                 &path!["services", &service.name],
                 &written,
-                "only Cloud Run with `platform.google` has it",
+                "this field applies only to Cloud Run with `platform.google`",
             );
         }
         let Some(google) = &spec.platform.google else {
@@ -47,7 +47,7 @@ impl Resolver<'_> {
             let at = path!["platform", "google", "project"];
             self.report_google_limit(
                 at,
-                "this is no project id",
+                "this is not a valid project id",
                 "an id has 6 to 30 characters",
                 "`gcloud projects list` shows the id",
             );
@@ -83,7 +83,7 @@ impl Resolver<'_> {
                 Diagnostic::error("BP470", Place::Value(at), "this needs a Google Cloud project")
                     .rests_on(path!["platform", "google"])
                     .because("the rendered Terraform creates it in that project")
-                    .fix("write `platform: {google: {project: PROJECT}}`"),
+                    .fix("set `platform: {google: {project: PROJECT}}`"),
             );
         }
     }
@@ -109,11 +109,11 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP471",
                         Place::Key(at.clone()),
-                        format!("`{}` is no region of Google Cloud", name.escape_debug()),
+                        format!("`{}` is not a Google Cloud region", name.escape_debug()),
                     )
                     .rests_on(at.key("provider"))
                     .because("its name is the location of Cloud Run and Memorystore")
-                    .fix("name it as Google does, such as `europe-west1`, and write `provider: gcp`"),
+                    .fix("name it as Google does, such as `europe-west1`, and set `provider: gcp`"),
                 );
             }
             let written = [

@@ -63,7 +63,7 @@ impl Resolver<'_> {
                 )
                 .fix(
                     "push the image to Artifact Registry, or create a remote repository there for this registry; then \
-                     write `LOCATION-docker.pkg.dev/PROJECT/REPOSITORY/NAME:TAG@sha256:DIGEST`",
+                     use `LOCATION-docker.pkg.dev/PROJECT/REPOSITORY/NAME:TAG@sha256:DIGEST`",
                 ),
         );
     }
@@ -76,7 +76,7 @@ impl Resolver<'_> {
                 &at,
                 "image",
                 "REGISTRY/NAME:TAG@sha256:DIGEST",
-                "Cloud Run starts it",
+                "Cloud Run needs an image to start the service",
                 at.key("platform"),
             );
         }
@@ -89,7 +89,7 @@ impl Resolver<'_> {
                     Place::Key(at.clone()),
                     format!("the name `{name}` is too long for Cloud Run"),
                 )
-                .because("it has the system's name in front, and may have 49 characters")
+                .because("the name is prefixed with the system's name, and may have at most 49 characters")
                 .fix("shorten the service's name or `metadata.name`"),
             );
         }
@@ -98,13 +98,13 @@ impl Resolver<'_> {
             .as_ref()
             .is_some_and(|route| route.timeout.millis() > 3_600_000)
         {
-            let why = "it ends every request after an hour at most, even a WebSocket (F-MS-07)";
-            let title = "Cloud Run does not wait this long";
+            let why = "Cloud Run ends every request after an hour at most, even a WebSocket (F-MS-07)";
+            let title = "this timeout is too long for Cloud Run";
             self.report_google_limit(
                 at.key("route").key("timeout"),
                 title,
                 why,
-                "write `1h`, and let clients reconnect",
+                "use `1h`, and let clients reconnect",
             );
         }
         let placed = [
@@ -146,7 +146,7 @@ impl Resolver<'_> {
                 at,
                 format!("Cloud Run has no instance with {cpu} CPU"),
                 why,
-                "write `cpu: \"1\"`",
+                "set `cpu: \"1\"`",
             );
         };
         if !(least..=most).contains(&memory.get()) {
@@ -156,7 +156,7 @@ impl Resolver<'_> {
                 field("memory", resources.limits.memory.is_some()),
                 format!("Cloud Run has no instance with {count} CPU and {memory}"),
                 format!("with {count} CPU it has {least} to {most}"),
-                "write a `memory` in that range, or change `cpu`",
+                "set `memory` to a value in that range, or change `cpu`",
             );
         }
     }
@@ -201,7 +201,7 @@ impl Resolver<'_> {
                         at.key(field),
                         format!("`{field}` is too long for Cloud Run"),
                         why,
-                        format!("write `{most}s` or less"),
+                        format!("use `{most}s` or less"),
                     );
                 }
             }
@@ -241,8 +241,8 @@ impl Resolver<'_> {
             self.report_google_limit(
                 at.key("env").key(name),
                 "Cloud Run does not expand variables",
-                "the service would get `$(…)` as it stands",
-                "write the whole value, or `$$(` for that text",
+                "the service would get the literal text `$(…)`",
+                "use the expanded value, or `$$(` if you mean the literal text",
             );
         }
     }

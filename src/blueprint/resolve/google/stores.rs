@@ -18,8 +18,8 @@ impl Resolver<'_> {
         let at = path!["redis", name];
         if store.is_sentinel() || store.shards() != 1 {
             let why = "hagen creates Memorystore for Redis, which has one primary behind one address";
-            let fix = "write `topology: instance`, or the `endpoint` of a store that exists";
-            self.report_google_limit(at.key("topology"), "this store is not a single instance", why, fix);
+            let fix = "set `topology: instance`, or the `endpoint` of an existing Redis";
+            self.report_google_limit(at.key("topology"), "this Redis is not a single instance", why, fix);
         }
         let id = google::store_id(self.spec, name, store);
         if id.len() > 40 {
@@ -30,15 +30,15 @@ impl Resolver<'_> {
                     format!("the id `{id}` is too long for Memorystore"),
                 )
                 .because("an id has at most 40 characters")
-                .fix("write `instance: {id: ID}` with a shorter one"),
+                .fix("set `instance: {id: ID}` with a shorter id"),
             );
         }
         let least = if store.replicas_per_shard > 1 { 5 } else { 1 };
         if !store.memory.get().is_multiple_of(GIB) || !(least..=300).contains(&(store.memory.get() / GIB)) {
-            let why = "it sells whole GiB from 1 to 300, and from 5 with more than one replica";
+            let why = "Memorystore offers 1 to 300 GiB in whole GiB, and needs at least 5 GiB with more than one replica";
             let fits = store.memory.get().div_ceil(GIB).clamp(least, 300);
             let title = format!("Memorystore has no such instance of {}", store.memory);
-            self.report_google_limit(at.key("memory"), title, why, format!("write `memory: {fits}Gi`"));
+            self.report_google_limit(at.key("memory"), title, why, format!("set `memory: {fits}Gi`"));
         }
         let tls = store.tls.as_ref();
         let written = [
@@ -72,7 +72,7 @@ impl Resolver<'_> {
                 (
                     "Memorystore exports to one destination",
                     "an instance runs one export at a time",
-                    "keep one, in a dual- or multi-region bucket",
+                    "keep one destination, in a dual- or multi-region bucket",
                 )
             } else if destination.kind != raw::DestinationKind::Gcs {
                 (
@@ -89,7 +89,7 @@ impl Resolver<'_> {
             } else if self.extensions.destination(name).is_in_other_account() {
                 (
                     "this destination cannot take exports",
-                    "Terraform must set the versions and the access of its bucket",
+                    "Terraform must configure versioning and access for its bucket",
                     "name a destination without `otherAccount`",
                 )
             } else if destination.retention.is_some_and(|kept| kept < backup.retention) {
@@ -167,8 +167,8 @@ impl Resolver<'_> {
             self.report_google_limit(
                 at.key("replicateTo"),
                 "hagen cannot create a bucket in these two regions",
-                "it creates one dual-region bucket, whose regions lie both in the US, in Europe or in Asia",
-                "name two regions of one continent, or write only `region: us`, `eu` or `asia`",
+                "it creates one dual-region bucket, whose regions must both be in the US, in Europe or in Asia",
+                "name two regions of one continent, or set only `region: us`, `eu` or `asia`",
             );
         }
     }
