@@ -56,7 +56,7 @@ impl<'a> BackupReplica<'a> {
             Some(name) => Backup.unknown(
                 &at,
                 format!("{reason}, but {name} takes over"),
-                format!("write `backupsTo: {name}`"),
+                format!("set `backupsTo: {name}`"),
             ),
             None => Backup.met(&at, reason),
         }

@@ -62,12 +62,12 @@ constants! {
     REPMGR_TAKEOVER = "repmgr-takeover", Time::new(1_000, 30_000, 120_000), Guess, Machine,
         "repmgr promotes a standby, and the proxy finds it", "X-MS-210", "";
     QUORUM_ELECTION = "quorum-election", Time::new(1_000, 12_000, 30_000), Guess, Machine,
-        "the remaining members elect a leader", "F-MS-240; the worst case is twice the longest default",
+        "the remaining instances elect a leader", "F-MS-240; the worst case is twice the longest default",
         "MongoDB, Galera, etcd, ZooKeeper and Vault with their default timeouts";
     ENDPOINT_UPDATE = "endpoint-update", Time::new(0, 500, 1_000), Guess, Machine,
         "Kubernetes updates the endpoints", "X-K8-1", "Kubernetes 1.28 to 1.36";
     NODE_DETECTION = "node-detection", Time::new(0, 47_500, 55_000), Vendor, Machine,
-        "Kubernetes takes the lost pods out of their Services", "X-K8-4; at best, callers retry on another pod",
+        "Kubernetes takes the lost pods out of their Services", "X-K8-4; at best, clients retry on another pod",
         "Kubernetes 1.32 to 1.36; 10 s less before";
     NODE_START = "node-start", Time::new(0, 120_000, 300_000), Guess, Machine,
         "a cold region has started its nodes", "X-RC-3", "";
@@ -75,7 +75,7 @@ constants! {
         "the volume moves from the lost node to another", "F-K8-23, and up to a minute to attach it",
         "Kubernetes 1.28 to 1.36";
     VOLUME_RESTORE = "volume-restore", Time::open_ended(Bound::Unknown), Guess, People,
-        "people restore the volume from its backup", "X-HU-2; it grows with the data", "";
+        "the on-call engineer restores the volume from its backup", "X-HU-2; it grows with the data", "";
     BALANCER_CHECK = "balancer-check", Time::new(10_000, 17_500, 25_000), Vendor, Machine,
         "the load balancer drops the lost targets", "X-LB-1 with 2 checks, 10 s apart, and a timeout of 5 s",
         "AWS ALB and NLB as hagen configures them";
@@ -90,9 +90,9 @@ constants! {
     REDIS_SNAPSHOT = "redis-snapshot", Time::new(1_000, 10_000, 60_000), Guess, Machine,
         "a snapshot is written and uploaded", "X-PG-2", "";
     REDIS_RESTORE = "redis-restore", Time::new(60_000, 180_000, 600_000), Guess, People,
-        "people load the snapshots, or empty the store", "X-HU-2", "";
+        "the on-call engineer loads the snapshots, or empties Redis", "X-HU-2", "";
     REDIS_REBUILD = "redis-rebuild", Time::open_ended(Bound::Unknown), Guess, People,
-        "people start Redis in the surviving region, which has none", "X-HU-2", "";
+        "the on-call engineer starts a new Redis in the surviving region", "X-HU-2", "";
     WAL_UPLOAD = "wal-upload", Time::new(0, 1_000, 10_000), Guess, Machine,
         "a WAL segment is uploaded", "X-PG-1", "segments of 16 MiB";
     BARMAN_WAL_FETCH = "barman-wal-fetch", Time::new(0, 700, 900), Measured, Machine,
@@ -102,7 +102,7 @@ constants! {
     RESTORE = "restore", Time::open_ended(Bound::Unknown), Guess, Machine,
         "a backup is copied and its WAL is replayed", "replaces the formula X-PG-3", "";
     RESTORE_FINISH = "restore-finish", Time::new(30_000, 120_000, 300_000), Guess, People,
-        "people start the restore, check the data and let clients in", "X-PG-4", "";
+        "the on-call engineer starts the restore, checks the data and lets clients connect", "X-PG-4", "";
     REGION_LAG = "region-lag", Time::open_ended(Bound::Unknown), Guess, Machine,
         "the other region lags behind", "F-PT-17", "";
     BUCKET_REPLICATION = "bucket-replication", Time::open_ended(Bound::Unknown), Guess, Machine,
@@ -110,34 +110,34 @@ constants! {
     BUCKET_COPY = "bucket-copy", Time::open_ended(Bound::Unknown), Guess, Machine,
         "the job copies the new objects", "X-PG-2", "";
     BUCKET_RESTORE = "bucket-restore", Time::open_ended(Bound::Unknown), Guess, People,
-        "people restore the objects", "X-HU-2; it grows with the number of objects", "";
+        "the on-call engineer restores the objects", "X-HU-2; it grows with the number of objects", "";
     BUCKET_SWITCH = "bucket-switch", Time::new(120_000, 300_000, 900_000), Guess, People,
-        "people redeploy the services with the replica's name", "X-HU-2", "";
+        "the on-call engineer redeploys the services with the replica's name", "X-HU-2", "";
     DNS_TTL = "dns-ttl", Time::new(0, 30_000, 60_000), Vendor, Machine,
         "the old answer expires in DNS caches", "F-DN-08; clients that ignore the TTL are not counted",
         "Route 53 aliases to load balancers";
     DNS_CHANGE = "dns-change", Time::new(60_000, 180_000, 360_000), Guess, People,
-        "people change the records, and Route 53 propagates them", "X-DN-3", "";
+        "the on-call engineer changes the DNS records, and Route 53 propagates them", "X-DN-3", "";
     PAGE_DELIVERY = "page-delivery", Time::new(0, 5_000, 30_000), Guess, Machine,
         "the page reaches a phone", "X-PR-1", "";
     NOTICE = "notice", Time::open_ended(Bound::Unknown), Guess, People,
-        "people notice the fault, which no alert covers", "X-HU-1", "";
+        "the fault is detected without an alert", "X-HU-1", "";
     ROLLBACK = "rollback", Time::new(30_000, 120_000, 300_000), Guess, People,
-        "people find the cause and start a rollback", "X-HU-2", "";
+        "the on-call engineer finds the cause and starts a rollback", "X-HU-2", "";
     INTERVENTION = "intervention", Time::new(30_000, 120_000, 300_000), Guess, People,
-        "people find the cause and run one command", "X-HU-2", "";
+        "the on-call engineer finds the cause and runs one command", "X-HU-2", "";
     BLUEPRINT_REVIEW = "blueprint-review", Time::new(60_000, 180_000, 300_000), Guess, People,
-        "people have read the new region's blueprint", "X-HU-2", "";
+        "the on-call engineer has reviewed the new region's blueprint", "X-HU-2", "";
     OPERATOR_INSTALL = "operator-install", Time::new(120_000, 300_000, 900_000), Guess, People,
-        "people have installed the operators", "X-HU-2", "";
+        "the on-call engineer has installed the operators", "X-HU-2", "";
     SECRET_CREATION = "secret-creation", Time::new(60_000, 300_000, 600_000), Guess, People,
-        "people have created the Secrets", "X-HU-2", "";
+        "the on-call engineer has created the Secrets", "X-HU-2", "";
     DISK_GROWTH = "disk-growth", Time::new(120_000, 300_000, 900_000), Guess, People,
-        "people enlarge the disks, and the store starts", "X-HU-2", "";
+        "the on-call engineer enlarges the disks, and the datastore starts", "X-HU-2", "";
     CERTIFICATE_RENEWAL = "certificate-renewal", Time::new(120_000, 600_000, 1_800_000), Guess, People,
-        "people get a new certificate and load it", "X-HU-2", "";
+        "the on-call engineer gets a new certificate and loads it", "X-HU-2", "";
     REPAIR = "repair", Time::open_ended(Bound::Unbounded), Guess, People,
-        "people repair or replace what was lost", "X-HU-2", "";
+        "the on-call engineer repairs or replaces what was lost", "X-HU-2", "";
     PROVIDER_REPAIR = "provider-repair", Time::open_ended(Bound::Unbounded), Guess, Machine,
         "the provider ends its outage", "R-TG-11", "";
     PROVIDER_REPLACEMENT = "provider-replacement", Time::open_ended(Bound::Unknown), Guess, Machine,
@@ -159,9 +159,9 @@ constants! {
     SERVICE_HEALTH = "service-health", Time::new(0, 30_000, 120_000), Guess, Machine,
         "the global load balancer stops routing to the unhealthy region", "F-MS-06, X-MS-150", "";
     BALANCER_CHANGE = "balancer-change", Time::new(60_000, 150_000, 300_000), Guess, People,
-        "people change the backends, and Google's proxies follow", "X-MS-150", "";
+        "the on-call engineer changes the backends, and the change reaches Google's proxies", "X-MS-150", "";
     REGION_APPLY = "region-apply", Time::new(60_000, 150_000, 300_000), Guess, People,
-        "people apply the region's root module, and its services start", "X-MS-150", "";
+        "the on-call engineer applies the region's root module, and its services start", "X-MS-150", "";
     MEMORYSTORE_CREATE = "memorystore-create", Time::new(240_000, 360_000, 600_000), Guess, Machine,
         "Memorystore creates an instance", "X-MS-150", "";
     GOOGLE_METRICS = "google-metrics", Time::new(0, 135_000, 270_000), Vendor, Machine,
@@ -171,21 +171,21 @@ constants! {
     DUMP_RESTORE = "dump-restore", Time::open_ended(Bound::Unknown), Guess, Machine,
         "a dump is fetched and loaded", "replaces size / restoreThroughput in X-PG-160", "";
     NEW_DATABASE = "new-database", Time::new(300_000, 600_000, 1_800_000), Guess, People,
-        "people create an empty database at the provider", "X-PG-160", "";
+        "the on-call engineer creates an empty database at the provider", "X-PG-160", "";
     REPOINT = "repoint", Time::new(600_000, 1_800_000, 3_600_000), Guess, People,
-        "people restore settings, change addresses and secrets, and deploy again", "X-PG-160", "";
+        "the on-call engineer restores settings, changes addresses and secrets, and redeploys", "X-PG-160", "";
     ACCOUNT_REBUILD = "account-rebuild", Time::open_ended(Bound::Unknown), Guess, People,
-        "people set up a clean account with machines, secrets, services and DNS", "X-MS-180", "";
+        "the on-call engineer sets up a clean account with machines, secrets, services and DNS", "X-MS-180", "";
     OUTSIDE_COPY_AGE = "outside-copy-age", Time::open_ended(Bound::Unknown), Guess, Machine,
-        "the copy that another tool keeps outside the account lacks the latest writes", "X-MS-180", "";
+        "the backup that another tool keeps outside the account lacks the latest writes", "X-MS-180", "";
     OUTSIDE_COPY_RESTORE = "outside-copy-restore", Time::open_ended(Bound::Unknown), Guess, People,
-        "people restore the copy that another tool keeps outside the account", "X-MS-180", "";
+        "the on-call engineer restores the backup that another tool keeps outside the account", "X-MS-180", "";
     BACKUP_REPLICATION = "backup-replication", Time::open_ended(Bound::Unknown), Guess, Machine,
         "RDS copies the saved WAL to the other region", "F-MS-180; AWS states no limit", "";
     VERCEL_ROLLBACK = "vercel-rollback", Time::new(1_000, 10_000, 60_000), Guess, Machine,
         "Vercel points the domains to the previous deployment", "F-MS-04", "";
     FUNCTION_DEPLOY = "function-deploy", Time::new(30_000, 120_000, 300_000), Guess, People,
-        "people check out the previous code and deploy the function", "X-HU-2", "";
+        "the on-call engineer checks out the previous code and deploys the function", "X-HU-2", "";
     RDS_FAILOVER = "rds-failover", Time::new(60_000, 90_000, 120_000), Vendor, Machine,
         "RDS fails over", "F-MS-09", "RDS Multi-AZ instances";
     AURORA_FAILOVER = "aurora-failover", Time::new(0, 30_000, 60_000), Vendor, Machine,
@@ -206,7 +206,7 @@ constants! {
         "the provider's daily snapshot lacks the latest writes", "F-MS-144, F-MS-145",
         "ElastiCache and MemoryDB with automatic snapshots";
     ADDRESS_CHANGE = "address-change", Time::new(120_000, 300_000, 900_000), Guess, People,
-        "people point the services to the restored instance, which has a new address", "X-HU-2", "";
+        "the on-call engineer points the services to the restored instance, which has a new address", "X-HU-2", "";
     SUPABASE_BACKUP_AGE = "supabase-backup-age", Time::new(0, 60_000, 120_000), Vendor, Machine,
         "Supabase has not uploaded the latest WAL", "F-MS-01", "projects with point-in-time recovery";
 }

@@ -25,7 +25,7 @@ pub(super) fn describe_running(least: u64, most: u64, all: u64, noun: &str) -> S
     }
 }
 
-/// Why a service that keeps at most `left` of `all` pods, and needs more, has an outage.
+/// Why a service that keeps `left` of `all` pods in the worst case, and needs more, has an outage.
 pub(super) fn describe_pod_shortage(item: &str, left: u64, all: u64, needed: u64) -> String {
     let state = match (left, all) {
         (_, 0) => "has no running pod".to_owned(),
@@ -33,7 +33,7 @@ pub(super) fn describe_pod_shortage(item: &str, left: u64, all: u64, needed: u64
         (0, _) => format!("loses {}", describe_share(all, all, "pod")),
         (_, 1) => "has only one pod".to_owned(),
         _ if left == all => format!("has only {all} pods"),
-        _ => format!("keeps at most {left} of its {all} pods"),
+        _ => format!("keeps only {left} of its {all} pods in the worst case"),
     };
     match needed {
         0 | 1 => format!("{item} {state}, so the outage lasts until a new pod is ready."),
@@ -91,7 +91,7 @@ mod tests {
                 2,
                 4,
                 3,
-                "api keeps at most 2 of its 4 pods and needs 3 for its load, so",
+                "api keeps only 2 of its 4 pods in the worst case and needs 3 for its load, so",
             ),
         ] {
             let sentence = describe_pod_shortage("api", left, all, needed);

@@ -54,7 +54,7 @@ pub(crate) enum Role {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct LagWatch {
     pub alert: &'static str,
-    /// The lag of a stalled copy when the page arrives.
+    /// The lag of a stalled replica when the page arrives.
     pub pages_at: Millis,
 }
 
@@ -64,7 +64,7 @@ pub(crate) struct Term {
     /// A stable name for programs.
     pub id: String,
     pub what: String,
-    /// The service or store that it happens to.
+    /// The service or datastore that it happens to.
     pub item: String,
     pub by: Actor,
     pub role: Role,

@@ -77,21 +77,21 @@ pub(crate) fn work_time(
     let (what, fixed) = match work {
         RestoreWork::Look => ("the archive is read", pod_start_time(1)),
         RestoreWork::Flush => ("the newest writes are archived", upload),
-        RestoreWork::Copy => ("a copy starts beside production", pod_start_time(2)),
+        RestoreWork::Copy => ("a restored copy starts alongside production", pod_start_time(2)),
         RestoreWork::Stop => (
-            "the services stop, and the database closes",
+            "the services stop, and the database stops accepting clients",
             pod_start_time(1).then(command_time(3)),
         ),
         RestoreWork::Seal => ("the last writes are archived", upload.then(pod_start_time(1))),
-        RestoreWork::Keep => ("the volumes are set to be kept", command_time(3)),
-        RestoreWork::Replace => ("the members stop, and a new one starts", pod_start_time(3)),
+        RestoreWork::Keep => ("the volumes are set to be retained", command_time(3)),
+        RestoreWork::Replace => ("the instances stop, and a new instance starts", pod_start_time(3)),
         RestoreWork::Pool => (
-            "the database opens, and the pool commits a write",
+            "the database accepts clients again, and the pool commits a write",
             pod_start_time(1).then(command_time(3)),
         ),
-        RestoreWork::Open => ("the callers start", pod_start_time(1)),
+        RestoreWork::Open => ("the dependent services start", pod_start_time(1)),
         RestoreWork::Settle => (
-            "a full backup is made, and the other members start",
+            "a full backup is made, and the other instances start",
             settle_time(cluster),
         ),
     };
@@ -140,7 +140,7 @@ pub(crate) fn guided_time(blueprint: &Blueprint, cluster: &Postgres, newest_is_b
     }
     let people = RESTORE_FINISH
         .to_term(blueprint, &ItemRef::Postgres(&cluster.name).to_string())
-        .with_description("people roll the bad release back, and confirm that");
+        .with_description("the on-call engineer rolls back the bad release and confirms the rollback");
     // The database opens only when the replacement and the people are both done.
     let replaced = machine.in_parallel(people).then(time(RestoreWork::Pool));
     Some(

@@ -26,7 +26,7 @@ pub(crate) struct Level {
     /// Null if a field is missing.
     pub percent: Option<f64>,
     pub source: String,
-    /// Whether it rests on a guess.
+    /// Whether it is based on an estimate.
     pub guessed: bool,
     pub missing: BTreeSet<String>,
     /// The levels that this one is computed from.
@@ -56,11 +56,19 @@ pub(crate) fn downtime_budget(objective: Percent, window: Duration) -> Duration 
     Duration::from_millis(u64::try_from(parts / 100_000_000).unwrap_or(u64::MAX))
 }
 
+/// The basis of a value as reports show it. Blueprints and JSON spell an estimate `guess`.
+pub(crate) const fn basis_label(basis: Basis) -> &'static str {
+    match basis {
+        Basis::Guess => "estimate",
+        Basis::Measured | Basis::Vendor => basis.word(),
+    }
+}
+
 /// Formats the field, basis, date and source of a figure.
 pub(crate) fn describe_origin(at: &Path, basis: Basis, date: &str, source: Option<&String>) -> String {
     format!(
         "`{at}` ({}, {date}{})",
-        basis.word(),
+        basis_label(basis),
         source.map(|source| format!(", {source}")).unwrap_or_default()
     )
 }

@@ -183,7 +183,7 @@ impl Alarm {
 /// hagen does not see the routes of an Alertmanager that others configure.
 fn assumed_delivery(blueprint: &Blueprint) -> Option<Requirement> {
     blueprint.has_existing_alertmanager().then(|| {
-        let assumption = "the existing Alertmanager pages the person on call for every critical alert, at any hour";
+        let assumption = "the existing Alertmanager pages the on-call engineer for every critical alert, at any hour";
         OnCall.assumed(&path!["monitoring", "alertmanager", "existing"], assumption)
     })
 }
@@ -208,7 +208,7 @@ fn notice_step(blueprint: &Blueprint, item: &str, alarm: Option<Alarm>) -> Term 
         let page = alarm.delivery_time(blueprint, item).time.worst;
         if page > step.time.worst {
             step.time.worst = page;
-            step.source = format!("the guess is raised to the {page} that the alert {name} would take (X-HU-1)");
+            step.source = format!("the estimate is raised to the {page} that the alert {name} would take (X-HU-1)");
         }
     }
     step
@@ -216,7 +216,7 @@ fn notice_step(blueprint: &Blueprint, item: &str, alarm: Option<Alarm>) -> Term 
 
 /// From the fault until somebody works on it. Without a page, the constant `notice` stands for the alert and the page.
 pub(crate) fn time_to_respond(blueprint: &Blueprint, item: &str, alarm: Option<Alarm>) -> Derivation {
-    const RESPONDS: &str = "the person on call responds";
+    const RESPONDS: &str = "the on-call engineer responds";
     let operations = &blueprint.spec.operations;
     let escalation = path!["operations", "escalation"];
     if operations.contacts.is_empty() && blueprint.spec.any_monitoring().is_none() {
@@ -231,11 +231,11 @@ pub(crate) fn time_to_respond(blueprint: &Blueprint, item: &str, alarm: Option<A
         .or_else(|| Some(paging::email_contact(operations)?.0))
         .or(operations.escalation.first());
     // Mail and chat wake nobody, so only a pager covers all hours.
-    let page = pager.map(|_| OnCall.met(&escalation, "an alert pages the person on call"));
+    let page = pager.map(|_| OnCall.met(&escalation, "an alert pages the on-call engineer"));
     let (noticed, need) = match (alarm, assumed_delivery(blueprint).or(page)) {
         (Some(alarm), Some(page)) if alarm.is_sent(blueprint) => (alarm.delivery_time(blueprint, item), page),
         (alarm, _) => {
-            let assumption = "if a fault triggers no page, whoever notices it can reach the person on call at any hour";
+            let assumption = "if a fault triggers no page, whoever notices it can reach the on-call engineer at any hour";
             (
                 notice_step(blueprint, item, alarm).into(),
                 OnCall.assumed(&escalation, assumption),
@@ -254,7 +254,7 @@ pub(crate) fn time_to_respond(blueprint: &Blueprint, item: &str, alarm: Option<A
             } else {
                 "name a contact with `pagerduty` and `respondWithin` in `operations.escalation`"
             };
-            let need = OnCall.unknown(&escalation, "the blueprint names nobody who is on call", fix);
+            let need = OnCall.unknown(&escalation, "the blueprint names no on-call contact", fix);
             Term::new("respond", RESPONDS, Time::default(), "X-HU-1").requiring([need])
         }
     };

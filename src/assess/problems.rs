@@ -44,7 +44,7 @@ fn check_key(at: &Path, key: &str, kind: &str, names: &[&str], is_item: impl Fn(
         let item = item.filter(|item| !is_item(item))?.escape_debug();
         (
             format!("`{item}` is not an item of the blueprint"),
-            format!("write `{name}` alone, or name an item such as `postgres.main`"),
+            format!("use `{name}` alone, or name an item such as `postgres.main`"),
         )
     } else {
         let meant = nearest(name, names.iter().copied()).map(|meant| format!("did you mean `{meant}`?"));
@@ -61,7 +61,7 @@ fn check_key(at: &Path, key: &str, kind: &str, names: &[&str], is_item: impl Fn(
     };
     Some(
         Diagnostic::new("BP320", level, Place::Key(at.clone()), title)
-            .because("hagen would ignore this figure")
+            .because("hagen would ignore this value")
             .fix(fix),
     )
 }
@@ -73,7 +73,7 @@ fn invalid_value(at: Path, title: &str, fix: &str) -> Diagnostic {
 }
 
 fn invalid_date(field: Path) -> Diagnostic {
-    invalid_value(field, "the calendar has no such day", "write year, month and day")
+    invalid_value(field, "the calendar has no such day", "use the format YYYY-MM-DD")
 }
 
 fn check_risks(blueprint: &Blueprint) -> Vec<Diagnostic> {
@@ -103,7 +103,7 @@ fn check_risks(blueprint: &Blueprint) -> Vec<Diagnostic> {
             scenario
                 .into_iter()
                 .chain(item)
-                .map(|problem| problem.because("hagen would accept nothing")),
+                .map(|problem| problem.because("this entry would not cover any risk")),
         );
         if !is_date(&risk.until) {
             problems.push(invalid_date(at.key("until")));
@@ -130,8 +130,8 @@ fn check_constants(blueprint: &Blueprint, assessment: &raw::Assessment) -> Vec<D
         if ![time.best, time.typical, time.worst].is_sorted() {
             problems.push(invalid_value(
                 entry,
-                "the times are not in rising order",
-                "write `best` ≤ `typical` ≤ `worst`",
+                "the times are not in ascending order",
+                "set the times so that `best` ≤ `typical` ≤ `worst`",
             ));
         }
     }
@@ -159,8 +159,8 @@ fn check_frequencies(blueprint: &Blueprint, assessment: &raw::Assessment) -> Vec
         {
             let title = format!("`{name}` has one frequency for all items");
             let problem = Diagnostic::error("BP320", Place::Key(entry.clone()), title)
-                .because("hagen would ignore this figure")
-                .fix(format!("write `{name}` alone"));
+                .because("hagen would ignore this value")
+                .fix(format!("use `{name}` alone"));
             problems.push(problem);
         }
 
@@ -168,7 +168,7 @@ fn check_frequencies(blueprint: &Blueprint, assessment: &raw::Assessment) -> Vec
             problems.push(invalid_value(
                 entry.key("every"),
                 "a failure cannot happen every 0 s",
-                "write a time such as `30d`",
+                "use a duration such as `30d`",
             ));
         }
     }
@@ -229,7 +229,7 @@ fn check_shares(assessment: &raw::Assessment) -> Vec<Diagnostic> {
     shares
         .into_iter()
         .filter(|(_, share)| *share > Percent::whole(100))
-        .map(|(entry, _)| invalid_value(entry.key("share"), "the share is above 100%", "write at most `100%`"))
+        .map(|(entry, _)| invalid_value(entry.key("share"), "the share is above 100%", "use at most `100%`"))
         .collect()
 }
 

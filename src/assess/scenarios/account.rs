@@ -101,7 +101,7 @@ fn declared_or_assumed(mut needs: Vec<Requirement>, assumption: Requirement) -> 
 
 fn outside_copy_fix(item: &str) -> String {
     let key = constant::OUTSIDE_COPY_AGE.name;
-    format!("keep a copy in another account, and write its age as the constant `{key}/{item}`")
+    format!("keep a backup in another account, and set its age in the constant `{key}/{item}`")
 }
 
 impl<'a> AccountRecovery<'a> {
@@ -109,7 +109,7 @@ impl<'a> AccountRecovery<'a> {
         let blueprint = account.blueprint;
         let at = path!["operations", "decision", "restore"];
         let time = blueprint.spec.operations.decision.restore;
-        let decide = Term::from_field("decide", "people decide to abandon the account", &at, time, SOURCE).by_people();
+        let decide = Term::from_field("decide", "the on-call engineer decides to abandon the account", &at, time, SOURCE).by_people();
         // A clean account starts with an empty Terraform state, so that is not needed.
         let contents = [
             (ControlPlane, SourceContent::Configuration),
@@ -164,7 +164,7 @@ impl<'a> AccountRecovery<'a> {
             Some(code) if code.status < images.status => code,
             None if images.is_unmet() => Images.unknown(
                 &at,
-                format!("{}, and no source holds the code to build them again", images.reason),
+                format!("{}, and no source contains the code to build them again", images.reason),
                 "add an entry with `holds: code` to `sources`",
             ),
             Some(_) | None => images,
@@ -291,7 +291,7 @@ impl<'a> AccountRecovery<'a> {
             _ if is_self_hosted => self.without_copies(part, "the data has", field),
             None | Some(Vendor::Other) => {
                 let at = constant::override_path(&format!("{}/{}", constant::OUTSIDE_COPY_AGE.name, part.item));
-                let reason = "a provider or another team runs the store, and its backups may be in the account";
+                let reason = "a provider or another team runs the datastore, and its backups may be in the account";
                 self.unrestorable(part, Backup.unknown(&at, reason, outside_copy_fix(&part.item)))
             }
             Some(_) => self.without_copies(
@@ -305,12 +305,12 @@ impl<'a> AccountRecovery<'a> {
     /// `field` would send copies to a destination.
     fn without_copies<T>(&self, part: &SystemPart<'_, T>, subject: &str, field: Option<&str>) -> Effect {
         let fix = match field {
-            Some(field) => format!("write {field}, with a destination that has `otherAccount: true`"),
+            Some(field) => format!("set {field}, with a destination that has `otherAccount: true`"),
             None => outside_copy_fix(&part.item),
         };
         self.unrestorable(
             part,
-            Backup.lost(&part.at, format!("{subject} no copy that survives"), fix),
+            Backup.lost(&part.at, format!("{subject} no backup that survives"), fix),
         )
     }
 
@@ -377,7 +377,7 @@ impl<'a> AccountRecovery<'a> {
         (age.time.bound == Bound::Known).then(|| {
             let need = Backup.assumed(
                 &part.at,
-                "the copy that another tool keeps outside the account is intact",
+                "the backup that another tool keeps outside the account is intact",
             );
             self.restored(
                 vec![need],
@@ -388,7 +388,7 @@ impl<'a> AccountRecovery<'a> {
     }
 
     fn restored(&self, needs: Vec<Requirement>, restore: Derivation, loss: Derivation) -> Effect {
-        let found = Term::new("find-copy", "people find a good copy", Time::default(), SOURCE).requiring(needs);
+        let found = Term::new("find-copy", "the on-call engineer finds a good backup", Time::default(), SOURCE).requiring(needs);
         let effect = Effect::new(self.rebuilt.clone().then(found.clone()).then(restore)).with_loss(found.then(loss));
         match self.account.fault {
             AccountFault::Deleted => effect,

@@ -111,7 +111,7 @@ pub(crate) fn unrestorable(need: Requirement) -> Term {
 
 /// The loss of a store that a fault stops, or does not touch, while its data stays.
 pub(crate) fn intact_data() -> Derivation {
-    Term::zero_time("the store keeps its data, and no lagging copy takes over", "X-PG-201").into()
+    Term::zero_time("the datastore keeps its data, and no lagging replica takes over", "X-PG-201").into()
 }
 
 pub(super) const ONE_DESTINATION: &str = "CloudNativePG uses only the first destination";
@@ -128,7 +128,7 @@ pub(super) fn has_one_destination<T>(part: &SystemPart<'_, T>) -> bool {
 
 fn off_site_fix<T>(part: &SystemPart<'_, T>, lost: LostRegions<'_>) -> String {
     if !has_one_destination(part) {
-        return "add a destination in another region, or write `replicateTo`".to_owned();
+        return "add a destination in another region, or set `replicateTo`".to_owned();
     }
     let mut declared = part.blueprint.spec.backup.iter();
     let far = declared.find(|(_, destination)| destination.region.as_ref().is_some_and(|place| !lost.contains(place)));
@@ -137,7 +137,7 @@ fn off_site_fix<T>(part: &SystemPart<'_, T>, lost: LostRegions<'_>) -> String {
         |(name, _)| format!("backup.{name}"),
     );
     format!(
-        "write `replicateTo`, or put {far} first in `{}`: {ONE_DESTINATION}",
+        "set `replicateTo`, or put {far} first in `{}`: {ONE_DESTINATION}",
         part.field_path("backup.to")
     )
 }
@@ -151,11 +151,11 @@ fn place_requirement(lost: LostRegions<'_>, name: &str, destination: &Destinatio
         .filter(|_| !lost.regions.is_empty() && !lost.is_declared(place));
     let is_usual_word = place == "auto" || is_cloud_region(place);
     if is_usual_word && endpoint.is_some_and(|endpoint| is_signing_region(place, endpoint.as_str())) {
-        let reason = format!("{place} only signs the requests to backup.{name}, which may be in the lost region");
+        let reason = format!("{place} is only the signing region of backup.{name}, which may be in the lost region");
         return Backup.unknown(
             &at,
             reason,
-            format!("write the name of the site that holds it in `{at}`"),
+            format!("set `{at}` to the name of the site where the backups are stored"),
         );
     }
     if lost.spares(place).is_none() {
@@ -226,7 +226,7 @@ fn destination_survival(reference: &Reference, destination: &Destination, lost: 
             return step;
         }
         let reason = format!("{reference} may be in the lost region");
-        return step.requiring([Backup.unknown(&field, reason, format!("write `{field}`"))]);
+        return step.requiring([Backup.unknown(&field, reason, format!("set `{field}`"))]);
     };
 
     let need = place_requirement(lost, name, destination, place);

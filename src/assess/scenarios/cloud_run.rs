@@ -49,7 +49,7 @@ pub(crate) fn hang_effect(run: &CloudRunPart<'_>, lost: usize) -> Option<Effect>
             let alarm = Alarm::errors_of_one_pod(run.blueprint, run);
             run.time_to_respond(alarm).then(
                 run.constant_term(constant::INTERVENTION)
-                    .with_description("people deploy a new revision"),
+                    .with_description("the on-call engineer deploys a new revision"),
             )
         };
         replacement_effect(run, lost as u32, found.unwrap_or_else(by_hand))
@@ -79,7 +79,7 @@ pub(crate) fn overload_effect(run: &CloudRunPart<'_>) -> Option<Effect> {
         }
         let raised = run
             .constant_term(constant::INTERVENTION)
-            .with_description("people raise the maximum");
+            .with_description("the on-call engineer raises the maximum");
         Effect::new(
             run.time_to_respond(Alarm::error_budget(run.blueprint, run))
                 .then(raised)

@@ -119,7 +119,7 @@ fn member_loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect {
     };
     let stuck = |repair: Term| Effect::new(cluster.time_to_respond(leaderless_alarm(cluster)).then(repair));
     if left == 0 {
-        return restores::memberless_effect(cluster, hit, repair("no member is left"));
+        return restores::memberless_effect(cluster, hit, repair("no instance is left"));
     }
     let loss = if takes_standbys {
         asynchronous_loss(cluster)
@@ -146,7 +146,7 @@ fn member_loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect {
             "pool",
             "the last pool is replaced",
             time,
-            "its toleration of 30 s, and 30 s to start (X-K8-5)",
+            "its tolerationSeconds of 30 s, and 30 s to start (X-K8-5)",
         );
         outage = outage.in_parallel(
             node_loss_detection(cluster).then(replaced.with_input(&cluster.field_path("pool.replicas"), pools)),
@@ -160,7 +160,7 @@ pub(crate) fn crash_effect(cluster: &CnpgPart<'_>) -> Effect {
     let noticed = cluster.constant_term(constant::OPERATOR_DETECTION);
     if cluster.member_count(cluster.blueprint.primary()) < 2 {
         let restarted = noticed
-            .with_description("the kubelet restarts the member")
+            .with_description("the kubelet restarts the instance")
             .then(cluster.constant_term(constant::CRASH_RECOVERY));
         return Effect::new(restarted).with_loss(crash_loss(cluster));
     }
@@ -183,7 +183,7 @@ pub(crate) fn switchover_time(cluster: &CnpgPart<'_>) -> Derivation {
 pub(crate) fn without_api(cluster: &CnpgPart<'_>, and_member: bool) -> Effect {
     if !and_member {
         let goes_on = Term::zero_time(
-            "the primary keeps serving as long as it reaches all other members",
+            "the primary keeps serving as long as it reaches all other instances",
             "F-CN-127",
         );
         return Effect::new(goes_on)

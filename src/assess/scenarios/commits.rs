@@ -59,7 +59,7 @@ pub(crate) fn unconfirmed_standbys(cluster: &CommitPart<'_>, why: &str, source: 
     let repair = cluster
         .repair_step(why, source)
         .with_input(&at, cluster.spec.synchronous_nodes);
-    let fix = format!("set `{at}` to {lost}, or run at most one member in each zone");
+    let fix = format!("set `{at}` to {lost}, or run at most one instance in each zone");
     let need = (repair.time.bound == Bound::Unbounded).then(|| RecoveryResource::Standby.lost(&at, why, fix));
     repair.requiring(need)
 }

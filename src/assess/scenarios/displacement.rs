@@ -53,7 +53,7 @@ pub(super) fn spared_effect(site: PodSite<'_>) -> Effect {
             .iter()
             .find(|zone| site.lost_zones.contains(&zone.as_str()))?;
         let reason = format!(
-            "{zone} holds a volume of the claim `{}` whose pod is not ready",
+            "{zone} contains a volume of the PVC `{}` whose pod is not ready",
             volume.name
         );
         Some(RecoveryResource::Volume.unknown(&volume.field_path("zones"), reason, "get that pod ready"))

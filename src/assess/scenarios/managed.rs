@@ -15,7 +15,7 @@ use crate::blueprint::vendor::{ManagedStore, StoreSpec, Vendor};
 use crate::blueprint::{Redis, Region};
 
 const UNENFORCED: &str =
-    "Nothing enforces this limit on the data loss. It holds only while the replica's lag does not exceed it.";
+    "Nothing enforces this limit on the data loss. If the replica lags by more than the limit, more data is lost.";
 
 /// The blueprint's own figure for a constant, if it has one.
 fn overridden_term<T>(part: &SystemPart<'_, T>, constant: Constant) -> Option<Term> {
@@ -228,7 +228,7 @@ fn provider_repair<T>(part: &SystemPart<'_, T>, store: &ManagedStore<'_>, hit: H
     let repair = match hit {
         Hit::Zones(_) => part
             .constant_term(constant::PROVIDER_REPAIR)
-            .with_description("no standby is left, so the store is down until the zone returns or people restore it"),
+            .with_description("no standby is left, so the datastore is down until the zone returns or you restore it"),
         Hit::Primaries(_) | Hit::Nodes(_) => vendor_replacement(part, Some(store.vendor))
             .with_description("no standby is left, so the provider replaces the instance"),
     };
@@ -247,7 +247,7 @@ fn move_time<T>(part: &SystemPart<'_, T>, store: &ManagedStore<'_>, repair: &Ter
     let work = match store.vendor.offer().replacement {
         Replacement::KeepsData => {
             let asked = part.constant_term(constant::INTERVENTION);
-            let mut asked = asked.with_description("no standby is left, and people add an instance in another zone");
+            let mut asked = asked.with_description("no standby is left, and the on-call engineer adds an instance in another zone");
             asked.inputs.extend(repair.inputs.last().cloned());
             asked.then(vendor_replacement(part, Some(store.vendor)))
         }
@@ -282,7 +282,7 @@ pub(crate) fn without_copy<T>(part: &SystemPart<'_, T>) -> Option<Derivation> {
         .blueprint
         .managed_store(&part.item)
         .filter(|store| store.vendor.offer().backup_location == BackupLocation::StoreRegion)?;
-    let why = "no copy survives, and the provider's backups are in the lost region";
+    let why = "no replica survives, and the provider's backups are in the lost region";
     let field = if store.vendor == Vendor::Rds {
         "instance.backupsTo"
     } else {

@@ -256,7 +256,7 @@ pub(crate) fn partition_cases(system: &System<'_>) -> Vec<FaultCase> {
     );
     vec![
         FaultCase::new(
-            "a primary is cut off from the other members",
+            "a primary is cut off from the other instances",
             cut_off.chain(map_effects(system.redis(), redis::partition_effect)),
         ),
         next_primary(system),

@@ -278,7 +278,7 @@ impl PatroniPlacement {
         let lost_at_once = self.members.max_lost(hit.last_failure());
         if spec.replication.is_synchronous() && lost_at_once > spec.synchronous_nodes as usize {
             let reason =
-                "one zone may hold the primary and its synchronous standbys, and Patroni then promotes no standby";
+                "one zone may contain the primary and its synchronous standbys, and Patroni then promotes no standby";
             return Some(unconfirmed_standbys(cluster, reason, "X-PT-11", lost_at_once));
         }
         None
@@ -382,7 +382,7 @@ fn front_lost(cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Derivation {
     {
         return removed.into();
     }
-    let source = "at most the default toleration of 300 s, and 30 s to start (X-K8-5)";
+    let source = "at most the default tolerationSeconds of 300 s, and 30 s to start (X-K8-5)";
     let replaced = Term::new(
         "pool",
         "the last pool is replaced",
@@ -449,7 +449,7 @@ fn crashed_under_patroni(cluster: &AssessedPatroni<'_>) -> Effect {
         next_loop(cluster, "Patroni releases the leader key", "loopWait (F-PT-04)").then(takeover_time(cluster, 1));
     Effect::new(noticed.then(waited).then(given_up.worst_case_only()))
         .with_loss(failover_loss(cluster))
-        .note("If you have measured the crash recovery, write it as the constant `crash-recovery`.")
+        .note("If you have measured the crash recovery, set its time in the constant `crash-recovery`.")
 }
 
 pub(crate) fn crash_cases(system: &System<'_>) -> Vec<FaultCase> {

@@ -204,7 +204,7 @@ fn empty_restart_loss(store: &RedisPart<'_>) -> Option<Derivation> {
 /// The manual repair if a shard with so many `survivors` cannot accept writes again by itself.
 fn failover_blocker(store: &RedisPart<'_>, hit: Hit<'_>, survivors: usize) -> Option<Term> {
     let repair = if survivors == 0 {
-        store.repair_step("a shard has no copy left", "X-RD-5")
+        store.repair_step("a shard has no node left", "X-RD-5")
     } else if !can_vote(store, hit) {
         store.repair_step("no majority is left to elect a primary", "X-RD-5, F-RD-18")
     } else if survivors <= store.spec.min_replicas_to_write as usize {

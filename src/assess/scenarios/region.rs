@@ -32,15 +32,14 @@ fn database_effect(cluster: &SystemPart<'_, Postgres>, lost: &Region, recovery: 
     }
     let loss = database_loss(cluster, &[lost]);
     if loss.time.bound == Bound::Unbounded && !is_promoted(&loss) {
-        let gone = Term::unbounded("no-backup", "no copy and no backup survives", "R-BK-04");
+        let gone = Term::unbounded("no-backup", "no replica and no backup survives", "R-BK-04");
         return Effect::new(gone.requiring(loss.requirements().cloned())).with_loss(loss);
     }
     let notes = copy_notes(cluster, &loss);
     let loss = loss.requiring(risks_split_brain(cluster.blueprint, cluster).then(|| {
         RecoveryResource::Standby.assumed(
             &crate::path!["operations", "decision", "regionFailover"],
-            "a silent region is really down: in a total partition, the automatic failover gives two primaries, and \
-             nothing limits the loss",
+            "an unreachable region is really down; if it is only cut off by a total network partition, the automatic failover creates two primaries, and nothing limits the data loss",
         )
     }));
     Effect {
@@ -71,7 +70,7 @@ fn redis_effect(store: &SystemPart<'_, Redis>, lost: &Region, recovery: &RegionR
     };
     Effect::new(outage)
         .with_loss(redis_loss(store, &[lost]))
-        .note("Redis is not replicated between regions. Its keys are gone until people load a snapshot.")
+        .note("Redis is not replicated between regions. Its keys are gone until you load a snapshot.")
 }
 
 /// The regions that a record sends clients to after one region, for each group of clients that goes there first.
@@ -170,7 +169,7 @@ pub(super) fn survivor_lost(system: &System<'_>) -> Option<FaultCase> {
             Effect::new(
                 Term::unbounded(
                     "rebuild",
-                    "people rebuild it from backups without a plan from hagen",
+                    "the on-call engineer rebuilds it from backups without a plan from hagen",
                     "X-HU-2",
                 )
                 .by_people(),

@@ -47,7 +47,7 @@ pub(super) fn start_needs(system: &System<'_>, service: &Service, target: Option
             .iter()
             .filter(|volume| volume.claim.scratch)
             .map(|volume| {
-                let assumption = format!("{} has a claim `{}` of its own", target.name, volume.name);
+                let assumption = format!("{} has its own PVC `{}`", target.name, volume.name);
                 RecoveryResource::Volume.assumed(&volume.field_path("scratch"), assumption)
             }),
     );

@@ -184,7 +184,7 @@ pub(super) fn replication_requirement(name: &str, is_declared: bool) -> Requirem
     let store = path!["stores", name];
     let at = if is_declared { store.key("replication") } else { store };
     let fix = if is_declared {
-        format!("write `{at}` (none, async or sync) and `failover.time` beside it")
+        format!("set `{at}` (none, async or sync) and `failover.time` beside it")
     } else {
         format!("declare `{at}` with `services: [{name}]`, its `replication` and its `failover.time`")
     };
@@ -340,7 +340,7 @@ fn manual_deletion_reason(site: PodSite<'_>, volumes: &VolumeRecovery, wanted: u
 
 /// The time until the on-call engineer has responded and deleted the lost pods or volumes.
 fn manual_deletion_time(pods: &SystemPart<'_, Service>, reason: &str) -> Derivation {
-    let description = format!("people delete the lost pods or volumes, because {reason}");
+    let description = format!("the on-call engineer deletes the lost pods or volumes, because {reason}");
     pods.time_to_respond(down_alarm(pods))
         .then(pods.constant_term(constant::INTERVENTION).with_description(description))
 }

@@ -191,7 +191,7 @@ fn hung_container_restart(pods: &ServicePart<'_>) -> Derivation {
 fn hung_pod_deletion(pods: &ServicePart<'_>, alarm: Option<Alarm>) -> Derivation {
     pods.time_to_respond(alarm).then(
         pods.constant_term(constant::INTERVENTION)
-            .with_description("people find the pod and delete it"),
+            .with_description("the on-call engineer finds the pod and deletes it"),
     )
 }
 
@@ -456,7 +456,7 @@ fn surge_requirements(pods: &ServicePart<'_>, profile: &PodProfile) -> Vec<Requi
                 RecoveryResource::Volume.unknown(
                     &pods.field_path("rollout.maxUnavailable"),
                     format!(
-                        "a new pod on another node waits for the claim `{}`, which the old pod holds",
+                        "a new pod on another node waits for the PVC `{}`, which the old pod still mounts",
                         volume.name
                     ),
                     format!(
@@ -547,7 +547,7 @@ fn overload_effect(pods: &ServicePart<'_>) -> Effect {
         .any(|it| !it.claim.scratch && (it.is_attached() || !it.is_common()));
     let more = more.requiring(if keeps_own_data || profile.kind == WorkloadKind::DaemonSet {
         let reason = "new pods may not take any load off pods that are bound to a node or a volume";
-        let fix = "size the pods for twice the load, and write `load`";
+        let fix = "size the pods for twice the load, and set `load`";
         vec![RecoveryResource::Capacity.unknown(&pods.field_path("load"), reason, fix)]
     } else {
         PodSite::intact(&profile, pods.region).requirements(wanted as u64)
@@ -566,10 +566,10 @@ fn overload_effect(pods: &ServicePart<'_>) -> Effect {
         }
         None => pods.time_to_respond(Alarm::error_budget(pods.blueprint, pods)).then(
             pods.constant_term(constant::INTERVENTION)
-                .with_description("people raise the replica count"),
+                .with_description("the on-call engineer raises the replica count"),
         ),
     };
-    Effect::new(scale_up.then(more)).note("`--load 2x` shows the limits of nodes and stores.")
+    Effect::new(scale_up.then(more)).note("`--load 2x` shows the limits of nodes and datastores.")
 }
 
 pub(crate) fn overload_cases(system: &System<'_>) -> Vec<FaultCase> {

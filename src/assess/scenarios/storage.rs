@@ -26,7 +26,7 @@ fn total_loss(bucket: &BucketPart<'_>, why: &str, field: &str) -> Effect {
     };
     let at = bucket.field_path(field);
     let term =
-        unrestorable(RecoveryResource::Backup.lost(&at, why, format!("set `{at}` to keep a copy that survives")));
+        unrestorable(RecoveryResource::Backup.lost(&at, why, format!("set `{at}` to keep a replica or backup that survives")));
     Effect::new(term.clone()).with_loss(Derivation::from(term))
 }
 
@@ -35,7 +35,7 @@ pub(super) fn copy_loss(bucket: &BucketPart<'_>) -> Option<Derivation> {
     let schedule = bucket.copy.as_ref()?;
     let ages = Term::new(
         "copy",
-        "the last copy lacks the latest writes",
+        "the last backup lacks the latest writes",
         Time::up_to(longest_gap(schedule)),
         "the longest gap in the schedule (X-PG-2)",
     );
@@ -83,7 +83,7 @@ pub(super) fn bucket_restore(bucket: &BucketPart<'_>) -> Effect {
         Some(loss) => restore_effect(decided, bucket.constant_term(constant::BUCKET_RESTORE).into(), loss),
         None => total_loss(
             bucket,
-            "it keeps no versions and has no copy, so nothing can be restored",
+            "it keeps no versions and has no backup, so nothing can be restored",
             "versions",
         ),
     }
@@ -141,7 +141,7 @@ fn after_loss(bucket: &BucketPart<'_>, lost: &[&Region], recovery: &RegionRecove
                 .then(bucket.constant_term(constant::BUCKET_RESTORE)),
         )
         .with_loss(loss),
-        None => total_loss(bucket, "the bucket has no copy outside the lost region", "replicateTo"),
+        None => total_loss(bucket, "the bucket has no replica or backup outside the lost region", "replicateTo"),
     })
 }
 

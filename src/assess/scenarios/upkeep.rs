@@ -37,7 +37,7 @@ fn full_disk_effect<T>(store: &SystemPart<'_, T>, alarm: Alarm, can_grow: bool) 
         store.repair_step("the data must move to other disks", "X-HU-2")
     };
     Effect::new(store.time_to_respond(alarm).then(work)).note(
-        "This figure assumes that the disk fills without warning. The copies hold the same data, so a failover does \
+        "This time assumes that the disk fills without warning. The replicas contain the same data, so a failover does \
          not help.",
     )
 }
@@ -52,17 +52,17 @@ pub(crate) fn full_disk(system: &System<'_>) -> Vec<FaultCase> {
         )
     };
     vec![
-        FaultCase::new("the disks of a store are full", effects(true)),
+        FaultCase::new("the disks of a datastore are full", effects(true)),
         FaultCase::second_failure("the disks cannot be enlarged", effects(false)),
     ]
 }
 
 fn switchover_effect<T>(store: &SystemPart<'_, T>, copies: usize, switchover: Derivation) -> Effect {
     let work = match copies {
-        0 | 1 => store.repair_step("no other copy can take over", "X-HU-2").into(),
+        0 | 1 => store.repair_step("no replica can take over", "X-HU-2").into(),
         _ => store
             .constant_term(constant::INTERVENTION)
-            .with_description("people find the disk and start a switchover")
+            .with_description("the on-call engineer finds the slow disk and starts a switchover")
             .then(switchover),
     };
     Effect::new(store.time_to_respond(store.symptom_alarm()).then(work))

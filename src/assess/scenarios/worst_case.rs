@@ -25,7 +25,7 @@ pub(super) fn tolerable_return<T>(part: &SystemPart<'_, T>, scenario: Scenario, 
     let keeps_data = effect.loss.as_ref().is_none_or(|loss| loss.time.is_none());
     let is_in_time = effect.outage.open_times().is_some() && effect.outage.time_left(Millis(rto.millis())).is_some();
     let assumption = format!(
-        "the replication of {} is unknown, so each lost member must return with its volume",
+        "the replication of {} is unknown, so each lost instance must return with its volume",
         part.item
     );
     let outage = effect

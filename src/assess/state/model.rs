@@ -6,7 +6,7 @@ use serde::Serialize;
 use super::span::CountRange;
 use crate::blueprint::units::exact_decimal;
 
-/// The system after some losses and under some load, once the controllers have acted and before people do.
+/// The system after some losses and under some load, once the controllers have acted and before any manual step.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub(crate) struct State {
     /// The losses, as in `--lose`.
@@ -96,9 +96,9 @@ pub(crate) struct RegionState {
     pub damaged: bool,
     /// The pods and the programs on hosts.
     pub parts: Vec<Replicas>,
-    /// All pods that find no place; null in a region without pods.
+    /// All unschedulable pods; null in a region without pods.
     pub unplaced: Option<Count>,
-    /// The data stores and services.
+    /// The datastores and services.
     pub items: Vec<Serving>,
 }
 
@@ -123,7 +123,7 @@ pub(crate) struct Replicas {
     pub capacity: Option<Count>,
 }
 
-/// Whether a data store, a service or a way to them still serves.
+/// Whether a datastore, a service or a route to them still serves.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub(crate) struct Serving {
     /// The blueprint field, such as `postgres.main`.
@@ -136,7 +136,7 @@ pub(crate) struct Serving {
     pub because: String,
     /// The votes that a failover needs.
     pub quorum: Option<Quorum>,
-    /// The primaries of a Redis store in each zone that is left.
+    /// The primaries of a Redis datastore in each zone that is left.
     pub primaries: Vec<Primaries>,
 }
 
@@ -167,7 +167,7 @@ impl Serving {
     }
 }
 
-/// The voters of a data store.
+/// The voters of a datastore.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub(crate) struct Quorum {
     /// The kind of voter.
@@ -270,9 +270,9 @@ pub(crate) struct Limit {
     pub region: Option<String>,
     /// The field that sets it.
     pub field: String,
-    /// Whether it holds at the load that was asked for.
+    /// Whether the capacity is enough for the requested load.
     pub outcome: Survival,
-    /// Whether it holds at that load without the losses.
+    /// Whether the capacity is enough for that load without the losses.
     pub before: Survival,
     /// The unit of `needed` and `available`.
     pub unit: Measure,

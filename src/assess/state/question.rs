@@ -31,7 +31,7 @@ impl FromStr for Loss {
             Some(("zone", name)) => Ok(Self::Zone(name.to_owned())),
             Some(("host", name)) => Ok(Self::Host(name.to_owned())),
             Some(("node", zone)) => Ok(Self::Node(zone.to_owned())),
-            _ => Err("write zone=NAME, region=NAME, host=NAME or node=ZONE"),
+            _ => Err("use zone=NAME, region=NAME, host=NAME or node=ZONE"),
         }
     }
 }
@@ -117,7 +117,7 @@ impl FromStr for Load {
         let valid = hundredths.filter(|value| decimals.len() <= 2 && (1..=Self::MOST.0).contains(value));
         valid
             .map(Self)
-            .ok_or("write a factor from 0.01x to 1000000x with at most two decimals, such as 10x")
+            .ok_or("use a factor from 0.01x to 1000000x with at most two decimals, such as 10x")
     }
 }
 

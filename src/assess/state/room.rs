@@ -214,8 +214,8 @@ impl RegionShortages {
             let at = nodes_path(region);
             Capacity.unknown(
                 &at.key("count"),
-                format!("`{at}` cannot hold all pods, and without `load` it is unknown how many are needed"),
-                format!("raise `{at}.count`, or write the `load` of the services"),
+                format!("`{at}` does not have room for all pods, and without `load` it is unknown how many are needed"),
+                format!("raise `{at}.count`, or set the `load` of the services"),
             )
         })
     }

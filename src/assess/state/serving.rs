@@ -183,7 +183,7 @@ pub(super) fn stuck_records(plan: &Plan<'_>, lost: &Region, left: &[&DamagedRegi
                 None => Some("none of its failover regions is left"),
                 Some(at) => (0..at)
                     .any(|at| record.is_gated(&answer.order, at))
-                    .then_some("its failover is gated, so people must start it"),
+                    .then_some("its failover is gated, so it must be started manually"),
             }
         });
         if let Some(because) = stuck {

@@ -301,16 +301,16 @@ impl<'a> DamagedRegion<'a> {
 fn survivors_source(workload: &ScheduledWorkload<'_>) -> &'static str {
     let profile = &workload.profile;
     if profile.places.is_some() {
-        return "the places of its ready pods";
+        return "the locations of its ready pods";
     }
 
     match workload.zones {
-        Zones::Even => "a hard zone spread (X-K8-12)",
+        Zones::Even => "a hard topology spread constraint on zones (X-K8-12)",
         Zones::Any if profile.subset.is_some() || profile.common_domain().is_some() => {
             "its selectors and volumes decide where the pods run (X-K8-15)"
         }
         Zones::Any => "spread.zone is not hard (X-K8-12)",
-        Zones::Bound => "no zone has more than its share of the members (X-K8-12)",
+        Zones::Bound => "no zone has more than its share of the instances (X-K8-12)",
         Zones::Pinned(_) => "each node is bound to its zone (X-RD-5)",
     }
 }

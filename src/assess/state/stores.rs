@@ -70,7 +70,7 @@ fn postgres_state(site: &DamagedRegion<'_>, cluster: &Postgres) -> Serving {
     let mut store = Serving::new(
         name,
         Survival::from_count(instances.running, 1),
-        instances.running.describe_running(instances.before, "member"),
+        instances.running.describe_running(instances.before, "instance"),
     );
     if !region.is_primary() {
         store.because += ", as a read replica";

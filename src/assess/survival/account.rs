@@ -108,7 +108,7 @@ impl LostAccount<'_> {
         let is_outside = (self.blueprint.extensions().destination(name).other_account)
             .or(self.is_outside(AccountProvider::of_destination(destination)))
             .or((destination.kind == DestinationKind::Directory).then_some(false));
-        let elsewhere = "send copies to a destination in another account, and write `otherAccount: true` in it";
+        let elsewhere = "send backups to a destination in another account, and set `otherAccount: true` in it";
         let place = match (is_outside, self.fault) {
             (Some(true), AccountFault::Deleted) => Backup.met(&at, format!("{owner} is outside the account")),
             (Some(true), AccountFault::Encrypted) => Backup.assumed(
@@ -123,12 +123,12 @@ impl LostAccount<'_> {
             (Some(false), AccountFault::Encrypted) => Backup.lost(
                 &owner,
                 format!("{owner} is in the account and has no lock"),
-                format!("lock it and write `immutable`, or {elsewhere}"),
+                format!("lock it and set `immutable`, or {elsewhere}"),
             ),
             (None, _) => Backup.unknown(
                 &at,
                 format!("{owner} may belong to the lost account"),
-                format!("write `otherAccount: true` or `false` in `{owner}`"),
+                format!("set `otherAccount: true` or `false` in `{owner}`"),
             ),
         };
         let period = destination.immutable.filter(|_| self.fault == AccountFault::Encrypted);
@@ -148,7 +148,7 @@ impl LostAccount<'_> {
         let written = self.blueprint.extensions().destination(name);
         let platform = &self.blueprint.spec.platform;
         let firm = format!("nobody can lift the lock of backup.{name}");
-        let fix = "make the lock permanent at the provider, and write `lock: compliance`";
+        let fix = "make the lock permanent at the provider, and set `lock: compliance`";
         match (
             written.lock,
             AccountProvider::of_destination(destination).filter(|_| !written.is_in_other_account()),
@@ -173,7 +173,7 @@ impl LostAccount<'_> {
         let lock = format!("the lock of backup.{name}");
         let Some(gap) = full_gap else {
             let reason = format!("{lock} has expired for every object that was last changed more than {period:#} ago");
-            return Backup.lost(&at, reason, "send the copies to a destination in another account");
+            return Backup.lost(&at, reason, "send the backups to a destination in another account");
         };
         let notice = self.blueprint.spec.operations.notice_corruption;
         let needed = Duration::from_millis(gap.millis().saturating_add(notice.map_or(1, |time| time.millis())));
@@ -183,7 +183,7 @@ impl LostAccount<'_> {
                 .unwrap_or_default();
             return Backup.lost(
                 &at,
-                format!("{lock} lasts {period:#}, but the last full copy may be {gap:#} old at the attack{unnoticed}"),
+                format!("{lock} lasts {period:#}, but the last full backup may be {gap:#} old at the attack{unnoticed}"),
                 format!(
                     "raise `immutable` to `{}d` or more",
                     needed.millis().div_ceil(86_400_000)
@@ -191,10 +191,10 @@ impl LostAccount<'_> {
             );
         }
         if notice.is_some() {
-            return Backup.met(&at, format!("{lock} outlasts the time to notice the attack"));
+            return Backup.met(&at, format!("{lock} lasts longer than it takes to detect the attack"));
         }
         let left = Duration::from_millis(period.millis() - gap.millis());
-        let assumption = format!("people notice an attack on the account within {left:#}, before {lock} expires");
+        let assumption = format!("an attack on the account is detected within {left:#}, before {lock} expires");
         Backup.assumed(&path!["operations", "noticeCorruption"], assumption)
     }
 
@@ -272,7 +272,7 @@ impl LostAccount<'_> {
             Some(false) => Backup.lost(
                 &owner,
                 format!("{subject} is lost with the account"),
-                "copy it to another account with `to`, or write `otherAccount: true` if it is in one",
+                "copy it to another account with `to`, or set `otherAccount: true` if it is in one",
             ),
             None if source.region.as_deref() == Some("global") => {
                 Backup.assumed(&at, format!("{subject} is outside the account"))
@@ -280,7 +280,7 @@ impl LostAccount<'_> {
             None => Backup.unknown(
                 &at,
                 format!("{subject} may belong to the lost account"),
-                format!("write `otherAccount: true` or `false` in `{owner}`"),
+                format!("set `otherAccount: true` or `false` in `{owner}`"),
             ),
         })
     }

@@ -87,7 +87,7 @@ pub(crate) fn provider_backup(blueprint: &Blueprint, store: &ManagedStore<'_>) -
             "the provider keeps no backups",
             "buy its backups, or add a `backup`",
         ),
-        None if !store.vendor.offer().always_backs_up => Backup.assumed(&at, "the provider's store has backups"),
+        None if !store.vendor.offer().always_backs_up => Backup.assumed(&at, "the provider's datastore has backups"),
         Some(_) | None => Backup.met(&at, "the provider keeps backups"),
     }
 }
@@ -139,7 +139,7 @@ pub(crate) fn redis_backup(blueprint: &Blueprint, store: &Redis) -> Requirement 
         Some(_) if is_unexported => Backup.lost(
             &at,
             "no job exports this Memorystore, and users cannot restore its built-in snapshots",
-            format!("export it with a job of your own, and write the constant `provider-backup-age/{item}`"),
+            format!("export it with a job of your own, and set the constant `provider-backup-age/{item}`"),
         ),
         Some(managed) if managed.vendor.is_aws() || store.spec.backup.is_none() => provider_backup(blueprint, &managed),
         None if store.spec.backup.is_none() => missing_backup(&at),
@@ -162,21 +162,21 @@ pub(crate) fn retention_requirement(
     let expired = |why: String, least: Duration| Backup.lost(at, why, format!("set `{at}` to more than {least:#}"));
     match (kept, blueprint.spec.operations.notice_corruption) {
         (Some(kept), Some(notice)) if expires_unnoticed(kept, notice) => expired(
-            format!("the last good copy expires after {kept:#}, and damage may go unnoticed for {notice:#}"),
+            format!("the last good backup expires after {kept:#}, and damage may go unnoticed for {notice:#}"),
             notice,
         ),
         (Some(kept), _) if expires_unnoticed(kept, response) => expired(
-            format!("the last good copy expires after {kept:#}, before people start the restore"),
+            format!("the last good backup expires after {kept:#}, before the restore starts"),
             response,
         ),
         (Some(kept), Some(notice)) => Backup.met(
             at,
-            format!("copies are kept for {kept:#}, and damage is noticed within {notice:#}"),
+            format!("backups are kept for {kept:#}, and damage is noticed within {notice:#}"),
         ),
         (None, Some(notice)) => Backup.unknown(
             at,
             format!("damage may go unnoticed for {notice:#}, and the retention of the backups is not declared"),
-            format!("write `{at}`"),
+            format!("set `{at}`"),
         ),
         (_, None) => Backup.assumed(
             &path!["operations", "noticeCorruption"],
@@ -195,12 +195,12 @@ pub(crate) fn outlives_machines(blueprint: &Blueprint, to: &[Reference]) -> Opti
             (DestinationKind::Directory, None) => Backup.unknown(
                 &at,
                 format!("the directory {reference} may be on a lost machine"),
-                format!("write `{at}`, or add a bucket as a destination"),
+                format!("set `{at}`, or add a bucket as a destination"),
             ),
             (DestinationKind::Directory, Some(place)) if blueprint.primary().is_called(place) => {
                 Backup.assumed(&at, format!("the directory {reference} is not on a lost machine"))
             }
-            _ => Backup.met(&at, format!("{reference} is separate from the store")),
+            _ => Backup.met(&at, format!("{reference} is separate from the datastore")),
         })
     };
     to.iter().filter_map(judge).min_by_key(|need| need.status)

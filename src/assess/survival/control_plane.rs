@@ -28,8 +28,8 @@ pub(crate) fn record_edit_requirement(lost: LostRegions<'_>, record: &Record<'_>
         ),
         Some(_) if record.spec.routing == Routing::Simple => (
             at.key("routing"),
-            "write `routing: failover`; `failover: gated` with `gate: {host: gate.example.org, path: /open}` \
-             leaves the decision to people",
+            "set `routing: failover`; `failover: gated` with `gate: {host: gate.example.org, path: /open}` \
+             keeps the decision manual",
         ),
         Some(region) if region.traffic_percent() == 0 => (
             path!["regions", region.name, "traffic"],
@@ -37,7 +37,7 @@ pub(crate) fn record_edit_requirement(lost: LostRegions<'_>, record: &Record<'_>
         ),
         Some(_) => (
             at.key("failover"),
-            "write `failover: gated` with `gate: {host: gate.example.org, path: /open}`, or `failover: automatic`",
+            "set `failover: gated` with `gate: {host: gate.example.org, path: /open}`, or `failover: automatic`",
         ),
     };
     ControlPlane.lost(&at, reason, fix)
@@ -63,14 +63,14 @@ pub(crate) fn source_requirement(
         Some(place) => resource.unknown(
             &place.at,
             format!("{subject} may be in the lost region"),
-            format!("write `{}`", place.at),
+            format!("set `{}`", place.at),
         ),
         None => resource.lost(
             &at,
             format!("every copy of {subject} is lost with the region"),
             match source.destination_name() {
-                Some(destination) => format!("write `replicateTo` in `backup.{destination}`"),
-                None => format!("replicate it and write `{at}.replicateTo`, or copy it elsewhere and write `{at}.to`"),
+                Some(destination) => format!("set `replicateTo` in `backup.{destination}`"),
+                None => format!("replicate it and set `{at}.replicateTo`, or copy it elsewhere and set `{at}.to`"),
             },
         ),
     }
@@ -101,7 +101,7 @@ pub(crate) fn served_source_requirement(
     let at = path!["sources", name];
     resource.assumed(
         &at.key("to"),
-        format!("people restore {at} from its copy without delaying the other steps"),
+        format!("the on-call engineer restores {at} from its copy without delaying the other steps"),
     )
 }
 

@@ -121,7 +121,7 @@ impl CopySearch<'_> {
             copies.push(StoreCopy {
                 name: volume.field_path("backup").to_string(),
                 work: self.constant_term(constant::VOLUME_RESTORE),
-                loss: Term::new("volume-backup", "the last copy lacks the latest writes", age, "X-K8-16"),
+                loss: Term::new("volume-backup", "the last backup lacks the latest writes", age, "X-K8-16"),
                 need: volume_backup_requirement(volume, self.fault).filter(|need| !need.is_unmet())?,
             });
         }
@@ -139,7 +139,7 @@ impl CopySearch<'_> {
         Backup.lost(
             &at,
             reason,
-            format!("list a backup under `{at}`, or write `cache: true` if it may start empty"),
+            format!("list a backup under `{at}`, or set `cache: true` if it may start empty"),
         )
     }
 
@@ -165,7 +165,7 @@ impl CopySearch<'_> {
         } else {
             constant::REGION_LAG
         });
-        let what = format!("people promote the standby of {name} in {region}");
+        let what = format!("the on-call engineer promotes the standby of {name} in {region}");
         StoreCopy {
             name: region.to_owned(),
             work: Term::from_field("promote", &what, &at.key("failover"), standby.failover, DECLARED).by_people(),
@@ -194,14 +194,14 @@ impl CopySearch<'_> {
         };
         let work = self
             .constant_term(work)
-            .with_description(format!("people restore {} from {name}", self.name));
+            .with_description(format!("the on-call engineer restores {} from {name}", self.name));
         let subject = format!("the backup {name} of {}", self.name);
         let mut need = self.backup_requirement(&subject, &at, backup);
         if !need.is_unmet() && !backup.point_in_time && backup.max_age.or(backup.restore_time).is_none() {
             need = Backup.unknown(
                 &at.key("maxAge"),
-                format!("{subject} may hold no copy"),
-                format!("write `{at}.maxAge`"),
+                format!("{subject} may be empty"),
+                format!("set `{at}.maxAge`"),
             );
         }
         StoreCopy {
@@ -229,8 +229,8 @@ impl CopySearch<'_> {
             && let Some(max_age) = backup.max_age
             && retention < max_age
         {
-            let reason = format!("{subject} expires after {retention:#}, but the next copy may take {max_age:#}");
-            let fix = format!("keep each copy for longer than {max_age:#}");
+            let reason = format!("{subject} expires after {retention:#}, but there may be {max_age:#} between backups");
+            let fix = format!("keep each backup for longer than {max_age:#}");
             return Backup.lost(&path.key("retention"), reason, fix);
         }
 
@@ -275,7 +275,7 @@ impl CopySearch<'_> {
         let fix = if survives.is_none() && backup.region.is_some() {
             LOCATE_CLUSTER.to_owned()
         } else {
-            format!("keep it in another region, and name that in `{path}.region`")
+            format!("keep it in another region, and name that region in `{path}.region`")
         };
         survival_requirement(subject, &path.key("region"), "region", survives, fix)
     }
@@ -289,14 +289,14 @@ impl CopySearch<'_> {
             declared => declared,
         };
 
-        let fix = format!("make it immutable or keep it in another account, and write `{path}.isolated: true`");
+        let fix = format!("make it immutable or keep it in another account, and set `{path}.isolated: true`");
         survival_requirement(subject, &path.key("isolated"), "account", survives, fix)
     }
 
     /// Whether the volume of a backup outlives the node or zone that held the data.
     fn volume_requirement(&self, subject: &str, at: &Path, backup: &DeclaredBackup, reach: VolumeScope) -> Requirement {
         let place = if reach == VolumeScope::Node { "node" } else { "zone" };
-        let fix = "keep the copies in object storage outside the cluster";
+        let fix = "keep the backups in object storage outside the cluster";
         let Some(name) = &backup.claim else {
             if backup.in_cluster {
                 let reason = format!("{subject} is in the same cluster, and may be lost with the same {place}");
@@ -312,7 +312,7 @@ impl CopySearch<'_> {
             .cloned()
             .unwrap_or_default();
         let at = at.key("claim");
-        let subject = format!("{subject} is on the claim {name}");
+        let subject = format!("{subject} is on the PVC {name}");
         let only = if let [zone] = claim.zones.as_slice() {
             Some(zone.as_str())
         } else {
@@ -329,7 +329,7 @@ impl CopySearch<'_> {
             Some(zone) if reach == VolumeScope::Zone => {
                 Backup.lost(&at, format!("{subject}, which is lost with {zone}, too"), fix)
             }
-            _ if self.holds_data(name) => Backup.lost(&at, format!("{subject}, which also holds the data"), fix),
+            _ if self.holds_data(name) => Backup.lost(&at, format!("{subject}, which also contains the data"), fix),
             _ => Backup.unknown(&at, format!("{subject}, which may be lost with the same {place}"), fix),
         }
     }

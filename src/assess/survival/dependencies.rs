@@ -68,8 +68,8 @@ pub(crate) fn external_requirement(lost: LostRegions<'_>, name: &str, external: 
     let at = path!["external", name, "region"];
     let host = url_host(external.url.as_str());
     let is_promoted = awaits_own_promotion(lost, name);
-    let locate = || format!("write its region in `{at}`, or `{GLOBAL}` if it survives the loss of any region");
-    let replace = || format!("give its callers a `fallback` in another region, or move it and write `{at}`");
+    let locate = || format!("set `{at}` to its region, or to `{GLOBAL}` if it survives the loss of any region");
+    let replace = || format!("give its clients a `fallback` in another region, or move it and set `{at}`");
     let is_known = |place: &str| {
         let spec = &blueprint.spec;
         is_cloud_region(place) || blueprint.region(place).is_some() || spec.reserve_regions.contains_key(place)
@@ -174,7 +174,7 @@ fn own_address_requirements(lost: LostRegions<'_>, service: &Service) -> Vec<Req
                 Dependency.unknown(
                     &at,
                     format!(
-                        "the variable {name} fixes the address of {store}, and no step points it to the new primary"
+                        "the variable {name} hard-codes the address of {store}, and no step points it to the new primary"
                     ),
                     "remove it, so that hagen sets the address in each region; or repoint that name in a step of \
                      `operations.recovery.steps` with `phase: promote`",
@@ -224,7 +224,7 @@ pub(crate) fn setting_requirements(
         needs.push(if is_address {
             Dependency.unknown(
                 &at,
-                format!("{name} holds an address in {}, and no step changes it", region.name),
+                format!("{name} contains an address in {}, and no step changes it", region.name),
                 "remove the address, or declare what it points to in `external` and `needs`",
             )
         } else {
@@ -274,6 +274,6 @@ pub(crate) fn address_requirement(lost: LostRegions<'_>, item: &str, target: &Re
     Some(Dependency.lost(
         &at,
         format!("{} reaches {item} at an address in {}", target.name, region.name),
-        format!("run it in {} too, and write that address", target.name),
+        format!("run it in {} too, and set the address for that region", target.name),
     ))
 }

@@ -98,7 +98,7 @@ pub(crate) fn mirror_fix(target: Option<&Region>, written: &str) -> String {
         .filter(|home| *home != place);
     let replica = home.map_or_else(|| "REPLICA".to_owned(), |home| host.replace(home, place));
     format!(
-        "replicate the images, and write `registries: {{{host}: {replica}}}` under `regions.{}`",
+        "replicate the images, and set `registries: {{{host}: {replica}}}` under `regions.{}`",
         target.name
     )
 }
@@ -123,7 +123,7 @@ impl<'a> RegistryAccess<'a> {
             .max_by_key(|(_, need)| need.status);
         let unmatched_source = unmatched_source.map(|(name, need)| {
             let at = path!["sources", name, "at"];
-            let fix = format!("write the prefix of its image names in `{at}`");
+            let fix = format!("set `{at}` to the prefix of its image names");
             Images.unknown(&at, format!("{}, and the images may come from it", need.reason), fix)
         });
         Self {
@@ -161,7 +161,7 @@ impl<'a> RegistryAccess<'a> {
             if need.status == RequirementStatus::Lost {
                 let fix = mirror_fix(self.target, written);
                 need.fix = Some(format!(
-                    "{fix}; if the address stays the same, write `sources.{name}.replicateTo`"
+                    "{fix}; if the address stays the same, set `sources.{name}.replicateTo`"
                 ));
             }
             return need;

@@ -82,7 +82,7 @@ fn load_balancer_requirement(region: &Region, record: Option<&Record<'_>>) -> Re
         ingress.unknown(
             &field,
             format!("the blueprint names no load balancer in {name} that a record could point to"),
-            format!("create one, and write its `dnsName` in `{field}`"),
+            format!("create one, and set its `dnsName` in `{field}`"),
         )
     } else {
         ingress.assumed(&field, format!("{name} has a load balancer"))

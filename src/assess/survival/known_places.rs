@@ -65,11 +65,11 @@ impl<'a> PodSite<'a> {
             )
         };
         let holder = match (self.is_exact() || (!is_zone && self.knows_places()), count) {
-            (true, 1) => format!("{names} holds"),
-            (true, _) => format!("{names} hold"),
-            (false, 1) if all == 1 => format!("one {kind} holds"),
-            (false, 1) => format!("one {kind} may hold"),
-            (false, _) => format!("{count} {kind}s may hold"),
+            (true, 1) => format!("{names} contains"),
+            (true, _) => format!("{names} contain"),
+            (false, 1) if all == 1 => format!("one {kind} contains"),
+            (false, 1) => format!("one {kind} may contain"),
+            (false, _) => format!("{count} {kind}s may contain"),
         };
         let is_lost = |it: &&PodVolume| !it.origin.is_local() && it.claim.scope.is_some_and(|scope| scope <= reach);
         let volume = self
@@ -102,9 +102,9 @@ impl<'a> PodSite<'a> {
         let mut all = Vec::from_iter(guessed.map(|volume| {
             // The usual guess names no claim, so that the report lists it once.
             let assumption = match volume.worst_scope() {
-                VolumeScope::Node => format!("the claim `{}` is on one node", volume.name),
+                VolumeScope::Node => format!("the PVC `{}` is on one node", volume.name),
                 VolumeScope::Zone => "a disk with no known location is bound to one zone, but not to a node".to_owned(),
-                VolumeScope::Region | VolumeScope::Global => format!("the claim `{}` spans zones", volume.name),
+                VolumeScope::Region | VolumeScope::Global => format!("the PVC `{}` spans zones", volume.name),
             };
             Volume.assumed(&volume.field_path("scope"), assumption)
         }));
@@ -137,8 +137,8 @@ impl<'a> PodSite<'a> {
             service.spec.spread.node
         } {
             _ if pods < 2 || self.knows_places() || self.profile.kind == WorkloadKind::DaemonSet => None,
-            SpreadMode::None => Some("pods without a spread rule may share a zone or a node"),
-            SpreadMode::Soft => Some("the scheduler has followed the preferred spread of the pods"),
+            SpreadMode::None => Some("pods without a topology spread constraint or anti-affinity may share a zone or a node"),
+            SpreadMode::Soft => Some("the scheduler has spread the pods as their soft constraints prefer"),
             SpreadMode::Hard => None,
         };
         all.extend(assumption.map(|text| Placement.assumed(&path!["services", &service.name, "spread"], text)));

@@ -22,7 +22,7 @@ pub(crate) fn load_shortfall(service: &Service, region: &Region) -> Option<Term>
         let at = path!["services", service.name, "replicas", "max"];
         let need = Capacity.lost(
             &at,
-            "even all pods cannot carry `load.base`",
+            "the pods cannot carry `load.base` even when all of them run",
             format!("run {needed} pods or more"),
         );
         Term::new("capacity", "the pods carry the load", Time::default(), "R-K8-13")

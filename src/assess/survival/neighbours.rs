@@ -345,8 +345,8 @@ impl PodNeighbours {
             .filter(|pod| lost.takes_pod(pod))
             .count() as u64;
         let at = own.pod_path("topologySpreadConstraints");
-        let fix = "write `nodeTaintsPolicy: Honor` and no `minDomains`";
-        let reason = format!("the hard spread of {} limits the pods per `{key}` to {most}", own.name);
+        let fix = "set `nodeTaintsPolicy: Honor` and leave out `minDomains`";
+        let reason = format!("the hard topology spread constraint of {} limits the pods per `{key}` to {most}", own.name);
         vec![
             PodLimit {
                 pods: room,

@@ -36,11 +36,11 @@ impl<'a> DatabaseNodes<'a> {
         let at = self.item.key("kubernetes").key("eligibleNodes");
         let Some(mut counted) = self.block.counted_nodes(region) else {
             let reason = format!(
-                "it is unknown which nodes of {} the members of {} may use",
+                "it is unknown which nodes of {} the instances of {} may use",
                 region.name, self.item
             );
             let zones = region.spec.zones.join(", ");
-            return Placement.unknown(&at, reason, format!("write their number for each of {zones} in `{at}`"));
+            return Placement.unknown(&at, reason, format!("set the number of these nodes for each of {zones} in `{at}`"));
         };
         counted.retain(|zone, _| !lost_zones.contains(zone));
         if counted.values().sum::<usize>() <= lost_nodes {

@@ -121,7 +121,7 @@ impl<'a> PodSite<'a> {
             .as_ref()
             .filter(|_| !has_spare && (is_hit || !self.region.is_primary()))?;
         let reason = format!("it is unknown which nodes of {region} match `{at}`");
-        Some(Placement.unknown(missing, reason, format!("write their zones in `{missing}`")))
+        Some(Placement.unknown(missing, reason, format!("list their zones in `{missing}`")))
     }
 
     /// A zonal volume outlives its node, but it needs another one in its zone.
@@ -131,7 +131,7 @@ impl<'a> PodSite<'a> {
         self.live_zones().any(|zone| self.may_empty(zone)).then(|| {
             Placement.lost(
                 &path!["regions", &self.region.name, "nodes", "count"],
-                format!("no other node is left in the zone of the claim `{}`", volume.name),
+                format!("no other node is left in the zone of the PVC `{}`", volume.name),
                 format!("run {} nodes for these pods in each zone", self.lost_nodes + 1),
             )
         })
@@ -161,13 +161,13 @@ impl<'a> PodSite<'a> {
             DomainRuleKind::Exclusive => (1, format!("add a {place}, or let pods share one")),
             DomainRuleKind::Spread { skew, min_domains, .. } if least < min_domains => (
                 skew,
-                "remove `minDomains`, and write `nodeTaintsPolicy: Honor`".to_owned(),
+                "remove `minDomains`, and set `nodeTaintsPolicy: Honor`".to_owned(),
             ),
             DomainRuleKind::Spread {
                 skew,
                 counts_lost: true,
                 ..
-            } if loses_one => (skew, "write `nodeTaintsPolicy: Honor`".to_owned()),
+            } if loses_one => (skew, "set `nodeTaintsPolicy: Honor`".to_owned()),
             DomainRuleKind::Spread { .. } => return None,
         };
         let reason = format!("`{at}` limits the pods per {place} to {each}");
@@ -176,14 +176,14 @@ impl<'a> PodSite<'a> {
         } else if self.profile.has_unseen_cluster && matches!(rule.kind, DomainRuleKind::Exclusive) {
             Placement.assumed(
                 &path!["regions", &self.region.name, "nodes"],
-                "pods that may not share a node find a spare one",
+                "a spare node is available for pods that must not share a node",
             )
         } else {
             let nodes = path!["regions", &self.region.name, "nodes"];
             Placement.unknown(
                 &nodes,
                 format!("{reason}, and the nodes are not declared"),
-                format!("write `{nodes}`"),
+                format!("set `{nodes}`"),
             )
         };
         Some(PodLimit {

@@ -205,7 +205,7 @@ impl PlacedCluster {
     /// The scheduler does not keep the pods of a ReadWriteOnce claim together.
     fn shared_claim_need(&self, service: &str) -> Option<Requirement> {
         let (claim, other) = self.shared_claims.get(service)?;
-        let reason = format!("only one node can mount the claim `{claim}`, which {other} may take to another node");
+        let reason = format!("only one node can mount the PVC `{claim}`, which {other} may take to another node");
         Some(Volume.unknown(
             &path!["claims", claim, "accessMode"],
             reason,
@@ -221,7 +221,7 @@ impl PlacedCluster {
             Placement.unknown(
                 &path!["cluster", "zonesAssumed"],
                 format!("no pod or node was seen outside {}", lost.zones.join(" and ")),
-                "if the cluster has other zones, write `cluster: {zonesAssumed: false}`",
+                "if the cluster has other zones, set `cluster: {zonesAssumed: false}`",
             )
         })
     }
@@ -427,7 +427,7 @@ fn nodes_near_volumes<'n>(
         .ok_or_else(|| {
             let zones = zones.join(" or ");
             let reason = format!(
-                "the claim `{}` is in {zones}, where no node is left for its pod",
+                "the PVC `{}` is in {zones}, where no node is left for its pod",
                 volume.name
             );
             Placement.lost(&path!["cluster", "nodes"], reason, format!("add a node in {zones}"))

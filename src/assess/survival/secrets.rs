@@ -26,7 +26,7 @@ pub(crate) fn store_requirement(lost: LostRegions<'_>) -> Requirement {
         return Secrets.assumed(&path!["sources"], "the secrets have a copy outside the lost region");
     };
     if worst.status == RequirementStatus::Lost && needs.iter().any(|need| need.status != RequirementStatus::Lost) {
-        let reason = format!("{}, and the other sources may hold other secrets", worst.reason);
+        let reason = format!("{}, and the other sources may contain other secrets", worst.reason);
         let fix = format!(
             "name its replicas in `{0}.replicateTo`, or its copies in `{0}.to`",
             worst.at

@@ -131,7 +131,7 @@ pub(crate) fn subscriber_requirement(blueprint: &Blueprint, cluster: &Postgres) 
         Standby.unknown(
             &path!["postgres", cluster.name, "crossRegion", "mode"],
             "a logical subscriber gets neither sequences nor schema changes, so it may be unable to take writes",
-            "write `mode: streaming-standby`",
+            "set `mode: streaming-standby`",
         )
     })
 }

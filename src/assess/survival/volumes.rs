@@ -25,12 +25,12 @@ pub(crate) fn volume_requirement(volume: &PodVolume, fault: VolumeFault<'_>) -> 
     let at = volume.field_path("scope");
     let backup = volume.field_path("backup");
     let subject = match volume.origin {
-        VolumeOrigin::Claim | VolumeOrigin::Template => format!("the claim `{name}`"),
+        VolumeOrigin::Claim | VolumeOrigin::Template => format!("the PVC `{name}`"),
         VolumeOrigin::Inline => format!("the volume `{name}`"),
         VolumeOrigin::NodeDisk => format!("the directory `{name}` on the node's disk"),
         VolumeOrigin::Ephemeral => "the data in the pod's ephemeral storage".to_owned(),
     };
-    let fix = format!("back it up and write `{backup}`, or write `scratch: true` there if it may start empty");
+    let fix = format!("back it up and set `{backup}`, or set `scratch: true` there if it may start empty");
     let (reach, place) = match fault {
         VolumeFault::Node => (VolumeScope::Node, "node"),
         VolumeFault::Zone => (VolumeScope::Zone, "zone"),
@@ -48,7 +48,7 @@ pub(crate) fn volume_requirement(volume: &PodVolume, fault: VolumeFault<'_>) -> 
     match volume.claim.scope {
         Some(scope) if scope > reach => Volume.met(&at, format!("{subject} survives the loss of a {place}")),
         None if volume.claim.replicated && reach == VolumeScope::Node => {
-            Volume.met(&at, format!("{subject} has copies on several nodes"))
+            Volume.met(&at, format!("{subject} is replicated across several nodes"))
         }
         None if volume.worst_scope() > reach => Volume.assumed(
             &at,
@@ -57,7 +57,7 @@ pub(crate) fn volume_requirement(volume: &PodVolume, fault: VolumeFault<'_>) -> 
         None if widest > reach => Volume.unknown(
             &at,
             format!("{subject} may be lost with its {place}"),
-            format!("write `{at}`: node, zone, region or global"),
+            format!("set `{at}` to node, zone, region or global"),
         ),
         Some(_) | None => Volume.lost(&backup, format!("{subject} is lost with its {place}"), fix),
     }
@@ -74,15 +74,15 @@ pub(crate) fn is_restored(volume: &PodVolume, fault: VolumeFault<'_>) -> bool {
 }
 
 pub(super) fn unlocated_backup(subject: &str, at: &Path) -> Requirement {
-    let fix = format!("if it is outside the cluster and its storage, write `{at}.region`");
-    Backup.unknown(&at.key("region"), format!("the place of {subject} is unknown"), fix)
+    let fix = format!("if it is outside the cluster and its storage, set `{at}.region`");
+    Backup.unknown(&at.key("region"), format!("the location of {subject} is unknown"), fix)
 }
 
 /// The backup of a lost volume, if it has one.
 pub(crate) fn volume_backup_requirement(volume: &PodVolume, fault: VolumeFault<'_>) -> Option<Requirement> {
     let backup = volume.claim.backup.as_ref()?;
     let at = volume.field_path("backup");
-    let subject = format!("the backup of the claim `{}`", volume.name);
+    let subject = format!("the backup of the PVC `{}`", volume.name);
     let is_within = |lost: LostRegions<'_>| {
         backup
             .region
@@ -92,8 +92,8 @@ pub(crate) fn volume_backup_requirement(volume: &PodVolume, fault: VolumeFault<'
     Some(match fault {
         _ if backup.max_age.is_none() => Backup.unknown(
             &at.key("maxAge"),
-            format!("{subject} may hold no copy"),
-            format!("write `{at}.maxAge`"),
+            format!("{subject} may be empty"),
+            format!("set `{at}.maxAge`"),
         ),
         VolumeFault::Node | VolumeFault::Zone | VolumeFault::Regions(_) | VolumeFault::Account
             if backup.unlocated && backup.region.is_none() =>
@@ -101,7 +101,7 @@ pub(crate) fn volume_backup_requirement(volume: &PodVolume, fault: VolumeFault<'
             unlocated_backup(&subject, &at)
         }
         VolumeFault::Regions(lost) if is_within(lost) => {
-            let fix = format!("copy it to another region, and name that in `{at}.region`");
+            let fix = format!("copy it to another region, and name that region in `{at}.region`");
             Backup.lost(&at.key("region"), format!("{subject} is lost with the region"), fix)
         }
         VolumeFault::Regions(lost)
@@ -117,7 +117,7 @@ pub(crate) fn volume_backup_requirement(volume: &PodVolume, fault: VolumeFault<'
             )
         }
         VolumeFault::Account if !backup.isolated => {
-            let fix = format!("make it immutable or keep it in another account, and write `{at}.isolated: true`");
+            let fix = format!("make it immutable or keep it in another account, and set `{at}.isolated: true`");
             Backup.lost(&at.key("isolated"), format!("{subject} is lost with the account"), fix)
         }
         VolumeFault::Corruption => Backup.assumed(&at, format!("{subject} is kept until the damage is noticed")),

@@ -33,7 +33,7 @@ pub(crate) fn primary_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
         })
     };
     keep_nonempty([
-        FaultCase::new("the primary of a store fails", effects(1)),
+        FaultCase::new("the primary of a datastore fails", effects(1)),
         FaultCase::second_failure("the next primary fails, too", effects(2)),
     ])
 }
@@ -85,7 +85,7 @@ pub(crate) fn backup_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
     let goes_on = Effect::new(Term::zero_time("no request waits for a backup", DECLARED)).with_loss(intact_data());
     let cases = [
         FaultCase::new(
-            "the best backup of a store is lost",
+            "the best backup of a datastore is lost",
             map_effects(stores(), |_| goes_on.clone()),
         ),
         FaultCase::second_failure(
@@ -115,7 +115,7 @@ pub(crate) fn control_plane_effects(system: &System<'_>, and_node: bool) -> Vec<
         );
         let outage = match store.failover.failsafe {
             Some(true) if !and_node => step,
-            None if !and_node => step.requiring([ControlPlane.unknown(&at, reason, format!("write `{at}`"))]),
+            None if !and_node => step.requiring([ControlPlane.unknown(&at, reason, format!("set `{at}`"))]),
             failsafe => (store.constant_term(constant::PROVIDER_REPAIR))
                 .with_description(format!(
                     "{} has no primary until the Kubernetes API returns",
@@ -176,7 +176,7 @@ pub(crate) fn reserve_region_cases(system: &System<'_>) -> Vec<FaultCase> {
             name: name.clone(),
             spec: spec.clone(),
         };
-        let decide = Term::from_field("decide", "people decide to abandon the region", &at, time, DECLARED).by_people();
+        let decide = Term::from_field("decide", "the on-call engineer decides to fail over from the region", &at, time, DECLARED).by_people();
         let recovery = RegionRecovery {
             serves: time_to_respond(blueprint, "", None).then(decide),
             ..RegionRecovery::default()

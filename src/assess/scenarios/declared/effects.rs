@@ -21,7 +21,7 @@ use crate::blueprint::Service;
 use crate::blueprint::declared_stores::{FailoverMode, HelperRole, MemberVolume, ReplicationMode, RunBy, SpreadRule};
 use crate::blueprint::offer::Replacement;
 
-const SPREAD_FIX: &str = "run three members, one in each zone";
+const SPREAD_FIX: &str = "run three instances, one in each zone";
 
 pub(crate) fn copy_search<'a>(store: &'a StorePart<'_>, fault: VolumeFault<'a>) -> CopySearch<'a> {
     CopySearch {
@@ -58,7 +58,7 @@ fn after_restart(store: &StorePart<'_>, effect: Effect) -> Effect {
     if !store.sealed || effect.is_partial || effect.outage.time.is_none() {
         return effect;
     }
-    let reason = format!("{} starts sealed, and waits for the holders of its keys", store.name());
+    let reason = format!("{} starts sealed, and must be unsealed by its key holders", store.name());
     let step = store.repair_step(&reason, DECLARED);
     let need = Standby.lost(&store.field_path("sealed"), reason, "let it unseal automatically");
     let need = (step.time.bound != Bound::Known).then_some(need);
@@ -92,8 +92,8 @@ pub(super) fn store_effect(store: &StorePart<'_>, hit: Hit<'_>, pods: Option<&Ef
             let at = store.field_path("members");
             let open = open_step(Standby.unknown(
                 &at,
-                format!("the members and copies of {name} are unknown"),
-                format!("write `{at}`"),
+                format!("the instances and backups of {name} are unknown"),
+                format!("set `{at}`"),
             ));
             Effect::new(open.clone()).with_loss(open)
         }
@@ -179,13 +179,13 @@ impl StoreFault<'_> {
         let members = &self.members;
         if members.lost == 0 {
             let spared =
-                || Effect::new(Term::zero_time("its members run elsewhere", DECLARED)).with_loss(intact_data());
+                || Effect::new(Term::zero_time("its instances run elsewhere", DECLARED)).with_loss(intact_data());
             return self.pods.filter(|_| members.left == 0).cloned().unwrap_or_else(spared);
         }
         let effect = if members.left == 0 {
             self.without_members(Standby.lost(&members.at, &members.clause, SPREAD_FIX))
         } else if members.left < self.group.shards || store.replication == Some(ReplicationMode::None) {
-            let reason = format!("{}, and no other member has that data", members.clause);
+            let reason = format!("{}, and no other instance has that data", members.clause);
             self.without_members(Standby.lost(&store.field_path("replication"), reason, "replicate all of its data"))
         } else {
             self.with_survivors()
@@ -256,7 +256,7 @@ impl StoreFault<'_> {
         doubts.extend((!is_known).then(|| replication_requirement(store.name(), true)));
         let at = store.field_path("unread");
         doubts.extend(store.unread.iter().map(|text| {
-            let fix = format!("check the fields of `{}`, and write `{at}: []`", store.at);
+            let fix = format!("check the fields of `{}`, and set `{at}: []`", store.at);
             Standby.unknown(&at, format!("{}: {text}", store.name()), fix)
         }));
         let loss = if loses_primary {
@@ -302,7 +302,7 @@ impl StoreFault<'_> {
         }
         if store.strict && members.left <= sync_standbys(store) {
             let reason = format!("{}, and writes wait for a synchronous standby", members.clause);
-            return Some((Standby.lost(&members.at, reason, "add a member in another zone"), true));
+            return Some((Standby.lost(&members.at, reason, "add an instance in another zone"), true));
         }
         if !loses_primary {
             return None;
@@ -312,7 +312,7 @@ impl StoreFault<'_> {
                 "{}, and nothing promotes a replica",
                 self.group.primary_clause(store, self.hit)
             );
-            let fix = "run it with automatic failover, or write `failover: {mode: manual}` if people promote one";
+            let fix = "run it with automatic failover, or set `failover: {mode: manual}` if you promote a replica manually";
             return Some((Standby.lost(&store.field_path("failover.mode"), reason, fix), true));
         }
         let sentinels = helper_losses(store, HelperRole::Sentinels, self.hit);
@@ -329,11 +329,11 @@ impl StoreFault<'_> {
         let votes = self.store.needs_majority() || self.store.run_by == Some(RunBy::RedisCluster);
         let risk = match members.lost {
             _ if shards == 1 => return None,
-            lost if lost >= self.group.size / shards => "every copy of a shard",
+            lost if lost >= self.group.size / shards => "every instance of a shard",
             lost if votes && lost * 2 >= shards => "half of the voters",
             _ => return None,
         };
-        let fix = format!("keep fewer members in each {}", self.hit.domain());
+        let fix = format!("run fewer instances in each {}", self.hit.domain());
         Some(Placement.unknown(&members.at, format!("{}, which may be {risk}", members.clause), fix))
     }
 
@@ -416,7 +416,7 @@ impl StoreFault<'_> {
             None => {
                 let at = store.field_path("volume");
                 let reason = format!("{}, and the data may be lost, too", self.members.clause);
-                Some(Volume.unknown(&at, reason, format!("write `{at}`: pod, node, zone or region")))
+                Some(Volume.unknown(&at, reason, format!("set `{at}` to pod, node, zone or region")))
             }
         };
         let effect = Effect::new(self.replacement_time().requiring(doubt.clone()));
@@ -430,7 +430,7 @@ impl StoreFault<'_> {
         let by_people = |what: &str| {
             let step = store.constant_term(constant::INTERVENTION);
             self.responded()
-                .then(step.with_description(format!("{clause}, and people {what}")))
+                .then(step.with_description(format!("{clause}, and the on-call engineer {what}")))
         };
         let is_operated = store.is_operated();
         let start = if is_operated {
@@ -440,10 +440,10 @@ impl StoreFault<'_> {
                 .with_description(format!("{clause}, and a replacement starts"))
         };
         match self.hit.hit {
-            Hit::Nodes(_) | Hit::Zones(_) if is_operated => by_people("delete the lost pod")
+            Hit::Nodes(_) | Hit::Zones(_) if is_operated => by_people("deletes the lost pod")
                 .then(store.constant_term(constant::VOLUME_DETACH))
                 .then(start),
-            Hit::Zones(_) => by_people("start a replacement in another zone").then(start),
+            Hit::Zones(_) => by_people("starts a replacement in another zone").then(start),
             Hit::Primaries(_) | Hit::Nodes(_) => start.into(),
         }
     }

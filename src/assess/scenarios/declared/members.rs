@@ -91,11 +91,11 @@ impl<'a> StoreHit<'a> {
             Hit::Nodes(count) => (self.nodes.as_slice(), count),
         };
         match names {
-            [name] if is_exact => format!("{name} holds"),
-            [_, ..] if is_exact => format!("{} hold", names.join(" and ")),
-            _ if is_single => format!("one {} holds", self.domain()),
-            _ if count == 1 => format!("one {} may hold", self.domain()),
-            _ => format!("{count} {}s may hold", self.domain()),
+            [name] if is_exact => format!("{name} contains"),
+            [_, ..] if is_exact => format!("{} contain", names.join(" and ")),
+            _ if is_single => format!("one {} contains", self.domain()),
+            _ if count == 1 => format!("one {} may contain", self.domain()),
+            _ => format!("{count} {}s may contain", self.domain()),
         }
     }
 }
@@ -162,7 +162,7 @@ impl<'a> MemberGroup<'a> {
         };
         Self {
             shards,
-            ..Self::new(store.at.clone(), "member", each * shards, &store.places, spread)
+            ..Self::new(store.at.clone(), "instance", each * shards, &store.places, spread)
         }
     }
 
@@ -304,7 +304,7 @@ impl<'a> MemberGroup<'a> {
             ),
             Some(SpreadRule::Together | SpreadRule::Unconstrained) => (self.size, None),
             None => {
-                let fix = format!("write `{at}: required` if they are kept apart, or list their `places`");
+                let fix = format!("set `{at}: required` if they are kept apart, or list their `places`");
                 (
                     even,
                     Some(Placement.unknown(&at, format!("the {domain}s of {subject} are unknown"), fix)),

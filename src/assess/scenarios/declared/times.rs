@@ -48,7 +48,7 @@ pub(super) fn helper_return(helper: &GroupLoss) -> Term {
         "helper",
         what,
         time,
-        "the default toleration, and 30 s to start (X-K8-5)",
+        "the default tolerationSeconds, and 30 s to start (X-K8-5)",
     )
     .with_input(&helper.at, helper.lost)
     .requiring(helper.is_pinned.then(|| {
@@ -126,7 +126,7 @@ fn repmgr_failover(store: &StorePart<'_>) -> Derivation {
 /// The on-call engineer responds and promotes a replica. `failover.time` covers only the promotion.
 fn manual_failover(store: &StorePart<'_>) -> Derivation {
     let name = store.name();
-    let description = format!("people promote a replica, because {name} has no automatic failover");
+    let description = format!("the on-call engineer promotes a replica, because {name} has no automatic failover");
     let default = store
         .constant_term(constant::INTERVENTION)
         .with_description(description);
@@ -139,7 +139,7 @@ fn manual_failover(store: &StorePart<'_>) -> Derivation {
 fn stated_failover(store: &StorePart<'_>) -> Derivation {
     let name = store.name();
     let default = managed::vendor_failover(store, store.vendor())
-        .with_description(format!("another member of {name} takes over"));
+        .with_description(format!("another instance of {name} takes over"));
     let mut failover = stated_or(default, &store.field_path("failover.time"), store.failover.time);
 
     if store.failover_mode().is_some() {
@@ -224,7 +224,7 @@ pub(super) fn failover_loss(store: &StorePart<'_>, lost: usize, keeps_majority: 
         .and_then(|offer| offer.lossless)
         .or(is_confirmed.then_some(DECLARED))
     {
-        return Term::zero_time("a remaining member has every acknowledged write", source).into();
+        return Term::zero_time("a remaining instance has every acknowledged write", source).into();
     }
     let usual = store.constant_term(match store.run_by {
         Some(RunBy::CloudnativePg) => constant::OPERATOR_LAG,
