@@ -10,11 +10,11 @@ use crate::assess::derivation::Derivation;
 use crate::assess::open_time::OpenTime;
 use crate::assess::time::{Bound, Millis};
 
-/// A lag that nothing limits. The target holds only while the lag is short, and an alert pages before it is too long.
+/// A lag that nothing limits. The RPO is met only while the lag is short, and an alert pages before it is too long.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct LagCondition {
-    /// The lag up to which the target holds.
+    /// The lag up to which the RPO is met.
     pub lag_under: Millis,
     pub alert: &'static str,
     /// The field in which a measured lag replaces the condition.
@@ -37,7 +37,7 @@ impl LagCondition {
         let lag_under = Millis(target.0.checked_sub(other_steps)?);
         let watch = lag.watch.filter(|watch| watch.pages_at <= lag_under)?;
         let field = lag.missing.first()?.clone();
-        let source = "the target minus the other steps (F-PT-17)";
+        let source = "the objective minus the other steps (F-PT-17)";
         lag.needs.iter().all(|need| !need.is_unmet()).then_some(Self {
             lag_under,
             alert: watch.alert,
@@ -53,12 +53,12 @@ impl fmt::Display for LagCondition {
     }
 }
 
-/// The time that a target leaves for the durations that are missing.
+/// The time that an objective leaves for the durations that are missing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
 pub(crate) struct TimeCondition {
     /// The fields that would replace the condition.
     pub fields: Vec<String>,
-    /// The target holds if the steps of these fields together take less than this.
+    /// The objective is met if the steps of these fields together take less than this.
     pub under: Millis,
     /// The formula of `under`.
     pub source: &'static str,
@@ -75,32 +75,32 @@ impl TimeCondition {
         Some(Self {
             fields: fields.into_iter().map(str::to_owned).collect(),
             under,
-            source: "the target minus the known steps",
+            source: "the objective minus the known steps",
             times: open.into_iter().map(|(time, _)| time).collect(),
         })
     }
 }
 
 impl fmt::Display for TimeCondition {
-    /// The clause that follows "holds if".
+    /// The clause that follows "Meets the 30 min RTO if".
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut clauses = Vec::from_iter(self.times.iter().map(|time| match time {
-            OpenTime::Notice => "people notice",
-            OpenTime::Response => "the person on call responds",
-            OpenTime::Decision => "people decide",
-            OpenTime::ManualStep => "the manual steps are done",
-            OpenTime::Failover => "the failover ends",
-            OpenTime::Restart => "the store recovers from its crash",
-            OpenTime::Restore => "the restore ends",
-            OpenTime::Lag => "writes reach the copy",
-            OpenTime::BackupRun => "each backup ends",
+        let mut names = Vec::from_iter(self.times.iter().map(|time| match time {
+            OpenTime::Notice => "detection",
+            OpenTime::Response => "on-call response",
+            OpenTime::Decision => "decision",
+            OpenTime::ManualStep => "manual work",
+            OpenTime::Failover => "failover",
+            OpenTime::Restart => "crash recovery",
+            OpenTime::Restore => "restore",
+            OpenTime::Lag => "replication",
+            OpenTime::BackupRun => "each backup run",
         }));
         let under = self.under.rounded(u64::div_euclid);
-        let last = clauses.pop().unwrap_or_default();
-        if clauses.is_empty() {
-            write!(f, "{last} within {under}")
+        let last = names.pop().unwrap_or_default();
+        if names.is_empty() {
+            write!(f, "{last} takes less than {under}")
         } else {
-            write!(f, "{} and {last} within {under} in all", clauses.join(", "))
+            write!(f, "{} and {last} together take less than {under}", names.join(", "))
         }
     }
 }

@@ -194,7 +194,7 @@ fn list_items<'a>(items: impl ExactSizeIterator<Item = &'a String>) -> String {
 fn describe_lag_limit(row: &Row) -> Option<String> {
     let limit = row.loss.as_ref()?.condition.as_ref()?.lag_under;
     Some(format!(
-        "the lag of {} is under {limit}, as its target requires",
+        "the lag of {} is under {limit}, as its RPO requires",
         list_items(row.items.iter())
     ))
 }

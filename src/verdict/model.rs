@@ -16,7 +16,7 @@ use crate::document::Path;
 /// The version of the JSON.
 pub(crate) const SCHEMA: &str = "hagen.dev/assessment/v1";
 
-/// The outage and the loss of data in each scenario, beside the targets.
+/// The outage and the data loss in each scenario, compared with the objectives.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub(crate) struct Assessment {
     /// The version of this format.
@@ -24,16 +24,16 @@ pub(crate) struct Assessment {
     pub schema: &'static str,
     pub system: String,
     pub environment: Option<String>,
-    /// All services and stores.
+    /// All services and datastores.
     pub items: Vec<String>,
     /// The parts of the system that no scenario covers (`assessment.unread`).
     pub unread: Vec<String>,
     pub scenarios: Vec<Scenario>,
     /// Empty if only some scenarios were asked for.
     pub availability: Vec<Availability>,
-    /// The written targets that no figure is compared with. Empty if only some scenarios were asked for.
+    /// The declared objectives that were not checked. Empty if only some scenarios were asked for.
     pub unjudged: Vec<UnjudgedTarget>,
-    /// The services whose figures count only the known dependencies, although they may have more.
+    /// The services whose results count only the known dependencies, although they may have more.
     #[serde(rename = "unreadReferences")]
     pub unread_references: Vec<UnreadReference>,
     /// The entries of `stores` that no service is known to call.
@@ -43,7 +43,7 @@ pub(crate) struct Assessment {
     pub state: Option<WhatIf>,
 }
 
-/// The system after some losses and under some load, once the controllers have acted and before people do.
+/// The system after some losses and under some load, once the controllers have acted and before any manual step.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 #[schemars(rename = "State")]
 pub(crate) struct WhatIf {
@@ -58,14 +58,14 @@ pub(crate) struct WhatIf {
 pub(crate) struct Scenario {
     pub id: &'static str,
     pub title: &'static str,
-    /// The key of `objectives.scenarios` that holds its targets.
+    /// The key of `objectives.scenarios` that contains its objectives.
     pub targets: &'static str,
     pub rows: Vec<Row>,
-    /// The effects of a second failure before the first is repaired. These rows have no targets.
+    /// The effects of a second failure before the first is repaired. These rows have no objectives.
     pub second: Vec<Row>,
 }
 
-/// The services and stores that have the same figures and targets after one fault.
+/// The services and datastores that have the same results and objectives after one fault.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub(crate) struct Row {
     /// The item that fails, if the scenario has several cases.
@@ -78,14 +78,14 @@ pub(crate) struct Row {
     /// The outage that the fault causes in these items themselves, apart from what they call, if it is notable.
     #[serde(skip)]
     pub own_outage: Option<Derivation>,
-    /// The period of writes that is lost. Only stores that keep data have one.
+    /// The period of writes that is lost. Set only for datastores with durable data.
     pub loss: Option<Figure>,
     /// Whether they go on with less than their full function.
     pub degraded: bool,
     pub notes: Vec<String>,
 }
 
-/// A derived time beside its target.
+/// A derived time, compared with its objective.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub(crate) struct Figure {
     #[serde(flatten)]
@@ -94,22 +94,22 @@ pub(crate) struct Figure {
     pub source: &'static str,
     pub target: Option<Target>,
     pub verdict: Verdict,
-    /// The guessed inputs on the longest path.
+    /// The estimated inputs on the longest path.
     pub guesses: Vec<String>,
     /// The ids of the steps whose upper end is only what a vendor calls typical. An incident may last longer.
     #[serde(rename = "vendorTypical")]
     pub vendor_typical: Vec<String>,
-    /// If it is set, the time is unknown and the target holds only under this condition.
+    /// If it is set, the time is unknown and the objective is met only under this condition.
     pub condition: Option<LagCondition>,
-    /// If there are any, only durations are missing, and the target holds if they are this short. The verdict is then
-    /// `unknown`, or `holds` with `--accept-conditions`.
+    /// If there are any, only durations are missing, and the objective is met if they are this short. The verdict is
+    /// then `unknown`, or `holds` with `--accept-conditions`.
     pub conditions: Vec<TimeCondition>,
-    /// Set if `policy.accept` covers a target that fails or is unknown. The verdict stays.
+    /// Set if `policy.accept` covers an objective that is missed or unknown. The verdict stays.
     pub accepted: Option<Acceptance>,
-    /// Changes that would help to meet a failed target. Null if hagen did not search.
+    /// Changes that would help to meet a missed objective. Null if hagen did not search.
     #[serde(rename = "mends")]
     pub remediations: Option<Remediations>,
-    /// With `--solve`: the range of each field in which the target holds.
+    /// With `--solve`: the range of each field in which the objective is met.
     pub ranges: Vec<Range>,
 }
 
@@ -123,7 +123,7 @@ pub(crate) struct Target {
     pub at: Path,
 }
 
-/// A written target that no figure is compared with. It neither holds nor fails.
+/// A declared objective that was not checked. It neither passes nor fails.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub(crate) struct UnjudgedTarget {
     /// The field that sets it.
@@ -142,7 +142,7 @@ pub(crate) struct UnreadReference {
     pub reason: String,
 }
 
-/// The result of comparing the worst case with the target.
+/// The result of comparing the worst case with the objective.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, serde::Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Verdict {
@@ -159,7 +159,7 @@ pub(crate) enum Verdict {
 #[schemars(rename = "Mends")]
 pub(crate) struct Remediations {
     pub gains_most: Option<Change>,
-    /// The smallest change with which the target holds.
+    /// The smallest change with which the objective is met.
     pub smallest: Option<Change>,
 }
 
@@ -169,13 +169,13 @@ pub(crate) struct Change {
     pub field: String,
     /// As YAML.
     pub value: String,
-    /// The figure of the row's first item after the change.
+    /// The outage or data loss of the row's first item after the change.
     #[serde(flatten)]
     pub time: Time,
     pub source: &'static str,
 }
 
-/// The values of one field with which a target holds while all other fields stay.
+/// The values of one field with which an objective is met if no other field changes.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub(crate) struct Range {
     pub field: String,
@@ -187,7 +187,7 @@ pub(crate) struct Range {
     pub position: Option<u64>,
 }
 
-/// The services and stores that have the same availability figures.
+/// The services and datastores that have the same availability results.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Availability {
@@ -197,11 +197,11 @@ pub(crate) struct Availability {
     /// The downtime that it allows in its window.
     pub budget: Millis,
     pub source: String,
-    /// The composite service level of the request path. SLAs promise only credits, so a lower figure fails no target.
+    /// The composite service level of the request path. SLAs promise only credits, so a lower value is no failure.
     pub levels: Level,
     /// Null without `assessment.frequency`.
     pub expected: Option<Expected>,
-    /// The longest outage among the scenarios that have a target or a frequency.
+    /// The longest outage among the scenarios that have an objective or a frequency.
     pub worst_event: Option<Event>,
 }
 
@@ -247,7 +247,7 @@ fn unique_strings<'a>(all: impl Iterator<Item = &'a String>) -> Vec<String> {
     all.filter(|text| seen.insert(*text)).cloned().collect()
 }
 
-/// The reason why a missed target does not fail the run.
+/// The reason why a missed objective does not fail the run.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub(crate) struct Acceptance {
     pub risks: Vec<AcceptedRisk>,

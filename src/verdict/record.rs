@@ -18,7 +18,7 @@ use crate::blueprint::{Blueprint, ItemRef};
 pub(crate) const PATH: &str = "recovery-targets.json";
 const SCHEMA: &str = "hagen.dev/recovery-targets/v1";
 
-/// The kind of a target.
+/// The kind of an objective.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum RecordedObjective {
@@ -31,22 +31,22 @@ pub(crate) enum RecordedObjective {
     LatencyShare,
 }
 
-/// One target of one service or store.
+/// One objective of one service or datastore.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct RecordedTarget {
     /// Empty for a service level.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub scenario: String,
     pub objective: RecordedObjective,
-    /// Seconds, or a percentage. `None` for a figure without a target, which the file omits.
+    /// Seconds, or a percentage. `None` for a result without an objective, which the file omits.
     pub target: Option<f64>,
     /// The field that sets an RTO or RPO.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub source: String,
-    /// The cases in which it does not hold, even under conditions. The only case of a scenario has no name.
+    /// The cases in which it is not met, even under conditions. The only case of a scenario has no name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub misses: BTreeMap<String, Verdict>,
-    /// The cases in which it holds only under conditions.
+    /// The cases in which it is met only under conditions.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub conditional: BTreeSet<String>,
 }
@@ -66,7 +66,7 @@ pub(crate) struct TargetFile {
     pub groups: Vec<TargetGroup>,
 }
 
-/// The items whose targets and verdicts are equal.
+/// The items whose objectives and verdicts are equal.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct TargetGroup {
     items: Vec<String>,

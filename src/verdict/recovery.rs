@@ -54,7 +54,7 @@ pub(super) fn derive_recovery(plan: &Plan<'_>, intent: Intent) -> RegionRecovery
         },
     );
     let unplanned = || {
-        Term::unbounded("rebuild", "people restore it without a plan from hagen", "X-HU-2")
+        Term::unbounded("rebuild", "the on-call engineer restores it without a plan from hagen", "X-HU-2")
             .by_people()
             .into()
     };
@@ -106,7 +106,7 @@ fn sum_store_steps(outage: &mut Derivation) {
             continue;
         };
         sum.id = MORE_STORES.to_owned();
-        sum.what = format!("people recover or give up {} more stores", in_a_row - MAX_SHOWN + 1);
+        sum.what = format!("the on-call engineer recovers or abandons {} more datastores", in_a_row - MAX_SHOWN + 1);
         sum.source = "the sum of their steps in `hagen recover plan`".to_owned();
         sum.time = sum.time.then(step.time);
         sum.inputs.clear();

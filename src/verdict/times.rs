@@ -24,12 +24,12 @@ pub(crate) struct RecoveryTimes {
     pub times: Vec<RecoveryTimeEntry>,
 }
 
-/// The figures of one store, or of the services of one tier, after one fault.
+/// The outage and data loss of one datastore, or of the services of one tier, after one fault.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct RecoveryTimeEntry {
     pub scenario: String,
     pub of: Option<String>,
-    /// A store, `tiers.NAME`, or `services` for those without a tier.
+    /// A datastore, `tiers.NAME`, or `services` for those without a tier.
     pub hits: String,
     pub outage: Worst,
     pub loss: Option<Worst>,
@@ -41,7 +41,7 @@ pub(crate) struct Worst {
     /// Rounded up. An unknown time counts only its known steps, and an unbounded time is 0.
     pub seconds: u64,
     pub bound: Bound,
-    /// In seconds: the tightest target that has this verdict.
+    /// In seconds: the strictest objective that has this verdict.
     pub target: Option<u64>,
     pub verdict: Verdict,
 }

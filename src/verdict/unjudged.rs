@@ -14,7 +14,7 @@ use crate::path;
 use crate::plan::targets::{self, Item, ObjectiveKind};
 
 static NO_TARGETS: LazyLock<Tier> = LazyLock::new(Tier::default);
-const UNUSED_TIER: &str = "no service or store belongs to this tier";
+const UNUSED_TIER: &str = "no service or datastore belongs to this tier";
 
 /// The targets of the system, of a tier or of one item.
 struct TargetBlock<'a> {
@@ -144,23 +144,23 @@ impl TargetBlock<'_> {
             .collect();
         if let Some(other) = figures.iter().find_map(|figure| figure.target.as_ref()) {
             return format!(
-                "another target applies to everything that this one covers, such as `{}`",
+                "everything that this objective covers uses another objective instead, such as `{}`",
                 other.source
             );
         }
         match (target.scenario, target.objective) {
             (Some(name), ObjectiveKind::Rto) => {
-                format!("hagen derives no outage in `{name}` for anything that this target covers")
+                format!("hagen derives no outage in `{name}` for anything that this objective covers")
             }
             (Some(name), ObjectiveKind::Rpo) => {
-                format!("hagen derives no data loss in `{name}` for anything that this target covers")
+                format!("hagen derives no data loss in `{name}` for anything that this objective covers")
             }
             (None, ObjectiveKind::Rpo) if figures.is_empty() => {
-                "this target covers no store that keeps data; declare the stores, and the `needs` of their callers"
+                "this objective covers no datastore with durable data; declare the datastores, and the `needs` of their clients"
                     .to_owned()
             }
             (None, _) => {
-                "no scenario in which this target applies affects its services or stores; move it under `scenarios`"
+                "no scenario in which this objective applies affects its services or datastores; move it under `scenarios`"
                     .to_owned()
             }
         }
@@ -195,10 +195,9 @@ impl TargetBlock<'_> {
                 format!("hagen cannot compute the availability without `{field}` or `assessment.frequency`")
             }
             (None, Some(other)) => {
-                format!("another target applies to everything that this one covers, such as `{other}`")
+                format!("everything that this objective covers uses another objective instead, such as `{other}`")
             }
-            (None, None) => "this target covers no service that takes requests; a store's availability is judged \
-                             through its callers"
+            (None, None) => "this objective covers no service that takes requests; a datastore's availability is checked through the services that depend on it"
                 .to_owned(),
         })
     }

@@ -101,7 +101,7 @@ fn judge_impact(system: &System<'_>, item: String, impact: &Impact<'_>, is_total
             .max_by_key(|need| need.status);
         let is_manual = outage.counted_steps().any(|step| step.by == Actor::People);
         let because = match (need, outage.counted_steps().max_by_key(|step| step.time)) {
-            _ if system.switches.contains_key(cause.item) => format!("people must turn on {}", cause.item),
+            _ if system.switches.contains_key(cause.item) => format!("{} must be turned on manually", cause.item),
             _ if cause.item != serving.name => format!("it needs {}", cause.item),
             (Some(need), _) => need.reason.clone(),
             _ if outcome == Survival::Unknown => "its recovery time is unknown".to_owned(),

@@ -23,7 +23,7 @@ fn format_typical(time: Time) -> String {
 }
 
 fn objective_row(objective: &Availability, all: &[String]) -> Vec<String> {
-    let guess = if objective.levels.guessed { " (guess)" } else { "" };
+    let guess = if objective.levels.guessed { " (estimate)" } else { "" };
     let levels = match objective.levels.percent {
         Some(level) => {
             format!(
@@ -116,7 +116,7 @@ pub(super) fn summary_table(assessment: &Assessment) -> Vec<ReportBlock> {
     }
     let head = [
         "service",
-        "target",
+        "objective",
         "budget",
         "service levels",
         "expected downtime",

@@ -8,6 +8,7 @@ use super::table::{self, TableDetail};
 use super::{missing, reasons, summary, words};
 use crate::assess::constants;
 use crate::assess::derivation::{Actor, Role, Term};
+use crate::assess::levels::basis_label;
 use crate::assess::time::{Bound, Time};
 use crate::document::Document;
 use crate::verdict::model::{Assessment, Figure, Range, Row, Scenario, figure_noun};
@@ -36,10 +37,11 @@ fn row_heading(scenario: &Scenario, row: &Row) -> [ReportBlock; 2] {
 }
 
 fn verdict_block(name: &str, figure: &Figure) -> ReportBlock {
+    let objective = if name == "loss" { "RPO" } else { "RTO" };
     let target = figure
         .target
         .as_ref()
-        .map(|target| format!(", and the target is {} (`{}`)", target.seconds, target.source));
+        .map(|target| format!(", and the {objective} is {} (`{}`)", target.seconds, target.source));
     let time = words::figure_time(figure);
     let verdict = words::qualified_verdict(&[figure]);
     ReportBlock::Text(format!(
@@ -62,7 +64,7 @@ fn step_blocks(figure: &Figure, item: &str) -> [ReportBlock; 2] {
         } else {
             format!(" ({})", step.item)
         };
-        let actor = if step.by == Actor::People { "people" } else { "" };
+        let actor = if step.by == Actor::People { "on-call" } else { "" };
         [
             vec![number.to_string(), step.start.to_string()],
             time_cells(step.time),
@@ -158,7 +160,7 @@ pub(crate) fn solve_blocks(assessment: &Assessment, summary: summary::Assessment
             }
         }
         let note = if narrowest.is_empty() {
-            "No range is shown, because no target with a known figure depends on a field that hagen can vary."
+            "No range is shown, because no known outage or data loss with an objective depends on a field that hagen can vary."
         } else {
             "Each range assumes that all other fields keep their values, and excludes values that make the \
              blueprint invalid."
@@ -169,7 +171,7 @@ pub(crate) fn solve_blocks(assessment: &Assessment, summary: summary::Assessment
         });
         blocks.extend([
             ReportBlock::Heading(format!("The fields that decide {}", scenario.id)),
-            ReportBlock::table(&["field", "now", "targets hold with", "limited by"], rows),
+            ReportBlock::table(&["field", "now", "objectives met with", "limited by"], rows),
             ReportBlock::Text(note.to_owned()),
         ]);
     }
@@ -180,7 +182,7 @@ pub(crate) fn solve_blocks(assessment: &Assessment, summary: summary::Assessment
 pub(crate) fn constants_table() -> Vec<ReportBlock> {
     let row = |constant: &constants::Constant| {
         let basis = if constant.time.bound == Bound::Known {
-            constant.basis.word()
+            basis_label(constant.basis)
         } else {
             ""
         };

@@ -53,7 +53,7 @@ pub(super) fn missing_blocks(assessment: &Assessment, includes_untargeted: bool)
         return Vec::new();
     }
     let how = "Add these lines to the blueprint or an overlay. TIME is a duration with its unit, BASIS is `measured`, \
-         `vendor` or `guess`, and DATE is the day on which you got the figure, as YYYY-MM-DD.";
+         `vendor` or `guess`, and DATE is the day on which you got the value, as YYYY-MM-DD.";
     vec![
         ReportBlock::Heading("Missing times".to_owned()),
         ReportBlock::Text(how.to_owned()),

@@ -78,7 +78,7 @@ pub(super) fn describe_missing<'a>(fields: impl Iterator<Item = &'a str>) -> Opt
     }
     let mut parts = Vec::from_iter((!named.is_empty()).then(|| words::list_items(&named)));
     parts.extend((!keys.is_empty()).then(|| format!("a time for {}", words::list_items(&keys))));
-    (!parts.is_empty()).then(|| format!("hagen needs {} to judge this.", parts.join(", and ")))
+    (!parts.is_empty()).then(|| format!("hagen needs {} to check this.", parts.join(", and ")))
 }
 
 fn describe_remediations(figure: &Figure) -> String {
@@ -94,7 +94,7 @@ fn describe_remediations(figure: &Figure) -> String {
     };
     let smallest = remediations.smallest.as_ref().map_or_else(
         || "hagen found no single change that is enough.".to_owned(),
-        |change| describe(change, "meets the target"),
+        |change| describe(change, "meets the objective"),
     );
     match remediations
         .gains_most
@@ -119,7 +119,7 @@ pub(super) fn time_reason(figure: &Figure) -> Option<FigureReason<'_>> {
             .find(|input| constants::override_key(&input.field).is_some());
         let own = constant.map(|it| {
             format!(
-                " This step has no time limit; if you know one, write it in `{}`.",
+                " This step has no time limit; if you know its longest duration, set it in `{}`.",
                 it.field
             )
         });
@@ -129,7 +129,7 @@ pub(super) fn time_reason(figure: &Figure) -> Option<FigureReason<'_>> {
         if step.is_never_zero {
             (
                 step,
-                format!("{}, and the target leaves no time for this step.", step.what),
+                format!("{}, and the objective leaves no time for this step.", step.what),
             )
         } else {
             (
@@ -169,8 +169,8 @@ pub(super) fn caveat_reasons(figure: &Figure) -> impl Iterator<Item = FigureReas
         .filter_map(|step| {
             let text = match &figure.condition {
                 Some(condition) if step.missing.contains(&condition.field) => format!(
-                    "the target is met only {condition}. The alert {} pages before the lag gets that high, but \
-                     nothing limits the lag. Measure it and write `{}`.",
+                    "the RPO is met only {condition}. The alert {} pages before the lag gets that high, but \
+                     nothing limits the lag. Measure it and set `{}`.",
                     condition.alert, condition.field
                 ),
                 _ if step.is_vendor_typical => format!(

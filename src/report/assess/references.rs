@@ -1,4 +1,4 @@
-//! The gaps in the call graph, as entries of "Not judged".
+//! The gaps in the call graph, as entries of "Not checked".
 
 use super::words;
 use crate::verdict::model::Assessment;
@@ -11,7 +11,7 @@ pub(super) fn list_references(assessment: &Assessment) -> Vec<String> {
     }
     if let Some(first) = assessment.unread_references.first() {
         lines.push(format!(
-            "To get such a workload judged, add the missing objects to the input. Or complete its `needs` in an \
+            "To have hagen check such a workload, add the missing objects to the input. Or complete its `needs` in an \
              overlay and clear its list of unread references, as in `{}: []`.",
             first.source
         ));
@@ -23,8 +23,7 @@ pub(super) fn list_references(assessment: &Assessment) -> Vec<String> {
 pub(super) fn describe_uncalled_stores(assessment: &Assessment) -> Option<String> {
     (!assessment.uncalled_stores.is_empty()).then(|| {
         format!(
-            "{}: no calling service is known, so a failure may stop more than is shown. Add each store to the `needs` \
-             of its callers.",
+            "{}: no client is known, so a failure may stop more services than are shown. Add each datastore to the `needs` of its clients.",
             words::list_items(&assessment.uncalled_stores)
         )
     })

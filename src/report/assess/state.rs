@@ -167,7 +167,7 @@ fn limit_blocks(state: &State, is_verbose: bool) -> Vec<ReportBlock> {
             format_factor(limit),
             needed,
             available,
-            outcome_label(limit.outcome, ["holds", "MAY BREAK", "BREAKS"]),
+            outcome_label(limit.outcome, ["OK", "MAY BREAK", "BREAKS"]),
         ]
     };
     let is_explained = |limit: &&Limit| is_verbose || limit.outcome >= Survival::MayFail;

@@ -79,7 +79,7 @@ pub(super) fn fault_table(scenarios: &[Scenario], all: &[String], detail: TableD
         }
     }
     ReportBlock::table(
-        &["scenario", "outage", "target", "data loss", "target", "verdict"],
+        &["scenario", "outage", "RTO", "data loss", "RPO", "verdict"],
         lines,
     )
 }

@@ -119,10 +119,10 @@ pub(crate) fn unused_constants(blueprint: &Blueprint, assessment: &Assessment) -
                     None
                 }
                 (None, (_, Some(_))) => Some(format!(
-                    "no figure uses the constant `{key}`; `--explain all` names those in use"
+                    "no scenario uses the constant `{key}`; `--explain all` names the constants in use"
                 )),
                 (None, (_, None)) => (own.basis != Basis::Guess).then(|| {
-                    format!("no figure uses the constant `{key}`; only `{key}/ITEM` can replace a vendor's figure")
+                    format!("no scenario uses the constant `{key}`; only `{key}/ITEM` can replace a vendor's value")
                 }),
             },
         );
@@ -151,7 +151,7 @@ pub(crate) fn idle_risks(blueprint: &Blueprint, assessment: &Assessment, today: 
             // An environment inherits the risks of what it drops.
             continue;
         } else {
-            format!("{subject} covers no missed target; correct or remove it in `policy.accept`")
+            format!("{subject} covers no missed objective; correct or remove it in `policy.accept`")
         });
     }
     warnings

@@ -85,7 +85,7 @@ pub(crate) fn what_if_blocks(answer: &WhatIf, assessment: &Assessment, is_verbos
         .iter()
         .cloned()
         .chain(describe_uncalled_stores(assessment));
-    let unread = Vec::from_iter(gaps.map(|part| format!("Not judged: {part}")));
+    let unread = Vec::from_iter(gaps.map(|part| format!("Not checked: {part}")));
     let items = item_answers(answer);
     let line = |item: &ItemAnswer<'_>| {
         let state = match item.outcome() {
@@ -135,7 +135,7 @@ fn verdict_text(answer: &WhatIf, items: &[ItemAnswer<'_>]) -> String {
         list("May lose any amount of data", &|item| {
             item.loss().is_some_and(is_endless)
         }),
-        list("Misses a target", &|item| item.figures().any(misses)),
+        list("Misses an objective", &|item| item.figures().any(misses)),
         list("Unknown", &|item| {
             let is_open = match item.outcome() {
                 Survival::Fails => item.loss().is_some_and(is_unknown),
@@ -226,7 +226,7 @@ fn item_reasons(item: &ItemAnswer<'_>) -> Vec<String> {
             figure
                 .condition
                 .as_ref()
-                .map(|condition| format!("the RPO holds only {condition}")),
+                .map(|condition| format!("the RPO is met only {condition}")),
         );
         let mut missing = figure.missing_fields();
         missing.retain(|field| figure.is_open() && needs.iter().all(|need| need.field != *field));
@@ -267,11 +267,11 @@ fn describe_caveats(answer: &WhatIf) -> Vec<String> {
     let notes = [
         (
             faults.len() > 1,
-            "Each figure assumes only one of the losses. Together, the losses can do more harm.",
+            "Each outage and data loss is computed for one failure at a time. Together, the failures can do more harm.",
         ),
         (
             figures().any(|figure| !figure.guesses.is_empty() || !figure.vendor_typical.is_empty()),
-            "Some figures are based on guesses or on typical times. `--explain SCENARIO` shows them.",
+            "Some values are based on estimates or on typical times. `--explain SCENARIO` shows them.",
         ),
     ];
     let notes = notes

@@ -81,7 +81,7 @@ fn find_unbounded_external_outages(blueprint: &Blueprint, findings: &mut Vec<Dia
             .because(format!(
                 "meeting the RTO of {rto} depends on `{name}`, which you do not control (R-TG-11)"
             ))
-            .fix("add a `fallback`, or write `critical: false` once the service works without it"),
+            .fix("add a `fallback`, or set `critical: false` once the service works without it"),
         );
     }
 }

@@ -57,6 +57,6 @@ fn find_unrecorded_drills(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>)
             "without the date of the last drill, no alert reports an overdue drill, and nothing proves that one \
              took place (R-TG-06)",
         )
-        .fix("name `monitoring.exporters.pushgateway: HOST:PORT`"),
+        .fix("set `monitoring.exporters.pushgateway: HOST:PORT`"),
     );
 }

@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! Make the costliest failure rarer or shorter, or lower the objective. If it hits only some requests, write their `share`.
+//! Make the costliest failure rarer or shorter, or lower the objective. If it hits only some requests, set their `share`.
 //!
 //! # Source
 //! X-AV-4 (arithmetic).

@@ -72,7 +72,7 @@ fn find_undersized_failover_regions(blueprint: &Blueprint, findings: &mut Vec<Di
                         "a failover must first get nodes, pull images and warm caches, while everyone else \
                          requests capacity too (R-TG-15)",
                     )
-                    .fix("write `warm: 50%` or enough to carry the load, or `strategy: pilot-light`"),
+                    .fix("set `warm: 50%` or enough to carry the load, or `strategy: pilot-light`"),
                 );
             }
             continue;

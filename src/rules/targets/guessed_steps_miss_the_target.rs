@@ -1,24 +1,24 @@
-//! The steps of a recovery exceed its target only with hagen's own guesses.
+//! A recovery misses its objective only because of hagen's default estimates.
 //!
 //! # What it finds
-//! A target fails in `hagen assess`, but it would hold if the steps that hagen guesses took no time. A time in
-//! `assessment.constants` is your own figure, whatever its `basis`, and counts for TG001. The rule groups and omits causes as TG001
+//! An RTO or RPO is missed in `hagen assess`, but would be met if the steps with default estimates took no time. A time in
+//! `assessment.constants` is your own value, whatever its `basis`, and counts for TG001. The rule groups and omits causes as TG001
 //! does.
 //!
 //! # Why it matters
-//! A target must cover all steps, including those that nobody has timed. Only a measurement shows whether this one does.
+//! An objective must allow for all steps, including those that nobody has timed. Only a measurement shows whether it is met.
 //!
 //! # Example
 //! ```yaml
 //! objectives:
-//!   scenarios: {bad-deployment: {rto: 12m}}   # hagen guesses up to 5 min until people start the rollback
+//!   scenarios: {bad-deployment: {rto: 12m}}   # hagen estimates up to 5 min until the rollback starts
 //! ```
 //!
 //! # Fix
-//! Measure the steps in a drill, and write their times into the fields that the finding names.
+//! Measure the steps in a drill, and set their times in the fields that the finding names.
 //!
 //! # Source
-//! R-TG-12, X-HU-2. `hagen assess --constants` lists the guesses.
+//! R-TG-12, X-HU-2. `hagen assess --constants` lists the default estimates.
 
 use std::cmp::Reverse;
 
@@ -53,11 +53,11 @@ pub(super) fn miss_finding(miss: &Miss<'_>) -> Diagnostic {
     guesses.sort();
     guesses.dedup();
     let title = format!(
-        "with hagen's guesses, {}, which misses {}",
+        "with hagen's default estimates, {}, which misses {}",
         miss.describe_figure(),
         miss.worst.describe_target()
     );
-    miss.finding(&RULE, title, "the other steps fit the target (R-TG-12)")
+    miss.finding(&RULE, title, "the steps without a default estimate fit within the objective (R-TG-12)")
         .fix(format!(
             "measure and set {}; or {}",
             format_names(guesses.iter().map(|(_, field)| field)),

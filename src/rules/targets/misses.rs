@@ -175,7 +175,7 @@ impl<'a> Miss<'a> {
         let amount = match time.bound {
             Bound::Known => format!("may reach {}", time.worst),
             Bound::Unknown => format!("may exceed {}", time.worst),
-            Bound::Unbounded => "has no bound".to_owned(),
+            Bound::Unbounded => "has no upper limit".to_owned(),
         };
         format!(
             "the {} of `{}` in `{}` {amount}",
@@ -201,7 +201,7 @@ impl<'a> Miss<'a> {
         let remediations = self.remediations.clone().unwrap_or_default();
         if let Some(change) = remediations.smallest {
             return format!(
-                "write `{}: {}`; the {} is then {}",
+                "set `{}: {}`; the {} is then {}",
                 change.field,
                 change.value,
                 figure_noun(self.worst.name),
@@ -211,7 +211,7 @@ impl<'a> Miss<'a> {
         let change = match remediations.gains_most {
             Some(change) => {
                 format!(
-                    "write `{}: {}`, which helps most but is not enough alone",
+                    "set `{}: {}`, which helps most but is not enough alone",
                     change.field, change.value
                 )
             }
@@ -226,7 +226,7 @@ impl<'a> Miss<'a> {
         };
         let other = match time.bound {
             Bound::Unbounded => "waive the risk".to_owned(),
-            _ => format!("declare a longer target under `scenarios.{}`", scenario.targets),
+            _ => format!("declare a longer objective under `scenarios.{}`", scenario.targets),
         };
         let flag = if self.remediations.is_some() {
             "explain"

@@ -1,11 +1,11 @@
 //! A service has a shorter RTO than its dependency.
 //!
 //! # What it finds
-//! A service's RTO is shorter than that of a service or data store that it needs without a `fallback`. The rule skips a Redis
+//! A service's RTO is shorter than that of a service or datastore that it needs without a `fallback`. The rule skips a Redis
 //! cache, because its data also exists elsewhere. External services have no RTO; TG011 covers them.
 //!
 //! # Why it matters
-//! The service cannot recover before its dependency, so only the longer RTO holds. Plans based on the shorter one are wrong.
+//! The service cannot recover before its dependency, so only the longer RTO applies. Plans based on the shorter RTO are wrong.
 //!
 //! # Example
 //! ```yaml

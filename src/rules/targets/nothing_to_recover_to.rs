@@ -1,12 +1,12 @@
 //! There is no recovery time or recovery point objective.
 //!
 //! # What it finds
-//! A service or data store has no RTO, whether its own, its tier's or the system's. Or no data store has an RPO. If only some
-//! stores lack an RPO, TG014 reports them.
+//! A service or datastore has no RTO, whether its own, its tier's or the system's. Or no datastore has an RPO. If only some
+//! datastores lack an RPO, TG014 reports them.
 //!
 //! # Why it matters
-//! hagen computes alert thresholds, tolerations and every verdict from the objectives. Without them it cannot check the design,
-//! and an outage has no time limit.
+//! hagen computes alert thresholds, `tolerationSeconds` and every verdict from the objectives. Without them it cannot check the
+//! design, and an outage has no time limit.
 //!
 //! # Example
 //! ```yaml
@@ -71,7 +71,7 @@ fn find_missing_objectives(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
             )
             .label("`rto` is missing")
             .because("without an RTO, hagen cannot check whether recovery is fast enough (R-TG-04)")
-            .fix("write `rto: 30m`, or the longest outage that you accept"),
+            .fix("set `rto: 30m`, or the longest outage that you accept"),
         );
     }
     let kept = blueprint
@@ -88,11 +88,11 @@ fn find_missing_objectives(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
         findings.push(
             RULE.finding(
                 Place::Key(path!["objectives"]),
-                "no data store has a recovery point objective",
+                "no datastore has a recovery point objective",
             )
             .label("`rpo` is missing")
             .because("without an RPO, hagen cannot check whether too many recent writes can be lost (R-TG-04)")
-            .fix("write `rpo: 5m`, or the largest data loss that you accept"),
+            .fix("set `rpo: 5m`, or the largest data loss that you accept"),
         );
     }
 }

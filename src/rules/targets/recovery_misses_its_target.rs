@@ -1,15 +1,15 @@
-//! A derived outage or loss exceeds its target.
+//! A derived outage or data loss exceeds its RTO or RPO.
 //!
 //! # What it finds
-//! The worst case of a scenario in `hagen assess` exceeds an RTO or RPO even without hagen's own guesses, or has no bound. The rule
-//! reports each target once for each cause, which is the longest step. It leaves out a cause that another rule finds, even if that
-//! finding is waived or turned off.
+//! The worst case of a scenario in `hagen assess` exceeds an RTO or RPO even without hagen's default estimates, or has no upper
+//! limit. The rule reports each objective once for each cause, which is the longest step. It leaves out a cause that another rule
+//! finds, even if that finding is waived or turned off.
 //!
 //! If the failure also takes away something that the recovery needs, such as a volume, an image or a backup, the finding
-//! points at the field that decides that need.
+//! points at the field that decides whether it survives.
 //!
 //! # Why it matters
-//! Detection, people and the recovery itself add up. Each setting can look harmless while their sum misses the target.
+//! Detection, response, decision and recovery times add up. Each setting can look harmless while their sum misses the objective.
 //!
 //! # Example
 //! ```yaml
@@ -20,8 +20,8 @@
 //! ```
 //!
 //! # Fix
-//! Make the change that the finding names, or declare a target for that scenario. `hagen assess --solve SCENARIO` prints the values
-//! with which the target holds.
+//! Make the change that the finding names, or declare an objective for that scenario. `hagen assess --solve SCENARIO` prints the
+//! values that meet the objective.
 //!
 //! # Source
 //! R-TG-01. `hagen assess --explain SCENARIO` names the source of each step.

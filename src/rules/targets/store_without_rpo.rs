@@ -1,20 +1,20 @@
-//! A data store has no recovery point objective, although others have one.
+//! A datastore has no recovery point objective, although others have one.
 //!
 //! # What it finds
-//! A PostgreSQL cluster, a broker, or a Redis with sessions or queued work, has no RPO while another store has one. The rule skips caches
-//! and message channels, which keep no durable data. If no store has an RPO, TG004 reports that once.
+//! A PostgreSQL cluster, a broker, or a Redis with sessions or queued work, has no RPO while another datastore has one. The rule
+//! skips caches and message channels, which keep no durable data. If no datastore has an RPO, TG004 reports that once.
 //!
 //! # Why it matters
-//! Readers take "the RPO is 5 minutes" to cover the whole system. But the store without an RPO loses data too.
+//! Readers take "the RPO is 5 minutes" to cover the whole system. But the datastore without an RPO loses data too.
 //!
 //! # Example
 //! ```yaml
 //! postgres: {main: {objectives: {rpo: 5m}}}
-//! redis: {jobs: {use: queue}}   # what may be lost of it?
+//! redis: {jobs: {use: queue}}   # no RPO
 //! ```
 //!
 //! # Fix
-//! Set `objectives: {rpo: …}` on the store, or set one RPO for all stores.
+//! Set `objectives: {rpo: …}` on the datastore, or set one RPO for all datastores.
 //!
 //! # Source
 //! R-TG-14, X-GEN.
@@ -78,12 +78,12 @@ fn find_stores_without_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
                 format!("no RPO applies to {section}.{name}"),
             )
             .label("no limit on its data loss")
-            .also(Place::Key(with.clone()), format!("this store has an RPO of {rpo:#}"))
+            .also(Place::Key(with.clone()), format!("this datastore has an RPO of {rpo:#}"))
             .because(
-                "the store that loses the most data determines the system's RPO, and this store has no limit \
+                "the datastore that loses the most data determines the system's RPO, and this datastore has no limit \
                  (X-GEN)",
             )
-            .fix("write `objectives: {rpo: …}` here, or set one RPO for all stores"),
+            .fix("set `objectives: {rpo: …}` here, or set one RPO for all datastores"),
         );
     }
 }

@@ -1,8 +1,8 @@
-//! A target cannot be judged, because a time or a fact is missing.
+//! An objective cannot be checked, because a time or a fact is missing.
 //!
 //! # What it finds
-//! The known steps of a scenario fit an RTO or RPO, but another step needs a field that is not set. The rule reports each target
-//! once. It leaves out the fields that other rules ask for, such as BK016 and RB001.
+//! The known steps of a scenario fit an RTO or RPO, but another step needs a field that is not set. The rule reports each
+//! objective once. It leaves out the fields that other rules ask for, such as BK016 and RB001.
 //!
 //! If the blueprint does not show whether something that the recovery needs survives, the finding points at the field
 //! that would show it.
@@ -14,7 +14,7 @@
 //! ```yaml
 //! objectives: {rto: 30m}
 //! operations:
-//!   decision: {restore: null}   # nobody knows how long people take to decide
+//!   decision: {restore: null}   # the decision time is unknown
 //! ```
 //!
 //! # Fix
@@ -49,7 +49,7 @@ fn find_unjudged_targets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
 
 pub(super) fn need_finding(unmet: &UnmetNeed<'_>) -> Diagnostic {
     let title = format!(
-        "hagen cannot judge the recovery from `{}`: {}",
+        "hagen cannot check the recovery from `{}`: {}",
         unmet.first.scenario.id, unmet.need.reason
     );
     unmet.finding(&RULE, title)
@@ -57,11 +57,11 @@ pub(super) fn need_finding(unmet: &UnmetNeed<'_>) -> Diagnostic {
 
 pub(super) fn miss_finding(miss: &Miss<'_>) -> Diagnostic {
     let title = format!(
-        "hagen cannot judge {} without {}",
+        "hagen cannot check {} without {}",
         miss.worst.describe_target(),
         format_names(&miss.missing)
     );
-    miss.finding(&RULE, title, "the known steps fit, but others have no time (R-TG-01)")
+    miss.finding(&RULE, title, "the steps with a known duration fit within the objective, but the duration of the others is unknown (R-TG-01)")
         .fix(format!(
             "set what is missing; `hagen assess --explain {}` shows the steps",
             miss.worst.scenario.id

@@ -24,7 +24,7 @@ impl UnmetNeed<'_> {
         rule.finding(Place::Value(self.need.at.clone()), title)
             .also(Place::Value(self.first.target.at.clone()), self.first.describe_target())
             .because(format!(
-                "a target holds only if the recovery can succeed; this affects {items} in {scenarios}"
+                "an objective is met only if the recovery can succeed; this affects {items} in {scenarios}"
             ))
             .fix(
                 self.need

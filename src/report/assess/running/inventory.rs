@@ -16,13 +16,13 @@ use crate::report::assess::words;
 
 const NONE_FOUND: &str = "none found";
 
-/// A store, or any other workload that keeps data on a volume. The texts are for people.
+/// A datastore, or a workload that keeps data on a volume. The texts are meant for display.
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct RecognisedStore {
     pub item: String,
     /// Null if hagen does not know the program.
     pub engine: Option<String>,
-    /// The copies of the data, including the primary. Null if unknown.
+    /// The number of instances, including the primary. Null if unknown.
     pub members: Option<u32>,
     pub replication: String,
     pub backups: String,
@@ -185,8 +185,8 @@ impl RecognisedStore {
         let name = bare_name(&self.item);
         let engine = self.engine.as_deref().unwrap_or("data on a volume");
         let members = self.members.map_or_else(
-            || "members unknown".to_owned(),
-            |it| words::count_noun(it as usize, "member"),
+            || "number of instances unknown".to_owned(),
+            |it| words::count_noun(it as usize, "instance"),
         );
         let callers = if self.callers.is_empty() {
             NONE_FOUND.to_owned()
@@ -196,7 +196,7 @@ impl RecognisedStore {
         let Self {
             replication, backups, ..
         } = self;
-        format!("{name} ({engine}, {members}). Replication: {replication}. Backups: {backups}. Callers: {callers}.")
+        format!("{name} ({engine}, {members}). Replication: {replication}. Backups: {backups}. Clients: {callers}.")
     }
 }
 

@@ -49,7 +49,7 @@ fn blank_for(at: &Path, step: &Term) -> Option<OverlayBlank> {
             (
                 BLANK,
                 if name == constants::NOTICE.name {
-                    "the time until somebody starts to work on a fault"
+                    "the time to detect a fault and start working on it"
                 } else {
                     what
                 },

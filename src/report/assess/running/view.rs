@@ -22,7 +22,7 @@ use crate::verdict::model::{Assessment, Scenario, Verdict};
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Running")]
 pub(crate) struct RunningView {
-    /// The namespaces that were judged.
+    /// The namespaces that were checked.
     namespaces: Vec<String>,
     /// The rows that `--catalog` added or replaced.
     catalog: Vec<String>,
@@ -30,7 +30,7 @@ pub(crate) struct RunningView {
     findings: Vec<RunningFinding>,
     stores: Vec<RecognisedStore>,
     dependencies: Vec<RecognisedCall>,
-    /// An overlay with a blank for each fact that no object tells. Empty if none is missing.
+    /// An overlay with a blank for each fact that the objects do not show. Empty if none is missing.
     overlay: String,
     #[serde(skip)]
     blanks: Vec<OverlayBlank>,
@@ -99,7 +99,7 @@ impl RunningView {
     }
 
     fn describe_scope(&self) -> String {
-        let [workloads, stores] = [(self.workloads, "workload"), (self.stores.len(), "store")]
+        let [workloads, stores] = [(self.workloads, "workload"), (self.stores.len(), "datastore")]
             .map(|(count, noun)| words::count_noun(count, noun));
         let calls = match self.dependencies.len() {
             0 => "no dependency between them".to_owned(),
@@ -130,8 +130,8 @@ impl RunningView {
         let stores = Vec::from_iter(self.stores.iter().map(RecognisedStore::describe));
         let calls = self.dependencies.iter().map(RecognisedCall::describe);
         let sections = [
-            ReportBlock::List(stores).with_heading("Stores"),
-            ReportBlock::List(unjudged).with_heading("Not judged"),
+            ReportBlock::List(stores).with_heading("Datastores and volumes"),
+            ReportBlock::List(unjudged).with_heading("Not checked"),
             ReportBlock::List(assumed).with_heading("Assumed"),
             ReportBlock::List(calls.collect()).with_heading("Dependencies"),
             self.overlay_blocks(),
