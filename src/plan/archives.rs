@@ -84,13 +84,14 @@ fn checksum_prerequisite(blueprint: &Blueprint, cluster: &Postgres) -> Option<St
         .filter(|store| is_third_party(store))?;
     let wanted = if omits_checksums(store) {
         "a bucket without Object Lock. Barman sends it no checksums, because several S3-compatible stores refuse them. \
-         If the bucket is locked, write immutable in its destination"
+         If the bucket is locked, set immutable in its destination"
     } else {
-        "a store that accepts CRC32 checksums in trailers. Do not set AWS_REQUEST_CHECKSUM_CALCULATION=when_required: \
+        "an object store that accepts CRC32 checksums in trailers. Do not set AWS_REQUEST_CHECKSUM_CALCULATION=when_required: \
          a locked bucket refuses uploads without a checksum"
     };
+    // See F-CN-128.
     Some(format!(
-        "For the backups of PostgreSQL {}, {wanted} (F-CN-128).",
+        "For the backups of PostgreSQL {}, {wanted}.",
         cluster.name
     ))
 }
@@ -107,9 +108,10 @@ fn sts_prerequisite(blueprint: &Blueprint, cluster: &Postgres, regions: &[&Regio
                 .iter()
                 .find_map(|region| regional_sts(store, region.near(store).region))
         })?;
+    // See F-PG-21.
     Some(format!(
         "pgBackRest {REGIONAL_STS_SINCE} or newer in the image of PostgreSQL {}. It must ask {host}, because the \
-         bucket's region refuses tokens of the global STS (F-PG-21).",
+         bucket's region refuses tokens of the global STS.",
         cluster.name
     ))
 }

@@ -89,7 +89,7 @@ pub(super) fn check_directories(blueprint: &Blueprint) -> Vec<Diagnostic> {
                 let problem = Diagnostic::warning("BP289", Place::Value(at.clone()), title)
                     .also(
                         Place::Value(first.clone()),
-                        "this one is stored or replicated there too",
+                        "this backup is stored or replicated there too",
                     )
                     .because("each overwrites or expires the other's files, and one failure destroys both")
                     .fix(format!(

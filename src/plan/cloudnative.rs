@@ -195,10 +195,10 @@ pub(super) fn operator_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<St
     let namespace = blueprint.operator_namespace();
     let operator = blueprint.cnpg_clusters().next().map(|cluster| {
         let versions = OutsideProgram::CloudnativePg.versions().requirement();
+        // See F-CN-125.
         let text = format!(
-            "The CloudNativePG operator ({versions}) in the namespace {namespace}. No failover happens while it is \
-             away: run two replicas in different zones, and set tolerationSeconds: 10 for \
-             node.kubernetes.io/not-ready and node.kubernetes.io/unreachable. The default is 300 (F-CN-125)."
+            "The CloudNativePG operator ({versions}) in the namespace {namespace}. No failover happens while the operator is down: run two replicas in different zones, and set tolerationSeconds: 10 for \
+             node.kubernetes.io/not-ready and node.kubernetes.io/unreachable. The default is 300."
         );
         (
             path!["postgres", &cluster.name, "manager"],
@@ -212,10 +212,11 @@ pub(super) fn operator_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<St
         .find(|cluster| archives(cluster))
         .map(|cluster| {
             let versions = OutsideProgram::BarmanPlugin.versions().requirement();
+            // See F-CN-125.
             let text = format!(
                 "The Barman Cloud plugin ({versions}) in the namespace {namespace}, and cert-manager for its \
-                 certificates. No failover happens while its pod is away: give it the same tolerationSeconds: 10 as \
-                 the operator (F-CN-125)."
+                 certificates. No failover happens while its pod is down: give it the same tolerationSeconds: 10 as \
+                 the operator."
             );
             (
                 path!["postgres", &cluster.name, "backup"],
@@ -241,8 +242,8 @@ pub(super) fn certificate_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec
             );
         }
         let text = format!(
-            "In the Secret {secret} (type kubernetes.io/tls, with ca.crt) a server certificate of one authority in \
-             all regions, with the names {}. Label the Secret cnpg.io/reload, so that the members load a renewed \
+            "In the Secret {secret} (type kubernetes.io/tls, with ca.crt) a server certificate from the same authority in \
+             all regions, with the names {}. Label the Secret cnpg.io/reload, so that the instances load a renewed \
              certificate.",
             hosts.join(", ")
         );

@@ -47,7 +47,7 @@ pub(super) fn check_clusters(blueprint: &Blueprint) -> Vec<Diagnostic> {
             problems.push(refusal(
                 at,
                 "the CPU limit is below the request",
-                &format!("write `{request}` or more"),
+                &format!("set it to `{request}` or more"),
             ));
         }
     }
@@ -60,7 +60,7 @@ fn check_placement(at: &Path, placement: &CnpgPlacement, problems: &mut Vec<Diag
             NodeLabel::from_key(key.as_str()),
             NodeLabel::Host | NodeLabel::Zone | NodeLabel::Region
         ) {
-            let title = "this selector ties the members and every restored copy to one place";
+            let title = "this selector pins the instances and every restored copy to one node, zone or region";
             problems.push(refusal(
                 at.key("nodeSelector").key(key.as_str()),
                 title,
@@ -100,7 +100,7 @@ fn check_roles(at: &Path, cluster: &Postgres, spec: &CnpgFields, problems: &mut 
             .as_ref()
             .is_some_and(|secret| !secrets.insert(&secret.name))
         {
-            let title = "this Secret holds the `username` of another role";
+            let title = "this Secret contains the `username` of another role";
             problems.push(refusal(
                 at.index(index).key("passwordSecret"),
                 title,
@@ -142,7 +142,7 @@ fn check_texts(at: &Path, spec: &CnpgFields, problems: &mut Vec<Diagnostic>) {
         let words: Vec<&str> = line.split_whitespace().collect();
         let least = if words.first() == Some(&"local") { 4 } else { 5 };
         if words.len() < least || !HBA_TYPES.contains(&words[0]) {
-            let fix = "write `hostssl DATABASE ROLE ADDRESS METHOD`";
+            let fix = "use the form `hostssl DATABASE ROLE ADDRESS METHOD`";
             problems.push(refusal(at, "PostgreSQL would not start with this line", fix));
         } else if !secrets::find_in_text(line).is_empty() {
             credentials.push(at);
@@ -182,13 +182,13 @@ fn check_node_counts(
         };
         if places < members {
             let title = format!(
-                "only {places} of {members} members of `{}` can start in {}",
+                "only {places} of {members} instances of `{}` can start in {}",
                 cluster.name, region.name
             );
             problems.push(
                 Diagnostic::error("BP665", Place::Key(at), title)
                     .because(format!(
-                        "each member needs its own node, and a zone takes at most {share}"
+                        "each instance needs its own node, and a zone takes at most {share}"
                     ))
                     .fix(format!(
                         "provide {share} in each of {}, or lower `members`",

@@ -43,12 +43,12 @@ impl Mechanism {
     const fn failure_modes(self) -> &'static [(&'static str, Option<&'static str>)] {
         match self {
             Self::Standbys => &[("its standbys lag", Some("ReplicationLag"))],
-            Self::StandbyRegion => &[("its copy in another region lags", Some("CrossRegionReplicationLag"))],
+            Self::StandbyRegion => &[("its cross-region replica lags", Some("CrossRegionReplicationLag"))],
             Self::Archive => &[("its WAL archive stops", Some("PostgresArchiveStopped"))],
             Self::RedisReplicas => &[("its replicas lag", Some("RedisReplicaLag"))],
             Self::RedisSnapshots => &[("its snapshots stop", Some("RedisSnapshotOverdue"))],
             Self::ProviderStandbys => &[("the provider's standbys lag", None)],
-            Self::ProviderRegion => &[("its copy in another region lags", Some("ProviderCopyLag"))],
+            Self::ProviderRegion => &[("its cross-region replica lags", Some("ProviderCopyLag"))],
             Self::ProviderBackups => &[("the provider's backups stop", None)],
             Self::SupabasePointInTime => &[("Supabase's point-in-time recovery stops", None)],
             Self::SupabaseDaily => &[("Supabase's daily backups stop", None)],
@@ -56,7 +56,7 @@ impl Mechanism {
                 ("an export fails", Some("RedisExportFailed")),
                 ("its exports are paused or never start", None),
             ],
-            Self::OwnCopies => &[("your own copies stop", Some("OwnBackupStale"))],
+            Self::OwnCopies => &[("your own backup jobs stop", Some("OwnBackupStale"))],
             Self::S3Replication => &[
                 ("its replication lags", Some(buckets::LAG)),
                 ("objects fail to replicate", Some(buckets::FAILED)),

@@ -34,7 +34,7 @@ pub(super) fn platform_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String
             .collect();
         if !labels.is_empty() {
             let text = format!(
-                "Nodes with {} in every zone, wherever PostgreSQL {} runs or is restored: one for each member, with \
+                "Nodes with {} in every zone, wherever PostgreSQL {} runs or is restored: one for each instance, with \
                  room for the pool and for a restored copy.",
                 labels.join(", "),
                 cluster.name
@@ -104,8 +104,9 @@ fn edge_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String)> {
             );
             all.push((path!["edge", "gateway"], text));
         }
+        // See F-K8-24.
         let text = "If Cilium implements that Gateway: a CiliumNetworkPolicy that admits the entity ingress to the \
-                    public services. No NetworkPolicy can name Cilium's proxy (F-K8-24).";
+                    public services. No NetworkPolicy can name Cilium's proxy.";
         all.push((path!["edge", "gateway"], text.to_owned()));
     }
     for edge::PublicService { service, host, .. } in public {

@@ -9,10 +9,12 @@ use super::region::RegionPlan;
 use crate::blueprint::Blueprint;
 use crate::path;
 
+// See F-K8-21.
 const POD_IDENTITY: &str = "With both Cilium and EKS Pod Identity: a CiliumNetworkPolicy that lets the pods with a \
-    role reach the entity host on TCP port 80. No ipBlock matches the agent there (F-K8-21).";
+    role reach the entity host on TCP port 80. No ipBlock matches the agent there.";
+// See F-K8-21.
 const OTHER_REGIONS: &str = "Other regions must reach PostgreSQL from private addresses. With Cilium, set \
-    policyCIDRMatchMode: nodes, because a load balancer may forward through a node (F-K8-21).";
+    policyCIDRMatchMode: nodes, because a load balancer may forward through a node.";
 
 pub(super) fn plugin_prerequisites(blueprint: &Blueprint, regions: &[RegionPlan<'_>]) -> Vec<Prerequisite> {
     let needed_by = |text: &str, needs: &dyn Fn(&Component) -> bool| {
@@ -63,7 +65,7 @@ fn missing_roles(blueprint: &Blueprint, regions: &[RegionPlan<'_>]) -> Vec<Prere
     let entry = |(name, mut regions): (&str, Vec<String>)| {
         regions.dedup();
         let text = format!(
-            "A role for the pods that use the store {name}, which has no accessKey and no workloadIdentity: an EKS Pod \
+            "A role for the pods that use the object store {name}, which has no accessKey and no workloadIdentity: an EKS Pod \
              Identity association, or the node's role with a metadata hop limit of 2. Under Patroni, only the node's \
              role works."
         );

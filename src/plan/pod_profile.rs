@@ -241,7 +241,7 @@ impl PodProfile {
             WorkloadKind::DaemonSet => Some("the pods of a DaemonSet do not move"),
             WorkloadKind::Deployment if self.is_bare => Some("no controller replaces a bare pod"),
             WorkloadKind::Deployment if self.tolerates_forever => Some("the pods tolerate a lost node forever"),
-            WorkloadKind::Deployment => is_claimed().then_some("the lost pod keeps its ReadWriteOncePod claim"),
+            WorkloadKind::Deployment => is_claimed().then_some("the lost pod keeps its ReadWriteOncePod PVC"),
         }
     }
 
@@ -284,7 +284,7 @@ pub(super) fn check_adopted_tolerations(blueprint: &Blueprint) -> Vec<Diagnostic
         let problem = Diagnostic::warning("BP647", Place::Key(at.key("toleration")), "`toleration` has no effect")
             .also(
                 Place::Key(at.key("adopted").key("pod").key("tolerations")),
-                "this list replaces hagen's",
+                "this list replaces hagen's tolerations",
             )
             .because(format!("the pods stay on a lost node {stay}, not for {written:#}"))
             .fix(

@@ -280,7 +280,7 @@ pub(super) fn check_claims(blueprint: &Blueprint) -> Vec<Diagnostic> {
         Diagnostic::warning(
             "BP560",
             Place::Key(path!["claims", name]),
-            format!("nothing mounts the claim `{name}`"),
+            format!("nothing mounts the PVC `{name}`"),
         )
         .because("hagen would ignore this entry")
         .fix(meant.unwrap_or_else(|| "remove it, or use the name that `hagen assess` prints".to_owned()))

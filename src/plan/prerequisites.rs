@@ -191,9 +191,10 @@ fn gke_health_check_text(blueprint: &Blueprint) -> String {
         probe_path.map_or_else(|| service.name.clone(), |path| format!("{} ({path})", service.name))
     };
     let names: Vec<String> = public.map(describe).collect();
+    // See F-LB-10.
     format!(
         "A GKE HealthCheckPolicy for each of {}. Without one, Google's load balancer probes / and sends no traffic to \
-         a service that does not return 200 there (F-LB-10).",
+         a service that does not return 200 there.",
         names.join(", ")
     )
 }
@@ -251,7 +252,7 @@ fn operator_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
             raw::SecretStoreKind::SecretStore => "SecretStore",
         };
         let text = format!(
-            "The External Secrets operator and its {kind} {store}, which holds every entry of the 10-secrets.yaml \
+            "The External Secrets operator and its {kind} {store}, which contains every entry of the 10-secrets.yaml \
              files."
         );
         all.push((
@@ -342,23 +343,24 @@ fn load_balancer_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
             .clone()
             .filter(|_| !alb && !gateway)
             .unwrap_or_else(|| path!["edge", "ingress"]);
-        let text = "The AWS load balancer controller, which creates load balancers from annotations. Write the name \
-                    of each one into regions.*.loadBalancer."
+        let text = "The AWS load balancer controller, which creates load balancers from annotations. Set the name of each load balancer in regions.*.loadBalancer."
             .to_owned();
         all.push((origin, aws.clone(), text));
     }
     if alb || on_aws && gateway {
+        // See F-LB-09.
         let text = "That controller must be newer than 2.11 or run in several pods. While an older one is down, no \
-                    pod in the namespace can start, including databases (F-LB-09)."
+                    pod in the namespace can start, including databases."
             .to_owned();
         all.push((path!["edge", "ingress"], aws.clone(), text));
     }
     let of_others = !gateway && effective_ingress(blueprint) == Ingress::GatewayApi
         || effective_ingress(blueprint) == Ingress::Nginx;
     if on_aws && of_others {
+        // See F-LB-08, F-LB-09.
         let text = "If a network load balancer targets the addresses of the ingress proxies: label their namespace \
                     elbv2.k8s.aws/pod-readiness-gate-inject: enabled, set maxUnavailable: 0, and delay their shutdown \
-                    by 135 s. Otherwise their rollout interrupts public traffic for minutes (F-LB-08, F-LB-09)."
+                    by 135 s. Otherwise their rollout interrupts public traffic for minutes."
             .to_owned();
         all.push((path!["edge", "ingress"], aws, text));
     }
@@ -438,7 +440,7 @@ fn mount_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
             }));
         }
     }
-    let text = "What the adopted workloads refer to: their ServiceAccounts, ConfigMaps, Secrets and claims. hagen \
+    let text = "What the adopted workloads refer to: their ServiceAccounts, ConfigMaps, Secrets and PVCs. hagen \
                 renders none of them.";
     let adopted = calls::kubernetes_workloads(blueprint).find(|service| service.spec.adopted.is_some());
     all.extend(adopted.map(|service| {
@@ -501,9 +503,9 @@ fn postgres_certificates(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
                 .filter_map(|region| cluster.endpoint(&region.name)),
         );
         let text = format!(
-            "In the Secret {secret} a certificate for both server and client authentication, of one authority in all \
+            "In the Secret {secret} a certificate for both server and client authentication, from the same authority in all \
              regions, with the names {}. Running pods load a renewed certificate automatically. Changing the \
-             certificate authority takes manual steps: see the cluster's page.",
+             certificate authority takes manual steps: see the cluster's README.",
             names.join(", "),
         );
         Some((
@@ -633,15 +635,15 @@ fn destination_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
         if let Some(time) = &destination.immutable {
             let only_copies = !blueprint.postgres.iter().any(Postgres::uses_patroni);
             let why = if only_copies {
-                "the jobs replace and delete old copies"
+                "the jobs replace and delete old backups"
             } else if blueprint.cnpg_clusters().next().is_some() {
                 "Barman writes the record of a backup twice, so no backup would complete"
             } else {
                 "pgBackRest rewrites its index files with every backup, so the second backup would fail"
             };
+            // See R-BK-07.
             wants.push(format!(
-                "no object version can be changed or deleted for {time:#}. Lock versions, not whole objects: {why} \
-                 (R-BK-07)"
+                "no object version can be changed or deleted for {time:#}. Lock versions, not whole objects: {why}"
             ));
         }
         let mut text = format!("The backup destination {name}, set up so that {}.", wants.join("; "));

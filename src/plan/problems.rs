@@ -40,7 +40,7 @@ fn check_latest_images(blueprint: &Blueprint) -> Vec<Diagnostic> {
         let why = "the Job of a release runs again only when the name of its image or a setting changes";
         images.extend(job.images(None).into_iter().take(1).map(|image| (image, why)));
     }
-    let why = "after a restart, a data store could run a version that cannot read its files";
+    let why = "after a restart, a datastore could run a version that cannot read its files";
     images.extend(blueprint.store_images().map(|image| (image, why)));
     images.retain(|((image, _), _)| follows_latest(image));
     let report = |((_, at), why)| {
@@ -50,7 +50,7 @@ fn check_latest_images(blueprint: &Blueprint) -> Vec<Diagnostic> {
             "this image must name a release, not `latest`",
         )
         .because(why)
-        .fix("write the tag of a release, or a digest")
+        .fix("use the tag of a release, or a digest")
     };
     images.into_iter().map(report).collect()
 }
@@ -155,7 +155,7 @@ fn check_exporters(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagno
         )
         .because("without this exporter some alerts fire constantly and others never fire")
         .fix(format!(
-            "write `exporters: {{{field}: \"REGISTRY/{field}-exporter:{version}@sha256:DIGEST\"}}` (`crane digest \
+            "set `exporters: {{{field}: \"REGISTRY/{field}-exporter:{version}@sha256:DIGEST\"}}` (`crane digest \
              IMAGE` prints the digest), or disable those alerts if another exporter provides the same metrics \
              (global/alerts/README.md lists them)"
         ))

@@ -54,14 +54,14 @@ fn check_form(blueprint: &Blueprint, name: &str, entry: &SecretEntry) -> Option<
     let is_blank =
         matches!(entry, SecretEntry::Path(path) if path.trim().is_empty() || path.contains(char::is_control));
     if is_blank || fields.remote_refs().next().is_none() {
-        return Some(entry_error(name, "fetches nothing").fix("write its path on one line, or `data` or `dataFrom`"));
+        return Some(entry_error(name, "fetches nothing").fix("give its path on one line, or set `data` or `dataFrom`"));
     }
     let template = fields.template.as_ref()?;
     let mut logins = blueprint
         .cnpg_clusters()
         .flat_map(|cluster| blueprint.cnpg_logins(cluster));
     if logins.any(|(login, _)| login.secret.as_str() == name) {
-        let problem = entry_error(name, "cannot have a template").because("hagen writes the one for CloudNativePG");
+        let problem = entry_error(name, "cannot have a template").because("hagen generates the template for CloudNativePG");
         return Some(problem.fix("remove `template`, and fetch the key `password`"));
     }
     let (key, _) = template
@@ -70,7 +70,7 @@ fn check_form(blueprint: &Blueprint, name: &str, entry: &SecretEntry) -> Option<
         .find(|(key, text)| credential::is_credential_name(key) && credential::is_literal(text))?;
     let at = entry_path(name).key("template").key("data").key(key);
     let title = format!("`{at}` appears to contain a credential");
-    Some(Diagnostic::error("BP014", Place::Value(at), title).fix("put it into the store, and write `{{ .KEY }}`"))
+    Some(Diagnostic::error("BP014", Place::Value(at), title).fix("put it into the secret store, and refer to it as `{{ .KEY }}`"))
 }
 
 fn check_use(blueprint: &Blueprint, used: &SecretKeyUse) -> Option<Diagnostic> {
@@ -98,7 +98,7 @@ fn check_use(blueprint: &Blueprint, used: &SecretKeyUse) -> Option<Diagnostic> {
         let (_, wanted) = types
             .iter()
             .find(|(reader, wanted)| reader == user && written != Some(wanted))?;
-        let fix = format!("write `template: {{type: {wanted}}}` beside its `data` or `dataFrom`");
+        let fix = format!("add `template: {{type: {wanted}}}` beside its `data` or `dataFrom`");
         entry_error(secret, "gives a Secret of the wrong type").fix(fix)
     };
     Some(problem.also(Place::Key(user.clone()), "reads this Secret"))
@@ -122,7 +122,7 @@ fn check_composed(blueprint: &Blueprint, client: &ServiceClient<'_>) -> Vec<Diag
                 problems.push(
                     entry_error(
                         used.secret.as_str(),
-                        &format!("does not say where the store keeps `{}`", used.key),
+                        &format!("does not say where the secret store keeps `{}`", used.key),
                     )
                     .also(
                         Place::Key(path!["services", &client.service.name, "env", variable]),

@@ -123,7 +123,7 @@ pub(crate) fn collect_keys<'a>(
         .filter(|key| in_urls.contains(&(key.secret.clone(), key.key.clone())))
     {
         key.description
-            .push_str("; it stands in a URL, so use only letters, digits and hyphens");
+            .push_str("; it is part of a URL, so use only letters, digits and hyphens");
     }
     if edge::has_certificate_secret(blueprint) {
         keys.user = path!["edge"];

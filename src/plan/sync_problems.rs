@@ -31,9 +31,9 @@ fn check_job_cycle(blueprint: &Blueprint, job: &Service, waiting: &BTreeSet<&str
                     job.name, need.name
                 );
                 let problem = Diagnostic::warning("BP513", place, title)
-                    .because("it gets the previous release, and a first installation has none")
+                    .because("the job reaches the previous release of that service, and on a first installation the service does not exist yet")
                     .fix(format!(
-                        "remove this need, or take `{}` out of `job.before`",
+                        "remove this dependency, or take `{}` out of `job.before`",
                         need.reference
                     ));
                 return Some(problem);
@@ -129,9 +129,9 @@ fn mixed_secrets(blueprint: &Blueprint) -> Vec<Diagnostic> {
             Diagnostic::warning(
                 "BP515",
                 Place::Value(at),
-                format!("a data store reads other keys of `{}`", entry.secret),
+                format!("a datastore reads other keys of `{}`", entry.secret),
             )
-            .because("if the store leaves the blueprint, a prune keeps it running, but this Secret loses its keys")
+            .because("if the datastore is removed from the blueprint, it keeps running after a prune, but its keys are removed from this Secret")
             .fix(format!("move the key `{}` to a secret of its own", entry.key))
         })
         .collect()

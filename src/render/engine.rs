@@ -375,7 +375,7 @@ fn lint_template(syntax: Syntax, path: &str, text: &str) -> Vec<TemplateError> {
             );
         }
         if comment && !line.contains("| comment") {
-            error(number, "in a comment write `{{ … | comment }}`");
+            error(number, "in a comment, use `{{ … | comment }}`");
         }
     }
     errors

@@ -31,7 +31,7 @@ pub fn skeleton(artifact: &Artifact) -> Result<Vec<String>, Fault> {
                 .iter()
                 .for_each(|document| tree_skeleton(document, "", &mut others));
             if parts != others {
-                return Err(Fault::at(0, "two YAML readers see two different trees"));
+                return Err(Fault::at(0, "two YAML parsers read this file differently"));
             }
         }
         ArtifactKind::Route53Changes | ArtifactKind::Route53HealthCheck | ArtifactKind::Json => {

@@ -130,7 +130,7 @@ impl Lock {
             .ok()
             .filter(|head| head.format > FORMAT)?;
         Some(format!(
-            "a newer hagen wrote it (form {}); install hagen {}",
+            "a newer hagen wrote it (format {}); install hagen {}",
             head.format,
             head.hagen.escape_debug()
         ))

@@ -23,7 +23,7 @@ pub(crate) fn check_exports(blueprint: &Blueprint) -> Vec<Diagnostic> {
                 Diagnostic::error(
                     "BP499",
                     Place::Key(export.origin.key("copy")),
-                    "no service reads a secret, so there is nothing to copy",
+                    "no service reads a secret, so there is nothing to back up",
                 )
                 .fix("list the secrets under `secrets` of each service, or leave `copy` out"),
             ),
@@ -40,8 +40,8 @@ pub(crate) fn check_exports(blueprint: &Blueprint) -> Vec<Diagnostic> {
             )
             .because("it runs as a CronJob, and needs bash, curl, openssl, rclone and, for a dump, PostgreSQL")
             .fix(
-                "write `jobImage: REGISTRY/NAME:TAG@sha256:DIGEST` under `platform`; if you have no Kubernetes, \
-                 write `flavour: files` under `monitoring.prometheus`",
+                "set `jobImage: REGISTRY/NAME:TAG@sha256:DIGEST` under `platform`; if you have no Kubernetes, \
+                 set `flavour: files` under `monitoring.prometheus`",
             ),
         ),
         (None, Some(_)) => problems.push(
@@ -50,7 +50,7 @@ pub(crate) fn check_exports(blueprint: &Blueprint) -> Vec<Diagnostic> {
                 Place::Key(path!["platform", "jobImage"]),
                 "no job uses this image",
             )
-            .because("only dumps and copies use it, and only on Kubernetes")
+            .because("only your own backup jobs (dumps, and backups of objects and secrets) use it, and only on Kubernetes")
             .fix("leave it out"),
         ),
         _ => {}
@@ -67,7 +67,7 @@ fn check_destinations(blueprint: &Blueprint, export: &ScheduledExport<'_>) -> Ve
         let has_keys = to.access_key.is_some() && to.secret_key.is_some();
         let (title, fix) = match export.subject {
             _ if to.kind != DestinationKind::S3 => (
-                "this job writes only to stores that speak S3",
+                "this job writes only to S3-compatible object stores",
                 "use a destination of `kind: s3`; with `endpoint` it may be at another provider",
             ),
             ExportSubject::Secrets if passphrase(to).is_none() => (
@@ -122,7 +122,7 @@ fn check_dump(at: &Path, cluster: &Postgres, backup: &PostgresBackup) -> Vec<Dia
         |place, title: String, why: &str, fix: &str| Diagnostic::error("BP500", place, title).because(why).fix(fix);
     if Vendor::for_postgres(&cluster.spec).is_none() {
         let title = "`pg-dump` is only for a database that a provider runs".to_owned();
-        let why = "this cluster gets physical backups, from which you can restore any moment";
+        let why = "this cluster gets physical backups, from which you can restore to any point in time";
         return vec![refuse(Place::Value(at.key("tool")), title, why, "leave `tool` out")];
     }
     let written = [
@@ -137,7 +137,7 @@ fn check_dump(at: &Path, cluster: &Postgres, backup: &PostgresBackup) -> Vec<Dia
         let why = "each dump is complete in itself, and has no WAL";
         refuse(
             Place::Key(at.key(field)),
-            format!("`{field}` means nothing for a dump"),
+            format!("`{field}` does not apply to a dump"),
             why,
             "leave it out",
         )
@@ -157,7 +157,7 @@ fn check_dump(at: &Path, cluster: &Postgres, backup: &PostgresBackup) -> Vec<Dia
             .database
             .as_ref()
             .filter(|database| database.as_str() != cluster.database)?;
-        let why = "a dump holds only the cluster's `database`";
+        let why = "a dump contains only the cluster's `database`";
         Some(refuse(
             Place::Value(here.key("database")),
             format!("`{other}` is not in the dump"),

@@ -21,7 +21,7 @@ pub(crate) fn check_monitoring(blueprint: &Blueprint) -> Vec<Diagnostic> {
                 format!("`{}` has no alerts", service.name),
             )
             .because("the rendered Prometheus does not scrape Cloud Run")
-            .fix("write `provider: google` if nothing runs on Kubernetes or hosts; otherwise add alerts of your own")
+            .fix("set `provider: google` if nothing runs on Kubernetes or hosts; otherwise add alerts of your own")
         }));
     };
     let policies = if monitoring.alerts.is_empty() {
@@ -59,13 +59,13 @@ pub(crate) fn check_monitoring(blueprint: &Blueprint) -> Vec<Diagnostic> {
                     format!("`{name}` cannot wait this long"),
                 )
                 .because(
-                    "an alert on logs fires at once, and one on metrics may look back only 25 h with its \
+                    "an alert on logs fires at once, and an alert on metrics may look back only 25 h with its \
                      window",
                 )
                 .fix(if *reads_logs {
                     "leave `for` out"
                 } else {
-                    "write `1h` or less"
+                    "set it to `1h` or less"
                 }),
             );
         }

@@ -24,7 +24,8 @@ fn target_detection_time(blueprint: &Blueprint) -> (u64, u64, &'static str) {
         return (
             10,
             25,
-            "(u - 1) i to u i + timeout, with the rendered health check: i = 10, u = 2, timeout = 5 (X-LB-1)",
+            // See X-LB-1.
+            "(u - 1) i to u i + timeout, with the rendered health check: i = 10, u = 2, timeout = 5",
         );
     }
     // F-LB-01: a target group's own defaults, interval 30 s and 2 failures; HTTP waits for 6 s, TCP for 10 s.
@@ -39,7 +40,8 @@ fn target_detection_time(blueprint: &Blueprint) -> (u64, u64, &'static str) {
     (
         30,
         high,
-        "(u - 1) i to u i + timeout, with a target group's default interval i, failure count u and timeout (X-LB-1)",
+        // See X-LB-1.
+        "(u - 1) i to u i + timeout, with a target group's default interval i, failure count u and timeout",
     )
 }
 

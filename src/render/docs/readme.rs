@@ -183,8 +183,8 @@ fn directory_rows(jobs: &[Job]) -> Vec<DirectoryRow> {
         let Some(first) = parts.next() else { continue };
         let Some(second) = parts.next() else { continue };
         let whole = match (first, job.family) {
-            ("runbooks", _) => Some("what to do in an incident, and a page for each alert"),
-            ("ansible", Family::Machines) => Some("the playbook that installs and starts the data stores on machines"),
+            ("runbooks", _) => Some("what to do in an incident, and a runbook for each alert"),
+            ("ansible", Family::Machines) => Some("the playbook that installs and starts the datastores on machines"),
             _ => None,
         };
         if let Some(description) = whole {
@@ -201,7 +201,7 @@ fn directory_rows(jobs: &[Job]) -> Vec<DirectoryRow> {
             "redis" => "Redis: the role and zone of each node; on hosts also the scripts and a directory for each node",
             "chaos" => "chaos experiments, which you start one at a time; never apply this directory",
             "dashboards" => "Grafana dashboards for an incident in this region",
-            "backups" => "your own dumps and copies: their scripts, and how to schedule them",
+            "backups" => "your own backup jobs: their scripts, and how to schedule them",
             "terraform" => "a Terraform root module for what lies outside Kubernetes",
             "machines" => "scripts that make passwords and certificates, and install a machine without Ansible",
             "dns" => "Route 53: health checks, change batches in order, the script that applies them",

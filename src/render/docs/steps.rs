@@ -147,7 +147,7 @@ impl RegionCommands<'_> {
             let cnpg = self.blueprint.postgres(name).filter(|cluster| cluster.uses_cnpg());
             match component.id.kind {
                 Kind::Member if cnpg.is_some() => waits.push(Wait {
-                    what: format!("PostgreSQL {name}: all members ready"),
+                    what: format!("PostgreSQL {name}: all instances ready"),
                     command: format!(
                         "{} wait --for=condition=Ready --timeout=15m clusters.postgresql.cnpg.io/{object}",
                         self.namespaced_kubectl()

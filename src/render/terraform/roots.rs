@@ -141,7 +141,7 @@ impl Root {
     pub(super) fn stores_secret(&mut self, description: &'static str) {
         self.stored_secrets.insert(description);
         self.add_note(format!(
-            "The state holds {description}. Encrypt it, and let only operators read it."
+            "The state contains {description}. Encrypt it, and let only operators read it."
         ));
     }
 

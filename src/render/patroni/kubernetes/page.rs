@@ -151,17 +151,21 @@ fn describe_data_loss(site: &PatroniPodSite<'_>) -> String {
         _ if site.role == PostgresRole::Standby => {
             "writes not yet streamed when this region was promoted; it accepts no writes before promotion".to_owned()
         }
+        // See X-PT-10.
         Replication::Asynchronous => format!(
-            "the writes of the last {:#}, plus up to {} that no replica had received (X-PT-10)",
+            "the writes of the last {:#}, plus up to {} that no replica had received",
             failover.ttl, failover.maximum_lag
         ),
         Replication::Synchronous => {
-            "no write that was acknowledged while a synchronous standby was available (X-PT-11, X-PT-14)".to_owned()
+            // See X-PT-11, X-PT-14.
+            "no write that was acknowledged while a synchronous standby was available".to_owned()
         }
         Replication::SynchronousStrict => {
-            "no acknowledged write; without a standby, writes are not acknowledged (X-PT-12)".to_owned()
+            // See X-PT-12.
+            "no acknowledged write; without a standby, writes are not acknowledged".to_owned()
         }
-        Replication::Quorum => "no write that was acknowledged while the quorum held (X-PT-13)".to_owned(),
+        // See X-PT-13.
+        Replication::Quorum => "no write that was acknowledged while the quorum held".to_owned(),
     }
 }
 
@@ -408,14 +412,14 @@ fn region_losses(site: &PatroniPodSite<'_>, primary: &str) -> Vec<DataLossRow> {
     let to_row = |region: &crate::blueprint::Region| match site.cluster.role(region)? {
         PostgresRole::Standby => Some(DataLossRow {
             what: format!("the whole of {primary}, and {} is promoted", region.name),
-            gone: "writes not yet streamed there (the last observed Lag); a standby region is always asynchronous \
-                   (F-PT-17, R-PG-38)"
+            // See F-PT-17, R-PG-38.
+            gone: "writes not yet streamed there (the last observed Lag); a standby region is always asynchronous"
                 .to_owned(),
         }),
         PostgresRole::Subscriber => Some(DataLossRow {
             what: format!("the whole of {primary}, and {} is taken over", region.name),
-            gone: "writes not yet received there, and everything that a subscription does not replicate (R-PG-28, \
-                   F-PG-07)"
+            // See R-PG-28, F-PG-07.
+            gone: "writes not yet received there, and everything that a subscription does not replicate"
                 .to_owned(),
         }),
         PostgresRole::Primary => None,

@@ -49,7 +49,7 @@ pub(super) fn add_buckets(blueprint: &Blueprint, account: Account<'_>, store: &S
         }
         if holds_state && bucket == store.own {
             root.add_note(format!(
-                "`{}` holds the state of Terraform. Create it with a local state, then add the backend and run \
+                "`{}` contains the Terraform state. Create it with a local state, then add the backend and run \
                  `terraform init -migrate-state`.",
                 bucket.name
             ));

@@ -112,8 +112,8 @@ fn add_region(scope: ProjectScope<'_>, site: &GoogleRegionPlan<'_>, root: &mut R
             [active.set("default", false)],
         );
         root.add_note(
-            "What has a `count` does not exist until you set `active`. Run `terraform plan -var=active=true` in every \
-             drill, so that it works when you need it.",
+            "Resources with a `count` do not exist until you set `active`. Run `terraform plan -var=active=true` in every \
+             drill, so that you can create them when you need them.",
         );
     }
     let instances = site

@@ -209,7 +209,7 @@ impl CloudRunBuilder<'_> {
                     .filter(|key| !is_given(&format!("{prefix}_{key}")))
                 {
                     self.root.add_note(format!(
-                        "The blueprint does not say `{prefix}_{key}` of `{}`. Set it in the service's `env`.",
+                        "The blueprint gives no value for `{prefix}_{key}` of `{}`. Set it in the service's `env`.",
                         self.service.name
                     ));
                 }

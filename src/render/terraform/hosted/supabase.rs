@@ -35,7 +35,8 @@ pub(super) fn add_project(blueprint: &Blueprint, roots: &mut Roots) {
     let id = project.attribute("id");
     let settings = database.filter(|db| db.tls.is_some()).map(|_| {
         root.add_note(
-            "**The first apply restarts the database**, because `tls` turns on Supabase's SSL enforcement (F-MS-166). \
+            // See F-MS-166.
+            "**The first apply restarts the database**, because `tls` turns on Supabase's SSL enforcement. \
              Apply it at an announced time. Supabase then refuses connections without TLS, so check your clients.",
         );
         HclBlock::resource("supabase_settings", "main")
@@ -111,7 +112,7 @@ fn add_functions(blueprint: &Blueprint, project: &Expr, root: &mut Root) {
             shared.insert(name, value);
         }
         root.add_note(
-            "**The first apply deploys each function over the one that runs.** Terraform uploads only its entry file, \
+            "**The first apply deploys each function, overwriting its running version.** Terraform uploads only its entry file, \
              and cannot keep Supabase's check of the JWT off. If a function imports local files, add `static_files` \
              in an override file. If it takes calls without a JWT, set its `count` to 0 there before the first apply, \
              and deploy it with the Supabase CLI.",

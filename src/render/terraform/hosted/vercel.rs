@@ -77,8 +77,8 @@ pub(super) fn add_project(blueprint: &Blueprint, roots: &mut Roots) {
             ]))
     });
     root.add_note(region.map_or_else(
-        || "hagen knows no Vercel region beside your data. Choose the functions' region in the dashboard.".to_owned(),
-        |code| format!("Choose `{code}`, beside your data, as the functions' region in the dashboard."),
+        || "hagen knows no Vercel region near your data. Choose the functions' region in the dashboard.".to_owned(),
+        |code| format!("Choose `{code}`, near your data, as the functions' region in the dashboard."),
     ));
     root.settings.insert("vercel_team", spec.team.as_str().into());
     root.stores_secret("the URLs of Vercel's deploy hooks");
