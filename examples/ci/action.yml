@@ -1,6 +1,6 @@
 # The GitHub action. github.yml shows its use, and README.md is its manual.
 name: hagen
-description: Checks a blueprint and hand-written files, keeps the committed tree up to date, and reports what a pull request changes.
+description: Checks a blueprint and hand-written files, keeps the committed output up to date, and reports what a pull request changes.
 inputs:
   releases:
     description: The base URL of the releases, followed by vVERSION/FILE for a download. Defaults to the releases of this action's repository.
@@ -24,7 +24,7 @@ inputs:
     description: Hand-written files and folders, one on each line.
     default: ""
   outputs:
-    description: The committed trees, one on each line, as DIR or ENVIRONMENT=DIR.
+    description: The committed output directories, one on each line, as DIR or ENVIRONMENT=DIR.
     default: ""
   check-args:
     description: More arguments of `hagen check`, one on each line.
@@ -39,7 +39,7 @@ inputs:
     description: The highest risk with which a pull request may merge, such as `rolling-restart`.
     default: ""
   fail-on-regression:
-    description: Stop a pull request that breaks, loosens or removes a target.
+    description: Stop a pull request that breaks, loosens or removes an objective.
     default: "false"
   accept-label:
     description: The label with which a reviewer lets one pull request pass these three gates.

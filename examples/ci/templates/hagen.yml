@@ -19,7 +19,7 @@ spec:
       description: Hand-written files and folders, one on each line.
       default: ""
     outputs:
-      description: The committed trees, one on each line, as DIR or ENVIRONMENT=DIR.
+      description: The committed output directories, one on each line, as DIR or ENVIRONMENT=DIR.
       default: ""
     check-args:
       description: More arguments of `hagen check`, one on each line.
@@ -35,7 +35,7 @@ spec:
       description: The highest risk with which a merge request may merge, such as `rolling-restart`.
       default: ""
     fail-on-regression:
-      description: Stop a merge request that breaks, loosens or removes a target.
+      description: Stop a merge request that breaks, loosens or removes an objective.
       type: boolean
       default: false
     accept-label:
