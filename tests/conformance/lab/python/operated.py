@@ -71,7 +71,7 @@ def gate_opens(me):
 
 def gate_closes(me):
     """After `fail_over`, east lacks a member. west is whole, and loses the record of its backups."""
-    wait("east: the gate is closed without a standby", PATIENCE, lambda: gate(me, me.east, 1, "has 1 of 2 members ready"))
+    wait("east: the gate is closed without a standby", PATIENCE, lambda: gate(me, me.east, 1, "has 1 of 2 pods ready"))
 
     def without_backup():
         # The plugin may write the record again at any time, so each attempt removes it.

@@ -10,7 +10,7 @@ HARMFUL = [
     ("min: 6", "min: 2", "now fails"),
     ("rto: 1h", "rto: 8h", "is loosened from 1 h to 8 h"),
     (", rpo: 5m", "", "RPO of 5 min is removed"),
-    ("mysql-live", "mysql-staging", "another store"),
+    ("mysql-live", "mysql-staging", "another datastore"),
     ("api:1.0.0", "api:2.0.0", "major version"),
     ("monitoring: {", "# {", "no alert is left"),
     ("members: 3", "members: 1", "last standby"),
@@ -57,4 +57,4 @@ def play_all(repo, passes):
     repo.labels = []
     for old, new in HARMLESS[:count]:
         edit(old, new)
-        expect("May merge:", "no target regresses")
+        expect("May merge:", "no objective regresses")

@@ -279,7 +279,7 @@ def abort(me):
 
 
 def wrong_targets(me):
-    for moment, says in ("2999-01-01T00:00:00Z", "in the future"), ("2026-03-02T14:05:00", "no zone"):
+    for moment, says in ("2999-01-01T00:00:00Z", "in the future"), ("2026-03-02T14:05:00", "no time zone"):
         me.type(f"hagen recover plan {' '.join(me.files)} --restore postgres.main --at {moment} -o wrong", 2, says)
     expect_refusal(me, "2020-01-01T00:00:00Z", "lies before the archive")
     archive(me)
