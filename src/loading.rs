@@ -89,7 +89,8 @@ fn check_environment_limit(files: &Files, base: usize) -> Option<Diagnostic> {
         );
         Diagnostic::error("BP301", Place::Key(path!["environments"]), title)
             .because(format!(
-                "each environment is loaded as a full blueprint and compared with all others, so the limits are {MAX_ENVIRONMENTS} environments and {} MiB in total",
+                "each environment is loaded as a full blueprint and compared with all others, so the limits are \
+                 {MAX_ENVIRONMENTS} environments and {} MiB in total",
                 MAX_TOTAL_BYTES >> 20
             ))
             .fix("move some environments into separate overlay files")

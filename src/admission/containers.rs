@@ -227,7 +227,8 @@ impl BlockReview<'_> {
                 .any(|key| action.get(key).is_some_and(|it| it["port"].is_null()));
             if handlers.len() != 1 || lacks_port {
                 let fix = if is_main {
-                    "define a probe of the same kind in the service's `probes`; the `kubernetes` block only adds to that probe"
+                    "define a probe of the same kind in the service's `probes`; the `kubernetes` block only adds to \
+                     that probe"
                 } else {
                     "set one of `httpGet`, `tcpSocket`, `grpc` and `exec`"
                 };
@@ -250,7 +251,11 @@ impl BlockReview<'_> {
                     .filter(|key| container[key].is_object())
                 {
                     let fix = "remove it, or make the container a sidecar with `restartPolicy: Always`";
-                    self.reject(&at.key(key), "an init container cannot have probes or lifecycle hooks", fix);
+                    self.reject(
+                        &at.key(key),
+                        "an init container cannot have probes or lifecycle hooks",
+                        fix,
+                    );
                 }
             } else if self.merge.blueprint.spec.platform.kubernetes.minor() < NATIVE_SIDECARS {
                 let title = "a native sidecar needs Kubernetes 1.29";
@@ -312,7 +317,9 @@ impl BlockReview<'_> {
                 read => read.iter().any(|key| !keys.contains(*key)),
             };
             if reference.kind == ReferencedKind::ConfigMap && reference.name == name && is_foreign {
-                let title = format!("hagen writes the service's variables to the ConfigMap `{name}`, which would overwrite yours");
+                let title = format!(
+                    "hagen writes the service's variables to the ConfigMap `{name}`, which would overwrite yours"
+                );
                 self.refuse(
                     &reference.at,
                     &title,

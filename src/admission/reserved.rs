@@ -154,7 +154,11 @@ impl BlockReview<'_> {
         let hook = path!["container", "lifecycle", "preStop"];
         if self.is_written(&hook) && service.spec.port != 0 && service.spec.shutdown.drain.secs() > 0 {
             let fix = "set `shutdown.drain: 0s`, wait in your own hook, and allow for it in `shutdown.grace`";
-            self.refuse(&hook, "this hook would replace the preStop delay, which gives load balancers time to remove the pod", fix);
+            self.refuse(
+                &hook,
+                "this hook would replace the preStop delay, which gives load balancers time to remove the pod",
+                fix,
+            );
         }
         let account = path!["pod", "serviceAccountName"];
         if self.is_written(&account) && service.spec.workload_identity.is_some() {

@@ -12,7 +12,8 @@ impl BlockReview<'_> {
         for (index, toleration) in self.merge.fields.pod.list("tolerations").iter().enumerate() {
             let at = path!["pod", "tolerations"].index(index);
             if tolerates_node_loss(toleration) {
-                let fix = "name the `key` of your own taint; the service's `toleration` sets how long pods stay bound to a lost node";
+                let fix = "name the `key` of your own taint; the service's `toleration` sets how long pods stay \
+                           bound to a lost node";
                 self.refuse(&at, "this toleration also matches a lost node", fix);
             } else if toleration["operator"] == "Exists" && !str_or_empty(&toleration["value"]).is_empty() {
                 self.reject(
@@ -58,7 +59,8 @@ impl BlockReview<'_> {
                 region.name,
                 zones.join(", ")
             );
-            let fix = "select a node pool by a label of its own, or move this to `regions.NAME.pod` in the `kubernetes` block";
+            let fix = "select a node pool by a label of its own, or move this to `regions.NAME.pod` in the \
+                       `kubernetes` block";
             self.refuse(&path!["pod", condition.field], &title, fix);
         }
     }

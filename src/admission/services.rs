@@ -102,8 +102,7 @@ impl BlockReview<'_> {
             .find(|(_, number)| is_tcp(port) && port["port"] == outer(*number));
         let Some((name, number)) = own else {
             if service.is_confined() {
-                let fix =
-                    "remove it, and set `port` and `servicePort`, or `ports`; each may be the port of a sidecar";
+                let fix = "remove it, and set `port` and `servicePort`, or `ports`; each may be the port of a sidecar";
                 self.refuse(
                     at,
                     "the service has no such port, so no NetworkPolicy would open it",
@@ -111,7 +110,11 @@ impl BlockReview<'_> {
                 );
             } else if target.is_none() || port["name"].is_null() {
                 let fix = "give it a `name`, and list its target port in `container.ports`";
-                self.reject(at, "this port has no name, or no container declares its target port", fix);
+                self.reject(
+                    at,
+                    "this port has no name, or no container declares its target port",
+                    fix,
+                );
             }
             return;
         };

@@ -235,7 +235,8 @@ pub(crate) fn time_to_respond(blueprint: &Blueprint, item: &str, alarm: Option<A
     let (noticed, need) = match (alarm, assumed_delivery(blueprint).or(page)) {
         (Some(alarm), Some(page)) if alarm.is_sent(blueprint) => (alarm.delivery_time(blueprint, item), page),
         (alarm, _) => {
-            let assumption = "if a fault triggers no page, whoever notices it can reach the on-call engineer at any hour";
+            let assumption =
+                "if a fault triggers no page, whoever notices it can reach the on-call engineer at any hour";
             (
                 notice_step(blueprint, item, alarm).into(),
                 OnCall.assumed(&escalation, assumption),

@@ -10,7 +10,9 @@ fn read_catalog(file: &Path) -> Result<Catalog, Failure> {
     let decoded = inputs::read_file(file, None).map_err(|failure| failure.hint("name a file after `--catalog`"))?;
     let name = &decoded.input.name;
     if decoded.fault.is_some() {
-        return Err(Failure::new(format!("{name}: this catalog is too large, or is not text")).hint("save it as UTF-8"));
+        return Err(
+            Failure::new(format!("{name}: this catalog is too large, or is not text")).hint("save it as UTF-8"),
+        );
     }
     Catalog::parse(decoded.input.text.trim_start_matches('\u{feff}')).map_err(|error| {
         let line = error.location().map_or(1, |place| place.line());

@@ -79,7 +79,9 @@ impl ExcludedNames {
     /// Returns the name, unless it is a path or a pattern.
     pub(crate) fn parse_name(name: &str) -> Result<String, String> {
         if name.contains(['/', '\\', '*', '?']) {
-            return Err("use a complete directory name such as `vendor`; paths and patterns belong in `exclude`".to_owned());
+            return Err(
+                "use a complete directory name such as `vendor`; paths and patterns belong in `exclude`".to_owned(),
+            );
         }
         Ok(name.to_owned())
     }

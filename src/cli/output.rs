@@ -189,10 +189,7 @@ impl Console {
             .as_ref()
             .map(|hint| format!("help: {}\n", sanitize_message(hint)))
             .unwrap_or_default();
-        self.write_stderr(&format!(
-            "error: {}\n{hint}",
-            sanitize_message(&failure.message)
-        ));
+        self.write_stderr(&format!("error: {}\n{hint}", sanitize_message(&failure.message)));
     }
 
     /// Prints to stderr, even with `--quiet`.

@@ -76,7 +76,8 @@ impl RiskRating {
     pub(super) fn demotion() -> Self {
         Self::new(
             Risk::DataLoss,
-            "this region runs the primary, but the rendered output makes it a standby of another region, which may lack its data",
+            "this region runs the primary, but the rendered output makes it a standby of another region, which may \
+             lack its data",
         )
         .by(
             "do not apply this output: set `role: primary` in this region, or move the primary with `hagen \

@@ -99,11 +99,12 @@ pub(crate) fn provenance_notes(blueprint: &Blueprint, tree: &Tree) -> Comparison
     let ours = named(&blueprint.name, &blueprint.environment);
     let mut comparison = Comparison::default();
     match &tree.written {
-        Written::Later => comparison
-            .notes
-            .push(format!("{source} has no rendered output of {ours} yet: everything is new")),
+        Written::Later => comparison.notes.push(format!(
+            "{source} has no rendered output of {ours} yet: everything is new"
+        )),
         Written::InsteadOf(lock) => comparison.unknown.push(format!(
-            "{source} has no rendered output of {ours}, but it has {lock}, which no longer exists here. If the new output directory replaces the old directory, compare them: `--against git:REVISION:DIRECTORY`"
+            "{source} has no rendered output of {ours}, but it has {lock}, which no longer exists here. If the new \
+             output directory replaces the old directory, compare them: `--against git:REVISION:DIRECTORY`"
         )),
         Written::Nowhere => comparison.unknown.push(format!(
             "{source} has no rendered output of {ours}, so everything counts as new: commit what `hagen render` writes"

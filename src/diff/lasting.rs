@@ -255,7 +255,8 @@ impl StoreVariables {
                 None => !added.is_empty() && added.iter().all(|new| before != location(new.after.as_ref())),
             };
             if moves {
-                let why = "the pods are pointed at another datastore, and hagen cannot tell whether it contains the same data";
+                let why = "the pods are pointed at another datastore, and hagen cannot tell whether it contains the \
+                           same data";
                 change.graded = RiskRating::unrated(why);
             }
         }

@@ -46,7 +46,8 @@ pub(super) fn render_header(
     let mut out = writing::CommentedYaml::default();
     out.push_comment(
         0,
-        "Written by `hagen import`. Check each ASSUMED comment: it marks something that the imported sources do not show.",
+        "Written by `hagen import`. Check each ASSUMED comment: it marks something that the imported sources do not \
+         show.",
     );
     introduction.iter().for_each(|line| out.push_comment(0, line));
     conflicts

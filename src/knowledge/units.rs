@@ -267,10 +267,7 @@ fn parse_bytes(text: &str) -> Result<u64, UnitError> {
     let bare = unit.strip_suffix('B').unwrap_or(unit);
     if let Some(name) = suggest_byte_unit(unit).filter(|_| parse_decimal(digits, 1000).is_some()) {
         if unit.contains(['i', 'I']) {
-            return unit_error(
-                format!("`{text}` is not a valid size"),
-                format!("use `{digits}{name}`"),
-            );
+            return unit_error(format!("`{text}` is not a valid size"), format!("use `{digits}{name}`"));
         }
         let fix = format!(
             "use `{digits}{name}` for powers of 1024, or `{digits}{}B` for powers of 1000",

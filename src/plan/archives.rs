@@ -86,14 +86,11 @@ fn checksum_prerequisite(blueprint: &Blueprint, cluster: &Postgres) -> Option<St
         "a bucket without Object Lock. Barman sends it no checksums, because several S3-compatible stores refuse them. \
          If the bucket is locked, set immutable in its destination"
     } else {
-        "an object store that accepts CRC32 checksums in trailers. Do not set AWS_REQUEST_CHECKSUM_CALCULATION=when_required: \
-         a locked bucket refuses uploads without a checksum"
+        "an object store that accepts CRC32 checksums in trailers. Do not set \
+         AWS_REQUEST_CHECKSUM_CALCULATION=when_required: a locked bucket refuses uploads without a checksum"
     };
     // See F-CN-128.
-    Some(format!(
-        "For the backups of PostgreSQL {}, {wanted}.",
-        cluster.name
-    ))
+    Some(format!("For the backups of PostgreSQL {}, {wanted}.", cluster.name))
 }
 
 fn sts_prerequisite(blueprint: &Blueprint, cluster: &Postgres, regions: &[&Region]) -> Option<String> {

@@ -197,7 +197,8 @@ pub(super) fn operator_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<St
         let versions = OutsideProgram::CloudnativePg.versions().requirement();
         // See F-CN-125.
         let text = format!(
-            "The CloudNativePG operator ({versions}) in the namespace {namespace}. No failover happens while the operator is down: run two replicas in different zones, and set tolerationSeconds: 10 for \
+            "The CloudNativePG operator ({versions}) in the namespace {namespace}. No failover happens while the \
+             operator is down: run two replicas in different zones, and set tolerationSeconds: 10 for \
              node.kubernetes.io/not-ready and node.kubernetes.io/unreachable. The default is 300."
         );
         (
@@ -242,9 +243,9 @@ pub(super) fn certificate_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec
             );
         }
         let text = format!(
-            "In the Secret {secret} (type kubernetes.io/tls, with ca.crt) a server certificate from the same authority in \
-             all regions, with the names {}. Label the Secret cnpg.io/reload, so that the instances load a renewed \
-             certificate.",
+            "In the Secret {secret} (type kubernetes.io/tls, with ca.crt) a server certificate from the same \
+             authority in all regions, with the names {}. Label the Secret cnpg.io/reload, so that the instances \
+             load a renewed certificate.",
             hosts.join(", ")
         );
         Some((

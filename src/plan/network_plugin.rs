@@ -65,9 +65,9 @@ fn missing_roles(blueprint: &Blueprint, regions: &[RegionPlan<'_>]) -> Vec<Prere
     let entry = |(name, mut regions): (&str, Vec<String>)| {
         regions.dedup();
         let text = format!(
-            "A role for the pods that use the object store {name}, which has no accessKey and no workloadIdentity: an EKS Pod \
-             Identity association, or the node's role with a metadata hop limit of 2. Under Patroni, only the node's \
-             role works."
+            "A role for the pods that use the object store {name}, which has no accessKey and no workloadIdentity: \
+             an EKS Pod Identity association, or the node's role with a metadata hop limit of 2. Under Patroni, only \
+             the node's role works."
         );
         Prerequisite {
             layer: Layer::Infrastructure,

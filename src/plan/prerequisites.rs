@@ -343,7 +343,8 @@ fn load_balancer_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
             .clone()
             .filter(|_| !alb && !gateway)
             .unwrap_or_else(|| path!["edge", "ingress"]);
-        let text = "The AWS load balancer controller, which creates load balancers from annotations. Set the name of each load balancer in regions.*.loadBalancer."
+        let text = "The AWS load balancer controller, which creates load balancers from annotations. Set the name of \
+                    each load balancer in regions.*.loadBalancer."
             .to_owned();
         all.push((origin, aws.clone(), text));
     }
@@ -503,8 +504,8 @@ fn postgres_certificates(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
                 .filter_map(|region| cluster.endpoint(&region.name)),
         );
         let text = format!(
-            "In the Secret {secret} a certificate for both server and client authentication, from the same authority in all \
-             regions, with the names {}. Running pods load a renewed certificate automatically. Changing the \
+            "In the Secret {secret} a certificate for both server and client authentication, from the same authority \
+             in all regions, with the names {}. Running pods load a renewed certificate automatically. Changing the \
              certificate authority takes manual steps: see the cluster's README.",
             names.join(", "),
         );

@@ -54,14 +54,17 @@ fn check_form(blueprint: &Blueprint, name: &str, entry: &SecretEntry) -> Option<
     let is_blank =
         matches!(entry, SecretEntry::Path(path) if path.trim().is_empty() || path.contains(char::is_control));
     if is_blank || fields.remote_refs().next().is_none() {
-        return Some(entry_error(name, "fetches nothing").fix("give its path on one line, or set `data` or `dataFrom`"));
+        return Some(
+            entry_error(name, "fetches nothing").fix("give its path on one line, or set `data` or `dataFrom`"),
+        );
     }
     let template = fields.template.as_ref()?;
     let mut logins = blueprint
         .cnpg_clusters()
         .flat_map(|cluster| blueprint.cnpg_logins(cluster));
     if logins.any(|(login, _)| login.secret.as_str() == name) {
-        let problem = entry_error(name, "cannot have a template").because("hagen generates the template for CloudNativePG");
+        let problem =
+            entry_error(name, "cannot have a template").because("hagen generates the template for CloudNativePG");
         return Some(problem.fix("remove `template`, and fetch the key `password`"));
     }
     let (key, _) = template
@@ -70,7 +73,10 @@ fn check_form(blueprint: &Blueprint, name: &str, entry: &SecretEntry) -> Option<
         .find(|(key, text)| credential::is_credential_name(key) && credential::is_literal(text))?;
     let at = entry_path(name).key("template").key("data").key(key);
     let title = format!("`{at}` appears to contain a credential");
-    Some(Diagnostic::error("BP014", Place::Value(at), title).fix("put it into the secret store, and refer to it as `{{ .KEY }}`"))
+    Some(
+        Diagnostic::error("BP014", Place::Value(at), title)
+            .fix("put it into the secret store, and refer to it as `{{ .KEY }}`"),
+    )
 }
 
 fn check_use(blueprint: &Blueprint, used: &SecretKeyUse) -> Option<Diagnostic> {

@@ -31,7 +31,10 @@ fn check_job_cycle(blueprint: &Blueprint, job: &Service, waiting: &BTreeSet<&str
                     job.name, need.name
                 );
                 let problem = Diagnostic::warning("BP513", place, title)
-                    .because("the job reaches the previous release of that service, and on a first installation the service does not exist yet")
+                    .because(
+                        "the job reaches the previous release of that service, and on a first installation the \
+                         service does not exist yet",
+                    )
                     .fix(format!(
                         "remove this dependency, or take `{}` out of `job.before`",
                         need.reference
@@ -131,7 +134,10 @@ fn mixed_secrets(blueprint: &Blueprint) -> Vec<Diagnostic> {
                 Place::Value(at),
                 format!("a datastore reads other keys of `{}`", entry.secret),
             )
-            .because("if the datastore is removed from the blueprint, it keeps running after a prune, but its keys are removed from this Secret")
+            .because(
+                "if the datastore is removed from the blueprint, it keeps running after a prune, but its keys are \
+                 removed from this Secret",
+            )
             .fix(format!("move the key `{}` to a secret of its own", entry.key))
         })
         .collect()

@@ -9,8 +9,8 @@ pub(super) fn add_tell_step(builder: &mut ProcedureBuilder<'_>) {
     let intent = builder.intent;
     let Some(lost) = &intent.lost else { return };
     let mut step = builder.manual_step(StepKind::Tell, "Announce the incident").note(
-        "Send the first announcements now; their texts are in runbooks/incident.md of the rendered output. The recovery \
-         continues in the meantime.",
+        "Send the first announcements now; their texts are in runbooks/incident.md of the rendered output. The \
+         recovery continues in the meantime.",
     );
     step.notes.extend(
         blueprint

@@ -156,7 +156,8 @@ impl StoreMove<'_> {
         match &self.store.url {
             _ if !services.is_empty() => {
                 format!(
-                    "Start only {} for this step. Keep the datastore's clients stopped until the datastore has its data.",
+                    "Start only {} for this step. Keep the datastore's clients stopped until the datastore has its \
+                     data.",
                     services.join(", ")
                 )
             }
@@ -195,7 +196,8 @@ pub(super) fn add_stop(builder: &mut ProcedureBuilder<'_>) {
         Some(_) => builder
             .manual_step(StepKind::FenceProvided.qualified("stores"), title)
             .note(
-                "Stop each old primary, or isolate it, so that it accepts no writes if the region returns. hagen does not monitor the old primary, and two primaries that have both accepted writes cannot be merged.",
+                "Stop each old primary, or isolate it, so that it accepts no writes if the region returns. hagen \
+                 does not monitor the old primary, and two primaries that have both accepted writes cannot be merged.",
             ),
         None => builder
             .manual_step(StepKind::StoreDrain, title)
@@ -247,7 +249,11 @@ fn left_behind_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> O
         return None;
     }
 
-    let title = format!("Check the connection to {}, which stays in {}", change.item(), change.from);
+    let title = format!(
+        "Check the connection to {}, which stays in {}",
+        change.item(),
+        change.from
+    );
     let step = builder
         .manual_step(StepKind::StoreStay.qualified(change.name), title)
         .note("It has no standby in the new primary region. Check that its clients can reach it from there.");
@@ -285,16 +291,19 @@ fn restore_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>, backup_n
     let title = format!("Restore {} in {}", change.item(), change.to);
     let step = builder
         .manual_step(change.takeover_id()?, title)
-        .note(format!("Restore from the latest run of the backup {backup_name}{place}."))
+        .note(format!(
+            "Restore from the latest run of the backup {backup_name}{place}."
+        ))
         .note("Check the restored data, and note the time of its last write: later writes are lost.");
     Some(step)
 }
 
 fn copy_step(builder: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Option<RecoveryStep> {
     let title = format!("Copy {} from {} to {}", change.item(), change.from, change.to);
-    let step = builder
-        .manual_step(change.takeover_id()?, title)
-        .note("It has no standby there, and its volumes do not move. Take a final backup, and restore it in the new primary region.");
+    let step = builder.manual_step(change.takeover_id()?, title).note(
+        "It has no standby there, and its volumes do not move. Take a final backup, and restore it in the new \
+         primary region.",
+    );
     Some(step)
 }
 
@@ -348,11 +357,12 @@ pub(super) fn add_protection(builder: &mut ProcedureBuilder<'_>) {
         if change.loses_standby(intent) {
             step = step.note(match intent.new.as_ref().filter(|new| new.name != *to) {
                 Some(new) => format!(
-                    "Build a standby in {} from the current primary's data. A planned move to that region needs this standby.",
+                    "Build a standby in {} from the current primary's data. A planned move to that region needs this \
+                     standby.",
                     new.name
                 ),
-                None => "The datastore has lost a standby. Make sure that the primary no longer retains its log for that \
-                         standby."
+                None => "The datastore has lost a standby. Make sure that the primary no longer retains its log for \
+                         that standby."
                     .to_owned(),
             });
         }

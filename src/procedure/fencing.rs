@@ -43,7 +43,8 @@ pub(super) fn add_fencing(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySit
             format!("Stop the writes to the databases of {}", lost.region),
         );
         builder.add_step(step.note(
-            "hagen cannot stop a primary that a provider runs. Stop or disconnect the clients that still write to it, as far as you can reach them.",
+            "hagen cannot stop a primary that a provider runs. Stop or disconnect the clients that still write to \
+             it, as far as you can reach them.",
         ));
     }
 }
@@ -83,9 +84,13 @@ fn database_fence_step(builder: &ProcedureBuilder<'_>, database: SiteDatabase<'_
     let step = step
         .note("If the cluster does not answer, continue. Isolate the region at the provider as soon as you can.")
         .note(
-            "If the region returns, it elects its old primary again, so repeat this step until that can no longer happen. hagen repeats it every 10 s for as long as it runs.",
+            "If the region returns, it elects its old primary again, so repeat this step until that can no longer \
+             happen. hagen repeats it every 10 s for as long as it runs.",
         )
-        .note("You can roll back this step only before a promotion. After that, the old primary would be a second primary.")
+        .note(
+            "You can roll back this step only before a promotion. After that, the old primary would be a second \
+             primary.",
+        )
         .with_action(StepAction::Try(database.fence_command(true)))
         .after([database.is_fenced()])
         .with_estimate(times::stop_time(database.cluster))
@@ -121,8 +126,8 @@ fn stop_workloads(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
     let mut step = RecoveryStep::new(StepKind::FenceWork, title)
         .at_site(lost)
         .note(
-            "If the cluster does not answer, continue. Repeat this step when it returns; hagen repeats it for as long as \
-             it runs.",
+            "If the cluster does not answer, continue. Repeat this step when it returns; hagen repeats it for as \
+             long as it runs.",
         )
         .note("Pods get their grace period to end. Runs of jobs that have not succeeded are deleted.")
         .after([workloads.check_stopped(blueprint.spec.metadata.epoch)])
@@ -131,7 +136,9 @@ fn stop_workloads(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
         } else {
             StepKind::FenceEnd
         }])
-        .cause("A GitOps tool or another controller may start them again. Stop that controller, or isolate the region.");
+        .cause(
+            "A GitOps tool or another controller may start them again. Stop that controller, or isolate the region.",
+        );
     step.actions.extend(
         builder
             .suspend_command(lost, true)
@@ -172,7 +179,8 @@ pub(super) fn publish_fence(builder: &mut ProcedureBuilder<'_>, lost: &RecoveryS
             ),
         )
         .note(format!(
-            "Do it now. Until the repository has {}/{region}/kubernetes, the GitOps tool there applies the previous rendered output when the region returns. Add a copy of overlays/{0}.yaml to your blueprint's overlays.",
+            "Do it now. Until the repository has {}/{region}/kubernetes, the GitOps tool there applies the previous \
+             rendered output when the region returns. Add a copy of overlays/{0}.yaml to your blueprint's overlays.",
             stage.name()
         ))
         .with_action(StepAction::Publish(stage))

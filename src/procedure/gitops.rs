@@ -132,8 +132,8 @@ pub(super) fn add_resume_steps(builder: &mut ProcedureBuilder<'_>, stage: Recove
         )
         .note(format!(
             "The plan's overlays/{name}.yaml describes the system as it is after this recovery. Copy it to your \
-             blueprint's overlays, render and commit, because the clusters now reject the previous rendered output. Then plan \
-             again for the loss of each region."
+             blueprint's overlays, render and commit, because the clusters now reject the previous rendered output. \
+             Then plan again for the loss of each region."
         ));
     let Some(gitops) = &builder.blueprint.spec.operations.gitops else {
         return builder.add_step(merge);

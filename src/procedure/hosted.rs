@@ -173,7 +173,10 @@ pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
 /// Adds the manual step that gives the new project backups and monitoring.
 fn add_project_protection(builder: &mut ProcedureBuilder<'_>) {
     let protect = builder
-        .manual_step(StepKind::ProjectProtect, "Set up backups and monitoring for the new project")
+        .manual_step(
+            StepKind::ProjectProtect,
+            "Set up backups and monitoring for the new project",
+        )
         .note(
             "Give the new project's secrets to your backup jobs and your monitoring. If the old project returns, keep \
              clients away.",
@@ -206,11 +209,14 @@ fn turn_switches_on(builder: &mut ProcedureBuilder<'_>) {
     let bash = |line: &str| CommandCall::of_user(&["bash", "-c", line]).with_timeout(60);
     for (name, switch) in maintenance_switches(builder.blueprint) {
         let is_on = bash(&switch.check).into_check(Expect::Passes, "the check of the switch ends with status 0");
-        let mut step = RecoveryStep::new(StepKind::SwitchOn.qualified(name), format!("Turn on the maintenance switch {name}"))
-            .with_command(bash(&switch.on))
-            .after([is_on.check_once().overrulable()])
-            .superseded_by([StepKind::ProjectRepoint])
-            .cause(format!("See runbooks/switch-{name}.md."));
+        let mut step = RecoveryStep::new(
+            StepKind::SwitchOn.qualified(name),
+            format!("Turn on the maintenance switch {name}"),
+        )
+        .with_command(bash(&switch.on))
+        .after([is_on.check_once().overrulable()])
+        .superseded_by([StepKind::ProjectRepoint])
+        .cause(format!("See runbooks/switch-{name}.md."));
         if switch.takes.is_some() {
             step = step.with_estimate(Estimate::from_field(switch.takes, &path!["switches", name, "takes"]));
         }
@@ -231,7 +237,10 @@ fn copy_project(builder: &mut ProcedureBuilder<'_>, region: &str) {
     });
     let create = builder
         .manual_step(StepKind::ProjectCreate, "Create an empty Supabase project")
-        .note("Choose the same compute, disk and extensions as in the old project. In later steps, replace NEW with the new project's reference.")
+        .note(
+            "Choose the same compute, disk and extensions as in the old project. In later steps, replace NEW with \
+             the new project's reference.",
+        )
         .note(section_note(1))
         .by_hand(vec![creation_line(blueprint, region)]);
     builder.add_step(create.with_estimate(NEW_DATABASE.to_term(blueprint, &database_item(blueprint)).into()));
@@ -246,7 +255,10 @@ fn copy_project(builder: &mut ProcedureBuilder<'_>, region: &str) {
         {
             Some(export) => step
                 .note("Export the URL of the new project's session pooler as TARGET_URL.")
-                .note("Expect \"restored\". Give the time in that line as the reason for your approval: later writes are lost.")
+                .note(
+                    "Expect \"restored\". Give the time in that line as the reason for your approval: later writes \
+                     are lost.",
+                )
                 .note(section_note(2))
                 .by_hand(restore_lines(export, region))
                 .with_estimate(dump::load_time(blueprint, cluster).into()),
@@ -288,10 +300,7 @@ fn repoint_step(builder: &ProcedureBuilder<'_>) -> RecoveryStep {
             Some(_) => "Follow \"Vercel is down\" in runbooks/vercel.md.",
             None => "The Supabase project is in another region. If it fails too, follow runbooks/supabase.md.",
         };
-        let step = builder.manual_step(
-            StepKind::FunctionsMove,
-            "Move the functions out of the lost region",
-        );
+        let step = builder.manual_step(StepKind::FunctionsMove, "Move the functions out of the lost region");
         step.note(how).with_mark(Mark::Serves)
     };
     step.with_estimate(REPOINT.to_term(blueprint, &database_item(blueprint)).into())

@@ -160,7 +160,8 @@ pub(super) fn add_promotions(builder: &mut ProcedureBuilder<'_>) {
         let step = builder
             .manual_step(StepKind::StoresStop, title)
             .note(
-                "Your custom steps of the phase promote run next, and promote the replicas of these datastores. Two primaries that have both accepted writes cannot be merged.",
+                "Your custom steps of the phase promote run next, and promote the replicas of these datastores. Two \
+                 primaries that have both accepted writes cannot be merged.",
             )
             .note(format!(
                 "To replace this manual step, add a step with the phase {name} to operations.recovery.steps."

@@ -94,7 +94,10 @@ fn replication_check_step(old: SiteDatabase<'_>, new: SiteDatabase<'_>) -> Recov
 fn decision_step(builder: &ProcedureBuilder<'_>, target: &RecoverySite) -> RecoveryStep {
     let step = builder
         .manual_step(StepKind::DecideMove, format!("Move the primary to {}?", target.region))
-        .note("Writes fail from the step pg.demote until the connection poolers connect to the new primary. Clients must retry.")
+        .note(
+            "Writes fail from the step pg.demote until the connection poolers connect to the new primary. Clients \
+             must retry.",
+        )
         .note("Announce this write outage before you approve.");
     RecoveryStep {
         confirm: Some(target.region.clone()),

@@ -102,7 +102,8 @@ fn readiness_step(
         .superseded_by([StepKind::RestoreBase])
         .cause("Create the Secrets that alone/README.md lists, with the passwords of the lost region.")
         .cause(
-            "On existing volumes, the database would start with stale data. Follow \"Start over, with the old volumes kept\" in the database's README in alone/.",
+            "On existing volumes, the database would start with stale data. Follow \"Start over, with the old \
+             volumes kept\" in the database's README in alone/.",
         );
     RecoveryStep { strict: true, ..step }
 }

@@ -12,7 +12,8 @@ use crate::assess::derivation::Term;
 use crate::blueprint::raw::Basis;
 
 /// Introduces [`RecoveryStep::by_hand`].
-pub(crate) const BY_HAND: &str = "Run this in the root of the deployed output directory, with any words in CAPITALS replaced:";
+pub(crate) const BY_HAND: &str =
+    "Run this in the root of the deployed output directory, with any words in CAPITALS replaced:";
 
 /// A part of a recovery. Once a phase that sorts after `Failover` has begun, the attempt cannot be aborted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, clap::ValueEnum)]

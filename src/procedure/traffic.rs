@@ -375,7 +375,8 @@ fn retire_lost_region(builder: &mut ProcedureBuilder<'_>, stage: RecoveryStage) 
     }
     let step = builder.manual_step(StepKind::FenceEnd, format!("Make sure that {lost} cannot start again"));
     let step = step.note(
-        "Delete its cluster or isolate it. Keep any database volumes there: they contain the writes that were never replicated.",
+        "Delete its cluster or isolate it. Keep any database volumes there: they contain the writes that were never \
+         replicated.",
     );
     builder.add_step(
         step.note(

@@ -169,7 +169,8 @@ impl RecoveryHistory {
 
     pub(crate) fn to_markdown(&self) -> String {
         let day = |at: Option<u64>| at.map_or_else(|| "no record".to_owned(), |at| clock::format_date(at / DAY));
-        let mut text = "# Drills, restores and incidents\n\n| day | kind | what | took | objective | maximum data loss |\n\
+        let mut text = "# Drills, restores and incidents\n\n| day | kind | what | took | objective | maximum data \
+                        loss |\n\
                         |---|---|---|---|---|---|\n"
             .to_owned();
         for HistoryEvent {

@@ -495,7 +495,8 @@ impl RecoveryReport {
         if self.kind != RunKind::PlannedMove && self.losses.iter().any(|loss| loss.at_most.is_none()) {
             text.push_str(
                 "\nhagen cannot give an upper limit for the loss, because it does not know when the old primary \
-                 stopped. In a network partition, the old primary keeps accepting writes. Check its volumes to find out.\n",
+                 stopped. In a network partition, the old primary keeps accepting writes. Check its volumes to find \
+                 out.\n",
             );
         }
         if self.kind == RunKind::Incident && !self.signs_of_life.is_empty() {

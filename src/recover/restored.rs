@@ -141,7 +141,8 @@ impl RestoreFacts {
                      --restore {} --at {time}.",
                     self.store
                 ),
-                None => "The archive may lack the last writes of the replaced database. Only the retained volumes can still have them."
+                None => "The archive may lack the last writes of the replaced database. Only the retained volumes \
+                         can still have them."
                     .to_owned(),
             });
         }

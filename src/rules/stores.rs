@@ -105,7 +105,9 @@ pub(super) fn check_spread(rule: &Rule, store: &DataStore<'_>, has_zones: impl F
             .fix(format!("spread them over {zones} with `{}`", spread.field)),
         MemberSpread::Unconstrained | MemberSpread::Preferred | MemberSpread::Required => return None,
     };
-    Some(finding.because(format!("the loss of that {unit} leaves no instance that could take over")))
+    Some(finding.because(format!(
+        "the loss of that {unit} leaves no instance that could take over"
+    )))
 }
 
 /// The size of the volume that holds the write-ahead log.

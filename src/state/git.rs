@@ -195,11 +195,7 @@ fn find_tree_prefix(
             owner.blueprint(),
             all.join(", ")
         );
-        return Err(SourceError::new(
-            source,
-            why,
-            format!("use `git:{revision}:DIRECTORY`"),
-        ));
+        return Err(SourceError::new(source, why, format!("use `git:{revision}:DIRECTORY`")));
     }
     Ok(owned.pop_first())
 }

@@ -54,9 +54,13 @@ pub(super) fn derive_recovery(plan: &Plan<'_>, intent: Intent) -> RegionRecovery
         },
     );
     let unplanned = || {
-        Term::unbounded("rebuild", "the on-call engineer restores it without a plan from hagen", "X-HU-2")
-            .by_people()
-            .into()
+        Term::unbounded(
+            "rebuild",
+            "the on-call engineer restores it without a plan from hagen",
+            "X-HU-2",
+        )
+        .by_people()
+        .into()
     };
     let serves = procedure
         .derivation(&[Mark::Writes, Mark::Serves])
@@ -106,7 +110,10 @@ fn sum_store_steps(outage: &mut Derivation) {
             continue;
         };
         sum.id = MORE_STORES.to_owned();
-        sum.what = format!("the on-call engineer recovers or abandons {} more datastores", in_a_row - MAX_SHOWN + 1);
+        sum.what = format!(
+            "the on-call engineer recovers or abandons {} more datastores",
+            in_a_row - MAX_SHOWN + 1
+        );
         sum.source = "the sum of their steps in `hagen recover plan`".to_owned();
         sum.time = sum.time.then(step.time);
         sum.inputs.clear();

@@ -109,7 +109,14 @@ impl<'a> AccountRecovery<'a> {
         let blueprint = account.blueprint;
         let at = path!["operations", "decision", "restore"];
         let time = blueprint.spec.operations.decision.restore;
-        let decide = Term::from_field("decide", "the on-call engineer decides to abandon the account", &at, time, SOURCE).by_people();
+        let decide = Term::from_field(
+            "decide",
+            "the on-call engineer decides to abandon the account",
+            &at,
+            time,
+            SOURCE,
+        )
+        .by_people();
         // A clean account starts with an empty Terraform state, so that is not needed.
         let contents = [
             (ControlPlane, SourceContent::Configuration),
@@ -388,7 +395,13 @@ impl<'a> AccountRecovery<'a> {
     }
 
     fn restored(&self, needs: Vec<Requirement>, restore: Derivation, loss: Derivation) -> Effect {
-        let found = Term::new("find-copy", "the on-call engineer finds a good backup", Time::default(), SOURCE).requiring(needs);
+        let found = Term::new(
+            "find-copy",
+            "the on-call engineer finds a good backup",
+            Time::default(),
+            SOURCE,
+        )
+        .requiring(needs);
         let effect = Effect::new(self.rebuilt.clone().then(found.clone()).then(restore)).with_loss(found.then(loss));
         match self.account.fault {
             AccountFault::Deleted => effect,

@@ -111,7 +111,11 @@ pub(crate) fn unrestorable(need: Requirement) -> Term {
 
 /// The loss of a store that a fault stops, or does not touch, while its data stays.
 pub(crate) fn intact_data() -> Derivation {
-    Term::zero_time("the datastore keeps its data, and no lagging replica takes over", "X-PG-201").into()
+    Term::zero_time(
+        "the datastore keeps its data, and no lagging replica takes over",
+        "X-PG-201",
+    )
+    .into()
 }
 
 pub(super) const ONE_DESTINATION: &str = "CloudNativePG uses only the first destination";

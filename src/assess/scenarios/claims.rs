@@ -146,8 +146,13 @@ fn pvc_backup_source(
     let need = volume_backup_requirement(volume, fault)?;
 
     let age = backup.max_age.map(Time::up_to).unwrap_or_default();
-    let loss = Term::new("volume-backup", "the last backup lacks the latest writes", age, "X-K8-16")
-        .require_input(&volume.field_path("backup").key("maxAge"), backup.max_age);
+    let loss = Term::new(
+        "volume-backup",
+        "the last backup lacks the latest writes",
+        age,
+        "X-K8-16",
+    )
+    .require_input(&volume.field_path("backup").key("maxAge"), backup.max_age);
     let restore = if is_restored(volume, fault) {
         Some(pods.constant_term(constant::VOLUME_RESTORE))
     } else {
@@ -217,7 +222,13 @@ pub(super) fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {
             let alarm = pods
                 .symptom_alarm()
                 .or_else(|| Alarm::error_budget(pods.blueprint, &pods));
-            let decide = Term::from_field("decide", "the on-call engineer chooses the backup to restore", &at, time, "X-PG-4");
+            let decide = Term::from_field(
+                "decide",
+                "the on-call engineer chooses the backup to restore",
+                &at,
+                time,
+                "X-PG-4",
+            );
             outage = pods.time_to_respond(alarm).then(decide.by_people()).then(outage);
         }
         (pods.item, Effect::new(outage).with_loss(recovery.loss))

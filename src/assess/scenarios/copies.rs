@@ -97,7 +97,8 @@ pub(crate) fn database_loss(cluster: &SystemPart<'_, Postgres>, lost: &[&Region]
 /// The loss of a database that has no declared copy elsewhere, and whose provider may keep its backups anywhere.
 fn unlocated_backups(cluster: &SystemPart<'_, Postgres>) -> Derivation {
     let at = cluster.field_path("crossRegion");
-    let reason = "no replica or backup is declared outside the lost region, and the location of the provider's backups is unknown";
+    let reason = "no replica or backup is declared outside the lost region, and the location of the provider's \
+                  backups is unknown";
     let fix = format!("name the region of a replica in `{at}.to`, or send dumps to another region");
     backup::unrestorable(RecoveryResource::Backup.unknown(&at, reason, fix)).into()
 }
@@ -132,7 +133,8 @@ pub(super) fn is_promoted(loss: &Derivation) -> bool {
 
 pub(super) fn copy_notes(cluster: &Postgres, loss: &Derivation) -> Vec<String> {
     let logical = "A logical subscriber lacks sequences and schema changes, whatever its lag.";
-    let unlimited = "Nothing limits the lag. The data loss is whatever has not reached the other region at the time of the failure.";
+    let unlimited = "Nothing limits the lag. The data loss is whatever has not reached the other region at the time \
+                     of the failure.";
     let notes = [
         standby::is_logical(cluster).then_some(logical),
         is_promoted(loss).then_some(unlimited),

@@ -74,7 +74,14 @@ fn rebuild_effect(cluster: &SystemPart<'_, Postgres>, lost: &[&Region]) -> Effec
     };
     let at = path!["operations", "decision", "regionFailover"];
     let time = cluster.blueprint.spec.operations.decision.region_failover;
-    let decide = Term::from_field("decide", "the on-call engineer decides to abandon the project", &at, time, "X-HU-1").by_people();
+    let decide = Term::from_field(
+        "decide",
+        "the on-call engineer decides to abandon the project",
+        &at,
+        time,
+        "X-HU-1",
+    )
+    .by_people();
     Effect::new(
         cluster
             .time_to_respond(Alarm::new(alert_timing::SUPABASE_DOWN))

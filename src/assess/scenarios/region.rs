@@ -39,7 +39,8 @@ fn database_effect(cluster: &SystemPart<'_, Postgres>, lost: &Region, recovery: 
     let loss = loss.requiring(risks_split_brain(cluster.blueprint, cluster).then(|| {
         RecoveryResource::Standby.assumed(
             &crate::path!["operations", "decision", "regionFailover"],
-            "an unreachable region is really down; if it is only cut off by a total network partition, the automatic failover creates two primaries, and nothing limits the data loss",
+            "an unreachable region is really down; if it is only cut off by a total network partition, the automatic \
+             failover creates two primaries, and nothing limits the data loss",
         )
     }));
     Effect {

@@ -127,7 +127,8 @@ pub(super) fn replacement_needs<T>(
     if matches!(hit, Hit::Zones(lost) if region.spec.zones.iter().all(|zone| lost.contains(&zone.as_str()))) {
         return None;
     }
-    let machine = RecoveryResource::Capacity.assumed(&store.at, "a machine with room for the restored datastore is ready");
+    let machine =
+        RecoveryResource::Capacity.assumed(&store.at, "a machine with room for the restored datastore is ready");
     Some(
         [machine]
             .into_iter()

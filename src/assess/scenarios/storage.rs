@@ -25,8 +25,11 @@ fn total_loss(bucket: &BucketPart<'_>, why: &str, field: &str) -> Effect {
         field
     };
     let at = bucket.field_path(field);
-    let term =
-        unrestorable(RecoveryResource::Backup.lost(&at, why, format!("set `{at}` to keep a replica or backup that survives")));
+    let term = unrestorable(RecoveryResource::Backup.lost(
+        &at,
+        why,
+        format!("set `{at}` to keep a replica or backup that survives"),
+    ));
     Effect::new(term.clone()).with_loss(Derivation::from(term))
 }
 
@@ -141,7 +144,11 @@ fn after_loss(bucket: &BucketPart<'_>, lost: &[&Region], recovery: &RegionRecove
                 .then(bucket.constant_term(constant::BUCKET_RESTORE)),
         )
         .with_loss(loss),
-        None => total_loss(bucket, "the bucket has no replica or backup outside the lost region", "replicateTo"),
+        None => total_loss(
+            bucket,
+            "the bucket has no replica or backup outside the lost region",
+            "replicateTo",
+        ),
     })
 }
 

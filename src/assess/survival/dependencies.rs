@@ -174,7 +174,8 @@ fn own_address_requirements(lost: LostRegions<'_>, service: &Service) -> Vec<Req
                 Dependency.unknown(
                     &at,
                     format!(
-                        "the variable {name} hard-codes the address of {store}, and no step points it to the new primary"
+                        "the variable {name} hard-codes the address of {store}, and no step points it to the new \
+                         primary"
                     ),
                     "remove it, so that hagen sets the address in each region; or repoint that name in a step of \
                      `operations.recovery.steps` with `phase: promote`",

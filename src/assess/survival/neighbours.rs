@@ -346,7 +346,10 @@ impl PodNeighbours {
             .count() as u64;
         let at = own.pod_path("topologySpreadConstraints");
         let fix = "set `nodeTaintsPolicy: Honor` and leave out `minDomains`";
-        let reason = format!("the hard topology spread constraint of {} limits the pods per `{key}` to {most}", own.name);
+        let reason = format!(
+            "the hard topology spread constraint of {} limits the pods per `{key}` to {most}",
+            own.name
+        );
         vec![
             PodLimit {
                 pods: room,

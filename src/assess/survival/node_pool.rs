@@ -40,7 +40,11 @@ impl<'a> DatabaseNodes<'a> {
                 region.name, self.item
             );
             let zones = region.spec.zones.join(", ");
-            return Placement.unknown(&at, reason, format!("set the number of these nodes for each of {zones} in `{at}`"));
+            return Placement.unknown(
+                &at,
+                reason,
+                format!("set the number of these nodes for each of {zones} in `{at}`"),
+            );
         };
         counted.retain(|zone, _| !lost_zones.contains(zone));
         if counted.values().sum::<usize>() <= lost_nodes {

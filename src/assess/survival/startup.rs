@@ -21,7 +21,8 @@ enum Reliance {
 const RUNS: Reliance = Reliance::Unneeded("but no running pod has to be replaced before that region returns");
 const RESTARTS: Reliance = Reliance::Possible("and the failover restarts pods on nodes that may lack the image");
 const SCHEDULED: Reliance = Reliance::Possible("and a job may start on a node that lacks its image");
-const IMPORTED: Reliance = Reliance::Unneeded("but Cloud Run keeps the image of a revision, and no new revision is deployed");
+const IMPORTED: Reliance =
+    Reliance::Unneeded("but Cloud Run keeps the image of a revision, and no new revision is deployed");
 const KEPT: Reliance = Reliance::Unneeded("but the other region keeps the secrets that it already uses");
 const UNTRIED: Reliance = Reliance::Possible("and no pod runs in the other region to show that it has its secrets");
 const UNREAD: Reliance = Reliance::Unneeded("but a workload without secrets in the blueprint reads none");

@@ -41,7 +41,8 @@ const fn describe_conflict(kind: ClaimKind) -> (&'static str, &'static str) {
         ClaimKind::Database => ("use the same database", "each can change or delete the other's data"),
         ClaimKind::Instance => (
             "use the same identifier at the provider",
-            "within one account an identifier names one datastore, so Terraform, a drill or a recovery would change the other environment's datastore",
+            "within one account an identifier names one datastore, so Terraform, a drill or a recovery would change \
+             the other environment's datastore",
         ),
         ClaimKind::GoogleProject => (
             "use the same Google Cloud project",

@@ -109,7 +109,8 @@ impl Resolver<'_> {
     fn check_s3_bucket(&mut self, at: &Path, buckets: [&Option<String>; 2], regions: [&Option<String>; 2]) {
         for (field, name) in ["bucket", "replicaBucket"].into_iter().zip(buckets) {
             if name.as_deref().is_some_and(|name| !is_bucket_name(name)) {
-                let fix = "avoid `..`, names that look like an IP address, and the prefixes and suffixes that AWS reserves";
+                let fix =
+                    "avoid `..`, names that look like an IP address, and the prefixes and suffixes that AWS reserves";
                 self.problems
                     .push(aws_error(at.key(field), "S3 refuses this name", fix));
             }

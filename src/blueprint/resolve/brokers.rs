@@ -71,10 +71,7 @@ impl Resolver<'_> {
             self.problems.push(
                 Diagnostic::error("BP432", Place::Value(at), format!("this is not {what}"))
                     .because("services get it unchanged, and the NetworkPolicies open its ports")
-                    .fix(format!(
-                        "use something like `{}`",
-                        example_address(broker.kind, region)
-                    )),
+                    .fix(format!("use something like `{}`", example_address(broker.kind, region))),
             );
         }
     }

@@ -163,7 +163,10 @@ impl Resolver<'_> {
             self.problems.push(
                 Diagnostic::warning("BP402", Place::Value(at.key("to").index(index)), title)
                     .because("a CloudNativePG cluster archives to one object store, the first of the list (F-CN-123)")
-                    .fix("leave it out, and let the provider replicate the first destination: `replicateTo` and `replicaBucket`"),
+                    .fix(
+                        "leave it out, and let the provider replicate the first destination: `replicateTo` and \
+                         `replicaBucket`",
+                    ),
             );
         }
     }
@@ -251,7 +254,11 @@ impl Resolver<'_> {
             self.record_derived(&at.key("members"), spec.member_count(), "one for each of three zones");
         }
         if spec.member_count() == 1 && spec.replication.is_synchronous() {
-            self.record_derived(&at.key("replication"), "asynchronous", "a single instance has no standby");
+            self.record_derived(
+                &at.key("replication"),
+                "asynchronous",
+                "a single instance has no standby",
+            );
             spec.replication = raw::Replication::Asynchronous;
         }
         self.record_derived(

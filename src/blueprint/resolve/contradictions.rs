@@ -47,7 +47,10 @@ impl Resolver<'_> {
                         format!("`{}` is not a valid path", waiver.at.escape_debug()),
                     )
                     .because(why.to_string())
-                    .fix("use the path format that messages print: `redis.sessions` or `services.api.needs.\"redis.cache\"`"),
+                    .fix(
+                        "use the path format that messages print: `redis.sessions` or \
+                         `services.api.needs.\"redis.cache\"`",
+                    ),
                 );
             }
         }

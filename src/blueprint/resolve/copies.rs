@@ -50,10 +50,7 @@ impl Resolver<'_> {
         let (fault, fix) = if region.aws_region() == primary.aws_region() {
             ("is the database's own region", "name a secondary or a reserve region")
         } else if !region.has_aws_name() {
-            (
-                "is not an AWS region",
-                "use the AWS names for that region or its zones",
-            )
+            ("is not an AWS region", "use the AWS names for that region or its zones")
         } else if partition(region) != partition(primary) {
             (
                 "is in another AWS partition",
@@ -74,11 +71,19 @@ impl Resolver<'_> {
             let is_at_aws = destination.kind == DestinationKind::S3 && destination.endpoint.is_none();
             let is_created = is_at_aws && spec.platform.aws.is_some() && !written.is_in_other_account();
             if destination.immutable.is_none() {
-                self.report_missing(&at, "immutable", "30d", "a lock needs a retention period", at.key("lock"));
+                self.report_missing(
+                    &at,
+                    "immutable",
+                    "30d",
+                    "a lock needs a retention period",
+                    at.key("lock"),
+                );
             } else if is_created && mode == LockMode::Governance {
                 let title = "Terraform locks this bucket in compliance mode";
-                let problem = Diagnostic::error("BP576", Place::Value(at.key("lock")), title)
-                    .because("`lock` only describes the lock and does not change its mode, so not even an administrator could remove it");
+                let problem = Diagnostic::error("BP576", Place::Value(at.key("lock")), title).because(
+                    "`lock` only describes the lock and does not change its mode, so not even an administrator could \
+                     remove it",
+                );
                 self.problems.push(problem.fix("leave `lock` out"));
             }
         }

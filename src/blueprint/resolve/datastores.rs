@@ -369,8 +369,8 @@ impl Resolver<'_> {
                     format!("use an object store, or a share outside `{primary}` that both regions mount")
                 } else {
                     format!(
-                        "declare a replica bucket in `{to}` with `replicateTo: {to}` and `replicaBucket: BUCKET`, or use a \
-                         destination in another region"
+                        "declare a replica bucket in `{to}` with `replicateTo: {to}` and `replicaBucket: BUCKET`, or \
+                         use a destination in another region"
                     )
                 };
                 self.problems.push(

@@ -199,9 +199,9 @@ impl Resolver<'_> {
                     .rests_on(at.key("failover"))
                     .rests_on(path!["strategy"])
                     .because(
-                        "the on-call engineer enables the secondary region by deleting an object that a health check watches, \
-                         so the failover needs no control-plane call. This mode is the default if PostgreSQL must be \
-                         promoted first (F-DN-13)",
+                        "the on-call engineer enables the secondary region by deleting an object that a health check \
+                         watches, so the failover needs no control-plane call. This mode is the default if \
+                         PostgreSQL must be promoted first (F-DN-13)",
                     )
                     .fix(
                         "add something like `gate: {host: gate.example.org, path: /open}`, an object hosted outside \
@@ -274,10 +274,7 @@ impl Resolver<'_> {
                         format!("`{code}` is not a country code"),
                     )
                     .because("Route 53 rejects a batch with a code that is not in ISO 3166-1")
-                    .fix(hint.map_or_else(
-                        || "use a code such as `DE`".to_owned(),
-                        |code| format!("use `{code}`"),
-                    )),
+                    .fix(hint.map_or_else(|| "use a code such as `DE`".to_owned(), |code| format!("use `{code}`"))),
                 );
             }
             let continents = geo

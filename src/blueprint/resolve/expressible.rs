@@ -185,7 +185,10 @@ impl Resolver<'_> {
                         Diagnostic::error(
                             "BP123",
                             Place::Key(at.clone()),
-                            format!("two services use the route {host}{path}: `{other}` and `{}`", service.name),
+                            format!(
+                                "two services use the route {host}{path}: `{other}` and `{}`",
+                                service.name
+                            ),
                         )
                         .also(Place::Key(path!["services", other, "route"]), "the other one")
                         .because("it is undefined which service would get the requests")

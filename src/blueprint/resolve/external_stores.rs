@@ -47,7 +47,8 @@ impl Resolver<'_> {
                         format!("the cross-region replica of `postgres.{name}` is not rendered"),
                     )
                     .because(format!(
-                        "{manager} manages the cluster: hagen passes `endpoints` to services, but does not create a replica with this `mode`"
+                        "{manager} manages the cluster: hagen passes `endpoints` to services, but does not create a \
+                         replica with this `mode`"
                     ))
                     .fix("create the replica with the manager's tools, test a failover, then waive BP286 here"),
                 );

@@ -110,8 +110,8 @@ impl Resolver<'_> {
                     Diagnostic::error("BP422", place, title)
                         .rests_on(path!["postgres", &new.name, "follows"])
                         .because(
-                            "nothing replicates back, and its sequences start at 1 until the switchover, so a write there \
-                             collides with the old cluster's rows (F-PG-07)",
+                            "nothing replicates back, and its sequences start at 1 until the switchover, so a write \
+                             there collides with the old cluster's rows (F-PG-07)",
                         )
                         .fix("remove `follows` in the same change, and apply that after `move.sh switch`"),
                 );

@@ -83,11 +83,7 @@ impl Resolver<'_> {
         }
         if is_timed && !settings.before.is_empty() {
             let fix = "keep either `schedule` or `before`; use two services if you need both";
-            return self.report_workload_conflict(
-                at.key("before"),
-                "a release cannot wait for a scheduled job",
-                fix,
-            );
+            return self.report_workload_conflict(at.key("before"), "a release cannot wait for a scheduled job", fix);
         }
         for (index, reference) in settings.before.iter().enumerate() {
             let here = at.key("before").index(index);

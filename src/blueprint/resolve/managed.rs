@@ -273,7 +273,10 @@ impl Resolver<'_> {
                 "leave it out".to_owned(),
             ),
             Days::None => (
-                format!("the provider uses its snapshots only for its own recovery ({})", offer.backups_fact),
+                format!(
+                    "the provider uses its snapshots only for its own recovery ({})",
+                    offer.backups_fact
+                ),
                 "leave it out".to_owned(),
             ),
             Days::UpTo(most) => (
@@ -371,7 +374,8 @@ impl Resolver<'_> {
             let is_primary = self.regions.first().is_some_and(|primary| primary.name == *region);
             if self.check_region_exists(place.clone(), region) && (is_primary || cross.to[..index].contains(region)) {
                 let title = format!("`{region}` already runs this datastore");
-                let why = "the primary region runs the primary cluster, and every other region at most one replica cluster";
+                let why =
+                    "the primary region runs the primary cluster, and every other region at most one replica cluster";
                 self.problems.push(
                     Diagnostic::error("BP013", place, title)
                         .because(why)

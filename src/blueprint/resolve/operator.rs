@@ -82,10 +82,9 @@ fn parameter_error(spec: &raw::Postgres, name: &str, value: &str) -> Option<(Str
         "wal_log_hints" if parse_bool(value) == Some(false) && spec.member_count() > 1 => {
             reject("an old primary needs it to rejoin", "leave it out")
         }
-        "wal_level" if !matches!(value, "replica" | "logical") => reject(
-            "standbys and the archive need `replica` or `logical`",
-            "use `replica`",
-        ),
+        "wal_level" if !matches!(value, "replica" | "logical") => {
+            reject("standbys and the archive need `replica` or `logical`", "use `replica`")
+        }
         "shared_buffers" if value.parse::<u64>().is_ok() => Some((
             "the operator reads a bare number as megabytes, and PostgreSQL as blocks of 8 kB".to_owned(),
             format!("use `{}`", Bytes::new(size(value, 8192)?).postgres()),
@@ -282,7 +281,9 @@ impl Resolver<'_> {
                 )
                 .rests_on(at.key("members"))
                 .because(format!(
-                    "one zone may run {share} of the {members} instances, which can include the primary and all standbys that confirmed a commit. The operator then waits rather than lose that commit (F-CN-122)"
+                    "one zone may run {share} of the {members} instances, which can include the primary and all \
+                     standbys that confirmed a commit. The operator then waits rather than lose that commit \
+                     (F-CN-122)"
                 ))
                 .fix(format!(
                     "set `synchronousNodes: {share}`, or use no more instances than zones"

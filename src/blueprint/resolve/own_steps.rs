@@ -37,11 +37,8 @@ impl Resolver<'_> {
             if step.timeout.millis() < 1000 {
                 let message = "the time limit is below one second";
                 let problem = Diagnostic::error("BP553", Place::Value(at.key("timeout")), message);
-                self.problems.push(
-                    problem
-                        .because("the step could never finish")
-                        .fix("set `timeout: 2m`"),
-                );
+                self.problems
+                    .push(problem.because("the step could never finish").fix("set `timeout: 2m`"));
             }
             for (field, words) in [("run", &step.run), ("check", &step.check), ("undo", &step.undo)] {
                 self.problems

@@ -118,7 +118,8 @@ impl Resolver<'_> {
                 at.key("kind"),
             );
         }
-        let why = "the provider's versioning and replication protect this bucket better than a backup job: use `versions` and `replicateTo`";
+        let why = "the provider's versioning and replication protect this bucket better than a backup job: use \
+                   `versions` and `replicateTo`";
         self.reject_if_written(at, "copy", bucket.copy.is_some(), why);
         self.reject_if_written(at, "to", bucket.copy.is_none() && !bucket.to.is_empty(), why);
         self.check_whole_days(at.key("versions"), bucket.versions);

@@ -127,7 +127,10 @@ impl Resolver<'_> {
     fn warn_strategy_conflict(&mut self, at: Path, title: String, field: Path, strategy: Strategy, instead: &str) {
         self.problems.push(
             Diagnostic::warning("BP460", Place::Key(at), title)
-                .also(Place::Value(field), format!("{} alone would not keep this running", strategy.as_str()))
+                .also(
+                    Place::Value(field),
+                    format!("{} alone would not keep this running", strategy.as_str()),
+                )
                 .because("hagen renders what this field asks for, so the region costs more than its strategy says")
                 .fix(format!("leave it out, or set `strategy: {instead}`")),
         );

@@ -41,7 +41,11 @@ impl Resolver<'_> {
             for (field, command) in switch.commands_by_field() {
                 let place = Place::Value(at.key(field));
                 if command.contains('`') {
-                    let problem = Diagnostic::error("BP463", place, "a backtick would cut the command short in the runbook's Markdown");
+                    let problem = Diagnostic::error(
+                        "BP463",
+                        place,
+                        "a backtick would cut the command short in the runbook's Markdown",
+                    );
                     self.problems.push(problem.fix("use `$(COMMAND)`"));
                 } else if field != "on" && command == switch.on {
                     let problem = Diagnostic::warning("BP463", place, "this command turns the switch on");

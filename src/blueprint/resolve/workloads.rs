@@ -318,7 +318,11 @@ impl Resolver<'_> {
                 != 1
             {
                 let fix = "name exactly one `claim`, `configMap` or `secret`";
-                self.report_workload_conflict(at.key("volumes").key(path), "this volume does not have exactly one source", fix);
+                self.report_workload_conflict(
+                    at.key("volumes").key(path),
+                    "this volume does not have exactly one source",
+                    fix,
+                );
             }
         }
         if service.files.values().map(String::len).sum::<usize>() > MAX_CONFIG_MAP_BYTES {

@@ -231,9 +231,7 @@ pub(super) fn describe_pattern(pattern: &str) -> (String, Fix) {
     if pattern.starts_with("^(services|postgres") {
         return owned(
             "a reference must be a path in the blueprint",
-            Fix::Fallback(
-                "use something like `postgres.main`, `redis.sessions`, `services.api` or `external.openai`",
-            ),
+            Fix::Fallback("use something like `postgres.main`, `redis.sessions`, `services.api` or `external.openai`"),
         );
     }
     if pattern == SCHEDULE {

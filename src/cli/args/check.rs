@@ -153,7 +153,9 @@ fn parse_level(text: &str) -> Result<PolicyLevel, String> {
 }
 
 fn parse_rule_level(text: &str) -> Result<(String, PolicyLevel), String> {
-    let (rule, given) = text.split_once('=').ok_or("use the form RULE=LEVEL, such as K8012=error")?;
+    let (rule, given) = text
+        .split_once('=')
+        .ok_or("use the form RULE=LEVEL, such as K8012=error")?;
     Ok((rule.to_owned(), parse_level(given)?))
 }
 

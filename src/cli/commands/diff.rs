@@ -27,8 +27,8 @@ pub(crate) fn run(args: &Diff, output: &mut Console) -> Result<ExitStatus, Failu
 fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool) -> Result<ExitStatus, Failure> {
     if args.against.is_empty() && args.live.is_none() {
         return Err(Failure::new("there is no source to compare the blueprint with").hint(
-            "use `--against FILE…` for the output of other programs, a rendered output directory or `git:REVISION`; use \
-             `--live` to query the running systems",
+            "use `--against FILE…` for the output of other programs, a rendered output directory or `git:REVISION`; \
+             use `--live` to query the running systems",
         ));
     }
     let loaded = rendering::load_from_args(&args.blueprint)?;
@@ -154,7 +154,8 @@ fn compare_targets(
     previous: Option<&state::Tree>,
     notes: &mut Vec<String>,
 ) -> Result<Vec<Regression>, state::SourceError> {
-    const HINT: &str = "name an output directory that was rendered with the family `docs`, in `--against` or `--previous`";
+    const HINT: &str =
+        "name an output directory that was rendered with the family `docs`, in `--against` or `--previous`";
     let tree = state
         .trees()
         .next()

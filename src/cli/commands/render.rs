@@ -70,7 +70,9 @@ fn next_steps(trees: &[ChangedTree]) -> String {
         "Run `hagen diff` on the blueprint with `--live` or `--against`: it rates the risk of each change."
     };
     let read = if readmes.is_empty() {
-        format!("Render the complete output to get its {README}, which has the prerequisites and the commands to deploy.")
+        format!(
+            "Render the complete output to get its {README}, which has the prerequisites and the commands to deploy."
+        )
     } else {
         format!(
             "Read {} for the prerequisites and the commands to deploy.",

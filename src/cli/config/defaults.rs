@@ -54,8 +54,7 @@ pub(crate) fn apply_defaults(cli: &mut Cli, output: &mut Console) -> Result<(), 
         files.extend(Some(PathBuf::from(BLUEPRINT_FILE)).filter(|path| path.is_file()));
     }
     missing_argument(&cli.command).map_or(Ok(()), |(what, flag, field)| {
-        Err(Failure::new(format!("no {what} was named"))
-            .hint(format!("pass {flag}, or add {field} to .hagen.yaml")))
+        Err(Failure::new(format!("no {what} was named")).hint(format!("pass {flag}, or add {field} to .hagen.yaml")))
     })
 }
 

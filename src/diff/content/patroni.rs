@@ -51,7 +51,10 @@ pub(super) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
             Risk::DataLoss,
             "the cluster gets another identity: members no longer see its leader, and a second leader can take writes",
         )
-        .by("keep the names of the blueprint and the datastore, and its `consensus`; or move the data to a new datastore"),
+        .by(
+            "keep the names of the blueprint and the datastore, and its `consensus`; or move the data to a new \
+             datastore",
+        ),
         ["postgresql", "data_dir"] => RiskRating::new(
             Risk::DataLoss,
             "members start in another directory, without the current data",

@@ -221,7 +221,10 @@ fn major_upgrade_rating(field: &ChangedField<'_>) -> RiskRating {
             Risk::Outage,
             "pg_upgrade cannot upgrade a standby, so this region stops replicating",
         )
-        .by("upgrade the primary region first, then rebuild this region's replica cluster (runbook network-partition.md)");
+        .by(
+            "upgrade the primary region first, then rebuild this region's replica cluster (runbook \
+             network-partition.md)",
+        );
     }
     RiskRating::new(
         Risk::Outage,

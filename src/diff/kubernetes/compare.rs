@@ -201,19 +201,21 @@ impl<'w> ObjectDiffer<'w> {
             FieldOwner::Unknown => !self.against.was_scaled && has_path(Some(self.live), &self.steps()),
             FieldOwner::Other(_) | FieldOwner::Nobody => false,
         };
-        let rating =
-            if is_released && live.as_u64() <= Some(1) {
-                RiskRating::new(Risk::Reload, "the autoscaler takes over, starting from one pod")
-            } else if is_released {
-                RiskRating::new(
+        let rating = if is_released && live.as_u64() <= Some(1) {
+            RiskRating::new(Risk::Reload, "the autoscaler takes over, starting from one pod")
+        } else if is_released {
+            RiskRating::new(
                 Risk::BriefOutage,
-                "the apply releases ownership of this field, so the API server sets it to 1 until the autoscaler raises it again",
+                "the apply releases ownership of this field, so the API server sets it to 1 until the autoscaler \
+                 raises it again",
             )
-            .by("transfer the field first: apply only `spec.replicas`, with its current value, as another field \
-             manager (Kubernetes, \"Server-Side Apply\", transferring ownership)")
-            } else {
-                return;
-            };
+            .by(
+                "transfer the field first: apply only `spec.replicas`, with its current value, as another field \
+                 manager (Kubernetes, \"Server-Side Apply\", transferring ownership)",
+            )
+        } else {
+            return;
+        };
         let at = format_path(&self.steps());
         let before = Some(live.clone());
         self.changes.push(Change {

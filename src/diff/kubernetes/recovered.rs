@@ -33,7 +33,8 @@ pub(crate) fn rate_recovery_changes(blueprint: &Blueprint, rendered: &Value, liv
     }
     if epoch < deployed {
         let why = format!(
-            "the rendered output is older than the last recovery and would undo it: the cluster has epoch {deployed}, and the output has epoch {epoch}"
+            "the rendered output is older than the last recovery and would undo it: the cluster has epoch \
+             {deployed}, and the output has epoch {epoch}"
         );
         let rating = RiskRating::new(Risk::DataLoss, why).by(
             "do not apply this output: add the last overlay that `hagen recover` applied (in the plan's overlays/) \
@@ -111,8 +112,8 @@ fn redirect_risk(blueprint: &Blueprint, rendered: &Value, live: &Value, recovers
             // A promotion with patronictl leaves no trace in any object, so a standby on paper may take writes.
             _ => RiskRating::new(
                 Risk::DataLoss,
-                "the rendered output points this region to another primary, although no recovery has run; if that primary is \
-                 new, it is empty, and this region has the only copy of the data",
+                "the rendered output points this region to another primary, although no recovery has run; if that \
+                 primary is new, it is empty, and this region has the only copy of the data",
             )
             .by(
                 "after the loss of a region, use `hagen recover plan --lost`; apply this output only if the same \

@@ -90,9 +90,9 @@ fn rate_supporting_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         ("ExternalSecret", ["spec", "secretStoreRef", ..]) => {
             RiskRating::unrated("hagen cannot tell whether the other secret store contains the same values")
         }
-        ("ExternalSecret", ["spec", "data" | "dataFrom", ..]) if fetches_other_values(field) => {
-            RiskRating::unrated("hagen cannot tell whether the other entry of the secret store contains the same values")
-        }
+        ("ExternalSecret", ["spec", "data" | "dataFrom", ..]) if fetches_other_values(field) => RiskRating::unrated(
+            "hagen cannot tell whether the other entry of the secret store contains the same values",
+        ),
         ("ExternalSecret", ["spec", "target", "template", ..]) if secret_type(field.old) != secret_type(field.new) => {
             RiskRating::new(Risk::Recreate, "the type of a Secret cannot change")
                 .by("delete the Secret after the apply; the operator creates it again")

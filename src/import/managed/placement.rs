@@ -56,7 +56,10 @@ impl Conversion<'_> {
             self.spec.insert("strategy".to_owned(), json!({"type": "Recreate"}));
             self.fields.shift_remove("rollout");
         } else if self.fields.contains_key("autoscale") && ["maxSurge", "maxUnavailable"].iter().any(is_share) {
-            self.note("The percentages in `rollout` are calculated from `replicas.min`. Raise `maxSurge` if many more pods run.");
+            self.note(
+                "The percentages in `rollout` are calculated from `replicas.min`. Raise `maxSurge` if many more pods \
+                 run.",
+            );
         }
     }
 

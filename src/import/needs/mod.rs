@@ -164,7 +164,8 @@ fn flag_unknown_engines(directory: &HostDirectory<'_>, calls: &mut [FoundCalls])
         let has_volume = workload.pod_in(directory.objects).lasting_volumes().count() > 0;
         // A pooler or a proxy names the store behind it.
         if !is_known && !has_volume && calls[id].is_empty() {
-            let text = "clients connect to it as to a datastore, but it has no volume; add its image to `engines` with `--catalog`";
+            let text = "clients connect to it as to a datastore, but it has no volume; add its image to `engines` \
+                        with `--catalog`";
             calls[id].unread.insert(party.name.to_owned(), text.to_owned());
         }
     }

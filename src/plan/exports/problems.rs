@@ -50,7 +50,9 @@ pub(crate) fn check_exports(blueprint: &Blueprint) -> Vec<Diagnostic> {
                 Place::Key(path!["platform", "jobImage"]),
                 "no job uses this image",
             )
-            .because("only your own backup jobs (dumps, and backups of objects and secrets) use it, and only on Kubernetes")
+            .because(
+                "only your own backup jobs (dumps, and backups of objects and secrets) use it, and only on Kubernetes",
+            )
             .fix("leave it out"),
         ),
         _ => {}

@@ -94,8 +94,8 @@ fn new_root_module_step(builder: &ProcedureBuilder<'_>, to: &str) -> RecoverySte
     builder
         .manual_step(StepKind::RunCreate, format!("Create the services on Cloud Run in {to}"))
         .note(
-            "Copy the Terraform files from the plan's serving/ into your output directory. Apply the region's root module, \
-             then the global one.",
+            "Copy the Terraform files from the plan's serving/ into your output directory. Apply the region's root \
+             module, then the global one.",
         )
         .with_estimate(apply_time.then(builder.constant_time(BALANCER_CHANGE)))
         .with_mark(Mark::Serves)
@@ -174,8 +174,8 @@ fn creation_steps(
             format!("Create the services on Cloud Run in {to}"),
         )
         .note(
-            "Expect a Terraform plan that only adds resources. If a new service account is denied access to a secret, apply again. Commit \
-             the file.",
+            "Expect a Terraform plan that only adds resources. If a new service account is denied access to a \
+             secret, apply again. Commit the file.",
         )
         .by_hand(change.creation_lines())
         .after(ready)
@@ -274,7 +274,10 @@ fn draining_steps(change: &ClientMove<'_>) -> Vec<RecoveryStep> {
                 .with_command(change.remove_backend(service, region))
                 .after([stays, gone.check_once()])
                 .cause_with_command(
-                    format!("If an earlier incident removed {} from the backends, add it again first.", change.to),
+                    format!(
+                        "If an earlier incident removed {} from the backends, add it again first.",
+                        change.to
+                    ),
                     change.add_backend(service, change.to),
                 );
             steps.push(RecoveryStep {

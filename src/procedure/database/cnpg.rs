@@ -202,8 +202,8 @@ impl CnpgDatabase<'_> {
     /// The advice and the command for discarding a returning region's old Cluster.
     pub(crate) fn start_over(self) -> (String, CommandCall) {
         let description = format!(
-            "The old Cluster {} has the writes that were never replicated to another region. This command sets its volumes to Retain, \
-             and only then deletes it:",
+            "The old Cluster {} has the writes that were never replicated to another region. This command sets its \
+             volumes to Retain, and only then deletes it:",
             self.0.cluster.object()
         );
         // Only a new ScheduledBackup backs up at once.

@@ -108,7 +108,9 @@ fn prepare_namespace(steps: &mut RestoreSteps<'_, '_>) {
         let secrets = steps
             .builder
             .manual_step(StepKind::NewSecrets, "Check that the Secrets exist")
-            .note("Create the namespace first. The archive's keys and passphrase must be valid for the existing backups.")
+            .note(
+                "Create the namespace first. The archive's keys and passphrase must be valid for the existing backups.",
+            )
             .after([check.overrulable()]);
         steps
             .builder
@@ -138,7 +140,11 @@ fn prepare_namespace(steps: &mut RestoreSteps<'_, '_>) {
 
 fn add_copy(steps: &mut RestoreSteps<'_, '_>) {
     let copy = steps
-        .scripted(StepKind::RestoreCopy, "copy", "Restore a copy of the database alongside production")
+        .scripted(
+            StepKind::RestoreCopy,
+            "copy",
+            "Restore a copy of the database alongside production",
+        )
         .after([has_fact("copied", "the restored copy has reached the recovery target")])
         .with_undo(script_command(&["end"]));
     let is_needless = script_command(&["facts", "proved"]).into_check(
@@ -188,13 +194,18 @@ fn add_decision(steps: &mut RestoreSteps<'_, '_>) {
     } else {
         steps
             .builder
-            .manual_step(StepKind::RestoreRead, "Extract the data that you need from the restored copy")
+            .manual_step(
+                StepKind::RestoreRead,
+                "Extract the data that you need from the restored copy",
+            )
             .note("Approve to delete the restored copy.")
     };
-    step = step.note("To restore to a different point in time, plan and run again.").note(format!(
-        "In the plan's directory, \"bash {SCRIPT} psql\" connects to the restored copy, and \"bash {SCRIPT} rows TABLE\" loads a \
-         table into a new schema in production."
-    ));
+    step = step
+        .note("To restore to a different point in time, plan and run again.")
+        .note(format!(
+            "In the plan's directory, \"bash {SCRIPT} psql\" connects to the restored copy, and \"bash {SCRIPT} rows \
+             TABLE\" loads a table into a new schema in production."
+        ));
     let others = DatabaseCallers::find(blueprint, steps.here.cluster).others;
     if steps.replaces && !others.is_empty() {
         step = step.note(format!(

@@ -82,7 +82,10 @@ fn stop_writes(steps: &mut RestoreSteps<'_, '_>) {
             .required_in_dry_run()
             .overrulable()])
         .after([
-            has_fact("stopped", "the services and the connection pooler are scaled to 0 and the database is closed"),
+            has_fact(
+                "stopped",
+                "the services and the connection pooler are scaled to 0 and the database is closed",
+            ),
             check_no_clients(),
         ])
         .with_undo(script_command(&["cancel"]))
@@ -170,7 +173,10 @@ fn admit_clients(steps: &mut RestoreSteps<'_, '_>) {
             here.accepts_clients(&here.site.region).check_once(),
         ])
         .with_mark(Mark::Writes)
-        .cause("The restored database has the passwords from the restored point in time. Set the role's password to the current value in its Secret.");
+        .cause(
+            "The restored database has the passwords from the restored point in time. Set the role's password to the \
+             current value in its Secret.",
+        );
     pool.actions.insert(0, StepAction::Run(policies));
     steps.add_timed(RestoreWork::Pool, pool);
 
@@ -191,7 +197,10 @@ fn admit_clients(steps: &mut RestoreSteps<'_, '_>) {
         .after(check_serving(steps))
         .with_mark(Mark::Serves)
         .cause("Start each service that you have stopped yourself, and remove any pause of its autoscaler.")
-        .cause("If a service needs another datastore that is not back yet, overrule the check, and restore that datastore next.");
+        .cause(
+            "If a service needs another datastore that is not back yet, overrule the check, and restore that \
+             datastore next.",
+        );
     steps.add_timed(
         RestoreWork::Open,
         RecoveryStep {
@@ -236,9 +245,18 @@ fn opening_decision(steps: &RestoreSteps<'_, '_>) -> RecoveryStep {
         .builder
         .manual_step(StepKind::DecideOpen, "Has the cause of the damage been fixed?")
         .note("The database is closed to all clients until you approve.")
-        .note("A bad release would repeat the damage. Roll it back with kubectl rollout undo or set image. Do not apply any rendered output.")
-        .note("Revert the release in the blueprint too, and plan again into this directory. Finished steps stay finished.")
-        .note("The database has the schema from the restored point in time. You may approve while the database is being replaced.")
+        .note(
+            "A bad release would repeat the damage. Roll it back with kubectl rollout undo or set image. Do not \
+             apply any rendered output.",
+        )
+        .note(
+            "Revert the release in the blueprint too, and plan again into this directory. Finished steps stay \
+             finished.",
+        )
+        .note(
+            "The database has the schema from the restored point in time. You may approve while the database is \
+             being replaced.",
+        )
         .with_estimate(Estimate::up_to(0, "done while the database is being replaced"));
     let caches: Vec<&str> = blueprint.redis.iter().map(|store| store.name.as_str()).collect();
     if !caches.is_empty() {
@@ -263,10 +281,14 @@ fn await_backup(steps: &mut RestoreSteps<'_, '_>) {
             "settle",
             "Wait until a full backup is complete and all instances are ready",
         )
-        .after([has_fact("settled", "the backup is complete and all instances are ready")])
+        .after([has_fact(
+            "settled",
+            "the backup is complete and all instances are ready",
+        )])
         .with_mark(Mark::Redundant);
     if !steps.here.cluster.uses_cnpg() {
-        step = step.note("The restored member is restarted at the end, so writes fail for the length of one switchover.");
+        step =
+            step.note("The restored member is restarted at the end, so writes fail for the length of one switchover.");
     }
     steps.add_timed(RestoreWork::Settle, step);
 }

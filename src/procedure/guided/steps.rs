@@ -72,7 +72,10 @@ impl RestoreSteps<'_, '_> {
         let step = self
             .scripted(kind, verb, "Run backup.checks on the restored data")
             .after([has_fact(fact, "every data check holds").overrulable()])
-            .cause("The recovery target may be later than the damage. A check may also expect a newer schema than the restored data has.");
+            .cause(
+                "The recovery target may be later than the damage. A check may also expect a newer schema than the \
+                 restored data has.",
+            );
         Some(step)
     }
 

@@ -132,8 +132,8 @@ pub(crate) fn replica_restore(blueprint: &Blueprint, replica: &BackupReplica<'_>
     [
         ("Find the BACKUP_ARN with the latest time; later writes are lost", list),
         (
-            "Restore it with the subnet, security and parameter groups of that region. If iam is true, add --enable-iam-database-authentication, \
-             and allow the new DbiResourceId in the policies for rds-db:connect",
+            "Restore it with the subnet, security and parameter groups of that region. If iam is true, add \
+             --enable-iam-database-authentication, and allow the new DbiResourceId in the policies for rds-db:connect",
             restore,
         ),
         (
@@ -177,7 +177,8 @@ fn aurora_promotion(id: &str, region: &str, planned: Option<&str>) -> ManagedPro
     let api_region = planned.unwrap_or(region);
     let named = format!("--region {api_region} --global-cluster-identifier \"$({global})\"");
     let detach = format!("aws rds remove-from-global-cluster {named} --db-cluster-identifier \"$({arn})\"");
-    let advice = "If AWS refuses the failover, detach the cluster, and run again. It then accepts writes as a standalone cluster.";
+    let advice = "If AWS refuses the failover, detach the cluster, and run again. It then accepts writes as a \
+                  standalone cluster.";
     let writes = if is_planned {
         expect_output(
             members("IsWriter"),
@@ -225,7 +226,8 @@ fn elasticache_promotion(id: &str, region: &str, is_planned: bool) -> ManagedPro
     let detach = format!(
         "aws elasticache disassociate-global-replication-group {group} {global} --replication-group-region {region}"
     );
-    let advice = "If AWS refuses the failover, detach the group, and run again. It then accepts writes as a standalone replication group.";
+    let advice = "If AWS refuses the failover, detach the group, and run again. It then accepts writes as a \
+                  standalone replication group.";
     let writes = if is_planned {
         expect_output(
             role(),

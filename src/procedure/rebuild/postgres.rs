@@ -132,7 +132,10 @@ impl<'a> NewDatabases<'a> {
         builder
             .with_restore_time(step, database.cluster)
             .note(instruction)
-            .note("Do not route traffic to the region until the data is loaded, or clients will write into an empty database.")
+            .note(
+                "Do not route traffic to the region until the data is loaded, or clients will write into an empty \
+                 database.",
+            )
     }
 
     /// The preconditions of the last wave: each standby streams, and each loaded cluster on Kubernetes has a primary.
@@ -198,12 +201,17 @@ fn seed_step(builder: &ProcedureBuilder<'_>, standby: SiteDatabase<'_>, source: 
     let labels = waves::database_selector(cluster);
     let step = RecoveryStep::new(
         standby.step_id(StepKind::PgSeed),
-        format!("Create {} as a standby cluster of {}", standby.title(), source.site.region),
+        format!(
+            "Create {} as a standby cluster of {}",
+            standby.title(),
+            source.site.region
+        ),
     )
     .before([source.check_writer(), standby.check_no_divergence(source)])
     .with_estimate(times::copy_time(cluster).then(times::pod_start_time(2)))
     .cause(
-        "An instance that is writable or has a different system identifier is a separate database, not a standby. Do not route traffic to it, and rebuild it.",
+        "An instance that is writable or has a different system identifier is a separate database, not a standby. Do \
+         not route traffic to it, and rebuild it.",
     )
     .cause_with_command(
         format!(

@@ -45,9 +45,7 @@ fn review_step(builder: &ProcedureBuilder<'_>, site: &RecoverySite) -> RecoveryS
     let title = format!("Review the blueprint of {}", site.region);
     let mut step = builder
         .estimated_manual_step(StepKind::NewName, title, BLUEPRINT_REVIEW)
-        .note(
-            "Read overlays/joining.yaml. To correct a value, set it in an overlay and plan again with --with FILE.",
-        );
+        .note("Read overlays/joining.yaml. To correct a value, set it in an overlay and plan again with --with FILE.");
     for guess in builder.inputs.guessed {
         step = step.note(format!("Guessed: {guess}"));
     }
@@ -141,10 +139,11 @@ fn no_old_data_step(builder: &ProcedureBuilder<'_>, site: &RecoverySite) -> Reco
     let has_patroni_pods = blueprint.postgres_in_pods().next().is_some();
     let has_cnpg = blueprint.cnpg_clusters().next().is_some();
     let cause = if has_cnpg && !has_patroni_pods {
-        "Old data, or rendered output with a renamed region, would start a second primary. Do not route traffic to this region."
+        "Old data, or rendered output with a renamed region, would start a second primary. Do not route traffic to \
+         this region."
     } else {
-        "Old data, or rendered output with a renamed region, would start a second primary. Do not route traffic to this region. Follow \
-         \"Start over, with the old volumes kept\" in the database's README in joining/."
+        "Old data, or rendered output with a renamed region, would start a second primary. Do not route traffic to \
+         this region. Follow \"Start over, with the old volumes kept\" in the database's README in joining/."
     };
 
     let pvc_selector = site.selector(&format!("{}=database", names::COMPONENT));

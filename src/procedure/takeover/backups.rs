@@ -100,7 +100,9 @@ fn move_archive_step(database: SiteDatabase<'_>) -> Option<RecoveryStep> {
     let title = format!("Move the WAL archive of {} to a new path", database.title());
     let mut step = RecoveryStep::new(database.step_id(StepKind::PgArchive), title)
         .at_site(database.site)
-        .note("The lost primary may return and write into the old archive. The existing backups stay in the old archive.");
+        .note(
+            "The lost primary may return and write into the old archive. The existing backups stay in the old archive.",
+        );
 
     // This command waits if a bucket was lost with the region, so the step comes after those that move the clients.
     // The command is allowed to fail, because the backup Job tries again.

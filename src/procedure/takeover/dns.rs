@@ -45,7 +45,9 @@ pub(crate) fn public_names(builder: &mut ProcedureBuilder<'_>, site: &RecoverySi
             check
         });
     } else if clients_need_update(builder, &records) {
-        builder.add_step(update.note("A record without DNS failover keeps its old destination until you make this change."));
+        builder.add_step(
+            update.note("A record without DNS failover keeps its old destination until you make this change."),
+        );
         builder.add_step(check.with_mark(Mark::Serves));
     } else {
         builder.add_step(check.with_mark(Mark::Serves));
@@ -84,7 +86,8 @@ fn check_names_step(builder: &ProcedureBuilder<'_>, site: &RecoverySite, records
         .after(health_checks(builder, site, records))
         .with_estimate(remaining_dns_time(builder, records))
         .cause_with_command(
-            "If the load balancer answers and the public name does not, DNS has not failed over. Update the DNS records.",
+            "If the load balancer answers and the public name does not, DNS has not failed over. Update the DNS \
+             records.",
             dns_command,
         );
     RecoveryStep {
@@ -173,7 +176,10 @@ fn gates_to_open(builder: &ProcedureBuilder<'_>, site: &RecoverySite, records: &
 fn open_gates_step(builder: &ProcedureBuilder<'_>, site: &RecoverySite, gates: &DnsGates) -> RecoveryStep {
     let old_primary = &builder.blueprint.primary().name;
     builder
-        .manual_step(StepKind::DecideGate, format!("Open the DNS gate to route traffic to {}", site.region))
+        .manual_step(
+            StepKind::DecideGate,
+            format!("Open the DNS gate to route traffic to {}", site.region),
+        )
         .note(format!("Delete {}.", gates.hold_urls.join(" and ")))
         .note(format!(
             "Create {}, with public read access. This keeps clients away from {old_primary} if it comes back.",

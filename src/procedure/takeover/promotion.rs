@@ -38,8 +38,8 @@ pub(crate) fn promotion_step(
         .with_estimate(times::promotion_time(standby.cluster));
     if standby.blueprint.has_fence(standby.cluster) {
         step = step.note(
-            "Never promote a standby by hand as a test. The fence then blocks the production database until you stop the promoted \
-             region and run fence.sh lift.",
+            "Never promote a standby by hand as a test. The fence then blocks the production database until you stop \
+             the promoted region and run fence.sh lift.",
         );
     }
 
@@ -138,10 +138,12 @@ fn self_hosted_instructions(
 
     match role {
         Some(PostgresRole::Standby) => format!(
-            "Stop or cut off the hosts of the old primary. Then follow \"Take over this region\" in {readme} of the deployed output directory: promote.sh --plan, then promote.sh --fenced."
+            "Stop or cut off the hosts of the old primary. Then follow \"Take over this region\" in {readme} of the \
+             deployed output directory: promote.sh --plan, then promote.sh --fenced."
         ),
         Some(_) => format!(
-            "This region is a logical subscriber, so its sequences are behind. Follow {readme} of the deployed output directory."
+            "This region is a logical subscriber, so its sequences are behind. Follow {readme} of the deployed \
+             output directory."
         ),
         None if database.cluster.spec.backup.is_none() => format!(
             "It has no standby in this region and no backup, so ALL ITS DATA IS LOST. Start it empty: {}/{readme}.",
@@ -157,12 +159,14 @@ fn self_hosted_instructions(
 /// How to promote or restore a cluster that hagen does not render. `role` is `None` if the region has no replica.
 fn external_instructions(database: SiteDatabase<'_>, role: Option<PostgresRole>) -> &'static str {
     if is_supabase_project(database) {
-        "If the Supabase project still answers, approve. If it is lost too, follow runbooks/supabase-lost.md in the deployed output directory: sections 1 to 3, then steps 1, 2 and 4 of section 4. Step 2 deploys the edge \
+        "If the Supabase project still answers, approve. If it is lost too, follow runbooks/supabase-lost.md in the \
+         deployed output directory: sections 1 to 3, then steps 1, 2 and 4 of section 4. Step 2 deploys the edge \
          functions, if there are any. Then plan again into a new directory."
     } else if role.is_some() {
         "hagen does not run this database. Fail it over with the tools of its operator or provider."
     } else if database.cluster.spec.logical_dumps().is_some() {
-        "Restore it with the tools of its provider, or from your own dump: runbooks/own-backups.md in the deployed output directory."
+        "Restore it with the tools of its provider, or from your own dump: runbooks/own-backups.md in the deployed \
+         output directory."
     } else {
         "It has no standby in this region. Restore a backup that is stored outside the lost region, with the tools \
          of its operator or provider. Without such a backup, ALL ITS DATA IS LOST unless that region returns."

@@ -24,7 +24,11 @@ pub(crate) fn create_slots(kind: StepKind, here: SiteDatabase<'_>, regions: &[&s
     );
     let step = RecoveryStep::new(
         here.step_id(kind),
-        format!("Create replication slots in {} for {}", here.title(), regions.join(", ")),
+        format!(
+            "Create replication slots in {} for {}",
+            here.title(),
+            regions.join(", ")
+        ),
     )
     .at_site(here.site)
     .note("Without its slot, a standby becomes Ready but receives no WAL.")

@@ -23,7 +23,8 @@ fn record_end<'a>(store: &JournalStore<'a>) -> Result<ReversibleChanges<'a>, Den
             "a planned move"
         };
         return Err(Denied::Held(format!(
-            "it is too late to abort, because a step that cannot be undone has begun; finish the recovery, then reverse it with {way}"
+            "it is too late to abort, because a step that cannot be undone has begun; finish the recovery, then \
+             reverse it with {way}"
         )));
     }
     lease::check_unclaimed(store)?;

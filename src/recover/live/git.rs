@@ -61,8 +61,8 @@ pub(crate) fn publish_stage(
     let has_merged_stage = git(&["cat-file", "-e", &format!("{base}:{stage_overlay}")]).is_ok();
     if !has_merged_stage && let Some(file) = base_lock.files.iter().find(|file| differs_from_plan(directory, file)) {
         advice += &format!(
-            "\nWARNING: {path}/{} on {base} differs from the rendered output that this plan was made from, so the merge may undo \
-             a release. To keep that release, pull and plan again; finished steps stay finished.",
+            "\nWARNING: {path}/{} on {base} differs from the rendered output that this plan was made from, so the \
+             merge may undo a release. To keep that release, pull and plan again; finished steps stay finished.",
             file.path
         );
     }

@@ -480,7 +480,10 @@ fn check_members(wanted: &Members, here: &[MemberStatus], there: &[MemberStatus]
         _ if writers > 0 => CheckResult::No("an instance ACCEPTS WRITES".to_owned()),
         Members::Follow(host) => pass_if(
             streams(host),
-            format!("no instance streams from that host (instances that answer: {})", here.len()),
+            format!(
+                "no instance streams from that host (instances that answer: {})",
+                here.len()
+            ),
         ),
         Members::CaughtUp(count) => {
             let behind = here

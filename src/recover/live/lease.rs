@@ -68,8 +68,8 @@ impl Claim {
             .unwrap_or_default();
         Denied::Held(format!(
             "another run has begun to promote {to}, which may already accept writes. Finish that recovery: plan with \
-             `{lost}--to {to}` into a new directory, and run it. Only if the databases of {to} are permanently stopped, \
-             remove the record of that promotion: {}",
+             `{lost}--to {to}` into a new directory, and run it. Only if the databases of {to} are permanently \
+             stopped, remove the record of that promotion: {}",
             site.kubectl(&["delete", "lease", OBJECT]).shell_line()
         ))
     }

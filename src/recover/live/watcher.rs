@@ -84,7 +84,9 @@ fn keep_fence(stepper: &Stepper<'_>, step: &RecoveryStep, poll: &WitnessPoll<'_>
     // During a partition, another engineer may have failed over in the opposite direction. A lease that cannot be read
     // is no evidence of that, and does not delay the fence.
     if let Err(Denied::Held(why)) = lease::confirm_lease(store, step) {
-        return Err(format!("the lost region is back, but hagen is not allowed to fence it: {why}"));
+        return Err(format!(
+            "the lost region is back, but hagen is not allowed to fence it: {why}"
+        ));
     }
 
     let target = if database_index.is_some() {

@@ -44,7 +44,8 @@ pub(super) fn move_stores(edit: &mut StageEditor<'_>, intent: &Intent, stage: Re
             edit.set_guessed(&standby(&new.name), times, why);
         }
         for name in change.backups_in(lost) {
-            let why = format!("{lost} is lost; correct it if the step store.protect moves the backup to another location");
+            let why =
+                format!("{lost} is lost; correct it if the step store.protect moves the backup to another location");
             edit.set_derived(&at(&format!("backups.{name}.region")), change.to.as_str(), &why);
         }
     }
@@ -63,7 +64,8 @@ fn move_primary(edit: &mut StageEditor<'_>, change: &StoreMove<'_>) {
     } else {
         edit.remove(&field);
         edit.notes.add_guessed(format!(
-            "`{item}` is promoted in {to}, where no service runs: add that region to `regions` and set `{field}` to it, or its loss is not assessed."
+            "`{item}` is promoted in {to}, where no service runs: add that region to `regions` and set `{field}` to \
+             it, or its loss is not assessed."
         ));
     }
     let count = change.store.places.len() / change.store.shard_count();

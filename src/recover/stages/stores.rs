@@ -293,7 +293,11 @@ fn replace_destination(
         } else {
             "container"
         };
-        edit.set_derived(&path(field), bucket, &format!("this replica bucket in {region} survives"));
+        edit.set_derived(
+            &path(field),
+            bucket,
+            &format!("this replica bucket in {region} survives"),
+        );
         edit.set(&path("region"), provider_region(blueprint, region));
     }
     edit.remove(&path("replicateTo"));
@@ -316,7 +320,10 @@ fn replace_destination(
     };
     if let Some(lost_bucket) = lost_bucket {
         let bucket = guess_backup_replica_name(destination, lost_bucket, RegionMove { from: lost, to });
-        let why = format!("{} needs a replica bucket that survives the loss of the other region", to.name);
+        let why = format!(
+            "{} needs a replica bucket that survives the loss of the other region",
+            to.name
+        );
         edit.set_guessed(&path("replicaBucket"), bucket, &why);
     }
 }

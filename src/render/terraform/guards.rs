@@ -9,8 +9,11 @@ use std::collections::BTreeMap;
 use crate::render::hcl::{Expr, HclBlock};
 
 pub(super) const TITLE: &str = "What the state remembers, so that no apply loses a store unnoticed.";
-pub(super) const NOTE: &str = "Once `guards.tf` is applied, Terraform refuses any plan in which a datastore has been removed from the blueprint. Its error names `terraform_data.hagen_guard`. Save the datastore's data, then run `terraform state rm` with \
-    the address in that error. The next apply tries to delete the datastore; to keep it, also remove its own resource address from the state.";
+pub(super) const NOTE: &str = "Once `guards.tf` is applied, Terraform refuses any plan in which a datastore has been \
+                               removed from the blueprint. Its error names `terraform_data.hagen_guard`. Save the \
+                               datastore's data, then run `terraform state rm` with the address in that error. The \
+                               next apply tries to delete the datastore; to keep it, also remove its own resource \
+                               address from the state.";
 
 const GUARD: &str = "hagen_guard";
 

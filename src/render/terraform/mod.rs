@@ -36,7 +36,9 @@ pub(super) fn render_stopped_root(plan: &Plan<'_>, region: &str, jobs: &mut Jobs
         file.blocks
             .retain(|block| block.labels.first().is_none_or(|kind| kind != REPLICATION));
     }
-    let note = "**This region is marked as lost.** These files keep its resources, because its datastores may contain writes that were never replicated. An apply ends the replication of its S3 buckets. The notes below are from before the loss.";
+    let note = "**This region is marked as lost.** These files keep its resources, because its datastores may \
+                contain writes that were never replicated. An apply ends the replication of its S3 buckets. The \
+                notes below are from before the loss.";
     root.notes.insert(0, note.to_owned());
     page::render_files(plan.blueprint, &root, jobs);
 }

@@ -160,7 +160,8 @@ pub(crate) fn solve_blocks(assessment: &Assessment, summary: summary::Assessment
             }
         }
         let note = if narrowest.is_empty() {
-            "No range is shown, because no known outage or data loss with an objective depends on a field that hagen can vary."
+            "No range is shown, because no known outage or data loss with an objective depends on a field that hagen \
+             can vary."
         } else {
             "Each range assumes that all other fields keep their values, and excludes values that make the \
              blueprint invalid."

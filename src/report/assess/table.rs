@@ -78,10 +78,7 @@ pub(super) fn fault_table(scenarios: &[Scenario], all: &[String], detail: TableD
             }
         }
     }
-    ReportBlock::table(
-        &["scenario", "outage", "RTO", "data loss", "RPO", "verdict"],
-        lines,
-    )
+    ReportBlock::table(&["scenario", "outage", "RTO", "data loss", "RPO", "verdict"], lines)
 }
 
 /// The reason why a row has a figure without a limit.

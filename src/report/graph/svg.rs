@@ -158,8 +158,8 @@ pub(super) fn render_svg(graph: &SystemDiagram) -> String {
          <text x=\"{MARGIN}\" y=\"30\" font-size=\"18\" font-weight=\"bold\">{title}</text>\n\
          {arrows}<g text-anchor=\"middle\">\n\
          {boxes}</g>\n\
-         <text x=\"{MARGIN}\" y=\"{legend}\" fill=\"#4b5563\">Solid arrow: required dependency. Dashed arrow: optional dependency. Dotted arrow: backup.</text>\n\
-         </svg>\n\
+         <text x=\"{MARGIN}\" y=\"{legend}\" fill=\"#4b5563\">Solid arrow: required dependency. Dashed arrow: \
+         optional dependency. Dotted arrow: backup.</text>\n</svg>\n\
          ",
         title = escaped(&graph.title),
         arrows = arrows.collect::<String>(),

@@ -55,7 +55,10 @@ const BACKUP_ALERTS: [(&str, &str); 9] = [
     ("PostgresFullBackupOverdue", "that backups are overdue"),
     ("PostgresIncrementalBackupOverdue", "that backups are overdue"),
     ("RedisSnapshotOverdue", "that snapshots are overdue"),
-    ("OwnBackupStale", "that dumps and backups of buckets or secrets are overdue"),
+    (
+        "OwnBackupStale",
+        "that dumps and backups of buckets or secrets are overdue",
+    ),
 ];
 
 fn find_unmonitored_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {

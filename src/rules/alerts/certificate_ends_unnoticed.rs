@@ -109,7 +109,8 @@ fn find_unmonitored_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagn
             "no alert fires before the certificate of PostgreSQL `{}` expires",
             cluster.name
         );
-        let fix = "let cert-manager manage it, and name its issuer in `edge.tls.issuer`; or monitor its expiry elsewhere and waive this finding";
+        let fix = "let cert-manager manage it, and name its issuer in `edge.tls.issuer`; or monitor its expiry \
+                   elsewhere and waive this finding";
         findings.push(expiry_finding(path!["postgres", cluster.name, "tls"], &title).fix(fix));
     }
     for redis in blueprint

@@ -112,7 +112,8 @@ fn find_critical_alerts_without_pager_in_files(files: &View<'_>, findings: &mut 
                 .finding(Place::Span(name.span), "critical alerts do not reach a pager")
                 .label("gets critical alerts, and has no pager")
                 .because(
-                    "a message sent at night is not read until the morning, which delays every recovery that has a manual step (X-HU-1)",
+                    "a message sent at night is not read until the morning, which delays every recovery that has a \
+                     manual step (X-HU-1)",
                 );
             found = match pager {
                 Some(pager) => found.also(Place::Span(pager.span), "they do not reach this pager").fix(

@@ -49,7 +49,10 @@ fn find_broad_inhibitions(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 && takes_all(&target, &PAGING_SEVERITIES)
                 && !takes_all(&source, &PAGING_SEVERITIES)
             {
-                ("a less severe alert mutes critical alerts", "swap the source and the target")
+                (
+                    "a less severe alert mutes critical alerts",
+                    "swap the source and the target",
+                )
             } else if is_unscoped
                 && target.iter().all(|matcher| matcher.label == "severity")
                 && heartbeats

@@ -151,7 +151,9 @@ fn check_user(view: &View<'_>, job: &RecurringBackup<'_>) -> Option<Diagnostic> 
     job.lacks_user.then(|| {
         let mut finding = RULE
             .finding(Place::Span(job.span), "this line of cron names no user")
-            .because("other lines name a user, and in such a crontab cron reads the word after the schedule as the user")
+            .because(
+                "other lines name a user, and in such a crontab cron reads the word after the schedule as the user",
+            )
             .fix("add the user between the schedule and the command");
         view.mark_doubted(
             &mut finding,

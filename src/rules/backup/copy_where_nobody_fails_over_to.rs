@@ -83,7 +83,8 @@ fn find_copies_outside_failover_regions(blueprint: &Blueprint, findings: &mut Ve
                 )
                 .label(format!("the backups are replicated to `{to}`"))
                 .because(format!(
-                    "when `{}` is lost, another region takes over, but the only remaining backups are in `{to}` (R-BK-24)",
+                    "when `{}` is lost, another region takes over, but the only remaining backups are in `{to}` \
+                     (R-BK-24)",
                     primary.name
                 ));
             for other in others {

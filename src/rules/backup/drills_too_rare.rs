@@ -58,8 +58,8 @@ fn find_rare_drills(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             )
             .label(format!("{regions} regions, no drill"))
             .because(
-                "`operations.drills` is empty, so the on-call engineer would run the procedure for the first time during an \
-                 outage (R-BK-14)",
+                "`operations.drills` is empty, so the on-call engineer would run the procedure for the first time \
+                 during an outage (R-BK-14)",
             )
             .fix("set `operations: {drills: {region-failover: quarterly}}`"),
         );

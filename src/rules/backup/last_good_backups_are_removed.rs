@@ -226,7 +226,10 @@ fn check_reversed_age(view: &View<'_>, script: &Script<'_>, runs: &[ScriptComman
         .because("`find` reads an age with `-` as a maximum age (R-BK-05)")
         .fix("put `+` before the age");
     if runs.iter().any(|run| is_upload(run.words)) {
-        view.mark_doubted(&mut finding, "the uploaded backups may be the only ones that are needed");
+        view.mark_doubted(
+            &mut finding,
+            "the uploaded backups may be the only ones that are needed",
+        );
     } else if removal.run.branch != 0 || removal.run.in_function {
         view.mark_doubted(&mut finding, "the command may run only to clean up after a failure");
     }

@@ -103,7 +103,8 @@ fn check_destinations(
         format!("make the lock permanent at the provider, and set `lock: compliance` in `backup.{first}`")
     } else if destination.kind == DestinationKind::Directory {
         format!(
-            "add an object store as a destination; if the file server keeps snapshots that no host can delete, set `immutable: {retention}` in `backup.{first}`"
+            "add an object store as a destination; if the file server keeps snapshots that no host can delete, set \
+             `immutable: {retention}` in `backup.{first}`"
         )
     } else {
         format!("lock the objects of one destination, and set `immutable: {retention}` in `backup.{first}`")

@@ -130,7 +130,10 @@ fn check_command(
         .because("a standby or a restore does not find the WAL that it needs (R-BK-02)")
         .fix("use the program, stanza and repository of `archive_command`");
     if follows || !member.config.patroni {
-        view.mark_doubted(&mut finding, "the server may follow another server, which archives there");
+        view.mark_doubted(
+            &mut finding,
+            "the server may follow another server, which archives there",
+        );
     }
     Some(finding)
 }
@@ -172,7 +175,10 @@ fn compare_passphrases(first: &BackrestStanza<'_>, other: &BackrestStanza<'_>) -
                 format!("two members have different passphrases for repo{number}"),
             )
             .also(Place::Span(beside), "another member's setting")
-            .because("only one passphrase opens the repository, so the other member can neither archive nor restore (R-BK-02)")
+            .because(
+                "only one passphrase opens the repository, so the other member can neither archive nor restore \
+                 (R-BK-02)",
+            )
             .fix("give all members the passphrase with which the stanza was created")
         })
     })

@@ -63,8 +63,8 @@ fn find_untested_restores(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>)
                 format!("no backup of `{}` is ever restored", cluster.name),
             )
             .because(
-                "neither `verify` nor a drill restores a backup, so you do not know whether a restore works or how long it \
-                 takes (R-BK-13)",
+                "neither `verify` nor a drill restores a backup, so you do not know whether a restore works or how \
+                 long it takes (R-BK-13)",
             )
             .fix("set `verify: \"0 4 1 * *\"`: once a month"),
         );

@@ -125,7 +125,8 @@ fn check_store(
         None if has_any_rpo => Some(
             RULE.finding(place, format!("`{name}` has no RPO"))
                 .because(
-                    "recovery point objectives are declared elsewhere, but none covers data corruption in this datastore (R-BK-25)",
+                    "recovery point objectives are declared elsewhere, but none covers data corruption in this \
+                     datastore (R-BK-25)",
                 )
                 .fix("set `objectives: {rpo: …}` here, or give it a `tier`"),
         ),

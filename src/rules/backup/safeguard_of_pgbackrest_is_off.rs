@@ -78,7 +78,9 @@ fn find_disabled_safeguards(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     Place::Span(entry.value.span),
                     "WAL is dropped if the repository is briefly slow",
                 )
-                .because("at this limit pgBackRest discards WAL and reports success; no restore can replay past the gap")
+                .because(
+                    "at this limit pgBackRest discards WAL and reports success; no restore can replay past the gap",
+                )
                 .fix("allow for some hours of WAL, and stay below the free space of the volume"),
             );
         }

@@ -145,7 +145,10 @@ fn check_path(files: &View<'_>, group: &AwsTargetGroup<'_>) -> Option<Diagnostic
     let service = group.service?.name().escape_debug();
     let mut finding = check_finding(group, at, &format!("checks a path that no probe of `{service}` uses"))
         .label(format!("the readiness probe requests `{ready}`"))
-        .because("if the path does not exist, all targets count as unhealthy and the load balancer sends requests to all of them (F-LB-04)")
+        .because(
+            "if the path does not exist, all targets count as unhealthy and the load balancer sends requests to all \
+             of them (F-LB-04)",
+        )
         .fix(format!(
             "set `healthcheck-path` to `{ready}`; an annotation on the Service applies to it alone"
         ));

@@ -242,7 +242,10 @@ fn check_topology_key(workload: &ManifestWorkload<'_>, term: &Node) -> Option<Di
     );
     Some(
         RULE.finding_as(Level::Warning, Place::Span(node.span), title)
-            .because("without that label, a hard topology spread constraint lets no pod be scheduled, and other terms do not keep pods apart")
+            .because(
+                "without that label, a hard topology spread constraint lets no pod be scheduled, and other terms do \
+                 not keep pods apart",
+            )
             .fix(format!("use `{meant}`")),
     )
 }

@@ -68,7 +68,8 @@ fn find_shared_client_limits(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 )
                 .label("counted by the load balancer's address")
                 .fix(
-                    "set `use-forwarded-headers: \"true\"` and `proxy-real-ip-cidr` in the controller's ConfigMap, or `use-proxy-protocol: \"true\"` on both sides",
+                    "set `use-forwarded-headers: \"true\"` and `proxy-real-ip-cidr` in the controller's ConfigMap, \
+                     or `use-proxy-protocol: \"true\"` on both sides",
                 );
             findings.push(match config {
                 Some(config) => finding

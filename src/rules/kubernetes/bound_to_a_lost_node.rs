@@ -127,7 +127,10 @@ fn find_long_tolerations_in_files(files: &View<'_>, findings: &mut Vec<Diagnosti
                 "no time limit"
             })
             .because("a pod is replaced only when it no longer tolerates the taint of its lost node (X-K8-5)")
-            .fix("tolerate only named taints, and tolerate the taints of a lost node with `tolerationSeconds: 60` or less"),
+            .fix(
+                "tolerate only named taints, and tolerate the taints of a lost node with `tolerationSeconds: 60` or \
+                 less",
+            ),
         );
     }
 }

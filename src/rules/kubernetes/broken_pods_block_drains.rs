@@ -47,7 +47,10 @@ fn find_budgets_that_keep_unhealthy_pods(files: &View<'_>, findings: &mut Vec<Di
         findings.push(
             RULE.finding(
                 written.map_or_else(|| budget.place(), |node| Place::Span(node.span)),
-                format!("unhealthy pods that `{}` selects block node drains", object_label(budget)),
+                format!(
+                    "unhealthy pods that `{}` selects block node drains",
+                    object_label(budget)
+                ),
             )
             .label(if written.is_some() {
                 "evicts an unhealthy pod only while enough others are healthy"

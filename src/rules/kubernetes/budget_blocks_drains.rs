@@ -184,7 +184,10 @@ fn find_overlapping_budgets(
             let mut found = RULE
                 .finding(
                     second.place(),
-                    format!("two PodDisruptionBudgets select the pods of `{}`", object_label(workload.object)),
+                    format!(
+                        "two PodDisruptionBudgets select the pods of `{}`",
+                        object_label(workload.object)
+                    ),
                 )
                 .label("the second one")
                 .also(first.place(), "the first one")

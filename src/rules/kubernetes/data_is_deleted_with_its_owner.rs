@@ -124,12 +124,9 @@ fn check_retention(set: Object<'_>) -> Option<Diagnostic> {
         .into_iter()
         .find_map(|(key, event)| Some((delete_policy(policy, key)?, event)))?;
     Some(
-        RULE.finding(
-            place,
-            format!("{event} `{}` deletes its PVCs", object_label(set)),
-        )
-        .label("the PVCs are deleted with the pods")
-        .because("the pods come back with empty volumes")
-        .fix("set it to `Retain`, unless the data can be rebuilt"),
+        RULE.finding(place, format!("{event} `{}` deletes its PVCs", object_label(set)))
+            .label("the PVCs are deleted with the pods")
+            .because("the pods come back with empty volumes")
+            .fix("set it to `Retain`, unless the data can be rebuilt"),
     )
 }

@@ -211,7 +211,10 @@ fn check_permissive_budget(
         return Some(
             RULE.finding(
                 Place::Span(node.span),
-                format!("PodDisruptionBudget `{}` lets node drains break the quorum", object_label(budget)),
+                format!(
+                    "PodDisruptionBudget `{}` lets node drains break the quorum",
+                    object_label(budget)
+                ),
             )
             .label(format!("{gone} of {count} may be evicted at once"))
             .because("the remaining pods are not a majority (X-K8-10)")

@@ -186,10 +186,7 @@ fn find_short_grace_periods_in_files(files: &View<'_>, findings: &mut Vec<Diagno
                     .because(format!(
                         "the grace period of {grace} s includes the hook, so no time is left to shut down (X-K8-9)"
                     ))
-                    .fix(format!(
-                        "set `terminationGracePeriodSeconds: {}` or more",
-                        seconds + 30
-                    ))
+                    .fix(format!("set `terminationGracePeriodSeconds: {}` or more", seconds + 30))
             }));
             continue;
         };

@@ -93,7 +93,10 @@ pub(super) fn find_single_points_of_failure(plan: &Plan<'_>, findings: &mut Vec<
                 format!("everything in {} is in one zone", region.name),
             )
             .label(format!("only `{zone}`"))
-            .because("losing that zone takes down the region, regardless of the number of pods and datastore instances (R-K8-24)")
+            .because(
+                "losing that zone takes down the region, regardless of the number of pods and datastore instances \
+                 (R-K8-24)",
+            )
             .fix(if blueprint.has_zone_labels(region) {
                 "list the zones of the region's nodes; use three if a quorum must survive"
             } else {
@@ -301,7 +304,8 @@ fn find_single_points_of_failure_in_files(files: &View<'_>, findings: &mut Vec<D
         findings.push(
             found
                 .because(
-                    "the service is down while the pod is replaced after a node loss, a node drain or a crash (R-K8-24)",
+                    "the service is down while the pod is replaced after a node loss, a node drain or a crash \
+                     (R-K8-24)",
                 )
                 .fix("run at least two pods, in two zones"),
         );

@@ -237,7 +237,10 @@ impl<'a> StartingPods<'a> {
             if limit.pods < self.least { "min" } else { "max" }
         ];
         RULE.finding_as(level, Place::Value(count), title)
-            .label(format!("only {} of {} pods can be relied on to start", limit.pods, self.most))
+            .label(format!(
+                "only {} of {} pods can be relied on to start",
+                limit.pods, self.most
+            ))
             .also(Place::Key(limit.at), "the limit")
             .because(limit.why)
             .fix(limit.fix)

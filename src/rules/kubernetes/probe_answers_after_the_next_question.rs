@@ -141,7 +141,10 @@ fn check_liveness_timeout(container_name: &str, container: &Node) -> Option<Diag
                 probe.place_of("failureThreshold"),
                 format!("one failed liveness probe restarts `{container_name}`"),
             )
-            .because("under load one slow answer kills the container, and its share of the load then slows the other pods (F-K8-04)")
+            .because(
+                "under load one slow answer kills the container, and its share of the load then slows the other pods \
+                 (F-K8-04)",
+            )
             .fix("set `failureThreshold: 3` or more"),
         );
     }

@@ -87,7 +87,9 @@ fn find_shared_readiness_dependencies_in_files(files: &View<'_>, findings: &mut 
                     ),
                 )
                 .label("names another system")
-                .because("all pods fail the probe together, so even requests that do not need the dependency fail (X-K8-11)")
+                .because(
+                    "all pods fail the probe together, so even requests that do not need the dependency fail (X-K8-11)",
+                )
                 .fix("check only the process, and let requests that need the dependency fail or degrade");
             files.mark_doubted(&mut found, "the files do not show when the check fails");
             findings.push(found);

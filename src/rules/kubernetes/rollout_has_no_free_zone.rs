@@ -112,6 +112,9 @@ fn check_rollout(workload: &ManifestWorkload<'_>) -> Option<Diagnostic> {
             .because(format!(
                 "each of {ZONES} zones already runs a pod, and a new pod needs a zone of its own: {ends} (X-K8-8)"
             ))
-            .fix("set `maxSurge: 0` and `maxUnavailable: 1`, or replace the anti-affinity with a topology spread constraint over zones"),
+            .fix(
+                "set `maxSurge: 0` and `maxUnavailable: 1`, or replace the anti-affinity with a topology spread \
+                 constraint over zones",
+            ),
     )
 }

@@ -99,7 +99,9 @@ fn conflict_finding(files: &View<'_>, first: Scaler<'_>, second: Scaler<'_>) -> 
             pair[0].place(),
             format!("{} `{}` has the same target", pair[0].kind(), object_label(pair[0])),
         )
-        .because("Kubernetes stops scaling pods that two autoscalers select, and KEDA refuses to add a second autoscaler")
+        .because(
+            "Kubernetes stops scaling pods that two autoscalers select, and KEDA refuses to add a second autoscaler",
+        )
         .fix("keep one autoscaler, and give it the metrics of both");
     let [is_listed, other_is_listed] = pair.map(|object| files.places().is_built(object.node.span.file));
     if is_listed != other_is_listed {

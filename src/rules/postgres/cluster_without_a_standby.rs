@@ -52,7 +52,10 @@ fn find_single_instances(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     pods.place(),
                     format!("the pooler of `{}` has one pod", store.name.escape_debug()),
                 )
-                .because("its clients lose the database whenever that pod restarts, although the database instances are healthy")
+                .because(
+                    "its clients lose the database whenever that pod restarts, although the database instances are \
+                     healthy",
+                )
                 .fix(format!("set `{}` to 2 or more", pods.field))
             })
     });

@@ -167,11 +167,17 @@ fn find_single_host_endpoints_in_files(files: &View<'_>, findings: &mut Vec<Diag
         findings.push(
             RULE.finding(
                 Place::Span(host.0.span),
-                format!("the standby cluster of `{}` replicates from a single host", scope.escape_debug()),
+                format!(
+                    "the standby cluster of `{}` replicates from a single host",
+                    scope.escape_debug()
+                ),
             )
             .label("one member of the source cluster")
             .also(Place::Span(address.span), format!("1 of {count}"))
-            .because("after a failover in the source cluster, that member is a replica or gone, and the standby cluster falls behind")
+            .because(
+                "after a failover in the source cluster, that member is a replica or gone, and the standby cluster \
+                 falls behind",
+            )
             .fix("use an address that points to the primary, or a comma-separated list of all members"),
         );
     }

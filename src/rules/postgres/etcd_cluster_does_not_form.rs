@@ -147,7 +147,8 @@ fn check_client_address(
             )
             .fix(format!("add the address that Patroni uses, `{host}:{port}`")),
     };
-    let mut finding = finding.because("Patroni cannot reach this member, and has no leader key if no etcd member is reachable");
+    let mut finding =
+        finding.because("Patroni cannot reach this member, and has no leader key if no etcd member is reachable");
     view.mark_doubted(&mut finding, "a proxy or a published port may forward the address");
     Some(finding)
 }

@@ -125,7 +125,8 @@ fn find_unmonitored_standby_loss_in_files(files: &View<'_>, findings: &mut Vec<D
                      must wait for that host or lose data (X-PT-11)",
                 )
                 .fix(
-                    "add an alert on synchronous standbys (`sync_state` of pg_stat_replication), or set `synchronous_mode_strict: true`",
+                    "add an alert on synchronous standbys (`sync_state` of pg_stat_replication), or set \
+                     `synchronous_mode_strict: true`",
                 ),
         );
     }

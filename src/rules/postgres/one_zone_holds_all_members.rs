@@ -72,7 +72,10 @@ fn find_single_zone_clusters(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
                     zones,
                     format!("`{}` has {} zones", region.name, region.spec.zones.len()),
                 )
-                .because("the loss of that zone takes down the primary and every standby at once, so you must restore a backup (F-PT-14)")
+                .because(
+                    "the loss of that zone takes down the primary and every standby at once, so you must restore a \
+                     backup (F-PT-14)",
+                )
                 .fix("put one member into each zone"),
             );
         }

@@ -88,8 +88,8 @@ fn check_member_count(cluster: &Postgres, region: &Region) -> Option<Diagnostic>
     }
     let why = match n {
         1 => "the loss of one host stops etcd".to_owned(),
-        2 => "a quorum of two members needs both: replication and promotion work while both hosts run; when one is lost, \
-              there is no failover and no promotion, and a primary stops taking writes"
+        2 => "a quorum of two members needs both: replication and promotion work while both hosts run; when one is \
+              lost, there is no failover and no promotion, and a primary stops taking writes"
             .to_owned(),
         _ => format!(
             "the quorum of {n} members is {}, so they tolerate no more failures than {} members do",
@@ -100,7 +100,8 @@ fn check_member_count(cluster: &Postgres, region: &Region) -> Option<Diagnostic>
     let fix = match n {
         1 | 2 => {
             "list 3 hosts for each region under `consensus: {hosts: …}`: the PostgreSQL hosts with their own names \
-             and addresses, and a third in another zone; a small machine with etcd alone is enough. Without a third host, waive this rule"
+             and addresses, and a third in another zone; a small machine with etcd alone is enough. Without a third \
+             host, waive this rule"
         }
         _ => "name 3 hosts, or 5, under `consensus: {hosts: …}`, in three zones",
     };
@@ -244,7 +245,10 @@ fn check_listed_hosts(view: &View<'_>, member: &DatabaseMember<'_>) -> Option<Di
         })
         .fix("list three servers, in three zones");
     if known.is_none() {
-        view.mark_doubted(&mut finding, "the consensus store may have more members than are listed here");
+        view.mark_doubted(
+            &mut finding,
+            "the consensus store may have more members than are listed here",
+        );
     }
     is_fragile.then_some(finding)
 }

@@ -55,7 +55,8 @@ fn find_needless_remote_apply_in_files(files: &View<'_>, findings: &mut Vec<Diag
             .is_some_and(|names| !names.text.is_empty());
         let synchronous = named || server.patroni && is_synchronous(server.tree);
         let commit = server.setting("synchronous_commit").filter(|_| synchronous);
-        findings.extend(commit.and_then(|level| check_level(level.text, level.place(), "every commit", "set it to `on`")));
+        findings
+            .extend(commit.and_then(|level| check_level(level.text, level.place(), "every commit", "set it to `on`")));
     }
 }
 

@@ -87,7 +87,9 @@ fn find_missing_backends(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 .because("HAProxy refuses this configuration, and does not start")
                 .fix("use the name of a `backend` section, or add that section");
             match unused {
-                Some(section) => finding = finding.also(Place::Span(section.entry.key_span), "nothing uses this backend"),
+                Some(section) => {
+                    finding = finding.also(Place::Span(section.entry.key_span), "nothing uses this backend")
+                }
                 None => view.mark_doubted(&mut finding, "HAProxy may load the backend from another file"),
             }
             findings.push(finding);

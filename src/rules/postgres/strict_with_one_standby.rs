@@ -141,7 +141,8 @@ fn check_patroni_cluster(view: &View<'_>, cluster: &DatabaseCluster<'_>) -> Opti
                 RULE.finding(Place::Span(at.span), format!("`{name}` has no standby to spare"))
                     .label(format!("asks for {wanted} of {standbys} eligible standbys"))
                     .because(
-                        "when a standby fails, commits wait until Patroni drops it, and are then confirmed by fewer standbys (X-PT-12)",
+                        "when a standby fails, commits wait until Patroni drops it, and are then confirmed by fewer \
+                         standbys (X-PT-12)",
                     )
                     .fix("add a member without `nosync`, or lower `synchronous_node_count`")
             })

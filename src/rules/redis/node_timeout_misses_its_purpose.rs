@@ -101,10 +101,7 @@ fn check_against_rto(blueprint: &Blueprint, redis: &figures::SystemPart<'_, Redi
     let fix = if most < MIN_TIMEOUT.millis() {
         format!("increase the RTO: with the shortest sensible timeout of 1 s a failover takes up to {least:#}")
     } else {
-        format!(
-            "set `nodeTimeout: {}` or less",
-            Duration::from_millis(most / 100 * 100)
-        )
+        format!("set `nodeTimeout: {}` or less", Duration::from_millis(most / 100 * 100))
     };
     let at = item.at.key("nodeTimeout");
     Some(

@@ -122,7 +122,10 @@ fn find_clusters_without_a_majority(view: &View<'_>, findings: &mut Vec<Diagnost
                 shards.place(),
                 format!("`{}` has too few primaries to fail over", store.name.escape_debug()),
             )
-            .because("a replica needs the votes of a majority of the primaries, and the failed primary counts towards the total (F-RD-07)")
+            .because(
+                "a replica needs the votes of a majority of the primaries, and the failed primary counts towards the \
+                 total (F-RD-07)",
+            )
             .fix(format!("set `{}` to 3 or more", shards.field)),
         )
     });

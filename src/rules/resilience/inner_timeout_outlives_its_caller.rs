@@ -85,9 +85,7 @@ fn find_long_inner_timeouts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
                     "{timeout:#} - {waits:#} = {late:#} of wasted work; an outer timeout must cover the inner ones \
                      (X-IS-3)"
                 ))
-                .fix(format!(
-                    "set `timeout: {waits}` or less, or let the client wait longer"
-                )),
+                .fix(format!("set `timeout: {waits}` or less, or let the client wait longer")),
             );
         }
     }

@@ -56,7 +56,8 @@ fn find_routes_without_destination(files: &View<'_>, findings: &mut Vec<Diagnost
             .also(object.place(), "the whole object is rejected")
             .because("Istio rejects an HTTP route without a destination (F-IS-05)")
             .fix(format!(
-                "add `route: [{{destination: {{host: {}}}}}]` to this entry, or move its settings to the entry that has a destination",
+                "add `route: [{{destination: {{host: {}}}}}]` to this entry, or move its settings to the entry that \
+                 has a destination",
                 object.name()
             )),
         );

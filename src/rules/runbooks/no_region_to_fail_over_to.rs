@@ -52,9 +52,12 @@ fn find_missing_failover_region(blueprint: &Blueprint, findings: &mut Vec<Diagno
         .filter(|_| blueprint.spec.reserve_regions.is_empty())
     {
         findings.push(
-            also(RULE.finding(Place::Key(at), "region loss has an objective, but there is no other region"))
-                .label("promised")
-                .fix("declare a second region, or remove the objective"),
+            also(RULE.finding(
+                Place::Key(at),
+                "region loss has an objective, but there is no other region",
+            ))
+            .label("promised")
+            .fix("declare a second region, or remove the objective"),
         );
     }
     let strategy = match blueprint.spec.strategy {

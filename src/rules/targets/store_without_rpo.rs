@@ -78,7 +78,10 @@ fn find_stores_without_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
                 format!("no RPO applies to {section}.{name}"),
             )
             .label("no limit on its data loss")
-            .also(Place::Key(with.clone()), format!("this datastore has an RPO of {rpo:#}"))
+            .also(
+                Place::Key(with.clone()),
+                format!("this datastore has an RPO of {rpo:#}"),
+            )
             .because(
                 "the datastore that loses the most data determines the system's RPO, and this datastore has no limit \
                  (X-GEN)",

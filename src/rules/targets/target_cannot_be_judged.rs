@@ -61,9 +61,13 @@ pub(super) fn miss_finding(miss: &Miss<'_>) -> Diagnostic {
         miss.worst.describe_target(),
         format_names(&miss.missing)
     );
-    miss.finding(&RULE, title, "the steps with a known duration fit within the objective, but the duration of the others is unknown (R-TG-01)")
-        .fix(format!(
-            "set what is missing; `hagen assess --explain {}` shows the steps",
-            miss.worst.scenario.id
-        ))
+    miss.finding(
+        &RULE,
+        title,
+        "the steps with a known duration fit within the objective, but the duration of the others is unknown (R-TG-01)",
+    )
+    .fix(format!(
+        "set what is missing; `hagen assess --explain {}` shows the steps",
+        miss.worst.scenario.id
+    ))
 }

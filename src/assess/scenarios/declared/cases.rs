@@ -176,7 +176,14 @@ pub(crate) fn reserve_region_cases(system: &System<'_>) -> Vec<FaultCase> {
             name: name.clone(),
             spec: spec.clone(),
         };
-        let decide = Term::from_field("decide", "the on-call engineer decides to fail over from the region", &at, time, DECLARED).by_people();
+        let decide = Term::from_field(
+            "decide",
+            "the on-call engineer decides to fail over from the region",
+            &at,
+            time,
+            DECLARED,
+        )
+        .by_people();
         let recovery = RegionRecovery {
             serves: time_to_respond(blueprint, "", None).then(decide),
             ..RegionRecovery::default()

@@ -58,7 +58,10 @@ fn after_restart(store: &StorePart<'_>, effect: Effect) -> Effect {
     if !store.sealed || effect.is_partial || effect.outage.time.is_none() {
         return effect;
     }
-    let reason = format!("{} starts sealed, and must be unsealed by its key holders", store.name());
+    let reason = format!(
+        "{} starts sealed, and must be unsealed by its key holders",
+        store.name()
+    );
     let step = store.repair_step(&reason, DECLARED);
     let need = Standby.lost(&store.field_path("sealed"), reason, "let it unseal automatically");
     let need = (step.time.bound != Bound::Known).then_some(need);
@@ -302,7 +305,10 @@ impl StoreFault<'_> {
         }
         if store.strict && members.left <= sync_standbys(store) {
             let reason = format!("{}, and writes wait for a synchronous standby", members.clause);
-            return Some((Standby.lost(&members.at, reason, "add an instance in another zone"), true));
+            return Some((
+                Standby.lost(&members.at, reason, "add an instance in another zone"),
+                true,
+            ));
         }
         if !loses_primary {
             return None;
@@ -312,7 +318,8 @@ impl StoreFault<'_> {
                 "{}, and nothing promotes a replica",
                 self.group.primary_clause(store, self.hit)
             );
-            let fix = "run it with automatic failover, or set `failover: {mode: manual}` if you promote a replica manually";
+            let fix =
+                "run it with automatic failover, or set `failover: {mode: manual}` if you promote a replica manually";
             return Some((Standby.lost(&store.field_path("failover.mode"), reason, fix), true));
         }
         let sentinels = helper_losses(store, HelperRole::Sentinels, self.hit);

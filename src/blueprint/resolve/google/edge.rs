@@ -100,8 +100,8 @@ impl Resolver<'_> {
             let at = path!["services", &service.name, "route"];
             let prefix = route.path.as_str().trim_end_matches('/');
             if hosts.insert(host) && (hosts.len() > CERTIFICATES || host.len() > 63 || host.contains('_')) {
-                let why =
-                    "each host has a certificate; a proxy accepts at most 15 certificates, for names of at most 63 characters without `_`";
+                let why = "each host has a certificate; a proxy accepts at most 15 certificates, for names of at \
+                           most 63 characters without `_`";
                 self.report_google_limit(
                     at.key("host"),
                     format!("`{host}` cannot get a certificate"),

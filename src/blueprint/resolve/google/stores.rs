@@ -35,7 +35,8 @@ impl Resolver<'_> {
         }
         let least = if store.replicas_per_shard > 1 { 5 } else { 1 };
         if !store.memory.get().is_multiple_of(GIB) || !(least..=300).contains(&(store.memory.get() / GIB)) {
-            let why = "Memorystore offers 1 to 300 GiB in whole GiB, and needs at least 5 GiB with more than one replica";
+            let why =
+                "Memorystore offers 1 to 300 GiB in whole GiB, and needs at least 5 GiB with more than one replica";
             let fits = store.memory.get().div_ceil(GIB).clamp(least, 300);
             let title = format!("Memorystore has no such instance of {}", store.memory);
             self.report_google_limit(at.key("memory"), title, why, format!("set `memory: {fits}Gi`"));

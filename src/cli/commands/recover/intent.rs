@@ -163,13 +163,14 @@ pub(super) fn refuse_restore_time(stage: &Blueprint) -> Result<(), Failure> {
             .as_ref()
             .and_then(|backup| backup.restore_until.as_ref())
         {
-            return Err(
-                Failure::new(format!("`restoreUntil` would discard every write after {time} without asking you")).hint(format!(
-                    "remove it, and do a point-in-time restore with `--restore postgres.{} --at {time}`; if the region is lost, \
-                     recover it first",
-                    cluster.name
-                )),
-            );
+            return Err(Failure::new(format!(
+                "`restoreUntil` would discard every write after {time} without asking you"
+            ))
+            .hint(format!(
+                "remove it, and do a point-in-time restore with `--restore postgres.{} --at {time}`; if the region \
+                 is lost, recover it first",
+                cluster.name
+            )));
         }
     }
     Ok(())

@@ -85,8 +85,9 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
             .phase
             .filter(|phase| is_restore(*phase) != saved.procedure.intent.restore.is_some())
         {
-            return Err(Failure::new(format!("this plan has no phase `{}`", phase.name()))
-                .hint("a restore has the phases copy, stop and replace; other plans have failover, rebuild and traffic"));
+            return Err(Failure::new(format!("this plan has no phase `{}`", phase.name())).hint(
+                "a restore has the phases copy, stop and replace; other plans have failover, rebuild and traffic",
+            ));
         }
         if args.apply == Some(Apply::Git) && saved.procedure.gitops.is_none() {
             return Err(
@@ -163,7 +164,8 @@ fn describe_refusal(refusal: AnswerRefusal, id: &str) -> Failure {
         AnswerRefusal::NotSkippable => Failure::new(format!("{id} needs manual approval, so it cannot be skipped"))
             .hint("use `hagen recover approve`"),
         AnswerRefusal::NothingToApprove => Failure::new(format!("{id} has nothing to approve")).hint(
-            "the step is done when its checks pass; `hagen recover run` runs them, and shows whether you may overrule a failed check",
+            "the step is done when its checks pass; `hagen recover run` runs them, and shows whether you may \
+             overrule a failed check",
         ),
         AnswerRefusal::NotReached => Failure::new(format!("the run has not reached {id}")).hint("run the plan first"),
         AnswerRefusal::EvidenceChanged => {
@@ -253,7 +255,10 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
         return Ok(ExitStatus::Ok);
     }
 
-    output.note("The attempt has ended. Unless a database was promoted manually, these commands roll back the attempt's changes:");
+    output.note(
+        "The attempt has ended. Unless a database was promoted manually, these commands roll back the attempt's \
+         changes:",
+    );
     for line in changes.undo_lines() {
         output.print_result(&format!("{line}\n"));
     }

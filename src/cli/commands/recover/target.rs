@@ -83,10 +83,11 @@ fn parse_moment(text: &str) -> Result<RestoreMoment, Failure> {
         seconds: time.timestamp().unsigned_abs(),
     };
     if moment.seconds > clock::seconds() {
-        return Err(
-            Failure::new(format!("{} is in the future, so the database cannot be restored to that time", moment.text))
-                .hint("check the time zone, or pass `--at latest`"),
-        );
+        return Err(Failure::new(format!(
+            "{} is in the future, so the database cannot be restored to that time",
+            moment.text
+        ))
+        .hint("check the time zone, or pass `--at latest`"));
     }
     Ok(moment)
 }

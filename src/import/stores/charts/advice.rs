@@ -12,7 +12,9 @@ fn redundancy_advice(group: &ServerGroup<'_>) -> String {
     let usual = match group.writer.engine.family {
         _ if has_failover && group.pods() > 2 => return "spread its pods and volumes over 3 zones".to_owned(),
         _ if has_failover => "run 3 pods, one in each zone",
-        EngineFamily::Postgres => "migrate it to a PostgreSQL with automatic failover, such as CloudNativePG or a managed service",
+        EngineFamily::Postgres => {
+            "migrate it to a PostgreSQL with automatic failover, such as CloudNativePG or a managed service"
+        }
         EngineFamily::Redis => "run it with replicas and 3 Sentinels, in different zones",
         EngineFamily::Mysql | EngineFamily::Mongo | EngineFamily::Other => "run replicated instances in 3 zones",
     };

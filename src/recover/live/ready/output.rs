@@ -69,7 +69,9 @@ impl Readiness<'_> {
         let [problems, unknown, ok] = [ReadyState::Problem, ReadyState::Unknown, ReadyState::Ok]
             .map(|state| results.iter().filter(|result| result.state == state).count());
         if self.worst_state() == ReadyState::Unknown {
-            text.push_str("If you have checked an UNKNOWN result in another way, pass its topic to --accept-unknown.\n");
+            text.push_str(
+                "If you have checked an UNKNOWN result in another way, pass its topic to --accept-unknown.\n",
+            );
         }
         let unknown = match results.iter().filter(|result| self.is_accepted(result)).count() {
             0 => unknown.to_string(),

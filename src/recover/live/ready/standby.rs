@@ -139,7 +139,8 @@ pub(crate) fn judge_metric(
     let answer = executor.output(&metric.query.clone().with_args(&period))?;
     let Some(value) = answer.parse::<f64>().ok().filter(|value| value.is_finite()) else {
         return Ok(CheckResult::Unknown(
-            "CloudWatch has no lag data for the last 10 min; check the datastore's `instance` in the blueprint".to_owned(),
+            "CloudWatch has no lag data for the last 10 min; check the datastore's `instance` in the blueprint"
+                .to_owned(),
         ));
     };
     let lag = Duration::from_millis((value * 1000.0 / metric.units_per_second as f64) as u64);
@@ -149,7 +150,8 @@ pub(crate) fn judge_metric(
         None => CheckResult::Unknown(format!("{seen}; {NO_RPO}")),
         Some(rpo) if lag <= rpo => CheckResult::Yes,
         Some(_) if metric.idle.is_some_and(|idle| lag <= idle) => CheckResult::Unknown(format!(
-            "{seen}, which an idle primary can also cause; commit something every minute, so that hagen can tell the difference"
+            "{seen}, which an idle primary can also cause; commit something every minute, so that hagen can tell the \
+             difference"
         )),
         Some(_) => CheckResult::No(seen),
     })

@@ -22,7 +22,9 @@ pub(crate) fn judge_tree(region: &str, comparison: &Comparison, unread: &[String
     for difference in &comparison.differences {
         let name = difference.subject.as_str();
         match difference.what {
-            ChangeKind::Missing => faults.push(CheckResult::No(format!("{name} is missing; apply the rendered output"))),
+            ChangeKind::Missing => {
+                faults.push(CheckResult::No(format!("{name} is missing; apply the rendered output")))
+            }
             ChangeKind::Changed | ChangeKind::Foreign(_) if difference.exceeds(max) => {
                 let how = format!("`hagen diff --live --region {region}` shows the difference");
                 faults.push(if difference.is_rated() {

@@ -25,7 +25,10 @@ impl FailingChecks<'_> {
         let mut lines = Vec::new();
         for (check, result) in &self.0 {
             let seen = result.failure_message().unwrap_or_default();
-            lines.push(format!("wanted: {}{OBSERVED} {seen}", display_check(&check.description)));
+            lines.push(format!(
+                "wanted: {}{OBSERVED} {seen}",
+                display_check(&check.description)
+            ));
         }
         lines.join("\n")
     }

@@ -82,7 +82,8 @@ impl Stepper<'_> {
                 let copied = journal.0.iter().rfind(|entry| entry.values.contains_key(RECORD));
                 if let Some((moment, copied)) = target.at.as_ref().zip(copied) {
                     let span = format_millis(copied.at.saturating_sub(moment.seconds * 1000));
-                    text = format!("{text}\nWhen the restored copy was ready, the writes to be discarded spanned {span}.");
+                    text =
+                        format!("{text}\nWhen the restored copy was ready, the writes to be discarded spanned {span}.");
                 }
                 Some(Halt::Waits(text, evidence))
             }

@@ -419,8 +419,7 @@ fn region_losses(site: &PatroniPodSite<'_>, primary: &str) -> Vec<DataLossRow> {
         PostgresRole::Subscriber => Some(DataLossRow {
             what: format!("the whole of {primary}, and {} is taken over", region.name),
             // See R-PG-28, F-PG-07.
-            gone: "writes not yet received there, and everything that a subscription does not replicate"
-                .to_owned(),
+            gone: "writes not yet received there, and everything that a subscription does not replicate".to_owned(),
         }),
         PostgresRole::Primary => None,
     };

@@ -174,7 +174,8 @@ pub(super) fn add_workload_role(
     root.add_note(
         "Create the clusters first; if a root module also has buckets, apply it with `-target=module.NAME` for now. \
          Create an OIDC provider in IAM for each cluster. `aws eks describe-cluster --name NAME --query \
-         cluster.identity.oidc.issuer` prints an issuer. Keep the values in a file, because you cannot query them from a lost region.",
+         cluster.identity.oidc.issuer` prints an issuer. Keep the values in a file, because you cannot query them \
+         from a lost region.",
     );
     root.add_note(
         "AWS takes changes to IAM and Route 53 only in us-east-1. While that region is down, existing roles and \

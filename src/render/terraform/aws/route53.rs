@@ -22,8 +22,8 @@ pub(super) fn add_records(plan: &Plan<'_>, roots: &mut Roots) {
          `../dns/README.md` says which client gets which answer.",
     );
     root.add_note(
-        "After a failover, apply only the rendered output of the current stage. A pipeline that applies the previous output sends \
-         clients back to the lost region.",
+        "After a failover, apply only the rendered output of the current stage. A pipeline that applies the previous \
+         output sends clients back to the lost region.",
     );
     if plan.records.iter().any(|record| record.spec.gate.is_some()) {
         root.add_note(

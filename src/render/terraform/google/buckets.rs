@@ -16,9 +16,9 @@ pub(crate) fn add_buckets(scope: ProjectScope<'_>, roots: &mut Roots) {
         let block = bucket_resource(scope, &bucket);
         root.add_blocks("gcs", "Buckets in Cloud Storage.", &bucket.origin, [block]);
         root.add_note(
-            "If one of these buckets contains the Terraform state, create it first with a local state: `terraform apply \
-             -target=google_storage_bucket.NAME`. Then add your `gcs` backend, with a `prefix` for each root module, \
-             and run `terraform init -migrate-state`.",
+            "If one of these buckets contains the Terraform state, create it first with a local state: `terraform \
+             apply -target=google_storage_bucket.NAME`. Then add your `gcs` backend, with a `prefix` for each root \
+             module, and run `terraform init -migrate-state`.",
         );
     }
 }

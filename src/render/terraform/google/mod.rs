@@ -112,8 +112,8 @@ fn add_region(scope: ProjectScope<'_>, site: &GoogleRegionPlan<'_>, root: &mut R
             [active.set("default", false)],
         );
         root.add_note(
-            "Resources with a `count` do not exist until you set `active`. Run `terraform plan -var=active=true` in every \
-             drill, so that you can create them when you need them.",
+            "Resources with a `count` do not exist until you set `active`. Run `terraform plan -var=active=true` in \
+             every drill, so that you can create them when you need them.",
         );
     }
     let instances = site

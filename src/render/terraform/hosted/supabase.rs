@@ -112,10 +112,10 @@ fn add_functions(blueprint: &Blueprint, project: &Expr, root: &mut Root) {
             shared.insert(name, value);
         }
         root.add_note(
-            "**The first apply deploys each function, overwriting its running version.** Terraform uploads only its entry file, \
-             and cannot keep Supabase's check of the JWT off. If a function imports local files, add `static_files` \
-             in an override file. If it takes calls without a JWT, set its `count` to 0 there before the first apply, \
-             and deploy it with the Supabase CLI.",
+            "**The first apply deploys each function, overwriting its running version.** Terraform uploads only its \
+             entry file, and cannot keep Supabase's check of the JWT off. If a function imports local files, add \
+             `static_files` in an override file. If it takes calls without a JWT, set its `count` to 0 there before \
+             the first apply, and deploy it with the Supabase CLI.",
         );
     }
     if !shared.is_empty() {
