@@ -97,7 +97,9 @@ impl fmt::Display for TimeCondition {
         }));
         let under = self.under.rounded(u64::div_euclid);
         let last = names.pop().unwrap_or_default();
-        if names.is_empty() {
+        if self.times.iter().eq([&OpenTime::Lag]) {
+            write!(f, "the replication lag stays below {under}")
+        } else if names.is_empty() {
             write!(f, "{last} takes less than {under}")
         } else {
             write!(f, "{} and {last} together take less than {under}", names.join(", "))

@@ -35,6 +35,20 @@ impl Figure {
         }
     }
 
+    /// Whether it meets its objective only under a condition: on some durations, the lag, or a provider's typical time.
+    pub(crate) fn is_conditional(&self) -> bool {
+        self.standing() == Standing::HoldsIf || self.is_qualified()
+    }
+
+    /// The standing that reports show. Every condition gives `PASS*`, though only unknown durations fail the run.
+    pub(crate) fn shown_standing(&self) -> Standing {
+        if self.is_conditional() {
+            Standing::HoldsIf
+        } else {
+            self.standing()
+        }
+    }
+
     /// The conditions that no accepted risk covers.
     pub(crate) fn open_conditions(&self) -> &[TimeCondition] {
         self.accepted
@@ -44,6 +58,11 @@ impl Figure {
 }
 
 impl Row {
+    /// Whether one of its two figures is the outage rather than the data loss.
+    pub(crate) fn is_outage(&self, figure: &Figure) -> bool {
+        std::ptr::eq(figure, &self.outage)
+    }
+
     pub(crate) fn figures_mut(&mut self) -> impl Iterator<Item = &mut Figure> {
         [&mut self.outage].into_iter().chain(&mut self.loss)
     }
@@ -57,6 +76,10 @@ impl Row {
 }
 
 impl Scenario {
+    pub(crate) fn shown_standing(&self) -> Standing {
+        self.figures().map(Figure::shown_standing).max().unwrap_or_default()
+    }
+
     pub(crate) fn standing(&self) -> Standing {
         self.rows.iter().map(Row::standing).max().unwrap_or_default()
     }

@@ -156,13 +156,13 @@ impl TargetBlock<'_> {
                 format!("hagen derives no data loss in `{name}` for anything that this objective covers")
             }
             (None, ObjectiveKind::Rpo) if figures.is_empty() => {
-                "this objective covers no datastore with durable data; declare the datastores, and the `needs` of their clients"
+                "this objective covers no datastore with durable data; if there is one, add it to the input or \
+                 declare it as a dependency"
                     .to_owned()
             }
-            (None, _) => {
-                "no scenario in which this objective applies affects its services or datastores; move it under `scenarios`"
-                    .to_owned()
-            }
+            (None, _) => "no scenario in which this objective applies affects its services or datastores; move it \
+                          under `scenarios`"
+                .to_owned(),
         }
     }
 
@@ -197,7 +197,8 @@ impl TargetBlock<'_> {
             (None, Some(other)) => {
                 format!("everything that this objective covers uses another objective instead, such as `{other}`")
             }
-            (None, None) => "this objective covers no service that takes requests; a datastore's availability is checked through the services that depend on it"
+            (None, None) => "this objective covers no service that takes requests; a datastore's availability is \
+                             checked through the services that depend on it"
                 .to_owned(),
         })
     }

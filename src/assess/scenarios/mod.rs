@@ -171,7 +171,7 @@ pub(crate) const REDIS_PRIMARY: FailureScenario = failure(
 );
 const STORE_PRIMARY: FailureScenario = failure(
     "store-primary",
-    "store primary",
+    "datastore primary",
     Scenario::PrimaryLoss,
     declared::primary_loss_cases,
 );

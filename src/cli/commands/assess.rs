@@ -15,10 +15,12 @@ use crate::import::Imported;
 use crate::plan::Plan;
 use crate::report::assess::blocks::{self, ReportBlock};
 use crate::report::assess::running::{ObjectNames, RunningView};
-use crate::report::assess::screen::FirstScreen;
+use crate::report::assess::screen::{FirstScreen, ScreenLayout};
 use crate::report::assess::summary::AssessmentSummary;
 use crate::report::assess::table::TableDetail;
-use crate::report::assess::{AssessmentJson, availability, derivation, html, layout, summary, warnings, what_if};
+use crate::report::assess::{
+    AssessmentJson, availability, concerns, derivation, html, layout, summary, warnings, what_if,
+};
 use crate::verdict::FaultDepth;
 use crate::verdict::model::Assessment;
 use crate::verdict::{self, remediation};
@@ -112,12 +114,21 @@ impl AnswerForm<'_> {
             .unwrap_or_default()
         });
         let is_summary = args.explain.is_none() && args.solve.is_none() && assessment.state.is_none();
+        let candidates = |document| match &view {
+            Some(view) => view.fix_candidates(),
+            None => concerns::fix_candidates(assessment, document),
+        };
+        let first_screen = |layout| FirstScreen::new(assessment, blueprint, self.imported, layout);
         // The screens look fields up by their names in the blueprint, so they precede the translation.
-        let screen = FirstScreen::new(assessment, blueprint, self.imported, is_verbose);
+        let screen = if is_summary && !is_verbose && json.is_none() {
+            first_screen(ScreenLayout::Short(candidates(Some(document))))
+        } else {
+            first_screen(ScreenLayout::AboveReport)
+        };
         let page_screen = args
             .html
             .is_some()
-            .then(|| FirstScreen::new(assessment, blueprint, self.imported, true));
+            .then(|| first_screen(ScreenLayout::Html(candidates(None))));
         if let Some(names) = names.filter(|_| !is_summary || args.html.is_some()) {
             names.translate(assessment);
         }
@@ -163,22 +174,14 @@ impl AnswerForm<'_> {
         } else if is_verbose {
             screen.followed_by(summary::summary_blocks(assessment, summarize(true), TableDetail::Rows))
         } else {
-            let ending = match running {
-                Some((view, names)) => view.screen_ending(assessment, names),
-                None => summary::screen_ending(assessment, document),
-            };
-            screen.followed_by(ending.into_blocks(assessment))
+            screen.followed_by(Vec::new())
         };
         if let Some(names) = names {
             names.reword_blocks(&mut blocks);
         }
         print_blocks(&blocks, args.format, output);
-        if is_summary {
-            output.note(if is_verbose {
-                "\n`--explain SCENARIO` shows each step, what it depends on, and the default estimates."
-            } else {
-                "\n`--verbose` prints the whole report. `--explain SCENARIO` shows the steps."
-            });
+        if is_summary && is_verbose {
+            output.note("\n`--explain SCENARIO` shows each step, what it depends on, and the estimated times.");
         }
         Ok(())
     }
@@ -256,7 +259,10 @@ pub(crate) fn run(args: &Assess, is_verbose: bool, output: &mut Console) -> Resu
     let stops = assessment.state.as_ref().is_some_and(|answer| !answer.passes());
     let passes = assessment.passes(args.accept_conditions);
     if !passes && assessment.passes(true) {
-        output.note("To exit with 0, set the durations that `--verbose` lists, or pass `--accept-conditions`.");
+        output.note(
+            "\nThe exit status is 1 because hagen cannot confirm the conditions. Set the durations that\n`--verbose` \
+             lists, or pass `--accept-conditions`.",
+        );
     }
     Ok(if stops || !passes {
         ExitStatus::DoesNotPass

@@ -1,6 +1,7 @@
 //! The availability objectives beside what supports them.
 
 use super::blocks::{ReportBlock, ReportPoint};
+use super::fix_candidate::{Consequence, FixCandidate};
 use super::words;
 use crate::assess::levels::Level;
 use crate::assess::time::{Bound, Time};
@@ -81,7 +82,7 @@ pub(super) fn budget_point(assessment: &Assessment, verdict: Verdict) -> Option<
     };
     Some(ReportPoint {
         label: words::verdict_label(verdict, false),
-        tone: verdict,
+        tone: verdict.into(),
         anchor: "availability",
         title: "availability".to_owned(),
         text: format!(
@@ -90,6 +91,28 @@ pub(super) fn budget_point(assessment: &Assessment, verdict: Verdict) -> Option<
         ),
         details: largest.map(|event| vec![cause(event)]).into_iter().collect(),
     })
+}
+
+/// The error budgets that are exceeded or unknown, as problems for the first screen.
+pub(super) fn fix_candidates(assessment: &Assessment) -> Vec<FixCandidate> {
+    let mut candidates = Vec::new();
+    for verdict in [Verdict::Fails, Verdict::Unknown] {
+        let Some(point) = budget_point(assessment, verdict) else {
+            continue;
+        };
+        candidates.push(FixCandidate {
+            scenario: point.anchor,
+            title: "availability",
+            standing: point.tone,
+            consequence: Consequence::Outage,
+            items: Vec::new(),
+            dependents: 0,
+            problem: point.text,
+            advice: point.details.into_iter().flatten().next(),
+            location: None,
+        });
+    }
+    candidates
 }
 
 /// One line for each objective.

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::blocks::ReportPoint;
+use super::fix_candidate::{Consequence, FixCandidate, attribute_problem};
 use super::reasons::{self, FigureReason};
 use super::{availability, words};
 use crate::assess::requirement::RequirementStatus;
@@ -20,7 +21,7 @@ const MAX_REASONS: usize = 2;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum ConcernKind {
     Fails,
-    /// Data is lost for good, and no target covers that.
+    /// Data is permanently lost, and no RPO covers it.
     DataLoss,
     Unknown,
     /// The same with the whole account. Most systems have it, so it yields to their own troubles.
@@ -52,14 +53,14 @@ impl ConcernKind {
         }
     }
 
-    const fn label_and_tone(self) -> (&'static str, Verdict) {
+    const fn label_and_tone(self) -> (&'static str, Standing) {
         match self {
-            Self::Fails => ("FAILS", Verdict::Fails),
-            Self::DataLoss | Self::AccountDataLoss => ("DATA LOSS", Verdict::Fails),
-            Self::Unknown => ("UNKNOWN", Verdict::Unknown),
-            Self::Qualified => ("caveat", Verdict::Unknown),
-            Self::Open => ("no target", Verdict::NoTarget),
-            Self::Tightest => ("tightest", Verdict::Holds),
+            Self::Fails => ("FAIL", Standing::Fails),
+            Self::DataLoss | Self::AccountDataLoss => ("DATA LOSS", Standing::Fails),
+            Self::Unknown => ("UNKNOWN", Standing::Unknown),
+            Self::Qualified => ("PASS*", Standing::HoldsIf),
+            Self::Open => ("no objective", Standing::NoTarget),
+            Self::Tightest => ("least margin", Standing::Holds),
         }
     }
 }
@@ -75,6 +76,54 @@ struct RowFigure<'a> {
 impl RowFigure<'_> {
     fn rank(&self) -> impl Ord + use<> {
         Reverse((self.loses_data, self.figure.urgency()))
+    }
+
+    /// Such as "; the RTO is 30 min", or nothing if there is no objective.
+    fn objective_clause(&self) -> String {
+        match &self.figure.target {
+            Some(target) => format!(
+                "; the {} is {}",
+                words::objective_name(self.row, self.figure),
+                target.seconds
+            ),
+            None => String::new(),
+        }
+    }
+
+    fn fix_candidate(
+        &self,
+        scenario: &Scenario,
+        reason: FigureReason<'_>,
+        document: Option<&Document>,
+    ) -> FixCandidate {
+        let cause = attribute_problem(reason.item, &reason.text);
+        let location = reason.locate(document);
+        let mut sentences = vec![format!("{cause}."), self.describe_effect()];
+        let mut advice = reason.advice;
+        // That no change was found is a part of the problem. As advice, it would join unrelated problems in one entry.
+        if reason.at.is_none() {
+            sentences.extend(advice.take());
+        }
+
+        FixCandidate {
+            scenario: scenario.id,
+            title: scenario.title,
+            standing: self.figure.standing(),
+            consequence: Consequence::new(self.row, self.figure),
+            items: vec![reason.item.to_owned()],
+            dependents: 0,
+            problem: sentences.join(" "),
+            advice,
+            location,
+        }
+    }
+
+    fn describe_effect(&self) -> String {
+        if self.loses_data {
+            return "The data can be permanently lost.".to_owned();
+        }
+        let worst = words::worst_case(self.figure);
+        format!("The {} is {worst}{}.", figure_noun(self.name), self.objective_clause())
     }
 }
 
@@ -101,7 +150,7 @@ fn collect_reasons<'a>(figures: &[RowFigure<'a>]) -> Vec<(FigureReason<'a>, BTre
         .chain(longest.filter_map(reasons::time_reason))
         .chain(needs(RequirementStatus::Unknown))
         .chain(all().flat_map(reasons::caveat_reasons));
-    let groups = words::group_by(found, |reason| reason.text.clone()).into_iter();
+    let groups = words::group_by(found, FigureReason::likeness).into_iter();
     let merge = |alike: Vec<FigureReason<'a>>| {
         let items = alike.iter().map(|reason| reason.item).collect();
         Some((alike.into_iter().next()?, items))
@@ -113,7 +162,7 @@ fn scenario_concerns(scenario: &Scenario) -> Vec<Concern<'_>> {
     let mut kinds: BTreeMap<ConcernKind, Vec<RowFigure<'_>>> = BTreeMap::new();
     for row in &scenario.rows {
         for (name, figure) in row.figures() {
-            let loses_data = !std::ptr::eq(figure, &row.outage) && row.loses_data_for_good();
+            let loses_data = !row.is_outage(figure) && row.loses_data_for_good();
             if let Some(kind) = ConcernKind::new(scenario, figure, loses_data) {
                 kinds.entry(kind).or_default().push(RowFigure {
                     row,
@@ -163,14 +212,14 @@ impl Concern<'_> {
         let own: BTreeMap<_, _> = self
             .reasons
             .iter()
-            .map(|(reason, items)| (&reason.text, items))
+            .map(|(reason, items)| (reason.likeness(), items))
             .collect();
         self.kind == other.kind
             && other.missing.is_subset(&self.missing)
             && other
                 .reasons
                 .iter()
-                .all(|(it, items)| own.get(&it.text).is_some_and(|own| items.is_subset(own)))
+                .all(|(it, items)| own.get(&it.likeness()).is_some_and(|own| items.is_subset(own)))
     }
 
     /// The most urgent figure in a sentence.
@@ -193,18 +242,12 @@ impl Concern<'_> {
         } else {
             words::summarize_items(&items, all)
         };
-        let target = figure
-            .target
-            .as_ref()
-            .map(|it| format!("; the target is {}", it.seconds))
-            .unwrap_or_default();
-        if loses_data && figure.target.is_some() {
-            format!("The data of {items} can be lost for good{target} of lost writes.")
-        } else if loses_data {
-            format!("The data of {items} can be lost for good.")
+        let target = self.figures[0].objective_clause();
+        if loses_data {
+            format!("The data of {items} can be permanently lost{target}.")
         } else if figure.standing() == Standing::HoldsIf {
             format!(
-                "The target for the {} of {items} {}.",
+                "For {items}, the verdict on the {} is {}.",
                 figure_noun(name),
                 words::qualified_verdict(&[figure])
             )
@@ -220,6 +263,23 @@ impl Concern<'_> {
                 words::worst_case(figure)
             )
         }
+    }
+
+    /// A candidate for each cause of each item.
+    fn fix_candidates(&self, document: Option<&Document>) -> Vec<FixCandidate> {
+        let mut seen = BTreeSet::new();
+        let mut candidates = Vec::new();
+        for entry in &self.figures {
+            for reason in reasons::deciding_reasons(entry.figure) {
+                // A cause recurs in every dependent service. The longest outage comes first, and only the change
+                // that was found for it is enough for all of them.
+                if !seen.insert((reason.item, reason.text.clone())) {
+                    continue;
+                }
+                candidates.push(entry.fix_candidate(self.scenario, reason, document));
+            }
+        }
+        candidates
     }
 
     fn to_point(&self, all: &[String], document: Option<&Document>, is_verbose: bool) -> ReportPoint {
@@ -248,6 +308,17 @@ impl Concern<'_> {
             details,
         }
     }
+}
+
+/// The problems of a blueprint from which the first screen chooses. With a document, each names its file and line.
+pub(crate) fn fix_candidates(assessment: &Assessment, document: Option<&Document>) -> Vec<FixCandidate> {
+    let mut concerns = Vec::from_iter(assessment.scenarios.iter().flat_map(scenario_concerns));
+    concerns.retain(|concern| concern.kind < ConcernKind::Qualified);
+    concerns.sort_by_key(|concern| (concern.kind, concern.figures[0].rank()));
+    concerns
+        .iter()
+        .flat_map(|concern| concern.fix_candidates(document))
+        .collect()
 }
 
 /// Everything that needs attention, the most urgent first. Scenarios with the same reasons share a point.

@@ -2,7 +2,9 @@
 
 pub(crate) mod availability;
 pub(crate) mod blocks;
+pub(crate) mod concerns;
 pub(crate) mod derivation;
+pub(crate) mod fix_candidate;
 pub(crate) mod html;
 pub(crate) mod layout;
 pub(crate) mod running;
@@ -14,14 +16,13 @@ pub(crate) mod warnings;
 pub(crate) mod what_if;
 pub(crate) mod words;
 
-mod concerns;
 mod missing;
 mod reasons;
 mod references;
 
 use crate::verdict::model::Assessment;
 
-/// The outage and the loss of data in each scenario, beside the targets.
+/// The outage and the loss of data in each scenario, compared with the objectives.
 #[derive(serde::Serialize, schemars::JsonSchema)]
 #[schemars(rename = "Assessment")]
 pub(crate) struct AssessmentJson<'a> {

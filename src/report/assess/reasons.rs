@@ -12,7 +12,12 @@ use crate::verdict::model::{Change, Figure, Verdict};
 /// One cause. Its text does not name the item, so that items with the same cause share it.
 pub(super) struct FigureReason<'a> {
     pub item: &'a str,
+    /// The cause, without a full stop.
     pub text: String,
+    /// What to do about it, in full sentences.
+    pub advice: Option<String>,
+    /// The field that the advice changes. It is `None` if hagen has found nothing to change.
+    pub at: Option<Path>,
     pub need: Option<&'a Requirement>,
 }
 
@@ -52,9 +57,27 @@ pub(super) fn label_need(need: &Requirement) -> String {
 
 impl FigureReason<'_> {
     pub(super) fn describe(&self, items: &str, document: Option<&Document>) -> String {
+        match (self.need, &self.advice) {
+            (Some(need), _) => format!("{items}: {}.", describe_need(need, document)),
+            (None, Some(advice)) => format!("{items}: {}. {advice}", self.text),
+            (None, None) => format!("{items}: {}.", self.text),
+        }
+    }
+
+    /// Reasons with equal keys are reported once. The advice for a need names its item, so it is not part of the key.
+    pub(super) fn likeness(&self) -> (String, Option<String>) {
         match self.need {
-            Some(need) => format!("{items}: {}.", describe_need(need, document)),
-            None => format!("{items}: {}", self.text),
+            Some(_) => (self.text.clone(), None),
+            None => (self.text.clone(), self.advice.clone()),
+        }
+    }
+
+    /// The field to change, with its file and line if there is a document.
+    pub(super) fn locate(&self, document: Option<&Document>) -> Option<String> {
+        let at = self.at.as_ref()?;
+        match document.and_then(|document| locate_field(document, at)) {
+            Some(place) => Some(format!("`{at}` ({place})")),
+            None => Some(format!("`{at}`")),
         }
     }
 }
@@ -77,8 +100,10 @@ pub(super) fn describe_missing<'a>(fields: impl Iterator<Item = &'a str>) -> Opt
         }
     }
     let mut parts = Vec::from_iter((!named.is_empty()).then(|| words::list_items(&named)));
-    parts.extend((!keys.is_empty()).then(|| format!("a time for {}", words::list_items(&keys))));
-    (!parts.is_empty()).then(|| format!("hagen needs {} to check this.", parts.join(", and ")))
+    parts.extend(
+        (!keys.is_empty()).then(|| format!("a time under `assessment.constants` for {}", words::list_items(&keys))),
+    );
+    (!parts.is_empty()).then(|| format!("To complete the calculation, set {}.", parts.join(", and ")))
 }
 
 fn describe_remediations(figure: &Figure) -> String {
@@ -106,44 +131,48 @@ fn describe_remediations(figure: &Figure) -> String {
     }
 }
 
+/// The field of the change that [`describe_remediations`] names first.
+fn remediated_field(figure: &Figure) -> Option<Path> {
+    let remediations = figure.remediations.as_ref()?;
+    let change = remediations.smallest.as_ref().or(remediations.gains_most.as_ref())?;
+    change.field.parse().ok()
+}
+
 /// The step that takes too long or has no limit, although it has all that it needs.
 pub(super) fn time_reason(figure: &Figure) -> Option<FigureReason<'_>> {
-    let time = figure.derivation.time;
     let fails = figure.verdict == Verdict::Fails;
-    let (step, mut text) = if time.bound == Bound::Unbounded {
+    let mut advice = Vec::new();
+    let mut constant = None;
+    let (step, text) = if figure.derivation.time.bound == Bound::Unbounded {
         let is_open = |step: &&Term| step.time.bound == Bound::Unbounded && !step.has_lost_need();
         let step = figure.derivation.counted_steps().find(is_open)?;
-        let constant = step
-            .inputs
-            .iter()
-            .find(|input| constants::override_key(&input.field).is_some());
-        let own = constant.map(|it| {
-            format!(
-                " This step has no time limit; if you know its longest duration, set it in `{}`.",
-                it.field
-            )
-        });
-        (step, format!("{}.{}", step.what, own.unwrap_or_default()))
+        let mut fields = step.inputs.iter().map(|input| &input.field);
+        if let Some(field) = fields.find(|field| constants::override_key(field).is_some()) {
+            constant = field.parse().ok();
+            advice.push(format!(
+                "This step has no time limit; if you know its longest duration, set it in `{field}`."
+            ));
+        }
+        (step, step.what.clone())
     } else {
         let step = figure.main_cause().filter(|_| fails)?;
-        if step.is_never_zero {
-            (
-                step,
-                format!("{}, and the objective leaves no time for this step.", step.what),
-            )
+        let text = if step.is_never_zero {
+            format!("{}, and the objective leaves no time for this step", step.what)
         } else {
-            (
-                step,
-                format!("the longest step takes up to {}: {}.", step.time.worst, step.what),
-            )
-        }
+            format!("the longest step takes up to {}: {}", step.time.worst, step.what)
+        };
+        (step, text)
     };
+
+    // A shorter time does not help while a step lacks something that it needs.
     if fails && !figure.derivation.counted_steps().any(Term::has_lost_need) {
-        text = format!("{text} {}", describe_remediations(figure));
+        advice.push(describe_remediations(figure));
     }
     Some(FigureReason {
         item: &step.item,
         text,
+        advice: (!advice.is_empty()).then(|| advice.join(" ")),
+        at: remediated_field(figure).or(constant),
         need: None,
     })
 }
@@ -155,6 +184,8 @@ pub(super) fn need_reasons(figure: &Figure, status: RequirementStatus) -> impl I
         needs.map(|need| FigureReason {
             item: &step.item,
             text: need.reason.clone(),
+            advice: need.fix.as_ref().map(|fix| words::capitalize(fix) + "."),
+            at: Some(need.at.clone()),
             need: Some(need),
         })
     })
@@ -170,11 +201,11 @@ pub(super) fn caveat_reasons(figure: &Figure) -> impl Iterator<Item = FigureReas
             let text = match &figure.condition {
                 Some(condition) if step.missing.contains(&condition.field) => format!(
                     "the RPO is met only {condition}. The alert {} pages before the lag gets that high, but \
-                     nothing limits the lag. Measure it and set `{}`.",
+                     nothing limits the lag. Measure it and set `{}`",
                     condition.alert, condition.field
                 ),
                 _ if step.is_vendor_typical => format!(
-                    "{} is only the vendor's typical time (step: {}). An incident may last much longer.",
+                    "{} is only the provider's typical time (step: {}). An incident may last much longer",
                     step.time.worst, step.what
                 ),
                 _ => return None,
@@ -182,9 +213,32 @@ pub(super) fn caveat_reasons(figure: &Figure) -> impl Iterator<Item = FigureReas
             Some(FigureReason {
                 item: &step.item,
                 text,
+                advice: None,
+                at: None,
                 need: None,
             })
         })
+}
+
+/// The reasons that decide the verdict of a figure. A doubt does not decide it if there is a certain cause.
+pub(super) fn deciding_reasons(figure: &Figure) -> Vec<FigureReason<'_>> {
+    let mut reasons = Vec::from_iter(need_reasons(figure, RequirementStatus::Lost));
+    reasons.extend(time_reason(figure));
+    if !reasons.is_empty() {
+        return reasons;
+    }
+
+    reasons.extend(need_reasons(figure, RequirementStatus::Unknown));
+    if let Some((step, field)) = missing_inputs(figure).next() {
+        reasons.push(FigureReason {
+            item: &step.item,
+            text: format!("a step has no known duration ({})", step.what),
+            advice: describe_missing(missing_inputs(figure).map(|(_, field)| field)),
+            at: field.parse().ok(),
+            need: None,
+        });
+    }
+    reasons
 }
 
 /// All reasons of one figure, the gravest first.

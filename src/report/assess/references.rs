@@ -23,7 +23,8 @@ pub(super) fn list_references(assessment: &Assessment) -> Vec<String> {
 pub(super) fn describe_uncalled_stores(assessment: &Assessment) -> Option<String> {
     (!assessment.uncalled_stores.is_empty()).then(|| {
         format!(
-            "{}: no client is known, so a failure may stop more services than are shown. Add each datastore to the `needs` of its clients.",
+            "{}: no client is known, so a failure may stop more services than are shown. Add the clients and their \
+             Secrets to the input, or list the datastore under `services.NAME.needs` in the blueprint or an overlay.",
             words::list_items(&assessment.uncalled_stores)
         )
     })

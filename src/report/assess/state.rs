@@ -60,7 +60,7 @@ fn region_blocks(state: &State, region: &RegionState) -> Vec<ReportBlock> {
     let heading = if state.lost.is_empty() {
         region.name.clone()
     } else {
-        format!("{} after the loss", region.name)
+        format!("Region {} after the loss", region.name)
     };
     let parts = region.parts.iter().map(|part| {
         let pod_counts = [(&part.unplaced, ""), (&part.headroom, ""), (&part.capacity, "%")];
@@ -101,7 +101,7 @@ fn region_blocks(state: &State, region: &RegionState) -> Vec<ReportBlock> {
                 "left",
                 "after rescheduling",
                 "pending",
-                "evictable",
+                "PDB allows",
                 "capacity left",
             ],
             parts,
@@ -184,7 +184,10 @@ fn limit_blocks(state: &State, is_verbose: bool) -> Vec<ReportBlock> {
             "Limits at {} the declared load",
             state.load.as_deref().unwrap_or("1x")
         )),
-        ReportBlock::table(&["limit", "breaks above", "needs", "has", "state"], shown().map(row)),
+        ReportBlock::table(
+            &["limit", "breaks above load", "needs", "has", "state"],
+            shown().map(row),
+        ),
         ReportBlock::List(
             formulas
                 .chain(missing)

@@ -1,6 +1,6 @@
 //! The full report that follows the first screen: what matters most, and what the verdict leaves open.
 
-use super::blocks::{MAX_FIXES, ReportBlock, ScreenEnding};
+use super::blocks::ReportBlock;
 use super::concerns::{ConcernKind, rank_concerns};
 use super::references::list_references;
 use super::table::{self, TableDetail};
@@ -8,7 +8,7 @@ use super::{availability, missing, words};
 use crate::assess::requirement::{Requirement, RequirementStatus};
 use crate::assess::time::Bound;
 use crate::document::Document;
-use crate::verdict::model::{Assessment, Figure, Row, Scenario};
+use crate::verdict::model::{Assessment, Row, Scenario};
 use crate::verdict::standing::Standing;
 
 const LEADING_CONCERNS: usize = 3;
@@ -19,39 +19,29 @@ const MAX_ENTRIES: usize = 20;
 pub(crate) struct AssessmentSummary {
     /// The counts, the data at risk and the leading concerns.
     pub lead: Vec<ReportBlock>,
-    /// The other concerns, the targets not judged, the assumptions and the missing times.
+    /// The other concerns, the objectives that were not checked, the assumptions and the missing times.
     pub details: Vec<ReportBlock>,
 }
 
 fn describe_counts(assessment: &Assessment) -> String {
-    let verdicts: Vec<_> = assessment.scenarios.iter().map(Scenario::standing).collect();
-    let resting_on = |what: &str, applies: fn(&Figure) -> bool| {
-        let holding = assessment
-            .scenarios
-            .iter()
-            .filter(|scenario| scenario.standing() == Standing::Holds);
-        let count = holding
-            .filter(|it| it.figures().any(|figure| figure.target.is_some() && applies(figure)))
-            .count();
-        (count > 0).then(|| format!("{count} based on {what}"))
-    };
-    let caveats = [
-        resting_on("a condition", |figure| figure.condition.is_some()),
-        resting_on("a vendor's typical time", |figure| !figure.vendor_typical.is_empty()),
-        resting_on("a guess", words::is_guessed),
-    ];
-    let caveats = Vec::from_iter(caveats.into_iter().flatten()).join(", ");
+    let scenarios = &assessment.scenarios;
+    let verdicts = Vec::from_iter(scenarios.iter().map(Scenario::shown_standing));
+    let passing = scenarios
+        .iter()
+        .filter(|scenario| scenario.shown_standing() == Standing::Holds);
+    let estimated = passing.filter(|scenario| words::uses_estimate(scenario)).count();
+
     let mut text = if verdicts.is_empty() {
         "No scenario applies".to_owned()
     } else {
         format!("Scenarios: {}", words::count_verdicts(&verdicts))
     };
-    if !caveats.is_empty() {
-        text += &format!(" ({caveats})");
+    if estimated > 0 {
+        text += &format!(" ({estimated} based on an estimate)");
     }
     match assessment.unjudged.len() {
         0 => text + ".",
-        count => format!("{text}. Not judged: {}.", words::count_noun(count, "target")),
+        count => format!("{text}. Not checked: {}.", words::count_noun(count, "objective")),
     }
 }
 
@@ -83,7 +73,7 @@ fn describe_data(assessment: &Assessment, label: &str, applies: fn(&Row) -> bool
     })
 }
 
-pub(super) fn list_unjudged(assessment: &Assessment) -> Vec<String> {
+pub(super) fn list_unchecked_objectives(assessment: &Assessment) -> Vec<String> {
     let groups = words::group_by(&assessment.unjudged, |&target| &target.reason).into_iter();
     let lines = groups.map(|alike| {
         let fields: Vec<_> = alike
@@ -92,10 +82,15 @@ pub(super) fn list_unjudged(assessment: &Assessment) -> Vec<String> {
             .collect();
         format!("{}: {}.", words::list_items(&fields), alike[0].reason)
     });
+    lines.collect()
+}
+
+/// The objectives, the input and the dependencies that hagen did not check.
+pub(super) fn list_unjudged(assessment: &Assessment) -> Vec<String> {
+    let mut lines = list_unchecked_objectives(assessment);
+    lines.extend(assessment.unread.iter().cloned());
+    lines.extend(list_references(assessment));
     lines
-        .chain(assessment.unread.iter().cloned())
-        .chain(list_references(assessment))
-        .collect()
 }
 
 /// An open figure without a target promises nothing, so only a verbose report lists its assumptions.
@@ -119,18 +114,9 @@ fn shortened_list(mut entries: Vec<String>, is_verbose: bool) -> ReportBlock {
     ReportBlock::List(entries)
 }
 
-/// The end of a blueprint's first screen.
-pub(crate) fn screen_ending(assessment: &Assessment, document: &Document) -> ScreenEnding {
-    let concerns = rank_concerns(assessment, Some(document), false).into_iter();
-    let urgent = concerns.filter(|(kind, _)| *kind < ConcernKind::Qualified);
-    ScreenEnding {
-        fixes: urgent.take(MAX_FIXES).map(|(_, point)| point).collect(),
-        unjudged: list_unjudged(assessment),
-        assumed: list_assumptions(assessment, false)
-            .into_iter()
-            .map(|need| need.reason.clone())
-            .collect(),
-    }
+/// The number of assumptions that `--verbose` lists.
+pub(super) fn count_assumptions(assessment: &Assessment) -> usize {
+    list_assumptions(assessment, true).len()
 }
 
 impl AssessmentSummary {
@@ -139,8 +125,16 @@ impl AssessmentSummary {
         let mut concerns = rank_concerns(assessment, document, is_verbose).into_iter();
         let lead = vec![
             ReportBlock::Text(describe_counts(assessment)),
-            describe_data(assessment, "Can be lost for good", Row::loses_data_for_good),
-            describe_data(assessment, "May have no copy", Row::may_lose_data_for_good),
+            describe_data(
+                assessment,
+                "Data that can be permanently lost",
+                Row::loses_data_for_good,
+            ),
+            describe_data(
+                assessment,
+                "Data that is not known to survive",
+                Row::may_lose_data_for_good,
+            ),
             ReportBlock::Points(
                 concerns
                     .by_ref()
@@ -158,7 +152,7 @@ impl AssessmentSummary {
             .collect();
         let details = [
             ReportBlock::Points(others.collect()).with_heading("Other concerns"),
-            shortened_list(list_unjudged(assessment), is_verbose).with_heading("Not judged"),
+            shortened_list(list_unjudged(assessment), is_verbose).with_heading("Not checked"),
             shortened_list(assumed, is_verbose).with_heading("Assumptions"),
             missing::missing_blocks(assessment, is_verbose),
         ];

@@ -155,7 +155,7 @@ fn verdict_text(answer: &WhatIf, items: &[ItemAnswer<'_>]) -> String {
         let verdict = if items.iter().any(|item| item.is_interrupted) {
             "Nothing stays down after the loss."
         } else {
-            "The loss stops nothing."
+            "Everything keeps running or fails over automatically."
         };
         sentences.insert(0, verdict.to_owned());
         sentences.extend(longest.map(|time| format!("Some requests fail for up to {}.", time.worst)));

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::assess::derivation::Input;
+use crate::assess::levels::basis_label;
 use crate::assess::time::{Bound, Millis, Time};
 use crate::blueprint::ItemRef;
 use crate::verdict::condition::TimeCondition;
@@ -24,7 +25,7 @@ pub(crate) fn summarize_items(subset: &[String], all: &[String]) -> String {
                 .find(|item| ItemRef::service_name(item).is_none())
                 .cloned(),
         ),
-        stores => names.push(format!("{stores} stores")),
+        stores => names.push(format!("{stores} datastores")),
     }
     match count {
         0 | 1 => names.extend(
@@ -62,15 +63,20 @@ pub(crate) fn scenario_title(scenario: &Scenario, row: &Row) -> String {
 
 pub(crate) fn verdict_label(standing: impl Into<Standing>, is_guessed: bool) -> &'static str {
     match (standing.into(), is_guessed) {
-        (Standing::NoTarget, _) => "no target",
-        (Standing::Holds, false) => "holds",
-        (Standing::Holds, true) => "holds (guess)",
-        (Standing::HoldsIf, _) => "holds if",
-        (Standing::Accepted, _) => "accepted",
+        (Standing::NoTarget, _) => "no objective",
+        (Standing::Holds, false) => "PASS",
+        (Standing::Holds, true) => "PASS (estimate)",
+        (Standing::HoldsIf, _) => "PASS*",
+        (Standing::Accepted, _) => "ACCEPTED",
         (Standing::Unknown, _) => "UNKNOWN",
-        (Standing::Fails, false) => "FAILS",
-        (Standing::Fails, true) => "FAILS (guess)",
+        (Standing::Fails, false) => "FAIL",
+        (Standing::Fails, true) => "FAIL (estimate)",
     }
+}
+
+/// The objective with which the outage or the data loss of a row is compared.
+pub(super) fn objective_name(row: &Row, figure: &Figure) -> &'static str {
+    if row.is_outage(figure) { "RTO" } else { "RPO" }
 }
 
 /// Whether the verdict of a figure rests on a guess.
@@ -78,11 +84,18 @@ pub(crate) fn is_guessed(figure: &Figure) -> bool {
     !figure.guesses.is_empty() && figure.derivation.time.bound != Bound::Unbounded
 }
 
+/// Whether any verdict of a scenario rests on an estimated time.
+pub(super) fn uses_estimate(scenario: &Scenario) -> bool {
+    scenario
+        .figures()
+        .any(|figure| figure.target.is_some() && is_guessed(figure))
+}
+
 pub(crate) fn describe_input(input: &Input) -> String {
     let origin = input
         .basis
         .zip(input.source.as_ref())
-        .map(|(how, source)| format!(" ({}: {source})", how.word()));
+        .map(|(how, source)| format!(" ({}: {source})", basis_label(how)));
     let replaced = input
         .replaces
         .filter(|time| time.bound == Bound::Known)
@@ -102,6 +115,16 @@ pub(crate) fn list_items(items: &[impl AsRef<str>]) -> String {
     match items.len() - named.len() {
         0 => named.join(", "),
         more => format!("{} and {more} more", named.join(", ")),
+    }
+}
+
+/// The first three of `count` names in a sentence: "a, b and c", or "a, b, c and 2 more".
+pub(super) fn name_few(names: &[impl AsRef<str>], count: usize) -> String {
+    let shown = Vec::from_iter(names.iter().take(3).map(AsRef::as_ref));
+    match shown.as_slice() {
+        _ if count > shown.len() => format!("{} and {} more", shown.join(", "), count - shown.len()),
+        [] | [_] => shown.concat(),
+        [first @ .., last] => format!("{} and {last}", first.join(", ")),
     }
 }
 
@@ -129,7 +152,7 @@ pub(super) fn worst_case(figure: &Figure) -> String {
 }
 
 /// Of the conditions that limit the same durations for one target, the one that leaves least, with that target.
-pub(super) fn tightest_conditions<'a>(figures: impl Iterator<Item = &'a Figure>) -> Vec<(Millis, &'a TimeCondition)> {
+fn tightest_conditions<'a>(figures: impl Iterator<Item = &'a Figure>) -> Vec<(Millis, &'a TimeCondition)> {
     let mut all = Vec::new();
     for figure in figures {
         let Some(target) = &figure.target else { continue };
@@ -155,7 +178,7 @@ pub(super) fn qualified_verdict(figures: &[&Figure]) -> String {
         let clauses = tightest_conditions(deciding())
             .into_iter()
             .map(|(_, condition)| condition.to_string());
-        return format!("holds if {}", Vec::from_iter(clauses).join(", and if "));
+        return format!("PASS if {}", Vec::from_iter(clauses).join(", and if "));
     }
     if verdict != Standing::Holds {
         // One sure failure is enough to fail.
@@ -164,28 +187,28 @@ pub(super) fn qualified_verdict(figures: &[&Figure]) -> String {
     let lag = deciding()
         .filter_map(|figure| Some(figure.condition.as_ref()?.lag_under))
         .min();
-    let holds = lag.map_or_else(|| "holds".to_owned(), |lag| format!("holds if lag < {lag}"));
+    let label = lag.map_or_else(|| "PASS".to_owned(), |lag| format!("PASS if lag < {lag}"));
     let marks = match (
         deciding().any(|figure| !figure.vendor_typical.is_empty()),
         deciding().any(is_guessed),
     ) {
-        (true, true) => " (typical, guess)",
-        (true, false) => " (typical)",
-        (false, true) => " (guess)",
+        (true, true) => " (typical time, estimate)",
+        (true, false) => " (typical time)",
+        (false, true) => " (estimate)",
         (false, false) => "",
     };
-    holds + marks
+    label + marks
 }
 
-/// Such as "1 fails, 12 hold". Those that hold come last, so that their caveats can follow.
+/// Such as "1 fails, 12 pass". Those that pass come last, so that their caveats can follow.
 pub(super) fn count_verdicts(verdicts: &[Standing]) -> String {
     let verbs = [
         (Standing::Fails, "fails", "fail"),
         (Standing::Unknown, "is unknown", "are unknown"),
         (Standing::Accepted, "is an accepted risk", "are accepted risks"),
-        (Standing::HoldsIf, "holds on conditions", "hold on conditions"),
-        (Standing::NoTarget, "has no target", "have no target"),
-        (Standing::Holds, "holds", "hold"),
+        (Standing::HoldsIf, "passes conditionally", "pass conditionally"),
+        (Standing::NoTarget, "has no objective", "have no objective"),
+        (Standing::Holds, "passes", "pass"),
     ];
     let counts = verbs.into_iter().filter_map(|(verdict, one, many)| {
         let count = verdicts.iter().filter(|other| **other == verdict).count();
@@ -196,15 +219,6 @@ pub(super) fn count_verdicts(verdicts: &[Standing]) -> String {
 
 pub(super) fn count_noun(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
-}
-
-/// Such as "2 of 14 scenarios". `--solve` and `--explain` assess only one.
-pub(super) fn scenario_share(count: usize, all: usize) -> String {
-    if all == 1 {
-        "this scenario".to_owned()
-    } else {
-        format!("{count} of {all} scenarios")
-    }
 }
 
 pub(super) fn capitalize(text: &str) -> String {

@@ -7,6 +7,7 @@ use crate::support::Shell;
 mod backups;
 mod catalog;
 mod charts;
+mod first_screen;
 mod model;
 mod needs;
 mod operators;

@@ -51,11 +51,11 @@ function drawCopies({ items, regions }, chosen) {
   const has = (test) => lines.some((line) => line.cells.some((cell) => cell && test(cell)));
   const others = ids.filter((id) => !placed.has(id)).map(shortName);
   return el("div.card.picture",
-    el("h3", "Where the copies run"),
+    el("h3", "Placement of replicas"),
     copiesTable(groups.slice(0, 2 * MOST_LINES), regions),
     rest.length && disclosure("more", `${rest.length} more`, () => copiesTable(rest, regions)),
     legend(
-      [el("i.dot"), "one copy, before autoscaling"],
+      [el("i.dot"), "one replica, before autoscaling"],
       has((cell) => cell.fixed.some(Boolean)) && [el("i.zone"), "runs in this zone"],
       has((cell) => cell.scheduled) && [el("i.band"), "the scheduler chooses the zones"],
       others.length && [null, `hagen does not decide the zones of ${others.join(", ")}.`],

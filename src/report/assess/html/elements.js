@@ -78,7 +78,13 @@ function byUrgency(one, other) {
 }
 
 const mostUrgent = (figures) => figures.filter(Boolean).sort(byUrgency)[0];
-const badge = (figure) => el(`span.badge.${figure.verdict}`, figure.verdictText.toLowerCase());
-const guessTag = () => el("span.tag.guess", "guess");
-const caveats = (rows) => [...new Set(rows.flatMap((row) => row.caveats))].map((text) => [el("span.tag", text), " "]);
+const badge = (figure) => el(`span.badge.${figure.tone}`, figure.verdictText);
+const guessTag = () => el("span.tag.guess", "estimate");
 const timeText = (time) => el(`span.time.${isKnown(time) ? "" : "open"}`, time.text.split(/(?<=…)( )/).map((end, at) => (at % 2 ? end : el("span", end))));
+
+/** The tags beside the verdict of some rows. Beside FAIL, a condition would read as the reason for the failure. */
+function caveats(rows) {
+  const isConditional = mostUrgent(figuresOf(rows)).tone === "conditional";
+  const texts = rows.flatMap((row) => (isConditional ? [...row.conditions, ...row.caveats] : row.caveats));
+  return [...new Set(texts)].map((text) => [el("span.tag", text), " "]);
+}

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
+use super::markup::verdict_class;
 use crate::assess::derivation::Term;
 use crate::assess::time::Time;
 use crate::blueprint::raw::Basis;
@@ -62,8 +63,9 @@ fn figure_json(figure: &Figure, shared: &mut ValueInterner) -> Value {
         "target": figure.target,
         "targetText": figure.target.as_ref().map(|target| target.seconds.to_string()),
         "verdict": figure.verdict,
-        "standing": figure.standing() as u8,
-        "verdictText": words::verdict_label(figure.standing(), false),
+        "standing": figure.shown_standing() as u8,
+        "verdictText": words::verdict_label(figure.shown_standing(), false),
+        "tone": verdict_class(figure.shown_standing()),
         "isGuessed": words::is_guessed(figure),
         "guesses": figure.guesses,
         "reasons": reasons::explain_figure(figure, None),
@@ -71,29 +73,36 @@ fn figure_json(figure: &Figure, shared: &mut ValueInterner) -> Value {
     })
 }
 
-/// The tags beside the verdict of a row.
-fn row_caveats(row: &Row) -> Vec<String> {
-    let qualified = || {
-        row.figures()
-            .map(|(_, figure)| figure)
-            .filter(|figure| figure.is_qualified())
-    };
-    let conditions = qualified().filter_map(|it| Some(format!("if lag < {}", it.condition.as_ref()?.lag_under)));
+/// The tags that qualify a `PASS*`.
+fn row_conditions(row: &Row) -> Vec<String> {
+    let mut tags = Vec::new();
+    for (_, figure) in row.figures() {
+        tags.extend(
+            figure
+                .condition
+                .iter()
+                .map(|condition| format!("if lag < {}", condition.lag_under)),
+        );
+        tags.extend(
+            figure
+                .open_conditions()
+                .iter()
+                .map(|condition| format!("if {condition}")),
+        );
+        if figure.is_qualified() && !figure.vendor_typical.is_empty() {
+            tags.push("typical".to_owned());
+        }
+    }
+    tags
+}
+
+/// The tags that stand beside any verdict.
+fn row_caveats(row: &Row) -> Vec<&'static str> {
     let tags = [
-        qualified()
-            .any(|figure| !figure.vendor_typical.is_empty())
-            .then_some("typical"),
         row.degraded.then_some("degraded"),
         row.loses_data_for_good().then_some("data loss"),
     ];
-    let durations = row
-        .figures()
-        .flat_map(|(_, figure)| figure.open_conditions())
-        .map(ToString::to_string);
-    conditions
-        .chain(durations)
-        .chain(tags.into_iter().flatten().map(str::to_owned))
-        .collect()
+    tags.into_iter().flatten().collect()
 }
 
 fn row_json(scenario: &Scenario, row: &Row, items: &[String], shared: &mut ValueInterner) -> Value {
@@ -104,6 +113,7 @@ fn row_json(scenario: &Scenario, row: &Row, items: &[String], shared: &mut Value
         "items": shared.intern(json!(row.items)),
         "outage": figure_json(&row.outage, shared),
         "loss": row.loss.as_ref().map(|loss| figure_json(loss, shared)),
+        "conditions": row_conditions(row),
         "caveats": row_caveats(row),
         "notes": row.notes,
     })
@@ -120,6 +130,7 @@ fn budget_json(objective: &Availability, items: &[String]) -> Option<Value> {
         "verdict": expected.verdict,
         "standing": Standing::from(expected.verdict) as u8,
         "verdictText": words::verdict_label(expected.verdict, false),
+        "tone": verdict_class(expected.verdict.into()),
     }))
 }
 

@@ -1,15 +1,15 @@
-// Who needs whom: callers on the left, and what they need on the right.
+// The dependencies: clients on the left, and what they depend on to the right.
 
 const KINDS = {
   public: ["public service", "public services"],
   services: ["service", "services"],
   postgres: ["PostgreSQL", "PostgreSQL clusters"],
-  redis: ["Redis", "Redis stores"],
-  stores: ["store", "stores"],
+  redis: ["Redis", "Redis datastores"],
+  stores: ["datastore", "datastores"],
   brokers: ["broker", "brokers"],
   storage: ["bucket", "buckets"],
   external: ["external", "external services"],
-  backup: ["backup store", "backup stores"],
+  backup: ["backup destination", "backup destinations"],
 };
 // A larger graph is drawn in groups, or around one item.
 const MOST = { nodes: 40, columns: 9, alike: 8 };
@@ -170,10 +170,10 @@ function drawGraph(whole, chosen, choose) {
   const keys = legend(
     graph.edges.some((edge) => !edge.isSpare) && [el("i.line"), "needs"],
     graph.edges.some((edge) => edge.isSpare) && [el("i.line.spare"), "backup or fallback"],
-    graph.nodes.some((node) => node.figure && isTrouble(node.figure)) && [null, "A box shows the worst verdict of its targets."],
-    graph === whole && [null, "Choose a service or store to list only its scenarios."],
-    graph !== whole && [null, chosen ? "The picture shows only direct neighbours." : "The system is large. Open a group and choose a member to see its neighbours."],
+    graph.nodes.some((node) => node.figure && isTrouble(node.figure)) && [null, "A box shows its worst verdict."],
+    graph === whole && [null, "Choose a service or datastore to list only its scenarios."],
+    graph !== whole && [null, chosen ? "The picture shows only direct neighbours." : "The system is large. Open a group and choose an item to see its neighbours."],
   );
-  const title = el("div.title", el("h3", "Who needs whom"), chosen && el("div.tools", button("plain", () => choose(chosen), "Show everything")));
+  const title = el("div.title", el("h3", "Dependencies"), chosen && el("div.tools", button("plain", () => choose(chosen), "Show everything")));
   return el("div.card.picture", title, el("div.scrolls", styled(el("div.graph", lines, nodes), size)), members, keys);
 }

@@ -3,10 +3,10 @@
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-use crate::report::assess::blocks::{ReportBlock, ReportPoint};
+use crate::report::assess::blocks::{FIXES_HEADING, ReportBlock, ReportFix, ReportPoint, VerdictCell};
 use crate::report::assess::words::capitalize;
 use crate::report::one_line;
-use crate::verdict::model::Verdict;
+use crate::verdict::standing::Standing;
 
 /// A text as the content of an element.
 pub(crate) fn escape_html(text: &str) -> String {
@@ -36,26 +36,59 @@ fn render_elements(tag: &str, texts: &[String]) -> String {
 }
 
 /// The class of the style sheet that gives a verdict its colour and sign.
-pub(super) const fn verdict_class(verdict: Verdict) -> &'static str {
-    match verdict {
-        Verdict::NoTarget => "no-target",
-        Verdict::Holds => "holds",
-        Verdict::Unknown => "unknown",
-        Verdict::Fails => "fails",
+pub(super) const fn verdict_class(tone: Standing) -> &'static str {
+    match tone {
+        Standing::NoTarget => "no-target",
+        Standing::Holds => "holds",
+        Standing::HoldsIf => "conditional",
+        Standing::Accepted => "accepted",
+        Standing::Unknown => "unknown",
+        Standing::Fails => "fails",
+    }
+}
+
+fn render_badge(label: &str, tone: Standing) -> String {
+    format!(
+        "<span class=\"badge {}\">{}</span>",
+        verdict_class(tone),
+        escape_html(label)
+    )
+}
+
+fn render_link(anchor: &str, title: &str) -> String {
+    format!("<a href=\"#{anchor}\">{}</a>", escape_html(&capitalize(title)))
+}
+
+fn render_fix(fix: &ReportFix) -> String {
+    let badge = render_badge(fix.label, fix.tone);
+    let link = render_link(fix.anchor, fix.title);
+    let problem = render_element("span", &fix.problem);
+    let advice = render_element("p", &fix.advice);
+    let location = render_elements("p", fix.location.as_slice());
+    let content = format!("<p>{link} {problem}</p>{advice}<div class=\"note\">{location}</div>");
+    format!("<div class=\"concern\">{badge}<div>{content}</div></div>")
+}
+
+/// `head` and each of `rows` are the rendered cells of one row.
+fn render_table(head: &str, rows: impl Iterator<Item = String>) -> String {
+    let body = Vec::from_iter(rows.map(|cells| format!("<tr>{cells}</tr>"))).join("\n");
+    format!("<div class=\"card scrolls\"><table><thead><tr>{head}</tr></thead><tbody>{body}</tbody></table></div>")
+}
+
+fn render_cell(cell: &VerdictCell) -> String {
+    match cell.tone {
+        Some(tone) => format!(
+            "<td class=\"{}\">{}</td>",
+            verdict_class(tone),
+            render_badge(&cell.text, tone)
+        ),
+        None => render_element("td", &cell.text),
     }
 }
 
 fn render_point(point: &ReportPoint) -> String {
-    let badge = format!(
-        "<span class=\"badge {}\">{}</span>",
-        verdict_class(point.tone),
-        point.label.to_lowercase()
-    );
-    let link = format!(
-        "<a href=\"#{}\">{}</a>",
-        point.anchor,
-        escape_html(&capitalize(&point.title))
-    );
+    let badge = render_badge(point.label, point.tone);
+    let link = render_link(point.anchor, &point.title);
     let entry = |lines: &Vec<String>| match lines.as_slice() {
         [first, _, ..] => format!(
             "{}<ul>{}</ul>",
@@ -86,15 +119,17 @@ pub(crate) fn render_blocks(blocks: &[ReportBlock]) -> String {
             format!("<pre class=\"card\"><code>{}</code></pre>", lines.join("\n"))
         }
         ReportBlock::Table(rows) => {
-            let body: Vec<_> = rows[1..]
-                .iter()
-                .map(|row| format!("<tr>{}</tr>", render_elements("td", row)))
-                .collect();
-            let head = render_elements("th", &rows[0]);
-            let body = body.join("\n");
-            format!(
-                "<div class=\"card scrolls\"><table><thead><tr>{head}</tr></thead><tbody>{body}</tbody></table></div>"
-            )
+            let body = rows[1..].iter().map(|row| render_elements("td", row));
+            render_table(&render_elements("th", &rows[0]), body)
+        }
+        ReportBlock::Verdicts(rows) => {
+            let head = String::from_iter(rows[0].iter().map(|cell| render_element("th", &cell.text)));
+            let body = rows[1..].iter().map(|row| row.iter().map(render_cell).collect());
+            render_table(&head, body)
+        }
+        ReportBlock::Fixes(fixes) => {
+            let entries = String::from_iter(fixes.iter().map(render_fix));
+            format!("<h2>{FIXES_HEADING}</h2><div class=\"card\">{entries}</div>")
         }
     };
     blocks

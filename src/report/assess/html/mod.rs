@@ -14,6 +14,7 @@ use super::blocks::ReportBlock;
 use super::screen::FirstScreen;
 use super::summary::AssessmentSummary;
 use super::table::{TableDetail, scenario_table};
+use super::words::capitalize;
 use crate::plan::Plan;
 use crate::verdict::model::Assessment;
 
@@ -41,8 +42,9 @@ pub(crate) fn render_page(
         include_str!("page.html"),
         name = markup::escape_html(&screen.name),
         verdict = markup::verdict_class(screen.tone),
-        headline = screen.headline,
+        headline = capitalize(&screen.headline),
         screen = markup::render_blocks(&screen.blocks),
+        objectives = markup::render_blocks(screen.objectives_line().as_slice()),
         only = markup::render_blocks(only.as_slice()),
         lead = markup::render_blocks(&summary.lead),
         tables = markup::render_blocks(&[scenario_table(assessment, TableDetail::Faults)]),

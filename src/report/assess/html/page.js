@@ -10,7 +10,7 @@ for (const scenario of scenarios) {
   for (const row of [...scenario.rows, ...scenario.second]) {
     row.items = shared[row.items];
     for (const figure of figuresOf([row])) {
-      const name = figure === row.outage ? "outage" : "loss of data";
+      const name = figure === row.outage ? "outage" : "data loss";
       Object.assign(figure, { name, row, scenario, steps: figure.steps.map((at) => shared[at]) });
     }
   }
@@ -83,7 +83,7 @@ const tools = [
   button("plain", () => openAll(".scenario"), "Open all"),
   button("plain", () => all(".scenario").forEach(close), "Close all"),
 ];
-const about = "Targets are compared with the worst case. Each line shows the case that uses most of its target. Open a line for its steps, and a step for its calculation.";
+const about = "The objectives are compared with the worst case. Each line shows the case with the least margin. Open a line for its steps, and a step for its calculation.";
 for (const title of all(".concern a")) title.onclick = () => reveal(title.hash.slice(1));
 document.getElementById("tables").replaceWith(section("system", [], pictures), section("scenarios", tools, el("p.note", about), scenarioLegend(), list));
 fold(document.getElementById("availability"));

@@ -14,8 +14,8 @@ function meter({ time, target, steps }) {
 
 function figureCell(figure, whose) {
   if (!figure) return el("span.cell");
-  const target = figure.target && el("small", `target ${figure.targetText}`);
-  return el(`span.cell.${figure.verdict}`, el("small.name", figure.name, " "), el("span.values", el("span", timeText(figure.time), " ", whose && el("small", whose)), " ", target), meter(figure));
+  const target = figure.target && el("small", `objective ${figure.targetText}`);
+  return el(`span.cell.${figure.tone}`, el("small.name", figure.name, " "), el("span.values", el("span", timeText(figure.time), " ", whose && el("small", whose)), " ", target), meter(figure));
 }
 
 /** Whether the verdict of some rows rests on a guess. One sure failure is enough to fail. */
@@ -71,19 +71,19 @@ function drawScenario({ id, title, rows, second }) {
 function drawScenarios(scenarios, item) {
   const own = (rows) => rows.filter((row) => !item || row.items.includes(item));
   const shown = scenarios.map((one) => ({ ...one, rows: own(one.rows), second: own(one.second) })).filter((one) => one.rows.length);
-  const head = [item ? `Only for ${shortName(item)}` : "Scenario", "Outage", "Loss of data", "Verdict"].map((text) => el("small", text));
+  const head = [item ? `Only for ${shortName(item)}` : "Scenario", "Outage", "Data loss", "Verdict"].map((text) => el("small", text));
   return el("div.card.list", el("div.columns", head), shown.map(drawScenario), !shown.length && el("p.note", "No scenario applies."));
 }
 
 function scenarioLegend() {
   return legend(
-    [el("i.part.machine"), "machines"],
-    [el("i.part.people"), "people"],
+    [el("i.part.machine"), "automatic step"],
+    [el("i.part.people"), "manual step"],
     [el("span.track", bar({ bound: "known", best: 1, typical: 2, worst: 3 }, "sum", 0, 1)), "best, typical, worst"],
-    [el("i.target"), "target"],
+    [el("i.target"), "objective"],
     [el("i.endless.unknown"), "unknown: a field is missing"],
     [el("i.endless.unbounded"), "unbounded: nothing limits it"],
-    [guessTag(), "uses a guessed time"],
-    [el("span.tag", "typical"), "uses a time that a vendor only calls typical"],
+    [guessTag(), "uses an estimated time"],
+    [el("span.tag", "typical"), "uses a provider's typical time, which is not guaranteed"],
   );
 }

@@ -56,7 +56,7 @@ const asCode = (field) => `\`${field}\``;
 
 function stepLine({ step, shift }, track) {
   const label = el("span.label", phrase(step.what), " ",
-    step.by === "people" && el("span.tag.people", "people"), " ", step.isGuessed && guessTag());
+    step.by === "people" && el("span.tag.people", "manual"), " ", step.isGuessed && guessTag());
   return disclosure("step", [label, track, timeText(step.time)], () => working(step.time,
     ["Latest start", shift ? [] : [step.startText]], ["Source", [step.source]], ["Inputs", step.inputs], ["Missing", step.missing.map(asCode)],
     ["Needs", step.needs], ...step.facts.map(([id, statement]) => [id, [statement]])));
@@ -67,12 +67,12 @@ function totalLine(figure, track) {
   const label = el("span.label", el("b", "Total"), " ", isKnown(time) && time.typical && el("small", `typically ${time.exact[1]}`));
   return disclosure("step.total", [label, track, timeText(time)], () => working(time,
     ["Source", [figure.source]],
-    ["Target", target ? [`${asCode(target.source)}: ${figure.targetText}`] : []],
-    ["Guesses", figure.guesses.map(asCode)]));
+    ["Objective", target ? [`${asCode(target.source)}: ${figure.targetText}`] : []],
+    ["Estimates", figure.guesses.map(asCode)]));
 }
 
 function rangeList(ranges) {
-  const range = ({ field, now, holds }) => el("li", el("code", field), ` is ${now}: `, holds ? `the target holds with ${holds}` : "not enough alone");
+  const range = ({ field, now, holds }) => el("li", el("code", field), ` is ${now}: `, holds ? `the objective is met with ${holds}` : "not enough alone");
   return ranges.length && el("div.reason", "Each range assumes that all other fields keep their values.", el("ul", ranges.map(range)));
 }
 
@@ -86,7 +86,7 @@ function waterfall(figure) {
   const span = 1.08 * (Math.max(end, showsTarget ? target.seconds : 0) || 1);
   const track = (...bars) => drawing("span.track", bars, showsTarget && targetLine(target.seconds / span));
 
-  const flag = el("small.flag", !isKnown(time) ? "not to scale" : hasAxis && target && `target ${figure.targetText}${showsTarget ? "" : ", beyond the axis →"}`);
+  const flag = el("small.flag", !isKnown(time) ? "not to scale" : hasAxis && target && `objective ${figure.targetText}${showsTarget ? "" : ", beyond the axis →"}`);
   if (showsTarget) {
     const share = target.seconds / span;
     styled(flag, share > 0.5 ? { right: percent(1 - share) } : { left: percent(share), right: "auto" });
@@ -107,6 +107,6 @@ function waterfall(figure) {
     totalLine(figure, track(bar(time, "sum", 0, isKnown(time) ? time.worst / span : 1))),
     hasAxis && drawing("div.rule.axis", el("span"), el("span.track", ticks(span))),
     lines[2],
-    figure.reasons.map((reason) => el(`p.reason.${figure.verdict}`, phrase(reason))),
+    figure.reasons.map((reason) => el(`p.reason.${figure.tone}`, phrase(reason))),
     rangeList(figure.ranges));
 }

@@ -8,6 +8,7 @@ use crate::assess::scenarios::{BAD_DEPLOYMENT, DATA_CORRUPTION, REGION_LOSS};
 use crate::assess::time::Bound;
 use crate::blueprint::account::ACCOUNT_LOSS;
 use crate::document::Step;
+use crate::report::assess::fix_candidate::Consequence;
 use crate::verdict::model::{Figure, Row, Scenario, Verdict};
 use crate::verdict::standing::Standing;
 
@@ -38,6 +39,10 @@ pub(super) struct RootCause<'a> {
 }
 
 impl RootCause<'_> {
+    pub(super) fn consequence(&self) -> Consequence {
+        Consequence::new(self.row, self.figure)
+    }
+
     pub(super) fn standing(&self) -> Standing {
         match self.figure.accepted {
             Some(_) => Standing::Accepted,

@@ -19,6 +19,7 @@ use crate::blueprint::declared_stores::FailoverMode;
 use crate::blueprint::declared_stores::MemberVolume;
 use crate::blueprint::{Blueprint, ItemRef};
 use crate::document::Path;
+use crate::report::assess::fix_candidate::Consequence;
 use crate::report::assess::words;
 use crate::verdict::model::{Scenario, Verdict};
 use crate::verdict::standing::Standing;
@@ -36,10 +37,12 @@ pub(super) struct RunningFinding {
     pub verdict: Verdict,
     #[serde(skip)]
     pub standing: Standing,
-    /// The services and stores that have this cause.
+    #[serde(skip)]
+    pub consequence: Consequence,
+    /// The services and datastores that have this cause.
     pub items: Vec<String>,
     pub reason: String,
-    /// Whether no usable copy of their data is known to be left.
+    /// Whether no replica or usable backup of their data is known to remain.
     pub loses_data: bool,
     /// The first 50 of the workloads that wait for them, directly or through others.
     pub callers: Vec<String>,
@@ -178,7 +181,9 @@ impl<'a> FindingWriter<'a> {
                     .parse::<Path>()
                     .unwrap_or_default()
                     .key("lag");
-                let fix = format!("measure the lag and write `{at}` in an overlay, or `cache: true` for a cache");
+                let fix = format!(
+                    "measure the replication lag and set `{at}` in an overlay, or set `cache: true` for a cache"
+                );
                 let fix = at.starts_with(&crate::path!["stores"]).then_some(fix);
                 return (format!("{what}, and nothing limits the data loss"), fix, vec![at]);
             }
@@ -193,7 +198,7 @@ impl<'a> FindingWriter<'a> {
                     .map(|it| format!(" in `{}` of an overlay", it.field));
                 let reason = format!("the outage lasts {extent} {total}, and its longest step is manual");
                 let fix = format!(
-                    "shorten that step ({what}: {worst}), and write your own time{}",
+                    "shorten that step ({what}: {worst}), and record its new duration{}",
                     key.unwrap_or_default()
                 );
                 return (reason, Some(fix), Vec::new());
@@ -282,14 +287,19 @@ impl<'a> FindingWriter<'a> {
                 objects.extend(items.iter().filter_map(|item| self.names.locate(&item.parse().ok()?)));
             }
             let is_manual = causes().any(|cause| matches!(cause.kind, CauseKind::Manual));
+            let consequence = causes()
+                .map(RootCause::consequence)
+                .min()
+                .unwrap_or(Consequence::Outage);
             let finding = RunningFinding {
+                consequence,
                 scenario: scenario.id,
                 title: scenario.title,
                 standing: causes().map(RootCause::standing).max().unwrap_or_default(),
                 verdict: causes().map(RootCause::verdict).max().unwrap_or(Verdict::NoTarget),
                 items: items.into_iter().map(str::to_owned).collect(),
                 reason: self.names.reword(reason),
-                loses_data: causes().any(|cause| cause.is_loss && cause.row.loses_data_for_good()),
+                loses_data: consequence == Consequence::LostData,
                 caller_count: callers.len(),
                 callers: callers.into_iter().take(MAX_CALLERS).map(str::to_owned).collect(),
                 fix: fix.clone(),

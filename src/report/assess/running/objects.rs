@@ -191,7 +191,7 @@ impl ObjectNames<'_> {
         Vec::from_iter(parts).join("`")
     }
 
-    /// Rewords everything but the lines to paste.
+    /// Rewords the blocks that may name fields of the blueprint. Lines to paste stay as they are.
     pub(crate) fn reword_blocks(self, blocks: &mut [ReportBlock]) {
         let reword = |text: &mut String| *text = self.reword(text);
         for block in blocks {
@@ -199,7 +199,7 @@ impl ObjectNames<'_> {
                 ReportBlock::Heading(text) | ReportBlock::Text(text) => reword(text),
                 ReportBlock::List(items) => items.iter_mut().for_each(reword),
                 ReportBlock::Table(rows) => rows.iter_mut().flatten().for_each(reword),
-                ReportBlock::Points(_) | ReportBlock::Yaml(_) => {}
+                ReportBlock::Points(_) | ReportBlock::Fixes(_) | ReportBlock::Verdicts(_) | ReportBlock::Yaml(_) => {}
             }
         }
     }
@@ -216,7 +216,7 @@ impl ObjectNames<'_> {
 
     fn translate_step(self, step: &mut Term) {
         if step.id == NOTICE.name {
-            "somebody notices the fault".clone_into(&mut step.what);
+            "the failure is detected".clone_into(&mut step.what);
         }
         step.inputs
             .iter_mut()

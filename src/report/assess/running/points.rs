@@ -4,15 +4,13 @@ use std::cmp::Reverse;
 
 use super::findings::RunningFinding;
 use super::objects::bare_name;
-use crate::assess::scenarios::{NODE_LOSS, ZONE_LOSS};
+use crate::assess::scenarios::{DATA_CORRUPTION, NODE_LOSS, ZONE_LOSS};
 use crate::assess::time::Bound;
-use crate::report::assess::blocks::{MAX_FIXES, ReportBlock, ReportPoint};
+use crate::report::assess::blocks::{ReportBlock, ReportPoint};
+use crate::report::assess::fix_candidate::{Consequence, FixCandidate, attribute_problem};
 use crate::report::assess::{table, words};
 use crate::verdict::model::{Row, Scenario, Verdict};
 use crate::verdict::standing::Standing;
-
-/// Further items of a finding are only counted.
-const MAX_SHOWN: usize = 3;
 
 pub(super) struct ScenarioFindings<'a> {
     pub scenario: &'a Scenario,
@@ -26,16 +24,15 @@ impl ScenarioFindings<'_> {
         self.scenario.rows.iter().any(Row::loses_data_for_good)
     }
 
-    fn label_and_tone(&self) -> (&'static str, Verdict) {
+    fn label_and_tone(&self) -> (&'static str, Standing) {
         let needs_help = self.scenario.rows.iter().any(|row| row.outage.derivation.needs_help());
         match self.scenario.standing() {
-            Standing::Accepted => ("accepted", Verdict::Unknown),
-            Standing::HoldsIf => ("caveat", Verdict::Unknown),
-            Standing::Fails => ("FAILS", Verdict::Fails),
-            Standing::Unknown => ("UNKNOWN", Verdict::Unknown),
-            Standing::Holds | Standing::NoTarget if self.loses_data() => ("DATA LOSS", Verdict::Fails),
-            Standing::Holds | Standing::NoTarget if needs_help => ("STOPS", Verdict::Unknown),
-            Standing::Holds | Standing::NoTarget => ("no target", Verdict::NoTarget),
+            Standing::Holds | Standing::NoTarget if self.loses_data() => ("DATA LOSS", Standing::Fails),
+            Standing::Holds | Standing::NoTarget if needs_help => ("STOPS", Standing::Unknown),
+            Standing::Holds | Standing::NoTarget => ("no objective", Standing::NoTarget),
+            standing @ (Standing::HoldsIf | Standing::Accepted | Standing::Unknown | Standing::Fails) => {
+                (words::verdict_label(standing, false), standing)
+            }
         }
     }
 
@@ -50,7 +47,7 @@ impl ScenarioFindings<'_> {
         });
         let loss = loss.filter(|figure| !figure.derivation.time.is_none()).map(|figure| {
             if self.loses_data() {
-                "data can be lost for good".to_owned()
+                "data can be permanently lost".to_owned()
             } else {
                 format!("data loss {}", words::worst_case(figure))
             }
@@ -61,15 +58,8 @@ impl ScenarioFindings<'_> {
 
 /// The first few of `count` items, as in "a, b and c".
 fn name_some(items: &[String], count: usize) -> String {
-    let mut names = Vec::from_iter(items.iter().take(MAX_SHOWN).map(|item| bare_name(item)));
-    match (names.len(), count - names.len()) {
-        (0 | 1, 0) => names.concat(),
-        (_, 0) => {
-            let last = names.pop().unwrap_or_default();
-            format!("{} and {last}", names.join(", "))
-        }
-        (_, more) => format!("{} and {more} more", names.join(", ")),
-    }
+    let names = Vec::from_iter(items.iter().map(|item| bare_name(item)));
+    words::name_few(&names, count)
 }
 
 pub(super) fn name_items(items: &[String]) -> String {
@@ -80,34 +70,22 @@ fn name_subjects(findings: &[&RunningFinding]) -> String {
     name_items(&words::unique(findings.iter().flat_map(|it| it.items.iter().cloned())))
 }
 
-fn name_cause(finding: &RunningFinding) -> String {
-    let items = name_items(&finding.items);
-    let reason = &finding.reason;
-    let names_item = reason.split([' ', ',', '`', ':', ';']).any(|word| word == items);
-    if names_item {
-        reason.clone()
-    } else {
-        format!("{items}: {reason}")
-    }
-}
-
-/// The first cause, and the number of other items that need the same fix.
-fn describe_briefly(alike: &[&RunningFinding]) -> String {
-    let items = words::unique(alike.iter().flat_map(|finding| &finding.items));
-    match items.len() - alike[0].items.len() {
-        0 => name_cause(alike[0]),
-        more => format!("{} ({more} more like it)", name_cause(alike[0])),
+/// Such as "web and worker depend on it."
+fn describe_dependents(finding: &RunningFinding) -> Option<String> {
+    let dependents = name_some(&finding.callers, finding.caller_count);
+    let pronoun = if finding.items.len() == 1 { "it" } else { "them" };
+    match finding.caller_count {
+        0 => None,
+        1 => Some(format!("{dependents} depends on {pronoun}.")),
+        _ => Some(format!("{dependents} depend on {pronoun}.")),
     }
 }
 
 fn describe_cause(finding: &RunningFinding) -> String {
-    let cause = name_cause(finding);
-    let callers = name_some(&finding.callers, finding.caller_count);
-    let them = if finding.items.len() == 1 { "it" } else { "them" };
-    match finding.caller_count {
-        0 => format!("{cause}."),
-        1 => format!("{cause}; {callers} stops with {them}."),
-        _ => format!("{cause}; {callers} stop with {them}."),
+    let cause = attribute_problem(&name_items(&finding.items), &finding.reason);
+    match describe_dependents(finding) {
+        Some(dependents) => format!("{cause}. {dependents}"),
+        None => format!("{cause}."),
     }
 }
 
@@ -118,7 +96,7 @@ fn describe_alike(alike: &[&RunningFinding]) -> String {
         describe_cause(alike[0])
     } else {
         format!(
-            "{} The same goes for {}.",
+            "{} This also applies to {}.",
             describe_cause(alike[0]),
             name_subjects(&others)
         )
@@ -126,37 +104,38 @@ fn describe_alike(alike: &[&RunningFinding]) -> String {
 }
 
 /// The fix and the objects of findings that share their fix.
-fn describe_fix(alike: &[&RunningFinding], most_objects: usize) -> Vec<String> {
+fn describe_fix(alike: &[&RunningFinding]) -> Vec<String> {
     let objects = words::unique(alike.iter().flat_map(|finding| &finding.objects));
     let mut lines = Vec::from_iter(alike[0].fix.as_ref().map(|fix| format!("Fix: {fix}.")));
-    lines.extend(objects.iter().take(most_objects).map(|object| format!("→ {object}")));
+    lines.extend(objects.iter().map(|object| format!("→ {object}")));
     lines
 }
 
-/// The fixes for the gravest findings.
-pub(super) fn first_fixes(mut findings: Vec<&RunningFinding>) -> Vec<ReportPoint> {
-    findings.retain(|finding| !matches!(finding.standing, Standing::Holds | Standing::Accepted));
-    findings.sort_by_key(|finding| Reverse((finding.standing, finding.loses_data, finding.caller_count)));
-    let groups = words::group_by(findings, |&finding| finding.fix.as_ref().unwrap_or(&finding.reason));
-    let mut points = Vec::new();
-    for alike in groups.into_iter().take(MAX_FIXES) {
-        let first = alike[0];
-
-        let label = match first.standing {
-            Standing::NoTarget if first.loses_data => "DATA LOSS",
-            Standing::HoldsIf => "caveat",
-            standing => words::verdict_label(standing, false),
-        };
-        points.push(ReportPoint {
-            label,
-            tone: first.verdict,
-            anchor: first.scenario,
-            title: format!("{}: {}", first.title, describe_briefly(&alike)),
-            text: String::new(),
-            details: vec![describe_fix(&alike, 1)],
-        });
+/// The cause, followed by its effect on the data and on the dependent workloads.
+fn describe_problem(finding: &RunningFinding) -> String {
+    let cause = attribute_problem(&name_items(&finding.items), &finding.reason);
+    let is_restore = finding.scenario == DATA_CORRUPTION.id;
+    match finding.consequence {
+        Consequence::LostData if is_restore => {
+            format!("{cause}. Without a usable backup, deleted or damaged data is permanently lost.")
+        }
+        Consequence::LostData => format!("{} The data can be permanently lost.", describe_cause(finding)),
+        Consequence::LostWrites | Consequence::Outage => describe_cause(finding),
     }
-    points
+}
+
+pub(super) fn fix_candidate(finding: &RunningFinding) -> FixCandidate {
+    FixCandidate {
+        scenario: finding.scenario,
+        title: finding.title,
+        standing: finding.standing,
+        consequence: finding.consequence,
+        items: finding.items.clone(),
+        dependents: finding.caller_count,
+        problem: describe_problem(finding),
+        advice: finding.fix.as_ref().map(|fix| words::capitalize(fix) + "."),
+        location: finding.objects.first().map(ToString::to_string),
+    }
 }
 
 pub(super) fn list_points(all: &[ScenarioFindings<'_>], is_verbose: bool) -> Vec<ReportPoint> {
@@ -181,7 +160,7 @@ pub(super) fn list_points(all: &[ScenarioFindings<'_>], is_verbose: bool) -> Vec
         });
         let details = groups
             .iter()
-            .map(|alike| [vec![describe_alike(alike)], describe_fix(alike, usize::MAX)].concat())
+            .map(|alike| [vec![describe_alike(alike)], describe_fix(alike)].concat())
             .collect();
         let (label, tone) = entry.label_and_tone();
         let text = words::capitalize(&entry.describe_figures()) + ".";
@@ -215,14 +194,14 @@ pub(super) fn list_others(all: &[ScenarioFindings<'_>], is_verbose: bool) -> Rep
             Standing::Holds | Standing::HoldsIf | Standing::Accepted | Standing::Fails => {
                 (words::capitalize(&words::qualified_verdict(&figures)), timed)
             }
-            Standing::NoTarget if entry.is_covered => ("No target".to_owned(), timed),
+            Standing::NoTarget if entry.is_covered => ("No objective".to_owned(), timed),
             Standing::NoTarget => {
                 let loss = match (
                     entry.loses_data(),
                     scenario.rows.iter().any(Row::may_lose_data_for_good),
                 ) {
-                    (true, _) => " (data can be lost for good)",
-                    (false, true) => " (some data may have no copy)",
+                    (true, _) => " (data can be permanently lost)",
+                    (false, true) => " (some data is not known to survive)",
                     (false, false) => "",
                 };
                 ("`--rto` and `--rpo` do not cover".to_owned(), format!("{title}{loss}"))

@@ -10,10 +10,11 @@ use super::overlay::{self, OverlayBlank};
 use super::points::{self, ScenarioFindings};
 use crate::assess::requirement::RequirementStatus;
 use crate::assess::scenarios::ALL;
-use crate::blueprint::Blueprint;
+use crate::blueprint::{Blueprint, ItemRef};
 use crate::import::Imported;
 use crate::plan::targets::ScenarioKey;
-use crate::report::assess::blocks::{ReportBlock, ScreenEnding};
+use crate::report::assess::blocks::ReportBlock;
+use crate::report::assess::fix_candidate::FixCandidate;
 use crate::report::assess::summary::{self, AssessmentSummary};
 use crate::report::assess::{availability, words};
 use crate::verdict::model::{Assessment, Scenario, Verdict};
@@ -55,7 +56,7 @@ fn list_assumptions<'a>(scenarios: impl Iterator<Item = &'a Scenario>, names: Ob
         .flat_map(Scenario::figures)
         .flat_map(|figure| figure.derivation.requirements());
     let mut assumed = Vec::from_iter(needs.filter(|need| need.status == RequirementStatus::Assumed));
-    // Those about the whole system have the shortest paths, and must not be cut off.
+    // Those about the whole system have the shortest paths, and come first.
     assumed.sort_by_key(|need| need.at.steps().len());
     let reasons = words::unique(assumed.into_iter().map(|need| need.reason.as_str()));
     reasons.into_iter().map(|reason| names.reword(reason)).collect()
@@ -99,8 +100,13 @@ impl RunningView {
     }
 
     fn describe_scope(&self) -> String {
-        let [workloads, stores] = [(self.workloads, "workload"), (self.stores.len(), "datastore")]
-            .map(|(count, noun)| words::count_noun(count, noun));
+        let workloads = words::count_noun(self.workloads, "workload");
+        // The list also has the workloads with a PVC, which are not datastores.
+        let datastores = self
+            .stores
+            .iter()
+            .filter(|store| ItemRef::service_name(&store.item).is_none());
+        let stores = words::count_noun(datastores.count(), "datastore");
         let calls = match self.dependencies.len() {
             0 => "no dependency between them".to_owned(),
             1 => "1 dependency".to_owned(),
@@ -132,33 +138,20 @@ impl RunningView {
         let sections = [
             ReportBlock::List(stores).with_heading("Datastores and volumes"),
             ReportBlock::List(unjudged).with_heading("Not checked"),
-            ReportBlock::List(assumed).with_heading("Assumed"),
+            ReportBlock::List(assumed).with_heading("Assumptions"),
             ReportBlock::List(calls.collect()).with_heading("Dependencies"),
             self.overlay_blocks(),
         ];
         sections.into_iter().flatten().collect()
     }
 
-    pub(crate) fn screen_ending(&self, assessment: &Assessment, names: ObjectNames<'_>) -> ScreenEnding {
-        let covered = assessment
-            .scenarios
-            .iter()
-            .filter(|scenario| self.covered.contains(&scenario.id));
-        let findings = self
+    /// The problems from which the first screen chooses.
+    pub(crate) fn fix_candidates(&self) -> Vec<FixCandidate> {
+        let covered = self
             .findings
             .iter()
             .filter(|finding| self.covered.contains(&finding.scenario));
-        let mut fixes = points::first_fixes(findings.collect());
-        fixes.extend(
-            [Verdict::Fails, Verdict::Unknown]
-                .into_iter()
-                .filter_map(|verdict| availability::budget_point(assessment, verdict)),
-        );
-        ScreenEnding {
-            fixes,
-            unjudged: summary::list_unjudged(assessment),
-            assumed: list_assumptions(covered, names),
-        }
+        covered.map(points::fix_candidate).collect()
     }
 
     /// With `is_verbose`, the scenarios that `--rto` and `--rpo` do not cover get points too.

@@ -1,89 +1,135 @@
-//! The verdict of an assessment in one line. It speaks only of targets, and says how far they reach.
+//! The verdict of an assessment in one line. It counts the scenarios that have an objective.
 
-use super::board::StoreBoard;
-use crate::report::assess::words;
-use crate::verdict::model::{Assessment, Figure, Verdict};
+use std::collections::BTreeSet;
+
+use crate::assess::time::Millis;
+use crate::verdict::model::{Assessment, Figure, Scenario, Verdict};
 use crate::verdict::standing::Standing;
 
-/// Such as "1 of 3 stores fails, 1 is unknown".
-fn count_misses(standings: &[Standing], noun: &str) -> Option<String> {
-    let missed = Vec::from_iter(
-        standings
-            .iter()
-            .copied()
-            .filter(|standing| *standing > Standing::Accepted),
-    );
-    let counts = words::count_verdicts(&missed);
-    let (count, rest) = counts.split_once(' ')?;
-    Some(format!(
-        "{count} of {} {rest}",
-        words::count_noun(standings.len(), noun)
-    ))
+/// Completes "`count` scenarios …".
+const fn predicate(standing: Standing, count: usize) -> &'static str {
+    let [singular, plural] = match standing {
+        Standing::Fails => ["misses the objectives", "miss the objectives"],
+        Standing::Unknown => ["has an unknown result", "have an unknown result"],
+        Standing::Accepted => ["is an accepted risk", "are accepted risks"],
+        Standing::HoldsIf => ["passes conditionally", "pass conditionally"],
+        Standing::Holds => ["passes", "pass"],
+        Standing::NoTarget => ["has no objective", "have no objective"],
+    };
+    if count == 1 { singular } else { plural }
 }
 
-fn describe_misses(assessment: &Assessment, board: &StoreBoard<'_>) -> String {
-    let stores = board.store_standings();
-    let workloads = board.stateless_standings();
-    let mut parts = Vec::from_iter(count_misses(&stores, "store"));
-    parts.extend(count_misses(&workloads, "workload").filter(|_| workloads.iter().max() > stores.iter().max()));
-    let worst = assessment.standing();
-    if stores.iter().chain(&workloads).all(|standing| *standing < worst) {
-        let verb = if worst == Standing::Fails {
-            "fails"
-        } else {
-            "is unknown"
-        };
-        parts.push(format!("an availability target {verb}"));
+/// Such as "3 of 7 failure scenarios miss the objectives". Passes are counted only if nothing fails or is unknown.
+fn count_scenarios(standings: &[Standing]) -> Option<String> {
+    let worst = *standings.iter().max()?;
+    let total = standings.len();
+    if total == 1 {
+        return Some(format!("1 failure scenario {}", predicate(worst, 1)));
     }
-    words::capitalize(&parts.join("; "))
+
+    let counted: &[Standing] = match worst {
+        Standing::NoTarget => return None,
+        Standing::Holds => return Some(format!("all {total} scenarios with an objective pass")),
+        Standing::HoldsIf | Standing::Accepted => &[Standing::Holds, Standing::HoldsIf, Standing::Accepted],
+        Standing::Unknown | Standing::Fails => &[Standing::Fails, Standing::Unknown],
+    };
+    let mut clauses = Vec::new();
+    for standing in counted {
+        let count = standings.iter().filter(|other| *other == standing).count();
+        if count == 0 {
+            continue;
+        }
+        let predicate = predicate(*standing, count);
+        if clauses.is_empty() {
+            clauses.push(format!("{count} of {total} failure scenarios {predicate}"));
+        } else {
+            clauses.push(format!("{count} {predicate}"));
+        }
+    }
+    Some(clauses.join(", "))
 }
 
-/// The gravest of the things that the verdict leaves out.
+/// Such as "RTO 30 min", or "RTO 30 min to 1 h" if it differs between scenarios or components.
+fn describe_range(name: &str, objectives: &BTreeSet<Millis>) -> Option<String> {
+    let shortest = objectives.first()?;
+    let longest = objectives.last()?;
+    if shortest == longest {
+        Some(format!("{name} {shortest}"))
+    } else {
+        Some(format!("{name} {shortest} to {longest}"))
+    }
+}
+
+/// Such as "RTO 30 min, RPO 5 min".
+pub(super) fn describe_objectives(assessment: &Assessment) -> Option<String> {
+    let objective = |figure: &Figure| figure.target.as_ref().map(|target| target.seconds);
+    let mut rtos = BTreeSet::new();
+    let mut rpos = BTreeSet::new();
+    for row in assessment.scenarios.iter().flat_map(|scenario| &scenario.rows) {
+        rtos.extend(objective(&row.outage));
+        rpos.extend(row.loss.as_ref().and_then(objective));
+    }
+
+    let mut parts = Vec::from_iter(describe_range("RTO", &rtos));
+    parts.extend(describe_range("RPO", &rpos));
+    (!parts.is_empty()).then(|| parts.join(", "))
+}
+
+fn describe_scenarios(assessment: &Assessment) -> Option<String> {
+    let mut standings = Vec::from_iter(assessment.scenarios.iter().map(Scenario::shown_standing));
+    standings.retain(|standing| *standing != Standing::NoTarget);
+    count_scenarios(&standings)
+}
+
+fn describe_missed_budget(assessment: &Assessment) -> Option<&'static str> {
+    let expected = assessment
+        .availability
+        .iter()
+        .filter_map(|group| group.expected.as_ref());
+    match expected.map(|downtime| downtime.verdict).max()? {
+        Verdict::Fails => Some("the expected downtime exceeds the error budget"),
+        Verdict::Unknown => Some("the expected downtime is unknown"),
+        Verdict::Holds | Verdict::NoTarget => None,
+    }
+}
+
+/// The most serious of the things that the verdict leaves out.
 fn describe_gap(assessment: &Assessment) -> Option<String> {
     match assessment.unjudged.len() {
         0 if !assessment.unread_references.is_empty() => Some("some dependencies are unknown".to_owned()),
-        0 => (!assessment.unread.is_empty()).then(|| "some parts were not read".to_owned()),
-        count => Some(format!("hagen did not judge {}", words::count_noun(count, "target"))),
+        0 if !assessment.unread.is_empty() => Some("some of the input was not checked".to_owned()),
+        0 => None,
+        1 => Some("1 objective was not checked".to_owned()),
+        count => Some(format!("{count} objectives were not checked")),
     }
 }
 
-pub(super) fn choose_headline(assessment: &Assessment, board: &StoreBoard<'_>) -> (Verdict, String) {
-    let caveat = match assessment.standing() {
-        Standing::NoTarget => return (Verdict::NoTarget, "No scenario has a target".to_owned()),
-        Standing::Fails => return (Verdict::Fails, describe_misses(assessment, board)),
-        Standing::Unknown => return (Verdict::Unknown, describe_misses(assessment, board)),
-        Standing::Accepted => {
-            let count = assessment
-                .scenarios
-                .iter()
-                .filter(|scenario| scenario.standing() == Standing::Accepted)
-                .count();
-            let share = words::scenario_share(count, assessment.scenarios.len());
-            return (
-                Verdict::Unknown,
-                format!("Targets are missed in {share}, and that is an accepted risk"),
-            );
-        }
-        Standing::HoldsIf => " on conditions",
-        Standing::Holds if assessment.figures().any(Figure::is_qualified) => " with caveats",
-        Standing::Holds => "",
+/// Returns the headline and the standing whose colour it has. It is green only if nothing restricts the pass.
+pub(super) fn choose_headline(assessment: &Assessment) -> (Standing, String) {
+    let standing = assessment.standing();
+    if standing == Standing::NoTarget {
+        return (standing, "no scenario has an objective".to_owned());
+    }
+
+    // A missed budget comes first, or the headline of a failed run could begin with "all scenarios pass".
+    let text = match (describe_missed_budget(assessment), describe_scenarios(assessment)) {
+        (Some(budget), Some(scenarios)) => format!("{budget}; {scenarios}"),
+        (Some(budget), None) => budget.to_owned(),
+        (None, Some(scenarios)) => scenarios,
+        (None, None) => "the expected downtime is within the error budget".to_owned(),
     };
-    let all = &assessment.scenarios;
-    let covered = all
-        .iter()
-        .filter(|scenario| scenario.standing() != Standing::NoTarget)
-        .count();
-    let text = match covered {
-        0 => "The expected downtime fits its budget".to_owned(),
-        _ => format!(
-            "The targets cover {} and hold{caveat}",
-            words::scenario_share(covered, all.len())
-        ),
-    };
-    let mut rows = all.iter().flat_map(|scenario| &scenario.rows);
-    let is_plain = caveat.is_empty() && !rows.any(|row| row.loses_data_for_good() || row.may_lose_data_for_good());
-    match describe_gap(assessment) {
-        Some(gap) => (Verdict::Unknown, format!("{text}, but {gap}")),
-        None => (if is_plain { Verdict::Holds } else { Verdict::Unknown }, text),
+    if standing >= Standing::Unknown {
+        return (standing, text);
+    }
+    if let Some(gap) = describe_gap(assessment) {
+        return (Standing::Unknown, format!("{text}, but {gap}"));
+    }
+
+    let mut rows = assessment.scenarios.iter().flat_map(|scenario| &scenario.rows);
+    let risks_data = rows.any(|row| row.loses_data_for_good() || row.may_lose_data_for_good());
+    if standing == Standing::Holds && !risks_data && !assessment.figures().any(Figure::is_conditional) {
+        (Standing::Holds, text)
+    } else {
+        (Standing::Unknown, text)
     }
 }

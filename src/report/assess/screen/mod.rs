@@ -1,83 +1,182 @@
-//! The first screen of an assessment: a row for each store, the conditions, and the first fixes.
+//! The first screen of an assessment: a headline, a row for each component, the conditions, and the first fixes.
 
 mod board;
+mod components;
+mod conditions;
+mod fixes;
 mod headline;
 mod notes;
-mod stores;
 
-use super::blocks::{ReportBlock, ScreenEnding};
+use super::availability;
+use super::blocks::{ReportBlock, ReportFix};
+use super::fix_candidate::FixCandidate;
+use super::layout::COLUMNS;
 use crate::blueprint::Blueprint;
 use crate::import::Imported;
-use crate::verdict::model::{Assessment, Verdict};
-use board::StoreBoard;
+use crate::verdict::model::Assessment;
+use crate::verdict::standing::Standing;
+use board::VerdictBoard;
+use components::ScreenComponent;
+use conditions::RowCondition;
 
-/// The content with which the terminal, Markdown and the page open.
+/// The place where the screen appears, with the problems from which it chooses its fixes.
+pub(crate) enum ScreenLayout {
+    /// The whole answer in a terminal or in Markdown.
+    Short(Vec<FixCandidate>),
+    /// The top of a longer report, which has all the fixes itself.
+    AboveReport,
+    Html(Vec<FixCandidate>),
+}
+
+/// The content with which the terminal, Markdown and the HTML report open.
 pub(crate) struct FirstScreen {
     /// The system with its environment.
     pub name: String,
     pub headline: String,
-    /// The verdict whose colour the headline has. It is `Holds` only if nothing restricts that.
-    pub tone: Verdict,
-    /// The table with its notes, the conditions and the accepted risks.
+    /// Such as "RTO 30 min, RPO 5 min".
+    objectives: Option<String>,
+    /// The standing whose colour the headline has.
+    pub tone: Standing,
     pub blocks: Vec<ReportBlock>,
 }
 
+/// The parts from which each layout is put together.
+struct ScreenParts<'a> {
+    assessment: &'a Assessment,
+    components: &'a [ScreenComponent],
+    board: VerdictBoard<'a>,
+    conditions: Vec<RowCondition<'a>>,
+    /// The notes that every layout has under the table.
+    notes: Vec<String>,
+}
+
+impl<'a> ScreenParts<'a> {
+    fn new(assessment: &'a Assessment, components: &'a [ScreenComponent], imported: Option<&Imported>) -> Self {
+        let board = VerdictBoard::new(assessment, components);
+        let shown = assessment
+            .scenarios
+            .iter()
+            .filter(|scenario| board.shows_conditions(scenario));
+        let conditions = shown.flat_map(conditions::list_conditions).collect();
+
+        let mut notes = Vec::from_iter(board.other_scenarios());
+        notes.extend(board.restore_note());
+        notes.extend(notes::without_objective(assessment));
+        notes.extend(imported.into_iter().flat_map(notes::scope));
+        Self {
+            assessment,
+            components,
+            board,
+            conditions,
+            notes,
+        }
+    }
+
+    fn first_fixes(&self, mut candidates: Vec<FixCandidate>) -> Vec<ReportFix> {
+        candidates.extend(availability::fix_candidates(self.assessment));
+        fixes::choose_fixes(&candidates, self.components)
+    }
+
+    fn terminal_notes(&self) -> Vec<String> {
+        [conditions::condition_lines(&self.conditions), self.notes.clone()].concat()
+    }
+
+    fn short_blocks(&self, candidates: Vec<FixCandidate>) -> Vec<ReportBlock> {
+        let assessment = self.assessment;
+        let fixes = self.first_fixes(candidates);
+
+        let mut remarks = self.terminal_notes();
+        remarks.extend(notes::explain_accepted_risks(assessment));
+        remarks.extend(notes::low_service_level(assessment));
+        // The fix for an unknown verdict already says what hagen needs.
+        if fixes.iter().all(|fix| fix.tone != Standing::Unknown) {
+            remarks.extend(notes::missing_facts(assessment));
+        }
+        remarks.extend(notes::name_unchecked(assessment));
+
+        let mut blocks = vec![self.board.terminal_table(false)];
+        blocks.extend(self.board.region_table());
+        blocks.push(ReportBlock::List(remarks));
+        blocks.push(ReportBlock::Fixes(fixes));
+        blocks.push(ReportBlock::Text(notes::count_limits(assessment)));
+        blocks
+    }
+
+    fn report_blocks(&self) -> Vec<ReportBlock> {
+        let mut remarks = self.terminal_notes();
+        remarks.extend(notes::list_accepted_risks(self.assessment));
+        vec![self.board.terminal_table(true), ReportBlock::List(remarks)]
+    }
+
+    fn html_blocks(&self, candidates: Vec<FixCandidate>) -> Vec<ReportBlock> {
+        let mut blocks = vec![
+            self.board.html_table(),
+            ReportBlock::List(self.notes.clone()),
+            ReportBlock::Fixes(self.first_fixes(candidates)),
+        ];
+        blocks.extend(conditions::condition_table(&self.conditions).with_heading("Conditions for PASS*"));
+        blocks.extend(notes::accepted_risk_table(self.assessment).with_heading("Accepted risks"));
+        blocks
+    }
+}
+
 impl FirstScreen {
-    /// A running system is `imported`. With `is_complete`, every store has a row of its own.
+    /// A running system is `imported`.
     pub(crate) fn new(
         assessment: &Assessment,
         blueprint: &Blueprint,
         imported: Option<&Imported>,
-        is_complete: bool,
+        layout: ScreenLayout,
     ) -> Self {
         let origins = imported.map(|imported| &imported.origins);
-        let board = StoreBoard::new(assessment, stores::list_subjects(assessment, blueprint, origins));
-        let (tone, headline) = headline::choose_headline(assessment, &board);
-        let remarks = [
-            board.footnote(),
-            board.other_scenarios(),
-            board.conditions(),
-            notes::untargeted(assessment),
-            notes::accepted_risks(assessment),
-            imported.map(notes::scope).unwrap_or_default(),
-        ];
-        let mut blocks = vec![board.to_table(is_complete)];
-        blocks.extend(board.region_table().filter(|_| !is_complete));
-        blocks.push(ReportBlock::List(remarks.concat()));
-        let environment = assessment
-            .environment
-            .as_ref()
-            .map(|name| format!(" ({name})"))
-            .unwrap_or_default();
+        let components = components::list_components(assessment, blueprint, origins);
+        let parts = ScreenParts::new(assessment, &components, imported);
+        let blocks = match layout {
+            ScreenLayout::Short(candidates) => parts.short_blocks(candidates),
+            ScreenLayout::AboveReport => parts.report_blocks(),
+            ScreenLayout::Html(candidates) => parts.html_blocks(candidates),
+        };
+
+        let name = match &assessment.environment {
+            Some(environment) => format!("{} ({environment})", assessment.system),
+            None => assessment.system.clone(),
+        };
+        let (tone, headline) = headline::choose_headline(assessment);
         Self {
-            name: format!("{}{environment}", assessment.system),
+            name,
             headline,
+            objectives: headline::describe_objectives(assessment),
             tone,
             blocks,
         }
     }
 
+    /// The objectives in a line of their own.
+    pub(super) fn objectives_line(&self) -> Option<ReportBlock> {
+        Some(ReportBlock::Text(format!("Objectives: {}", self.objectives.as_ref()?)))
+    }
+
+    /// The objectives end the heading if they fit into its line.
+    fn heading_blocks(&self) -> Vec<ReportBlock> {
+        let heading = format!("{}: {}", self.name, self.headline);
+        if let Some(objectives) = &self.objectives {
+            let joined = format!("{heading} ({objectives})");
+            if joined.chars().count() <= COLUMNS {
+                return vec![ReportBlock::Heading(joined)];
+            }
+        }
+        [ReportBlock::Heading(heading)]
+            .into_iter()
+            .chain(self.objectives_line())
+            .collect()
+    }
+
     /// The screen for a terminal or for Markdown, with the blocks that follow it.
     pub(crate) fn followed_by(self, rest: Vec<ReportBlock>) -> Vec<ReportBlock> {
-        let heading = ReportBlock::Heading(format!("{}: {}", self.name, self.headline));
-        [heading].into_iter().chain(self.blocks).chain(rest).collect()
-    }
-}
-
-impl ScreenEnding {
-    pub(crate) fn into_blocks(self, assessment: &Assessment) -> Vec<ReportBlock> {
-        let unknown = super::words::verdict_label(Verdict::Unknown, false);
-        let limits = [
-            notes::missing_facts(assessment).filter(|_| self.fixes.iter().all(|fix| fix.label != unknown)),
-            notes::low_service_level(assessment),
-            notes::abridged("Not judged", &self.unjudged),
-            notes::abridged("Assumed", &self.assumed),
-            notes::guessed_times(assessment),
-            notes::typical_times(assessment),
-        ];
-        vec![
-            ReportBlock::Points(self.fixes),
-            ReportBlock::List(limits.into_iter().flatten().collect()),
-        ]
+        self.heading_blocks()
+            .into_iter()
+            .chain(self.blocks)
+            .chain(rest)
+            .collect()
     }
 }

@@ -2,75 +2,86 @@
 
 use std::collections::BTreeSet;
 
-use crate::assess::time::Bound;
+use crate::blueprint::accepted_risks::AcceptedRisk;
 use crate::import::Imported;
 use crate::knowledge::catalog::catalog;
-use crate::report::assess::{reasons, words};
-use crate::verdict::model::{Assessment, Figure, Row, Scenario};
+use crate::report::assess::blocks::ReportBlock;
+use crate::report::assess::{reasons, summary, words};
+use crate::verdict::model::{Assessment, Row, Scenario};
 use crate::verdict::standing::Standing;
 
 /// A list takes no further entry beyond this many characters.
 const MAX_LIST_LENGTH: usize = 180;
 
-/// The worst that happens in a scenario where no target looks.
-fn untargeted_harm(scenario: &Scenario) -> Option<String> {
-    let unwatched = Vec::from_iter(
-        scenario
-            .rows
-            .iter()
-            .filter(|row| row.loss.as_ref().is_some_and(|loss| loss.target.is_none())),
-    );
-    if let Some(items) = name_items(&unwatched, Row::loses_data_for_good) {
-        return Some(format!("the data of {items} can be lost for good"));
+/// Describes the data that a scenario can destroy although no verdict says so, because no RPO covers it.
+fn describe_data_at_risk(scenario: &Scenario) -> Option<String> {
+    let lacks_rpo = |row: &&Row| row.loss.as_ref().is_some_and(|loss| loss.target.is_none());
+    let rows = Vec::from_iter(scenario.rows.iter().filter(lacks_rpo));
+    if let Some(items) = name_items(&rows, Row::loses_data_for_good) {
+        return Some(format!("The data of {items} can be permanently lost"));
     }
-    if let Some(items) = name_items(&unwatched, Row::may_lose_data_for_good) {
-        return Some(format!("{items} may have no copy"));
-    }
-    let outages = scenario.rows.iter().filter(|row| row.outage.target.is_none());
-    match outages.map(|row| row.outage.derivation.time.bound).max()? {
-        Bound::Unbounded => Some("nothing limits the outage".to_owned()),
-        Bound::Unknown => Some("the outage is unknown".to_owned()),
-        Bound::Known => None,
-    }
+    let items = name_items(&rows, Row::may_lose_data_for_good)?;
+    Some(format!("It is unknown whether the data of {items} survives"))
 }
 
 fn name_items(rows: &[&Row], applies: fn(&Row) -> bool) -> Option<String> {
     let items = words::unique(rows.iter().filter(|row| applies(row)).flat_map(|row| &row.items));
-    match items.as_slice() {
-        [] => None,
-        [only] => Some((*only).clone()),
-        [first, second] => Some(format!("{first} and {second}")),
-        [first, rest @ ..] => Some(format!("{first} and {} more", rest.len())),
-    }
+    (!items.is_empty()).then(|| words::name_few(&items, items.len()))
 }
 
-pub(super) fn untargeted(assessment: &Assessment) -> Vec<String> {
-    let harms = assessment
-        .scenarios
+/// Counts the scenarios without an objective, and names only those that can destroy data.
+pub(super) fn without_objective(assessment: &Assessment) -> Option<String> {
+    let scenarios = &assessment.scenarios;
+    let mut sentences = Vec::new();
+    let count = scenarios
         .iter()
-        .filter_map(|scenario| Some((untargeted_harm(scenario)?, scenario.title)));
-    let clauses = Vec::from_iter(
-        words::group_by(harms, |(harm, _)| harm.clone())
-            .into_iter()
-            .map(|alike| {
-                let titles = Vec::from_iter(alike.iter().map(|(_, title)| *title));
-                format!("{} ({})", alike[0].0, titles.join(", "))
-            }),
-    );
-    let mut lines = Vec::from_iter((!clauses.is_empty()).then(|| format!("Without a target: {}.", clauses.join("; "))));
-    if assessment.standing() == Standing::NoTarget {
-        lines.push("To get a verdict, set targets, such as `--rto 30m --rpo 5m`.".to_owned());
+        .filter(|scenario| scenario.standing() == Standing::NoTarget)
+        .count();
+    match count {
+        _ if assessment.standing() == Standing::NoTarget => {
+            sentences.push("To get a verdict, set objectives, such as `--rto 30m --rpo 5m`.".to_owned());
+        }
+        0 => {}
+        1 => sentences.push("1 more scenario has no objective.".to_owned()),
+        _ => sentences.push(format!("{count} more scenarios have no objective.")),
     }
-    lines
+
+    let risks = scenarios
+        .iter()
+        .filter_map(|scenario| Some((describe_data_at_risk(scenario)?, scenario.title)));
+    for alike in words::group_by(risks, |(risk, _)| risk.clone()) {
+        let titles = Vec::from_iter(alike.iter().map(|(_, title)| *title));
+        sentences.push(format!("{} ({}).", alike[0].0, titles.join(", ")));
+    }
+    (!sentences.is_empty()).then(|| sentences.join(" "))
 }
 
-pub(super) fn accepted_risks(assessment: &Assessment) -> Vec<String> {
+/// The accepted risks that cover something, each with its items. Entries that differ only in the item count once.
+fn accepted_risks(assessment: &Assessment) -> Vec<(&AcceptedRisk, String)> {
     let accepted = assessment.figures().filter_map(|figure| figure.accepted.as_ref());
-    let risks = BTreeSet::from_iter(accepted.flat_map(|acceptance| &acceptance.risks));
+    let entries = BTreeSet::from_iter(accepted.flat_map(|acceptance| &acceptance.risks));
+
+    let mut risks = Vec::new();
+    for alike in words::group_by(entries, |&risk| {
+        [&risk.scenario, &risk.reason, &risk.owner, &risk.until]
+    }) {
+        let items = Vec::from_iter(alike.iter().map(|risk| &risk.at));
+        risks.push((alike[0], words::list_items(&items)));
+    }
+    risks
+}
+
+pub(super) fn explain_accepted_risks(assessment: &Assessment) -> Option<String> {
+    let risks = accepted_risks(assessment);
+    let first_expiry = risks.iter().map(|(risk, _)| &risk.until).min()?;
+    Some(format!(
+        "ACCEPTED: does not pass, but `policy.accept` allows the risk. Next expiry: {first_expiry}."
+    ))
+}
+
+pub(super) fn list_accepted_risks(assessment: &Assessment) -> Vec<String> {
     let mut lines = Vec::new();
-    for alike in words::group_by(risks, |&risk| [&risk.scenario, &risk.reason, &risk.owner, &risk.until]) {
-        let items = words::list_items(&Vec::from_iter(alike.iter().map(|risk| &risk.at)));
-        let risk = alike[0];
+    for (risk, items) in accepted_risks(assessment) {
         let reason = risk.reason.trim_end_matches('.');
         lines.push(format!(
             "Accepted by {} until {}: {} for {items}. Reason: {reason}.",
@@ -78,6 +89,15 @@ pub(super) fn accepted_risks(assessment: &Assessment) -> Vec<String> {
         ));
     }
     lines
+}
+
+pub(super) fn accepted_risk_table(assessment: &Assessment) -> ReportBlock {
+    let mut rows = Vec::new();
+    for (risk, items) in accepted_risks(assessment) {
+        let cells = [&risk.scenario, &items, &risk.reason, &risk.owner, &risk.until];
+        rows.push(Vec::from(cells.map(String::clone)));
+    }
+    ReportBlock::table(&["SCENARIO", "APPLIES TO", "REASON", "OWNER", "UNTIL"], rows)
 }
 
 /// The fields for which no condition stands in.
@@ -89,7 +109,7 @@ pub(super) fn missing_facts(assessment: &Assessment) -> Option<String> {
 }
 
 /// The first entries of a list in one paragraph.
-pub(super) fn abridged(label: &str, entries: &[String]) -> Option<String> {
+fn abridged(label: &str, entries: &[String]) -> Option<String> {
     let (first, rest) = entries.split_first()?;
     let mut text = format!("{label}: {}", first.trim_end_matches('.'));
     for (index, entry) in rest.iter().enumerate() {
@@ -101,49 +121,61 @@ pub(super) fn abridged(label: &str, entries: &[String]) -> Option<String> {
     Some(text + ".")
 }
 
-/// Counts the verdicts that rest on a time that nobody has measured.
-pub(super) fn guessed_times(assessment: &Assessment) -> Option<String> {
-    let is_guessed = |figure: &Figure| figure.target.is_some() && words::is_guessed(figure);
-    let count = assessment
+/// Names what was not checked where a count is not enough: an objective that the user has set, and any unread input
+/// of a system that otherwise passes.
+pub(super) fn name_unchecked(assessment: &Assessment) -> Option<String> {
+    let mut entries = summary::list_unchecked_objectives(assessment);
+    if assessment.standing() < Standing::Unknown {
+        entries.extend(assessment.unread.iter().cloned());
+    }
+    abridged("Not covered by these results", &entries)
+}
+
+/// The last line of the screen, which counts what was not checked, the assumptions and the estimated times.
+pub(super) fn count_limits(assessment: &Assessment) -> String {
+    let mut unchecked = Vec::new();
+    if let count @ 1.. = assessment.unread.len() {
+        unchecked.push(format!("{} of the input", words::count_noun(count, "part")));
+    }
+    let workloads = BTreeSet::from_iter(assessment.unread_references.iter().map(|unread| &unread.item));
+    if let count @ 1.. = workloads.len() {
+        unchecked.push(format!("some dependencies of {}", words::count_noun(count, "workload")));
+    }
+    if let count @ 1.. = assessment.uncalled_stores.len() {
+        unchecked.push(format!("the clients of {}", words::count_noun(count, "datastore")));
+    }
+
+    let mut premises = Vec::new();
+    if let count @ 1.. = summary::count_assumptions(assessment) {
+        premises.push(words::count_noun(count, "assumption"));
+    }
+    let estimated = assessment
         .scenarios
         .iter()
-        .filter(|scenario| scenario.figures().any(is_guessed))
-        .count();
-    (count > 0).then(|| {
-        format!(
-            "The verdict rests on a guessed time in {}.",
-            words::count_noun(count, "scenario")
-        )
-    })
+        .filter(|scenario| words::uses_estimate(scenario));
+    if let count @ 1.. = estimated.count() {
+        premises.push(format!("estimated times in {}", words::count_noun(count, "scenario")));
+    }
+
+    let mut sentences = Vec::new();
+    if !unchecked.is_empty() {
+        sentences.push(format!("Not checked: {}.", unchecked.join(", ")));
+    }
+    if !premises.is_empty() {
+        sentences.push(format!("Based on {}.", premises.join(" and ")));
+    }
+    sentences.push("For details, run with `--verbose` or `--explain SCENARIO`.".to_owned());
+    sentences.join(" ")
 }
 
-pub(super) fn is_typical(figure: &Figure) -> bool {
-    figure.target.is_some() && !figure.vendor_typical.is_empty()
-}
-
-/// Names the verdicts that rest on a time that the vendor does not promise.
-pub(super) fn typical_times(assessment: &Assessment) -> Option<String> {
-    let scenarios = assessment
-        .scenarios
-        .iter()
-        .filter(|scenario| scenario.figures().any(is_typical));
-    let titles = Vec::from_iter(scenarios.map(|scenario| scenario.title));
-    (!titles.is_empty()).then(|| {
-        format!(
-            "Only a vendor's typical time, which incidents exceed: {}.",
-            titles.join(", ")
-        )
-    })
-}
-
-/// A service level fails no target, but one below the objective is worth knowing.
+/// A service level fails no run, but one below the objective is worth knowing.
 pub(super) fn low_service_level(assessment: &Assessment) -> Option<String> {
     let low = assessment
         .availability
         .iter()
         .find(|group| group.levels.percent.is_some_and(|level| level < group.target))?;
     Some(format!(
-        "The providers promise less than the target of {}%; see `--explain availability`.",
+        "The providers' combined SLAs are below your objective of {}%. See `--explain availability`.",
         low.target
     ))
 }
