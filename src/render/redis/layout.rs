@@ -7,6 +7,9 @@ use crate::blueprint::placement::{Node, Sentinel, ZoneLoss, majority, zone_losse
 use crate::blueprint::{Blueprint, Redis, Region};
 
 /// The layout of one cluster in one region.
+///
+/// The name of the bootstrap Job is a digest that covers the layout, including its sentences. Rewording a sentence
+/// therefore runs that Job again.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct RedisLayout {
     /// The cluster's name.
@@ -178,8 +181,8 @@ fn sentinel_zone_loss(zone: &str, nodes: &[Node], sentinels: &[Sentinel]) -> Zon
     // Any of the nodes may be the primary by then.
     let survives = copies > 0 && left >= majority;
     let verdict = match (copies, left >= majority) {
-        (0, _) => "is LOST: no node in another zone".to_owned(),
-        (_, true) if primaries_lost == 0 => "continues with fewer replicas".to_owned(),
+        (0, _) => "is LOST: no copy elsewhere".to_owned(),
+        (_, true) if primaries_lost == 0 => "continues with fewer copies".to_owned(),
         (_, true) => "recovers automatically".to_owned(),
         (_, false) if primaries_lost == 0 => {
             format!("continues, but no failover can start: {left} of {majority} votes")
@@ -258,7 +261,7 @@ fn describe_weakness(losses: &[ZoneLoss], zones: usize, shards: u32) -> Option<S
     let which = join_with_commas(bad.iter().map(|loss| &loss.zone));
     let why = match zones {
         1 => "there is only one zone".to_owned(),
-        2 => "with two zones, one zone always has at least half of the primaries. Add a third zone".to_owned(),
+        2 => "with two zones, one always holds at least half of the primaries. Add a third zone".to_owned(),
         _ if bad.iter().any(|loss| !loss.shards_lost.is_empty()) => {
             "the hosts are spread so unevenly that a shard has all its nodes in one zone".to_owned()
         }
