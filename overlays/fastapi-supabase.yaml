@@ -8,7 +8,7 @@ monitoring:
     endpoints: {us-east-1: "prometheus.us-east-1.internal.example.com:9090"}
   exporters:
     alertmanagers: ["alertmanager.us-west-2.internal.example.com:9093"]
-# A list replaces the blueprint's. These lack the accepted risks and the waiver of that target.
+# A list replaces the blueprint's. These lack the accepted risks and the waiver of that objective.
 policy:
   accept:
     - {scenario: region-loss, at: postgres.main, reason: "only the daily dump survives the region, so up to a day of writes is lost", owner: backend-team, until: 2027-12-31}

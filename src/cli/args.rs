@@ -27,7 +27,8 @@ pub(crate) use check::{Check, Own, parse_check_format};
 #[derive(Debug, Parser)]
 #[command(name = "hagen", version, propagate_version = true, max_term_width = 100)]
 #[command(
-    after_help = "Exit status: 0 success; 1 the blueprint does not pass (or differs); 2 an error, such as a wrong argument."
+    after_help = "Exit status: 0 success; 1 the blueprint does not pass (or differs); 2 an error, such as a \
+                  wrong argument."
 )]
 pub struct Cli {
     /// The command to run.
@@ -112,7 +113,7 @@ pub enum Command {
     ///
     /// Exit status: 0 no difference (with --max-risk: none above it), 1 differences, 2 a source that cannot be read or an invalid blueprint.
     Diff(Diff),
-    /// Plan and run the failover and rebuild of a region.
+    /// Plan and run a regional failover, the rebuild of a region, or a database restore.
     ///
     /// Exit status: 0 done; 1 a step waits for manual action, or a check fails; 2 an error, such as a wrong argument.
     #[command(subcommand)]

@@ -2,6 +2,9 @@
 //! `docs/facts.md`.
 
 use std::fmt::Write as _;
+use std::sync::LazyLock;
+
+use regex_lite::Regex;
 
 /// The table: keys of sources first (`PT`, what it stands for), then id, statement, source, a line each, with tabs
 /// between.
@@ -50,6 +53,13 @@ pub fn is_id(text: &str) -> bool {
         .next()
         .is_some_and(|n| !n.is_empty() && n.len() <= 3 && n.bytes().all(|b| b.is_ascii_digit()));
     kind && area && number && parts.next().is_none()
+}
+
+/// Removes citations such as ` (X-RC-1)` from a text for a runbook, whose reader has no time to look them up.
+pub(crate) fn without_fact_ids(text: &str) -> String {
+    static CITATION: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r" \(([FXR]-[A-Z0-9]+-[0-9]+(, )?)+\)").expect("the pattern is valid"));
+    CITATION.replace_all(text, "").into_owned()
 }
 
 /// Looks up an id, ignoring case.

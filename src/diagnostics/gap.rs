@@ -120,10 +120,10 @@ impl GapReason {
         }
     }
 
-    /// One gap as a sentence: `object not judged: Kafka.kafka.strimzi.io`.
+    /// One gap as a sentence: `object not checked: Kafka.kafka.strimzi.io`.
     pub(crate) fn title(self, subject: &str) -> String {
         format!(
-            "{} not judged{}{subject}",
+            "{} not checked{}{subject}",
             self.noun(1),
             if subject.is_empty() { "" } else { ": " }
         )
@@ -162,7 +162,8 @@ impl CoverageGap {
             Place::Span(self.span),
             self.reason.title(&self.subject),
         );
-        let why = "coverage is required, and a problem here would go unnoticed; `exclude` or a baseline accepts the gap";
+        let why =
+            "coverage is required, and a problem here would go unnoticed; `exclude` or a baseline accepts the gap";
         Some(error.because(why).fix(self.reason.next_step()))
     }
 }

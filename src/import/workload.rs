@@ -18,8 +18,8 @@ use crate::scan::containers::WorkloadPod;
 /// An upgrade reads the annotation from the live object, but an uninstall only from the stored manifest.
 const HELM_HANDOVER: &str = "Helm manages it, and its next upgrade undoes what you apply. Helm deletes whatever leaves \
     a release, including Secrets and PVCs. Annotate the objects with `helm.sh/resource-policy=keep` before such an \
-    upgrade, and do not run `helm uninstall`, which ignores an annotation that the chart lacks. Follow \"Taking over \
-    from Helm\" in hagen's docs/import.md.";
+    upgrade, and never run `helm uninstall`: it deletes them even with this annotation, unless the chart itself sets \
+    it. Follow \"Taking over from Helm\" in hagen's docs/import.md.";
 
 pub(super) const KEPT_SCHEDULE: &str =
     "`adopted.spec.schedule` keeps the original schedule and takes precedence. Remove it when you change the time.";

@@ -66,7 +66,8 @@ fn add_workload_origins(origins: &mut Origins, name: &str, object: &Value, scale
         let probe = format!("{purpose}Probe");
         let mut origin = in_pod(&format!("containers[0].{probe}"));
         if purpose == "liveness" {
-            origin = origin.advice("add a liveness probe that needs an answer (`httpGet`, `grpc` or `exec`)");
+            origin =
+                origin.advice("add a liveness probe that fails when the process hangs (`httpGet`, `grpc` or `exec`)");
         }
         add(&format!("probes.{purpose}"), origin);
         for (own, theirs) in PROBE_SETTINGS

@@ -280,8 +280,9 @@ impl SecretKeyCollector<'_> {
             self.add_credential(login, format!("{owner}: the password of the role {role}"));
             // An ExternalSecret writes the name and the label itself.
             if self.blueprint.spec.platform.secrets.backend == raw::SecretsBackend::Reference {
-                let description =
-                    format!("the text {role}; label the Secret cnpg.io/reload, so that a new password takes effect");
+                let description = format!(
+                    "the role name, {role}; label the Secret cnpg.io/reload, so that a new password takes effect"
+                );
                 self.add(
                     Kind::Secret,
                     (login.secret.as_str(), "username"),

@@ -240,7 +240,7 @@ impl<'a> ProcedureBuilder<'a> {
             .with_estimate(usual.to_term(self.blueprint, "").into())
     }
 
-    /// The decision to give a region up.
+    /// The decision to fail over from a region.
     pub(crate) fn loss_decision(&self, lost: &str) -> RecoveryStep {
         let time = self.blueprint.spec.operations.decision.region_failover;
         let step = self

@@ -152,26 +152,30 @@ fn add_witness_step(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> 
     }
     let witness_count = witnesses.len();
 
-    let mut step = RecoveryStep::new(StepKind::SeeLost, format!("Confirm that {} is unreachable", lost.region))
-        .note(
-            "An unreachable region is not necessarily down: its own clients may still reach it. Check the \
-             provider's status page.",
-        )
-        // A region can answer although its database is beyond repair, so an approval can overrule each witness.
-        .after(witnesses.into_iter().map(StepCheck::overrulable))
-        .with_estimate(times::witness_time(blueprint))
-        .superseded_by([point_of_no_return(builder)])
-        .cause(
-            "If only the link between the regions is down, do not fail over. If the region is healthy, use a \
-             planned move, which loses nothing.",
-        )
-        .cause(
-            "If the region answers but its database is beyond repair, approve this step. The fence then stops \
-             that database.",
-        );
+    let mut step = RecoveryStep::new(
+        StepKind::SeeLost,
+        format!("Confirm that {} is unreachable", lost.region),
+    )
+    .note(
+        "An unreachable region is not necessarily down: its own clients may still reach it. Check the \
+         provider's status page.",
+    )
+    // A region can answer although its database is beyond repair, so an approval can overrule each witness.
+    .after(witnesses.into_iter().map(StepCheck::overrulable))
+    .with_estimate(times::witness_time(blueprint))
+    .superseded_by([point_of_no_return(builder)])
+    .cause(
+        "If only the link between the regions is down, do not fail over. If the region is healthy, use a \
+         planned move, which loses nothing.",
+    )
+    .cause(
+        "If the region answers but its database is beyond repair, approve this step. The fence then stops \
+         that database.",
+    );
     if has_standby_witness {
         step = step.note(
-            "While you wait, the field \"committed\" must not advance on any standby: in a network partition, the primary still sends its writes through the WAL archive. After any sign of life, make sure that the old \
+            "While you wait, the field \"committed\" must not advance on any standby: in a network partition, the \
+             primary still sends its writes through the WAL archive. After any sign of life, make sure that the old \
              primary is stopped before you promote.",
         );
     }
@@ -301,12 +305,18 @@ fn add_decision(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite, witness
         return;
     }
 
-    let cost = if lost.region == builder.blueprint.primary().name {
-        "Writes that have not reached another region will be lost. If the region will be back before this recovery ends, you can wait for it instead and lose no data."
+    let is_primary = lost.region == builder.blueprint.primary().name;
+    let cost = if is_primary {
+        "Writes that have not reached another region will be lost. If the region will be back before this recovery \
+         ends, you can wait for it instead and lose no data."
     } else {
         "The primary stops keeping WAL for that region, so its standby will have to be rebuilt."
     };
-    let step = builder.loss_decision(&lost.region).note(cost);
+    let mut step = builder.loss_decision(&lost.region).note(cost);
+    if !is_primary {
+        // No database is promoted, so "fail over" would ask for more than the run does.
+        step.title = format!("Continue without {}?", lost.region);
+    }
     let progress = standbys.iter().map(|here| here.last_commit()).collect();
     builder.add_step(RecoveryStep { progress, ..step });
 }
@@ -358,10 +368,15 @@ fn add_standby_promotion(builder: &mut ProcedureBuilder<'_>, standby: SiteDataba
             other_standby.check_standby(1).overrulable(),
             standby.has_caught_up(other_standby).overrulable(),
         ]);
-        step = step.cause(format!("If the standby in {0} is further ahead or already promoted, plan with --to {0}.", site.region));
+        step = step.cause(format!(
+            "If the standby in {0} is further ahead or already promoted, plan with --to {0}.",
+            site.region
+        ));
     }
 
-    builder.add_step(step.cause("If WAL still arrives, the old primary is still running. Stop it, or isolate it from the network."));
+    builder.add_step(
+        step.cause("If WAL still arrives, the old primary is still running. Stop it, or isolate it from the network."),
+    );
 }
 
 /// The slot of a lost secondary would fill the primary's disk.

@@ -49,7 +49,7 @@ pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
     };
     let back = builder
         .manual_step(StepKind::RunReturn, "Move the traffic back")
-        .note(format!("Follow \"The way back\" in runbooks/{page}.md."));
+        .note(format!("Follow \"Failback and cleanup\" in runbooks/{page}.md."));
     if let Some(new) = intent.new.as_ref().filter(|_| intent.to.is_some()) {
         builder.phase = Phase::Rebuild;
         prepare_region(builder, &new.name);

@@ -1,13 +1,12 @@
 //! The page of a recovery: the steps that `hagen recover` runs, for people who read along or do them by hand.
 
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
 
-use regex_lite::Regex;
 use serde::Serialize;
 
 use super::{ArtifactKind, Engine, File, Jobs, TemplateError};
 use crate::blueprint::units::Duration;
+use crate::diagnostics::facts::without_fact_ids;
 use crate::path;
 use crate::plan::Plan;
 use crate::procedure::call::{CommandCall, StepCheck, display_check};
@@ -336,13 +335,6 @@ fn describe_store(store: &StoreForecast) -> String {
         }
         .describe()
     )
-}
-
-/// Removes citations such as ` (X-RC-1)` from the source of an estimate. `--explain` shows them, but runbooks do not.
-fn without_fact_ids(source: &str) -> String {
-    static CITATION: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r" \(([A-Z]-[A-Z0-9]+-[0-9]+(, )?)+\)").expect("the pattern is valid"));
-    CITATION.replace_all(source, "").into_owned()
 }
 
 fn step_view(step: &RecoveryStep) -> RecoveryStepView {

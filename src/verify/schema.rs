@@ -126,7 +126,7 @@ spec:
             (
                 "  replicas: 3",
                 "  replicas: '3'",
-                "6: spec.replicas: found a text, but expected a whole number",
+                "6: spec.replicas: found a string, but expected a whole number",
             ),
             (
                 "  replicas: 3",

@@ -109,7 +109,7 @@ spec:
           fi
       fi
       [[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$ ]] ||
-          die "'$version' is no exact version; write one such as 0.2.0 in .hagen.yaml or in the input 'version'"
+          die "'$version' is not an exact version; set one such as 0.2.0 in .hagen.yaml or in the input 'version'"
 
       case $(uname -sm) in
           'Linux x86_64') target=x86_64-unknown-linux-musl ;;

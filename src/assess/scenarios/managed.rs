@@ -247,7 +247,8 @@ fn move_time<T>(part: &SystemPart<'_, T>, store: &ManagedStore<'_>, repair: &Ter
     let work = match store.vendor.offer().replacement {
         Replacement::KeepsData => {
             let asked = part.constant_term(constant::INTERVENTION);
-            let mut asked = asked.with_description("no standby is left, and the on-call engineer adds an instance in another zone");
+            let mut asked =
+                asked.with_description("no standby is left, and the on-call engineer adds an instance in another zone");
             asked.inputs.extend(repair.inputs.last().cloned());
             asked.then(vendor_replacement(part, Some(store.vendor)))
         }
@@ -288,7 +289,7 @@ pub(crate) fn without_copy<T>(part: &SystemPart<'_, T>) -> Option<Derivation> {
     } else {
         "crossRegion.to"
     };
-    let fix = format!("name another region in `{}`", part.field_path(field));
+    let fix = format!("set `{}` to another region", part.field_path(field));
     let gone = Term::new("no-backup", why, Time::default(), store.vendor.offer().backups_fact);
     Some(
         gone.requiring([RecoveryResource::Backup.lost(&part.at, why, fix)])

@@ -226,7 +226,7 @@ impl PatroniPlacement {
     /// caller may replace their repair with a restore from a backup.
     fn recovery_blocker(&self, cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Option<Term> {
         if self.members.min_remaining(hit) == 0 {
-            return Some(self.member_repair(cluster, "no member is left", "F-K8-12, X-PT-1"));
+            return Some(self.member_repair(cluster, "no instance is left", "F-K8-12, X-PT-1"));
         }
 
         self.etcd_blocker(cluster, hit)

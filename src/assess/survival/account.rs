@@ -183,7 +183,9 @@ impl LostAccount<'_> {
                 .unwrap_or_default();
             return Backup.lost(
                 &at,
-                format!("{lock} lasts {period:#}, but the last full backup may be {gap:#} old at the attack{unnoticed}"),
+                format!(
+                    "{lock} lasts {period:#}, but the last full backup may be {gap:#} old at the attack{unnoticed}"
+                ),
                 format!(
                     "raise `immutable` to `{}d` or more",
                     needed.millis().div_ceil(86_400_000)
@@ -272,7 +274,10 @@ impl LostAccount<'_> {
             Some(false) => Backup.lost(
                 &owner,
                 format!("{subject} is lost with the account"),
-                "copy it to another account with `to`, or set `otherAccount: true` if it is in one",
+                format!(
+                    "set `{owner}.to` to a backup destination in another account, or set `otherAccount: true` if \
+                     this source is already in another account"
+                ),
             ),
             None if source.region.as_deref() == Some("global") => {
                 Backup.assumed(&at, format!("{subject} is outside the account"))

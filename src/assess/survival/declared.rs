@@ -121,7 +121,12 @@ impl CopySearch<'_> {
             copies.push(StoreCopy {
                 name: volume.field_path("backup").to_string(),
                 work: self.constant_term(constant::VOLUME_RESTORE),
-                loss: Term::new("volume-backup", "the last backup lacks the latest writes", age, "X-K8-16"),
+                loss: Term::new(
+                    "volume-backup",
+                    "the last backup lacks the latest writes",
+                    age,
+                    "X-K8-16",
+                ),
                 need: volume_backup_requirement(volume, self.fault).filter(|need| !need.is_unmet())?,
             });
         }
@@ -186,7 +191,7 @@ impl CopySearch<'_> {
         } else {
             Term::new("backup-age", "", Time::open_ended(Bound::Unknown), DECLARED)
         };
-        let age = age.with_description(format!("the backup {name} of {} lacks the latest writes", self.name));
+        let age = age.with_description(format!("the backup `{name}` of {} lacks the latest writes", self.name));
         let work = if self.store.services.is_empty() {
             constant::PROVIDER_RESTORE
         } else {
@@ -195,7 +200,7 @@ impl CopySearch<'_> {
         let work = self
             .constant_term(work)
             .with_description(format!("the on-call engineer restores {} from {name}", self.name));
-        let subject = format!("the backup {name} of {}", self.name);
+        let subject = format!("the backup `{name}` of {}", self.name);
         let mut need = self.backup_requirement(&subject, &at, backup);
         if !need.is_unmet() && !backup.point_in_time && backup.max_age.or(backup.restore_time).is_none() {
             need = Backup.unknown(

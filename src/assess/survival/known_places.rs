@@ -66,6 +66,7 @@ impl<'a> PodSite<'a> {
         };
         let holder = match (self.is_exact() || (!is_zone && self.knows_places()), count) {
             (true, 1) => format!("{names} contains"),
+            (true, _) if !is_zone && self.worst_nodes().len() == 1 => format!("{names} contains"),
             (true, _) => format!("{names} contain"),
             (false, 1) if all == 1 => format!("one {kind} contains"),
             (false, 1) => format!("one {kind} may contain"),
@@ -137,7 +138,9 @@ impl<'a> PodSite<'a> {
             service.spec.spread.node
         } {
             _ if pods < 2 || self.knows_places() || self.profile.kind == WorkloadKind::DaemonSet => None,
-            SpreadMode::None => Some("pods without a topology spread constraint or anti-affinity may share a zone or a node"),
+            SpreadMode::None => {
+                Some("pods without a topology spread constraint or anti-affinity may share a zone or a node")
+            }
             SpreadMode::Soft => Some("the scheduler has spread the pods as their soft constraints prefer"),
             SpreadMode::Hard => None,
         };

@@ -111,7 +111,7 @@ impl ClusterPlaces {
         }
         let nodes = &self.nodes;
         if let Some(node) = nodes.first() {
-            let advice = "run two nodes that fit its pod in each of several zones";
+            let advice = "add nodes, so that each of several zones has at least two on which the pod can run";
             origins.add(
                 path!["cluster", "nodes"],
                 Origin::new("Node", &node.name, "").advice(advice),
@@ -214,7 +214,8 @@ fn add_placement_origins(service: &str, workload: &ImportedWorkload, origins: &m
 fn add_claim_origins(origins: &mut Origins, claim: &str, (kind, name): (&str, &str), prefix: &str) {
     let origin = |field: &str| Origin::new(kind, name, format!("{prefix}{field}").trim_end_matches('.'));
     origins.add(path!["claims", claim], origin(""));
-    let advice = "back it up, for example with a Velero Schedule. If it may start empty, set `scratch: true` in an overlay";
+    let advice =
+        "back it up, for example with a Velero Schedule. If it may start empty, set `scratch: true` in an overlay";
     origins.add_default(path!["claims", claim, "backup"], origin("").advice(advice));
     origins.add(path!["claims", claim, "scope"], origin("spec.storageClassName"));
     origins.add(
@@ -278,7 +279,10 @@ fn push_claims(out: &mut CommentedYaml, mut claims: ClaimsByName) {
     }
     for (name, claim) in claims {
         if claim.scope.or(claim.assumed_scope).is_none() {
-            out.push_comment(2, "The sources do not show its `scope`. Set it to node, zone or region.");
+            out.push_comment(
+                2,
+                "The sources do not show its `scope`. Set it to node, zone or region.",
+            );
         }
         out.push_entry(2, &name, &json!(claim));
     }

@@ -131,7 +131,7 @@ pub(super) fn add_backups(
         let path = insert_backup(own, name, backup, origin.clone(), fault);
         own.origins.push((
             format!("{path}.maxAge"),
-            origin.advice("run it more often, or archive the log"),
+            origin.advice("run the backup more often, or turn on continuous archiving"),
         ));
     }
 }

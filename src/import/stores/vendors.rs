@@ -43,9 +43,13 @@ const ZALANDO: &[VendorField] = &[
     (
         "replication",
         "spec.patroni.synchronous_mode",
-        "set it to true, with 3 instances",
+        "set this field to true, with 3 instances",
     ),
-    ("failover.failsafe", "spec.patroni.failsafe_mode", "set it to true"),
+    (
+        "failover.failsafe",
+        "spec.patroni.failsafe_mode",
+        "set this field to true",
+    ),
     (
         "backups",
         "spec.env",
@@ -67,12 +71,12 @@ const CRUNCHY: &[VendorField] = &[
     (
         "replication",
         "spec.patroni.dynamicConfiguration.synchronous_mode",
-        "set it to true, with 3 replicas",
+        "set this field to true, with 3 replicas",
     ),
     (
         "failover.failsafe",
         "spec.patroni.dynamicConfiguration.failsafe_mode",
-        "set it to true",
+        "set this field to true",
     ),
     (
         "backups",

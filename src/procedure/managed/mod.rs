@@ -243,7 +243,8 @@ fn add_protection_step(
         StepKind::Complete.qualified(store.object_name()),
         format!("Turn on backups and a standby for {}", store_title(store, site)),
     );
-    let why = "A promoted replica has no backups and no standby. Turning them on restarts it, so choose a suitable time.";
+    let why =
+        "A promoted replica has no backups and no standby. Turning them on restarts it, so choose a suitable time.";
     builder.add_step(
         step.note(why)
             .note(format!("Run: {}", commands::display_command(call)))
@@ -360,7 +361,7 @@ pub(super) fn in_new_region(builder: &mut ProcedureBuilder<'_>, site: &RecoveryS
             format!("Provision the broker {name} in {}", site.region),
         );
         builder.add_step(
-            step.note(format!("Follow \"The way back\" in runbooks/broker-{name}.md."))
+            step.note(format!("Follow \"Failback and cleanup\" in runbooks/broker-{name}.md."))
                 .with_mark(Mark::Redundant),
         );
     }

@@ -9,6 +9,7 @@ use super::scenario::{self, RunbookScenario, runbook_file};
 use super::stores::RunbookStore;
 use super::system::applicable_scenarios;
 use crate::blueprint::{Blueprint, Region, names};
+use crate::diagnostics::facts::without_fact_ids;
 use crate::path;
 use crate::plan::alerts::{Topic, fence};
 use crate::render::{Family, Jobs};
@@ -33,7 +34,10 @@ impl Notes {
     pub(in crate::render) fn from_topic(topic: &Topic, region: Option<&Region>, readable: fn(&str) -> String) -> Self {
         let mut notes = BTreeMap::new();
         for alert in &topic.alerts {
-            let annotations = (readable(&alert.summary), readable(&alert.description));
+            let annotations = (
+                readable(&alert.summary),
+                without_fact_ids(&readable(&alert.description)),
+            );
             let note = notes.entry(alert.name).or_insert_with(|| Note {
                 topic: topic.name,
                 region: region.map(|region| region.name.clone()),

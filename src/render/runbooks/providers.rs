@@ -106,7 +106,7 @@ pub(super) fn guide_links(blueprint: &Blueprint) -> Vec<Guide> {
         }
         if !store.replica_regions().is_empty() {
             guides.push(guide(
-                "a-copy-is-behind",
+                "a-replica-is-behind",
                 "a replica is behind",
                 &[scenario::REPLICA, scenario::PARTITION],
             ));

@@ -57,10 +57,14 @@ pub(super) fn miss_finding(miss: &Miss<'_>) -> Diagnostic {
         miss.describe_figure(),
         miss.worst.describe_target()
     );
-    miss.finding(&RULE, title, "the steps without a default estimate fit within the objective (R-TG-12)")
-        .fix(format!(
-            "measure and set {}; or {}",
-            format_names(guesses.iter().map(|(_, field)| field)),
-            miss.suggest_fix()
-        ))
+    miss.finding(
+        &RULE,
+        title,
+        "the objective is missed only because of times that hagen estimates, and yours may be shorter (R-TG-12)",
+    )
+    .fix(format!(
+        "measure and set {}; or {}",
+        format_names(guesses.iter().map(|(_, field)| field)),
+        miss.suggest_fix()
+    ))
 }

@@ -220,7 +220,7 @@ impl<'a> Miss<'a> {
             }
             None if self.cause.inputs.is_empty() => "remove the cause".to_owned(),
             None => format!(
-                "change what the step depends on ({})",
+                "shorten the longest step, which depends on {}",
                 format_names(self.cause.inputs.iter().map(|input| &input.field))
             ),
         };

@@ -171,7 +171,7 @@ pub(super) fn type_names(bits: u8) -> String {
     let names = [
         (types::MAP, "a map"),
         (types::LIST, "a list"),
-        (types::TEXT, "a text"),
+        (types::TEXT, "a string"),
         (types::FLOAT, "a number"),
         (types::INT, "a whole number"),
         (types::BOOL, "true or false"),

@@ -38,7 +38,7 @@ impl FoundBackup {
             object,
             ..Self::default()
         };
-        backup.advise("maxAge", "spec.schedule", "run it more often");
+        backup.advise("maxAge", "spec.schedule", "run the backup more often");
         match schedule_gap(schedule) {
             Ok(None) => backup.reject("its schedule never fires", "spec.schedule", "name a day that exists"),
             Ok(_) if refusal_by_kubernetes(schedule).is_some() => {

@@ -114,7 +114,10 @@ impl ListedBackup<'_> {
                     "if the other volumes are saved too, set its `maxAge` in an overlay",
                 );
             } else if claim.object.is_null() && row.selection.is_some() {
-                backup.doubt("", "add the PVCs to the sources, so that hagen can tell whether the backup selects them");
+                backup.doubt(
+                    "",
+                    "add the PVCs to the sources, so that hagen can tell whether the backup selects them",
+                );
             }
             found.backups.push((claim.subject.clone(), backup));
         }
@@ -158,7 +161,7 @@ impl ListedBackup<'_> {
             .trim_end_matches("-random");
         let mut backup = FoundBackup::scheduled(origin, schedule);
         let advice = if backup.spec.max_age.is_some() {
-            "run it more often"
+            "run the backup more often"
         } else {
             "take it on a schedule"
         };

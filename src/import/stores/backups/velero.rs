@@ -155,12 +155,12 @@ pub(super) fn read_schedules(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, 
                 Some(VolumeCoverage::NoData) => backup.reject(
                     "it saves the objects, but not the data of this volume",
                     FILE_COPIES,
-                    "set it to true, and exclude neither the pod nor its volume",
+                    "set this field to true, and exclude neither the pod nor its volume",
                 ),
                 Some(VolumeCoverage::Unknown) => {
                     backup.doubt(
                         FILE_COPIES,
-                        "set it to true, or add Velero's Backups, which show the server's default",
+                        "set this field to true, or add Velero's Backups, which show the server's default",
                     );
                 }
                 Some(VolumeCoverage::Snapshot) => {
@@ -237,7 +237,7 @@ impl ScheduleReader<'_> {
         backup.spec.region = stays.then(|| home.to_owned());
         backup.spec.isolated = (!may_move).then_some(false);
         for key in ["region", "isolated"] {
-            let advice = "set it to true, with a locked storage location in another region";
+            let advice = "set this field to true, with a locked storage location in another region";
             backup.advise(key, "spec.template.snapshotMoveData", advice);
         }
         if self.schedule.runs.is_empty() {

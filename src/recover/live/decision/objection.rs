@@ -195,7 +195,8 @@ impl Objection {
         match self {
             Self::Alive(_) => {
                 "The region has shown signs of life. If only a link is down, do not fail over. If the region is \
-                 healthy, a planned move loses nothing. If you fail over anyway, the region's databases must be fenced first."
+                 healthy, a switchover (plan with --planned) loses nothing. If you fail over anyway, the fence steps \
+                 of this plan must stop the region's databases before the promotion."
             }
             Self::WitnessFailed { .. } => {
                 "hagen could not run this check, so it cannot tell whether the region is down. Fix your access \
@@ -208,7 +209,9 @@ impl Objection {
             Self::Early { .. } => {
                 "The region has not been continuously unreachable for long enough. Run again to wait longer."
             }
-            Self::NoSuccessor { .. } => "Repair that database, and run again. Until then, hagen does not stop any primary.",
+            Self::NoSuccessor { .. } => {
+                "Repair that database, and run again. Until then, hagen does not stop any primary."
+            }
             Self::UnexpectedPrimary { .. } => {
                 "Find out who promoted that database, and continue with their plan. Do not continue this plan."
             }

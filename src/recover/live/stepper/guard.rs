@@ -366,8 +366,9 @@ impl<'a> Stepper<'a> {
                 .filter(|delay| *delay >= step.hold)
             {
                 let text = format!(
-                    "A running primary may archive WAL only every {}, so this wait can miss its commits. Raise \
-                     operations.recovery.witness above that.",
+                    "A running primary may archive WAL only every {}, so this check is too short to notice its \
+                     commits. Confirm in another way that the primary is down. For future plans, raise \
+                     operations.recovery.witness above that time.",
                     format_millis(delay * 1000)
                 );
                 self.print_status(step, "note", &text);

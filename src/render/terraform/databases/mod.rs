@@ -77,21 +77,24 @@ fn readme_notes(site: &AwsStoreBuilder<'_>) -> Vec<&'static str> {
          `crossRegion.endpoints`, and render again.",
     ];
     if site.is_copy() {
-        notes.push("Apply the primary region first, because cross-region replicas and backups are created from its resources.");
+        notes.push(
+            "Apply the primary region first, because cross-region replicas and backups are created from its resources.",
+        );
     } else if matches!(site.store.engine, StoreSpec::Postgres(_)) {
         notes.push(
-            "PostgreSQL starts with the administrator `postgres` alone. Create the services' role as \"First start\" in the database's runbook in `runbooks/` says. Terraform sets that administrator's password only once.",
+            "PostgreSQL starts with the administrator `postgres` alone. Create the services' role as \"First start\" \
+             in the database's runbook in `runbooks/` says. Terraform sets that administrator's password only once.",
         );
     }
     notes.push(
         "Changes take effect during the apply, together with those that are pending at AWS. A new class or version \
-         interrupts the datastore. With `apply_immediately = false`, AWS waits for its weekly maintenance window: until \
-         then, a standby that `hagen assess` counts may not exist.",
+         interrupts the datastore. With `apply_immediately = false`, AWS waits for its weekly maintenance window: \
+         until then, a standby that `hagen assess` counts may not exist.",
     );
     if site.store.is_replicated() {
         notes.push(
-            "Terraform never promotes a replica. After a promotion, follow \"The way back\" in the datastore's runbook in \
-             `runbooks/` before you apply.",
+            "Terraform never promotes a replica. After a promotion, follow \"Failback and cleanup\" in the \
+             datastore's runbook in `runbooks/` before you apply.",
         );
     }
     notes

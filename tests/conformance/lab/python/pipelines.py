@@ -313,7 +313,7 @@ def downloads():
     def refused(inputs, why):
         assert not list(fails(repo.play(inputs), why).temp.rglob("hagen"))
 
-    refused({}, "no exact version")
+    refused({}, "not an exact version")
     refused({"version": "99.0.0"}, "cannot be downloaded")
     refused(exact | {"sha256": "0" * 64}, "the input 'sha256'")
     for damage in {ARCHIVE: ASSETS[ARCHIVE] + b"\0"}, {"SHA256SUMS": b""}:

@@ -92,7 +92,7 @@ class Postgres:
             wait("another member leads", 90, lambda: self.trial.run(other, "Watch", "ctl list", rf"{other} .*\| Leader"))
         wait("the history has the failover", 30, lambda: self.trial.run(other, "Watch", "ctl history", other))
         self.trial.run(other, "Watch", "journalctl", "promoted self")
-        self.trial.run(leader, "Return to normal", "systemctl start")
+        self.trial.run(leader, "Failback and cleanup", "systemctl start")
 
     def power(self):
         leader, other, _ = self.healthy()
@@ -105,7 +105,7 @@ class Postgres:
         leader = self.healthy()[0]
         with writing(self.trial, "PostgreSQL alone is killed"):
             self.trial.run(leader, "Kill the leader", "postmaster.pid")
-        self.trial.run("client", "Return to normal", "DROP TABLE")
+        self.trial.run("client", "Failback and cleanup", "DROP TABLE")
 
     def switch(self, leader, candidate):
         section = "A switchover"
@@ -183,7 +183,7 @@ class Postgres:
             self.run(EAST[0], section, "endpoint status", r"(?s)( 3\.5\..*){3}")
 
     def etcd_back(self):
-        section, leader = "The way back from etcd", self.healthy()[0]
+        section, leader = "Roll back etcd", self.healthy()[0]
         old = re.search(r"3\.4\S+", self.machines.run(leader, "apt-cache madison etcd-server"))[0]
         with writing(self.trial, "etcd goes back"):
             self.run(leader, section, "ctl pause")
@@ -271,7 +271,7 @@ class Postgres:
         leader, *others = self.healthy()
         self.stop("Stop", leader, others)
         self.install(self.out)
-        section = "The way back from a major release"
+        section = "Roll back a major release"
         old = self.machines.run("pg-2", "ls -d /var/lib/postgresql/fixed.2*").split()[0]
         self.run("pg-2", section, "mv ", MOVED=old)
         self.start("pg-2", 15)
@@ -333,15 +333,15 @@ class Redis:
             wait("a replica takes over", 90, lambda: self.owner() != owner)
         back(owner)
         self.healthy()
-        self.trial.run(owner, "Return to normal", "failback.sh")
+        self.trial.run(owner, "Failback and cleanup", "failback.sh")
 
     def kill(self):
         self.fail("the primary is killed", lambda name: self.trial.run(name, "Kill the primary", "systemctl kill"),
-                  lambda name: self.trial.run(name, "Return to normal", "systemctl start"))
+                  lambda name: self.trial.run(name, "Failback and cleanup", "systemctl start"))
 
     def power(self):
         self.fail("the primary's power is cut", self.machines.cut, self.machines.start)
-        self.trial.run("client", "Return to normal", " del ")
+        self.trial.run("client", "Failback and cleanup", " del ")
 
     def replicas_first(self):
         self.healthy()
@@ -357,7 +357,7 @@ class Redis:
         for version in (patched, old):
             with writing(self.trial, f"Redis {version}"):
                 for name in self.replicas_first():
-                    self.page.run(name, "Steps", "upgrade redis-server", re.escape(version), back=version, back_in="The way back")
+                    self.page.run(name, "Steps", "upgrade redis-server", re.escape(version), back=version, back_in="Rollback")
                     self.page.run(name, "Steps", "restart.sh NODE", "with version 7", NODE=name)
         self.page.run(first, "Steps", "journalctl", r"\d+:[MS] .* Synchronization with replica|\d+:S .* sync: Finished with success")
 
@@ -372,7 +372,7 @@ class Redis:
         with writing(self.trial, "Redis"):
             node(order[0])
             data = next(data for name, _, data in self.rows if name == order[0])
-            self.page.run(order[0], "The way back", "mktemp", OLD=old, DATA=data)
+            self.page.run(order[0], "Rollback", "mktemp", OLD=old, DATA=data)
             self.healthy()
             self.page.run(first, "Steps", "versions", rf"^{order[0]} slave 7")
             for name in order:
