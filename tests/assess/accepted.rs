@@ -17,10 +17,22 @@ const ASSESS: &str = "assess b.yaml o.yaml --now 2027-06-30";
 fn a_risk_passes_until_its_last_day_and_never_holds() {
     let shell = Shell::with_overlay(STARTER, PAYMENTS);
     let shown = shell.run(&format!("{ASSESS} --html page.html")).exits(0);
-    shown
+    let screen = shown
         .prints("is an accepted risk")
+        .prints("ACCEPTED (dependency)")
+        .lacks("there is one bank")
+        .lacks("Accepted by")
+        .lacks("FAIL")
+        .out;
+    assert_eq!(
+        Vec::from_iter(screen.lines().filter(|line| line.contains("2027-06-30"))),
+        ["- ACCEPTED: does not pass, but `policy.accept` allows the risk. Next expiry: 2027-06-30."]
+    );
+    shell
+        .run(&format!("{ASSESS} --verbose"))
+        .exits(0)
         .prints("Accepted by shop until 2027-06-30")
-        .lacks("FAILS");
+        .prints("Reason: there is one bank.");
     assert!(shell.read("page.html").contains("there is one bank"));
     assert_eq!(
         standing(
@@ -59,12 +71,12 @@ policy: {accept: [{scenario: zone-loss, at: stores.orders, reason: cost, owner: 
     Shell::with_overlay(STARTER, overlay)
         .run(&command)
         .exits(0)
-        .prints("accepted");
+        .prints("ACCEPTED");
     let tight = overlay.replace("{api: {", "{api: {objectives: {rto: 5s}, ");
     Shell::with_overlay(STARTER, &tight)
         .run(&command)
         .exits(1)
-        .prints("FAILS");
+        .prints("FAIL");
 }
 
 #[test]
@@ -76,7 +88,7 @@ fn a_waiver_accepts_nothing() {
     Shell::with_overlay(STARTER, &waived)
         .run(ASSESS)
         .exits(1)
-        .prints("FAILS");
+        .prints("FAIL");
 }
 
 #[test]

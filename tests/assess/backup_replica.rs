@@ -53,6 +53,6 @@ fn removing_the_replication_is_data_loss() {
         shell.run("render b.yaml -o out").exits(0);
         shell
             .run("diff b.yaml o.yaml --against out")
-            .prints("a backup or a copy is no longer kept");
+            .prints("a backup or a replica is no longer kept");
     }
 }

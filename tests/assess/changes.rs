@@ -39,7 +39,7 @@ fn a_slower_decision_shows_in_every_format() {
     let [before, after] =
         ["before", "after"].map(|side| format!("{} min {} s", seconds(side) / 60, seconds(side) % 60));
     shell.run(DIFF).prints(&format!(
-        "region loss (us-east-1): outage of postgres.main: {before} → {after}; holds → FAILS (target 30 min)"
+        "region loss (us-east-1): outage of postgres.main: {before} → {after}; PASS → FAIL (objective 30 min)"
     ));
     for line in ["init -q", "add -A", "commit -q -m tree"] {
         shell.git(line).exits(0);
@@ -47,7 +47,7 @@ fn a_slower_decision_shows_in_every_format() {
     shell
         .run("diff b.yaml o.yaml --against git:HEAD --format markdown")
         .prints(&format!("| {before} → {after} |"))
-        .prints("**holds → FAILS");
+        .prints("**PASS → FAIL");
 }
 
 #[test]

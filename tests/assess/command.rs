@@ -9,7 +9,7 @@ fn the_large_blueprint_meets_its_targets() {
         .run("assess b.yaml --verbose")
         .exits(0)
         .prints("≤ 55 s")
-        .lacks("FAILS")
+        .lacks("FAIL")
         .lacks("UNKNOWN");
     assert_eq!(
         row(&assess_json(&shell, ""), "zone-loss", "rows", "postgres.main")["loss"]["worst"],
@@ -24,13 +24,13 @@ fn a_guess_shows_until_it_is_measured() {
             .run("assess b.yaml o.yaml --explain postgres-host")
     };
     run("promote: {worst: 9s, basis: guess, date: 2026-11-30}")
-        .prints("holds (guess)")
+        .prints("PASS (estimate)")
         .prints("25 s … 36 s");
     let both = format!(
         "promote: {{worst: 9s, {MEASURED}}}, promote/postgres.main: {{worst: 3s, {MEASURED}, source: a drill}}"
     );
     run(&both)
-        .lacks("(guess)")
+        .lacks("(estimate)")
         .prints("19 s … 30 s")
         .prints("measured: a drill, 2026-11-30");
 }
@@ -41,8 +41,8 @@ fn an_unknown_target_does_not_pass_and_names_its_field() {
     shell
         .run("assess b.yaml o.yaml --verbose")
         .exits(1)
-        .prints("holds if people decide")
-        .prints("hagen needs `operations.decision.restore`");
+        .prints("PASS if decision takes less than")
+        .prints("To complete the calculation, set `operations.decision.restore`");
 }
 
 #[test]
@@ -51,11 +51,11 @@ fn a_general_target_covers_a_full_disk_only_if_one_names_it() {
     shell
         .run("assess b.yaml --explain full-disk")
         .exits(0)
-        .prints("no target");
+        .prints("no objective");
     shell
         .run("assess b.yaml o.yaml --explain Disk_Fault")
         .exits(0)
-        .lacks("no target")
+        .lacks("no objective")
         .prints("slow-disk");
     shell
         .run("assess b.yaml --explain region-los")
@@ -84,7 +84,7 @@ fn a_figure_that_would_be_ignored_is_named() {
         (
             "frequency: {zone-loss/us-east-1: {every: 1d, ORIGIN}}",
             1,
-            "write `zone-loss` alone",
+            "use `zone-loss` alone",
         ),
         (
             "serviceLevels: {balancers: {share: 99%, ORIGIN}}",

@@ -18,13 +18,13 @@ fn only_the_flag_lets_a_condition_pass() {
     shell
         .run("assess b.yaml o.yaml")
         .exits(1)
-        .prints("holds if people notice within")
+        .prints("PASS* (bad deployment): meets the 2 h RTO if detection takes less than")
         .prints("--accept-conditions");
     assert_eq!(standing(&assess_json(&shell, ""), "bad-deployment"), "holds-if");
     shell
         .run("assess b.yaml o.yaml --accept-conditions")
         .exits(0)
-        .prints("holds if people notice within");
+        .prints("PASS* (bad deployment): meets the 2 h RTO if detection takes less than");
     assert_eq!(
         standing(&assess_json(&shell, "--accept-conditions"), "bad-deployment"),
         "holds"

@@ -264,7 +264,7 @@ fn what_a_real_failure_would_break_does_not_hold() {
         (
             "services: {l09-gateway: {load: {base: 1000/s, perPod: 10/s}}}",
             "node-loss",
-            "even all pods cannot carry",
+            "cannot carry `load.base` even when all of them run",
         ),
         (
             "postgres: {main: {members: 5}}",
@@ -279,7 +279,7 @@ fn what_a_real_failure_would_break_does_not_hold() {
         (
             "regions: {us-east-1: {nodes: {count: 1, cpu: 90, memory: 900Gi}}}",
             "node-loss",
-            "no member is left",
+            "no instance is left",
         ),
         (
             "regions: {us-east-1: {nodes: {cpu: 100m}}}",
@@ -291,7 +291,7 @@ fn what_a_real_failure_would_break_does_not_hold() {
         Shell::with_overlay(LARGE, overlay)
             .run(&format!("assess b.yaml o.yaml --explain {scenario}"))
             .exits(1)
-            .prints("FAILS")
+            .prints("FAIL")
             .prints(message);
     }
 }

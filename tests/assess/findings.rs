@@ -137,9 +137,9 @@ fn a_cause_that_another_rule_finds_fails_the_assessment_and_is_reported_once() {
     ] {
         // A late alert says nothing about the lag.
         let verdict = if id == "PG033" {
-            "holds if writes reach the copy"
+            "PASS if the replication lag stays below"
         } else {
-            "FAILS"
+            "FAIL"
         };
         Shell::with_overlay(BASE, overlay)
             .run("assess b.yaml o.yaml")
@@ -170,6 +170,6 @@ fn a_target_without_a_verdict_names_its_missing_fields() {
     let titles: Vec<&str> = verdicts.iter().map(|finding| finding.title.as_str()).collect();
     assert_eq!(
         titles,
-        ["hagen cannot judge the RTO of 30 min without `operations.decision.restore`"]
+        ["hagen cannot check the RTO of 30 min without `operations.decision.restore`"]
     );
 }

@@ -23,7 +23,7 @@ fn the_page_replaces_an_earlier_one_and_leaves_the_report_alone() {
 
     shell.run("assess good.yaml --explain zone-loss --html p.html").exits(0);
     let part = shell.read("p.html");
-    assert!(part.contains("The targets cover") && part.contains("covers only <code>zone-loss</code>"));
+    assert!(part.contains("1 failure scenario passes") && part.contains("covers only <code>zone-loss</code>"));
 
     shell.write("other/name.yaml", &shell.read("good.yaml"));
     shell.run("assess other --html p.html").exits(1);
@@ -116,7 +116,7 @@ fn a_spent_error_budget_is_the_verdict() {
     let shell = Shell::with_overlay(LARGE, "assessment: {frequency: {zone-loss: {every: 1h}}}");
     shell.run("assess b.yaml o.yaml --html p.html").exits(1);
     let page = shell.read("p.html");
-    assert!(page.contains(r#"<h1 class="fails">An availability target fails"#));
+    assert!(page.contains(r#"<h1 class="fails">The expected downtime exceeds the error budget"#));
     assert_eq!(page.matches("<h2>Availability</h2>").count(), 1);
 }
 

@@ -121,7 +121,9 @@ fn one_cause_gets_the_remediation_that_is_enough_for_every_service() {
         Shell::with_overlay(LARGE, &format!("operations: {{decision: {{regionFailover: {time}}}}}"))
             .run("assess b.yaml o.yaml")
     };
-    let result = late("20m").exits(1).prints("regionFailover: 13m47s` meets the target");
-    assert_eq!(result.out.matches("meets the target").count(), 1);
+    let result = late("20m")
+        .exits(1)
+        .prints("regionFailover: 13m47s` meets the objective");
+    assert_eq!(result.out.matches("meets the objective").count(), 1);
     late("13m47s").exits(0);
 }

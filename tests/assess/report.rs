@@ -22,9 +22,10 @@ fn lost_data_without_a_target_stays_on_the_screen_of_every_format() {
         .exits(0)
         .prints("1. [DATA LOSS] Region loss")
         .out;
-    let headline = text.lines().next().unwrap().strip_prefix("tickets: ").unwrap();
+    let heading = text.lines().next().unwrap().strip_prefix("tickets: ").unwrap();
+    let headline = heading.strip_suffix(" (RTO 3 min)").unwrap();
     assert!(
-        !headline.contains("lost") && text.contains("postgres.seats can be lost for good"),
+        !headline.contains("lost") && text.contains("postgres.seats can be permanently lost"),
         "{text}"
     );
     assert!(
@@ -43,8 +44,8 @@ fn the_first_screen_qualifies_a_vendors_typical_time() {
     let shell = Shell::with_overlay(TICKETS, "objectives: {rto: 30m}");
     shell
         .run("assess b.yaml o.yaml")
-        .prints("usually holds")
-        .prints("Only a vendor's typical time");
+        .prints("PASS* (2 min)")
+        .prints("passes with the provider's typical times, which an incident can exceed");
 }
 
 #[test]
@@ -71,7 +72,7 @@ fn the_page_names_its_blueprint_and_version() {
 #[test]
 fn the_fix_changes_the_cause() {
     for (overlay, fix) in [
-        ("regions: {home: {zones: [zone-a]}}", "run in three zones"),
+        ("regions: {home: {zones: [zone-a]}}", "in three zones, and list them"),
         (
             "postgres: {main: {backup: {full: '@weekly'}}}",
             "postgres.main.backup.full:",
@@ -95,18 +96,18 @@ fn the_first_screen_is_short_and_names_its_caveats() {
         .lacks("process crash")
         .prints("discards the writes")
         .out;
-    assert!(screen.lines().count() <= 30, "{screen}");
+    assert!(screen.lines().count() <= 40, "{screen}");
     assert!(
         large
             .read("p.html")
             .split("<table>")
             .nth(1)
             .unwrap()
-            .starts_with("<thead><tr><th>store</th>")
+            .starts_with("<thead><tr><th>NAME</th>")
     );
     large.run("assess b.yaml --verbose").prints("\nprocess crash");
     let tickets = Shell::with_overlay(TICKETS, &measured("rds-failover", "100s"));
-    tickets.run("assess b.yaml").prints("a vendor's typical time");
+    tickets.run("assess b.yaml").prints("the provider's typical times");
     tickets.run("assess b.yaml o.yaml").lacks("typical");
 }
 
@@ -148,7 +149,11 @@ fn the_block_of_missing_times_works_only_when_filled_in() {
         .replace("TIME", "20s")
         .replace("BASIS", "measured")
         .replace("DATE", "2026-11-30");
-    paste(&filled).run("assess b.yaml o.yaml").exits(0).lacks("holds if");
+    paste(&filled)
+        .run("assess b.yaml o.yaml")
+        .exits(0)
+        .lacks("RTO if")
+        .lacks("RPO if");
 }
 
 #[test]
@@ -158,7 +163,8 @@ fn an_unknown_need_names_its_line_and_its_fix() {
     shell
         .run("assess b.yaml o.yaml")
         .exits(1)
-        .prints("(`operations.escalation`, o.yaml:3). Fix: name a contact");
+        .prints("Name a contact")
+        .prints("→ `operations.escalation` (o.yaml:3)");
     assert_eq!(
         shell
             .run("assess b.yaml --verbose")
@@ -187,7 +193,7 @@ fn only_the_key_of_an_item_replaces_the_figure_of_its_vendor() {
     let general = Shell::with_overlay(TICKETS, &measured("provider-failover", "45s"));
     general
         .run("assess b.yaml o.yaml")
-        .prints("no figure uses the constant `provider-failover`");
+        .prints("no scenario uses the constant `provider-failover`");
 }
 
 #[test]

@@ -33,7 +33,10 @@ fn a_target_without_a_figure_is_listed_with_the_reason() {
          services: {api: {objectives: {rpo: 9h}}}",
     );
     for (field, reason) in [
-        ("objectives.tiers.spare.rto", "no service or store belongs to this tier"),
+        (
+            "objectives.tiers.spare.rto",
+            "no service or datastore belongs to this tier",
+        ),
         ("objectives.scenarios.overload.rpo", "no data loss in `overload`"),
         ("services.api.objectives.rpo", "such as `objectives.rpo`"),
     ] {
@@ -56,7 +59,7 @@ fn monitoring_without_a_contact_leaves_the_response_unknown() {
     shell
         .run("check b.yaml o.yaml -v")
         .prints("RB001")
-        .lacks("names nobody who is on call");
+        .lacks("names no on-call contact");
 }
 
 #[test]

@@ -164,8 +164,8 @@ fn a_loss_has_the_figures_of_its_scenario() {
 #[test]
 fn a_loss_passes_only_within_the_targets() {
     for (rto, status, text) in [
-        ("2h", 0, "The loss stops nothing"),
-        ("90s", 1, "Misses a target: postgres.pair"),
+        ("2h", 0, "Everything keeps running or fails over automatically"),
+        ("90s", 1, "Misses an objective: postgres.pair"),
     ] {
         let shell = Shell::with_overlay(KIOSK, &format!("postgres: {{solo: null}}\nobjectives: {{rto: {rto}}}"));
         shell
@@ -192,7 +192,9 @@ fn a_single_pod_is_never_counted_as_one_of_one() {
     let shell = Shell::with_overlay(KIOSK, "objectives: {rto: 1s}");
     shell
         .run("assess b.yaml o.yaml --solve node-loss")
-        .prints("1 of 2 stores fails");
+        .prints("kiosk: 1 failure scenario misses the objectives")
+        .prints("[FAIL] Node loss. The outage for postgres.pair is")
+        .prints("[UNKNOWN] Node loss. The outage for postgres.solo is");
 }
 
 #[test]

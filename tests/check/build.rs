@@ -174,7 +174,7 @@ fn a_program_inherits_nothing_and_works_on_a_copy() {
     let shell = repository(&format!(
         "env > \"$0.env\"; pwd > \"$0.pwd\"; touch base/new; {PRINT_BASE}"
     ));
-    check(&shell, "--build --files eu").prints("1 build judged");
+    check(&shell, "--build --files eu").prints("1 build checked");
     assert!(!shell.read("bin/kustomize.env").contains("DEPLOY_TOKEN"));
     assert!(!shell.exists("repo/base/new") && !shell.exists(shell.read("bin/kustomize.pwd").trim()));
 }
@@ -217,7 +217,7 @@ fn no_level_lets_a_failed_build_pass() {
         );
         run.exits(1)
             .prints(reason)
-            .prints("1 failed and not judged")
+            .prints("1 failed and not checked")
             .lacks("carpe-noctem");
     }
 }
@@ -242,7 +242,7 @@ fn only_a_build_that_failed_in_the_same_way_is_a_gap() {
         shell
             .run(&check)
             .exits(0)
-            .prints("not judged: 1 build that failed before");
+            .prints("not checked: 1 build that failed before");
         shell.run(&format!("{check} --require-coverage")).exits(1);
         shell.write("us/kustomization.yaml", "resources: [../addon]\n");
         shell.run(&check).exits(1).prints("in the build of us");
@@ -270,7 +270,7 @@ fn the_applications_of_a_chart_replace_the_defaults_of_theirs() {
     let run = check(&shell, "--build --files charts").exits(1).prints("K8112");
     run.prints("for Application web of charts/team for Application team of")
         .lacks("BP596")
-        .lacks("not judged");
+        .lacks("not checked");
 }
 
 #[test]
@@ -294,6 +294,6 @@ fn an_application_whose_path_is_missing_is_not_judged() {
         shell.write("repo/services/web/scaler.yaml", SCALER);
         check(&shell, "--build --files apps --require-coverage")
             .exits(0)
-            .lacks("not judged");
+            .lacks("not checked");
     }
 }

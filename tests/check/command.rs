@@ -222,7 +222,7 @@ fn a_waiver_that_is_written_wrong_says_how_it_is_written() {
             "RD008 reason=is short owner=web until=2027-06-30",
             "put it in quotes: `reason=\"…\"`",
         ),
-        ("RD008 reason=\"short\"", "write `# hagen: waive RD008 reason="),
+        ("RD008 reason=\"short\"", "add `# hagen: waive RD008 reason="),
         ("reason=\"short\"", "it names no rule"),
     ] {
         shell.write(
@@ -304,15 +304,15 @@ fn files_that_are_not_for_hagen_are_remarks() {
     shell.write("all/templates/service.yaml", service);
     let printed = shell.run("check --files all --fail-on off").exits(0).err;
     for part in [
-        "not judged: 1 Helm chart\n  - all/chart/Chart.yaml\n",
-        "not judged: 9 templates\n  - all/jinja.yaml\n",
+        "not checked: 1 Helm chart\n  - all/chart/Chart.yaml\n",
+        "not checked: 9 templates\n  - all/jinja.yaml\n",
         "4 files read, 2 of no supported kind",
     ] {
         assert!(printed.contains(part), "{part}: {printed}");
     }
     assert!(!printed.contains("BP0") && !printed.contains("BP17"), "{printed}");
     let quiet = shell.run("check --files all --fail-on off --quiet").exits(0).err;
-    assert_eq!(quiet, "not judged: 1 Helm chart, 9 templates\n");
+    assert_eq!(quiet, "not checked: 1 Helm chart, 9 templates\n");
     for named in [
         "all/chart/templates",
         "all/chart/templates/deep/b.yaml",
@@ -320,7 +320,7 @@ fn files_that_are_not_for_hagen_are_remarks() {
     ] {
         let printed = shell.run(&format!("check --files {named}")).exits(2).err;
         assert!(
-            printed.contains("not judged: 1 ") && printed.contains("= help: "),
+            printed.contains("not checked: 1 ") && printed.contains("= help: "),
             "{named}: {printed}"
         );
     }
@@ -357,7 +357,7 @@ fn a_blueprint_among_files_and_files_as_a_blueprint_are_reported() {
         "image: {tag: 1.2.3}\nreplicaCount: 2\nredis: {enabled: true}\n",
     );
     let printed = shell.run("check --files good.yaml k8s").exits(0).err;
-    assert!(printed.contains("not judged: 1 blueprint\n  - good.yaml"), "{printed}");
+    assert!(printed.contains("not checked: 1 blueprint\n  - good.yaml"), "{printed}");
     assert!(printed.contains("3 files read\n"), "{printed}");
     for named in ["k8s", "k8s/a.yaml", "values.yaml"] {
         let printed = shell.run(&format!("check {named}")).exits(1).err;
@@ -523,7 +523,7 @@ fn the_rules_look_at_what_is_rendered_and_point_at_the_blueprint() {
     );
     let human = shell.run(check).exits(1).err;
     let shows = [
-        "it shows in eu-west-1/kubernetes/postgres-main-pool.yaml:",
+        "found in the rendered file eu-west-1/kubernetes/postgres-main-pool.yaml:",
         "`templates/patroni/kubernetes/pool.yaml.tera`",
     ];
     assert!(shows.iter().all(|words| human.contains(words)), "{human}");

@@ -1,4 +1,4 @@
-//! Every report says what was not judged, and `--require-coverage` fails on it.
+//! Every report says what was not checked, and `--require-coverage` fails on it.
 
 use serde_json::Value;
 
@@ -141,7 +141,7 @@ fn every_format_says_it() {
         .run("check --files r")
         .exits(0)
         .prints("nothing found\n")
-        .lacks("not judged");
+        .lacks("not checked");
     shell.write("r/kafka.yaml", &kafka());
     shell.git("add -A").exits(0);
     shell.git("commit -qm first").exits(0);
@@ -158,15 +158,18 @@ fn every_format_says_it() {
         shell
             .run(&format!("check {way} --fail-on info"))
             .exits(0)
-            .prints("not judged: 1 object\n");
+            .prints("not checked: 1 object\n");
         shell
             .run(&format!("check {way} {flags}"))
             .exits(0)
-            .prints("not judged: 1 object\n");
+            .prints("not checked: 1 object\n");
         for report in formats.map(|format| shell.read(&format!(".{format}"))) {
-            let parts = ["not judged", "Kafka.kafka.strimzi.io", "r/kafka.yaml", "--policy"];
+            let parts = ["not checked", "Kafka.kafka.strimzi.io", "r/kafka.yaml", "--policy"];
             assert!(parts.iter().all(|part| report.contains(part)), "{way}: {report}");
         }
+        // CI scripts look for these words, so they differ from the rest of the report.
+        shell.assert_contains(".markdown", &["; not judged: 1 object"]);
+        shell.assert_contains(".junit", &["<testsuite name=\"not judged\""]);
     }
     let schema = jsonschema::validator_for(&hagen::report::schema()).unwrap();
     assert!(schema.is_valid(&serde_json::from_str(&shell.read(".json")).unwrap()));
@@ -181,7 +184,7 @@ fn a_repository_can_accept_its_gaps() {
     shell
         .run("check")
         .exits(0)
-        .prints("not judged: 1 unknown configuration file, 1 excluded directory");
+        .prints("not checked: 1 unknown configuration file, 1 excluded directory");
     shell.write("r/kafka.yaml", &kafka());
     shell.run("check").exits(1);
     shell.run("check --exclude kafka.yaml").exits(0).lacks("Kafka");
@@ -223,12 +226,12 @@ fn a_hook_hears_of_the_gaps_that_hide_its_files() {
     );
     shell.write("r/patch.yaml", "- {op: remove, path: /rules}\n");
     let hook = |file: &str| shell.run(&format!("check --require-coverage --changed --files r/{file}"));
-    hook("README.md").exits(0).lacks("not judged");
+    hook("README.md").exits(0).lacks("not checked");
     hook("patch.yaml")
         .exits(1)
-        .prints("1 error; not judged: 1 Kustomize patch\n");
+        .prints("1 error; not checked: 1 Kustomize patch\n");
     for file in ["chart/values.yaml", "chart/templates/a.yaml"] {
-        hook(file).exits(1).prints("1 error; not judged: 1 Helm chart\n");
+        hook(file).exits(1).prints("1 error; not checked: 1 Helm chart\n");
     }
 }
 
@@ -253,7 +256,7 @@ fn a_service_without_the_workloads_of_its_namespace_is_not_judged() {
     );
     shell
         .run("check --files a.yaml")
-        .prints("not judged: 1 Service selector");
+        .prints("not checked: 1 Service selector");
 }
 
 #[test]

@@ -288,7 +288,7 @@ fn a_vertical_autoscaler_keeps_its_kind() {
     let text = "apiVersion: autoscaling/v1\nkind: VerticalPodAutoscaler\n";
     let found = hagen::rules::check_files(&FileSet::read([("a.yaml".to_owned(), text.to_owned())]));
     assert!(
-        format!("{found:?}").contains("write `apiVersion: autoscaling.k8s.io/v1`"),
+        format!("{found:?}").contains("set `apiVersion: autoscaling.k8s.io/v1`"),
         "{found:?}"
     );
 }

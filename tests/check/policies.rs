@@ -516,7 +516,7 @@ fn hostile_data_ends_soon_and_names_its_file() {
         ),
         (&"[".repeat(400_000), "invalid YAML data"),
         ("x: 1\nx: 2\n", "a.yaml:2: invalid YAML data: `x` appears twice"),
-        ("x: 1\n---\nx: 2\n", "it holds 2 documents"),
+        ("x: 1\n---\nx: 2\n", "it contains 2 documents"),
         ("- x\n", "it is not a map"),
         ("", "it is not a map"),
     ] {

@@ -138,7 +138,7 @@ fn an_id_without_a_rule_is_explained_and_listed() {
             "PG031",
             ["language: hagen rejects a blueprint with this mistake", "R-PG-31"],
         ),
-        ("bk006", ["renderer: ", "One retention per tree"]),
+        ("bk006", ["renderer: ", "One retention per backup path"]),
         ("R-LB-02", ["assessment: ", "must detect a failed target"]),
     ] {
         let printed = shell.run(&format!("explain {id}")).exits(0).out;

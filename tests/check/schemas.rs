@@ -46,7 +46,7 @@ fn values_are_typed_as_kubectl_types_them() {
 fn an_unknown_field_gets_its_name_or_its_place() {
     let shell = Shell::new();
     for (field, fix) in [
-        ("redinessProbe: {}", "write `readinessProbe`"),
+        ("redinessProbe: {}", "use `readinessProbe`"),
         ("tolerations: []", "belongs at `spec.tolerations`"),
         (
             "resources:\n    limits: {}",

@@ -739,7 +739,7 @@ fn live_sources_that_do_not_answer_are_named() {
             "--live two.yaml",
             "possible values: kubernetes, route53, prometheus, patroni, redis",
         ),
-        ("--live --timeout 5", "write `5s` for seconds"),
+        ("--live --timeout 5", "use `5s` for seconds"),
         ("--endpoint kubernetes=x", "--live"),
         ("", "`--against FILE…` for the output of other programs"),
     ] {
@@ -784,7 +784,7 @@ fn hostile_sources_end_nothing_and_smuggle_nothing() {
     assert!(
         printed
             .err
-            .contains("the system is new or the sources show the wrong one"),
+            .contains("the system is new or the sources show another system"),
         "{}",
         printed.err
     );

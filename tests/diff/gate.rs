@@ -59,7 +59,7 @@ fn an_old_miss_or_unknown_hides_no_new_miss() {
     diff(&shell, "restore: 10m", "restore: 2h", GATE)
         .exits(1)
         .prints("`data-corruption`")
-        .prints("UNKNOWN → FAILS");
+        .prints("UNKNOWN → FAIL (");
     let contact = "{pagerduty: {secret: pager, key: key}, respondWithin: 5m}";
     let shell = rendered(&format!(
         "operations: {{contacts: {{first: {contact}}}, escalation: [first]}}"
@@ -67,7 +67,7 @@ fn an_old_miss_or_unknown_hides_no_new_miss() {
     shell
         .run(&format!("diff b.yaml --against out {GATE}"))
         .exits(1)
-        .prints("can no longer be judged");
+        .prints("can no longer be evaluated");
     let shell = rendered(&format!(
         "operations: {{contacts: {{first: {contact}}}, escalation: [first], decision: null}}"
     ));
@@ -101,14 +101,14 @@ fn a_tree_of_0_3_0_is_compared_by_tier_and_one_without_times_fails() {
 fn lasting_effects_do_not_pass_as_a_release() {
     let shell = rendered("");
     for (old, new, answer) in [
-        ("mysql-live", "mysql-staging", "another store"),
-        ("/reports", "/scratch", "another store"),
+        ("mysql-live", "mysql-staging", "another datastore"),
+        ("/reports", "/scratch", "another datastore"),
         (
             "REPORTS_URL: \"mysql://mysql-live",
             "STATS_URL: \"mysql://stats",
-            "another store",
+            "another datastore",
         ),
-        ("LOG_LEVEL: info", "MAIN_HOST: pg.example.com", "another store"),
+        ("LOG_LEVEL: info", "MAIN_HOST: pg.example.com", "another datastore"),
         ("api:1.0.0", "api:2.0.0", "major version 1 to 2"),
         ("monitoring: {", "# {", "no alert is left"),
         ("REPORTS_URL", "STATS_URL", "may merge"),

@@ -232,7 +232,7 @@ fn aws_is_reached_with_a_private_authority_and_a_proxy() {
     let at = &server.address;
     let run = |variables: &str| run_with(&shell, &format!("AWS_ENDPOINT_URL=https://{at} {variables}"), ROUTE_53);
     run("").exits(2).prints("UnknownIssuer");
-    run("AWS_CA_BUNDLE=key.pem").exits(2).prints("holds no certificate");
+    run("AWS_CA_BUNDLE=key.pem").exits(2).prints("contains no certificate");
     assert_eq!(server.take_requests(), "");
     run(&format!("AWS_CA_BUNDLE=ca.pem HTTPS_PROXY=http://me:c4nary@{at}")).lacks("c4nary");
     server.assert_received(&["connect", "proxy-authorization: basic", "/hostedzone/z0ab"]);

@@ -47,20 +47,14 @@ fn a_missing_member_and_an_old_backup_close_the_gate() {
             object["status"]["readyReplicas"] = 2.into();
         }
     });
-    lacking
-        .run(GATE)
-        .exits(1)
-        .prints("postgres-main has 2 of 3 members ready");
+    lacking.run(GATE).exits(1).prints("postgres-main has 2 of 3 pods ready");
     let shrunk = with_deployed_state(|object| {
         if object["metadata"]["name"] == "postgres-main" && object["kind"] == "StatefulSet" {
             object["spec"]["replicas"] = 1.into();
             object["status"]["readyReplicas"] = 1.into();
         }
     });
-    shrunk
-        .run(GATE)
-        .exits(1)
-        .prints("postgres-main has 1 of 2 members ready");
+    shrunk.run(GATE).exits(1).prints("postgres-main has 1 of 2 pods ready");
     let stale = with_deployed_state(|object| object["status"]["lastSuccessfulTime"] = "2020-01-01T00:00:00Z".into());
     stale
         .run(GATE)
@@ -121,5 +115,5 @@ fn the_alerts_speak_for_a_store_that_a_provider_runs() {
         .prints("cannot evaluate the alert ProviderStoreSilent");
     gate("ProviderStoreSilent", json!({"name": "Another"}))
         .exits(1)
-        .prints("has not loaded this store's alert ProviderStoreSilent");
+        .prints("has not loaded this datastore's alert ProviderStoreSilent");
 }

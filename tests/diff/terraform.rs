@@ -61,7 +61,7 @@ fn another_primary_region_demotes_the_stores() {
     shell
         .run("diff b.yaml --against out --only terraform --max-risk recreate")
         .exits(1)
-        .prints("takes the writes");
+        .prints("is the primary, but would become a replica");
 }
 
 #[test]

@@ -148,7 +148,7 @@ fn a_plan_that_only_creates_passes_and_one_without_changes_is_clean() {
         .run(GATE)
         .exits(0)
         .prints(DATABASE)
-        .lacks("nothing that is rendered");
+        .lacks("none of the rendered objects");
     let mut plan = recorded("edit");
     plan["resource_changes"]
         .as_array_mut()
@@ -299,7 +299,7 @@ fn an_empty_tainted_or_displaced_state_does_not_pass() {
     with_source(&json!({"format_version": "1.0"}))
         .run(GATE)
         .exits(1)
-        .prints("nothing that is rendered is deployed");
+        .prints("none of the rendered objects is deployed");
     with_source(&state_with(|all| all[0]["tainted"] = true.into()))
         .run(GATE)
         .exits(1)

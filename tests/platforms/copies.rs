@@ -29,9 +29,9 @@ fn failures(step: &str) -> &'static [&'static str] {
     match step {
         "nothing" | "no-backup" | "no-mirror" | "find-copy" | "dropped-writes" => &[],
         "archive" | "wal-upload" => &["WAL archive"],
-        "lag" | "aurora-region-lag" => &["another region"],
-        "region-lag" => &["another region", "provider's backups"],
-        "copy" | "bucket-copy" | "dump" | "dump-age" => &["your own copies"],
+        "lag" | "aurora-region-lag" => &["cross-region replica"],
+        "region-lag" => &["cross-region replica", "provider's backups"],
+        "copy" | "bucket-copy" | "dump" | "dump-age" => &["your own backup jobs"],
         "replication" | "bucket-replication" => &["its replication"],
         "daily-snapshot" | "log-upload" | "provider-backup-age" => &["provider's backups"],
         "supabase-backup-age" => &["point-in-time"],

@@ -42,7 +42,7 @@ fn checks_without_a_schedule_are_reported() {
     shell
         .run("check b.yaml")
         .prints("these data checks never run")
-        .prints("write `verify: ");
+        .prints("set `verify: ");
 }
 
 #[test]

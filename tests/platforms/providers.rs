@@ -43,7 +43,7 @@ fn services_write_to_the_primary_region_and_read_their_own() {
         "port: 9094",
     ];
     shell.assert_contains("out/eu-west-1/kubernetes/api.yaml", &api);
-    shell.assert_contains("out/README.md", &["of api; it stands in a URL"]);
+    shell.assert_contains("out/README.md", &["of api; it is part of a URL"]);
     let worker = [
         "TASKS_HOST: clustercfg.shop-tasks-eu-west-1.",
         "MAILS_URL: https://sqs.eu-west-1.",
@@ -194,7 +194,7 @@ fn an_address_in_another_region_is_reported() {
     Shell::with_overlay(BLUEPRINT, copied)
         .run("validate b.yaml o.yaml")
         .exits(0)
-        .prints("this address lies in us-east-1, but stands for eu-west-1");
+        .prints("this address is in us-east-1, but is used for eu-west-1");
     let copied = "brokers: {mails: {endpoints: {eu-west-1: 'https://sqs.us-east-1.amazonaws.com/123456789012/other'}}}";
     Shell::with_overlay(BLUEPRINT, copied)
         .run("validate b.yaml o.yaml")

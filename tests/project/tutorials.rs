@@ -137,8 +137,8 @@ fn the_starter_has_a_backup_and_passes_without_a_waiver() {
     shell
         .run("assess blueprint.yaml")
         .exits(0)
-        .prints("scenarios and hold\n")
-        .lacks("lost for good");
+        .prints("scenarios with an objective pass (RTO 40 min to 1 h, RPO 5 min)\n")
+        .lacks("permanently lost");
     shell.run("render blueprint.yaml -o out").exits(0);
     assert!(
         shell

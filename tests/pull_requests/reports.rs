@@ -100,7 +100,7 @@ fn each_environment_is_compared_with_its_own_tree() {
     shell
         .run(&format!("{STAGING}:ha/out"))
         .exits(1)
-        .prints("is it the right tree?");
+        .prints("is it the right directory?");
 }
 
 #[test]

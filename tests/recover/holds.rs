@@ -18,7 +18,7 @@ fn a_hold_that_has_gone_stops_the_promotion() {
         .run(RUN)
         .exits(1)
         .prints("wanted: the GitOps tool is suspended")
-        .prints("suspend it once more");
+        .prints("suspend it again");
     assert_eq!(night.changes(), "");
 }
 

@@ -60,7 +60,7 @@ fn own_steps_stand_where_their_phase_belongs() {
     assert!(shell.read("out/runbooks/region-east.md").contains("\nkafka lab-west #"));
     shell
         .run("assess b.yaml o.yaml --explain region-loss")
-        .prints("Your step cdn");
+        .prints("Run your step cdn");
 }
 
 #[test]
@@ -87,10 +87,10 @@ fn a_plan_opens_with_what_is_missing() {
     let page = shell.read("dr/README.md");
     let line = |text: &str| page.lines().position(|line| line.contains(text)).expect(text);
     let order = [
-        "## Known to be missing",
+        "## What the plan does not cover",
         "platform.secrets.store",
         "## Decisions",
-        "Give up east?",
+        "Fail over from east?",
         "| git.merge |",
     ];
     assert!(order.map(line).is_sorted() && line("| git.merge |") < 50, "{page}");

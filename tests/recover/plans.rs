@@ -190,7 +190,7 @@ fn a_wrong_request_says_what_to_change_and_writes_nothing() {
     shell
         .run("recover plan b.yaml --lost east -o .")
         .exits(2)
-        .prints("is not empty and holds no plan");
+        .prints("is not empty and contains no plan");
     shell
         .run("recover status dr")
         .exits(2)

@@ -133,7 +133,7 @@ fn the_last_backend_stays_and_a_higher_minimum_is_kept() {
     world.0.write("world/europe-west1.least", "40");
     world.run("run dr --dry-run").exits(1);
     world.give_up("us-central1");
-    world.run("run dr").exits(1).prints("put it back first");
+    world.run("run dr").exits(1).prints("add it again first");
     assert_eq!(world.changes(), "");
 }
 

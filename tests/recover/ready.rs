@@ -83,7 +83,7 @@ fn a_standby_must_stream_and_replay_within_its_rpo() {
         (json!({"paused": true}), "problem", "paused"),
         (json!({"system": "8"}), "problem", "ANOTHER DATABASE"),
         (json!({"writes": true}), "problem", "two primaries"),
-        (json!({"position": "?"}), "unknown", "no member"),
+        (json!({"position": "?"}), "unknown", "no instance"),
         (json!({"source": null}), "problem", "receives nothing"),
     ] {
         day.set_standby(&changes);

@@ -42,7 +42,7 @@ fn a_time_is_read_in_the_forms_that_people_copy() {
 fn a_wrong_target_writes_nothing() {
     let shell = Shell::with_blueprint(STARTER);
     for (typed, says) in [
-        ("2026-03-02T14:05:00", "has no zone"),
+        ("2026-03-02T14:05:00", "has no time zone"),
         ("2026-02-30T14:05:00Z", "is not a time"),
         ("2999-01-01T00:00:00Z", "in the future"),
     ] {

@@ -74,7 +74,7 @@ fn people_decide_and_the_promotion_happens_once_wherever_the_journal_ends() {
     night
         .run("status dr")
         .exits(1)
-        .prints(" NOW  decide.lost  Give up east? (waits for on-call)");
+        .prints(" NOW  decide.lost  Fail over from east? (waits for on-call)");
     night
         .run("approve dr decide.lost --because gone")
         .exits(2)

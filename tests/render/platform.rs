@@ -272,7 +272,7 @@ fn a_pool_is_judged_only_if_its_nodes_are_counted() {
         assert_eq!(verdict(&counted, scenario), "holds");
     }
     Shell::with_overlay(SYSTEM, &counted)
-        .run("assess b.yaml o.yaml")
+        .run("assess b.yaml o.yaml --verbose")
         .prints("the node pool of postgres.main has room");
     Shell::with_overlay(SYSTEM, POOL)
         .run("assess b.yaml o.yaml --lose zone=a")

@@ -354,3 +354,17 @@ fn hostile_text_stays_text() {
     let printed = Command::new("sh").args(["-c", &script]).output().unwrap().stdout;
     assert_eq!(String::from_utf8(printed).unwrap().lines().last(), Some(url));
 }
+
+#[test]
+fn runbooks_cite_no_fact_ids() {
+    for (name, tree) in TREES.iter() {
+        for (path, text) in runbooks(tree) {
+            let mut words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
+            assert_eq!(
+                words.find(|word| hagen::diagnostics::facts::is_id(word)),
+                None,
+                "{name}: {path}"
+            );
+        }
+    }
+}

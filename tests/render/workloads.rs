@@ -206,7 +206,7 @@ fn fields_that_do_not_fit_are_named() {
         ),
         (
             "storefront: {volumes: {/etc/storefront: {secret: a}}}",
-            "lies in a volume",
+            "is inside a volume",
         ),
         (
             "api: {env: {A: {secret: api, key: token}}}",
@@ -224,7 +224,7 @@ fn fields_that_do_not_fit_are_named() {
         ),
         (
             "api: {env: {A: {from: redis.sessions, text: '{host}'}}}",
-            "does not need `redis.sessions`",
+            "`redis.sessions` is not a dependency",
         ),
         (
             "api: {env: {A: {form: postgres.main, text: x}}}",

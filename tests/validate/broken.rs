@@ -113,12 +113,12 @@ fn fixes(case: &str) -> Vec<String> {
 fn a_message_says_what_to_write_instead() {
     let messages = fixes("77-meant-otherwise.yaml");
     for fix in [
-        "write `zones: [za, zb]` in `us-east-1`",
-        "write `kind: network`",
-        "write `zones: [zd]`",
+        "set `zones: [za, zb]` in `us-east-1`",
+        "set `kind: network`",
+        "set `zones: [zd]`",
         "`secrets: {A: {secret: api, key: token}}`",
         "`B: {secret: api, key: token}`",
-        "write `postgres.main: {}`",
+        "use `postgres.main: {}`",
         "define a destination under `backup` and refer to it: `backup.NAME`",
         "with `consensus: {kind: kubernetes}` it needs neither etcd nor a router",
     ] {

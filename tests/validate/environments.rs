@@ -127,6 +127,6 @@ fn a_copy_that_nothing_makes_is_warned_of() {
         .replace("manager: rds", &format!("manager: supabase, {cross}"));
     assert!(
         messages_for(&text, "BP286")
-            .contains("warning[BP286]: the cross-region copy of `postgres.main` is not rendered")
+            .contains("warning[BP286]: the cross-region replica of `postgres.main` is not rendered")
     );
 }

@@ -225,7 +225,7 @@ fn a_store_on_an_empty_dir_is_told_to_mount_a_claim() {
     );
     let findings = answer["running"]["findings"].to_string();
     assert!(
-        findings.contains("mount a claim at its data directory (mountPath: /var/lib/postgresql)"),
+        findings.contains("mount a PVC at its data directory (mountPath: /var/lib/postgresql)"),
         "{findings}"
     );
 }

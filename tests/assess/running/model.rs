@@ -82,34 +82,44 @@ fn outcomes(shell: &Shell, item: &str) -> String {
 #[test]
 fn the_places_of_the_members_decide_a_zone_loss() {
     for (zones, more, expected, text) in [
-        ("a", "", "fails fails", "a holds the only member of db"),
-        ("bbb", "", "fails fails", "b holds all 3 members of db"),
+        ("a", "", "fails fails", "a contains the only instance of db"),
+        ("bbb", "", "fails fails", "b contains all 3 instances of db"),
         (
             "abb",
             "majority: true",
             "fails holds",
-            "b holds 2 of the 3 members of db, and the rest are not a majority",
+            "b contains 2 of the 3 instances of db, and the rest are not a majority",
         ),
         (
             "abc",
             "majority: true",
             "holds holds",
-            "another member of db takes over",
+            "another instance of db takes over",
         ),
         ("ab", "engine: mongodb", "fails holds", "the rest are not a majority"),
         (
             "ab",
             "engine: mongodb, majority: false",
             "holds holds",
-            "another member of db takes over",
+            "another instance of db takes over",
         ),
-        ("ab", "engine: mysql", "holds holds", "another member of db takes over"),
-        ("abc", "engine: etcd", "holds holds", "another member of db takes over"),
+        (
+            "ab",
+            "engine: mysql",
+            "holds holds",
+            "another instance of db takes over",
+        ),
+        (
+            "abc",
+            "engine: etcd",
+            "holds holds",
+            "another instance of db takes over",
+        ),
         (
             "a",
             "backups: {b: {maxAge: 2m, retention: 1m, restoreTime: 1m}}",
             "fails fails",
-            "the only member",
+            "the only instance",
         ),
         (
             "ab",
@@ -117,8 +127,13 @@ fn the_places_of_the_members_decide_a_zone_loss() {
             "fails holds",
             "writes wait for a synchronous standby",
         ),
-        ("aabbcc", "shards: 3", "unknown unknown", "may be every copy of a shard"),
-        ("abc", "shards: 3", "fails fails", "no other member has that data"),
+        (
+            "aabbcc",
+            "shards: 3",
+            "unknown unknown",
+            "may be every instance of a shard",
+        ),
+        ("abc", "shards: 3", "fails fails", "no other instance has that data"),
         (
             "abc",
             "unread: [a Secret holds its settings]",
@@ -215,19 +230,19 @@ fn a_failover_needs_the_helpers() {
         &with_helper("sentinel", "sentinels", "aab"),
         "zone-loss",
         STORE,
-        "a holds 2 of the 3 sentinels",
+        "a contains 2 of the 3 sentinels",
     );
     assert_says(
         &with_helper("cloudnative-pg", "operator", "a"),
         "node-loss",
         STORE,
-        "n0 holds the only operator pod",
+        "n0 contains the only operator pod",
     );
     assert_says(
         &with_helper("zalando", "proxy", "c"),
         "zone-loss",
         STORE,
-        "c holds the only proxy pod",
+        "c contains the only proxy pod",
     );
 }
 
@@ -308,7 +323,7 @@ fn a_read_replica_does_not_replace_its_primary() {
         &all,
         "zone-loss",
         PODS,
-        "a holds the primary of db, and nothing promotes a replica",
+        "a contains the primary of db, and nothing promotes a replica",
     );
     assert_eq!(outcomes(&shell, "services.web"), "fails holds holds");
     assert_eq!(outcomes(&shell, "services.read"), "holds fails holds");

@@ -294,6 +294,9 @@ fn an_unread_reference_keeps_a_workload_and_its_callers_unjudged_until_an_overla
     overlay("clear.yaml", "services: {api: {adopted: {unread: []}}}");
     shell
         .run("assess b.yaml")
+        .prints("Not checked: some dependencies of 2 workloads.");
+    shell
+        .run("assess b.yaml --verbose")
         .prints("api: Secret env was not read")
         .prints("web: it depends on");
     shell
@@ -302,7 +305,7 @@ fn an_unread_reference_keeps_a_workload_and_its_callers_unjudged_until_an_overla
         .prints("Unknown: services.api, services.web.");
     shell
         .run("assess b.yaml zones.yaml clear.yaml --lose zone=a")
-        .prints("The loss stops nothing.");
+        .prints("Everything keeps running or fails over automatically.");
     let listed = &assess_dump(&shell, "")["unreadReferences"];
     assert_eq!(
         [&listed[1]["item"], &listed[1]["source"]],
@@ -373,6 +376,6 @@ fn the_answer_to_a_loss_names_the_gaps() {
     let shell = with_dump(&(postgres("") + &client("web", "") + &object("example.com/v1", "Queue", "q", "spec: {}")));
     shell
         .run("assess --from dump.yaml --lose region=main")
-        .prints("no calling service is known")
+        .prints("db: no client is known")
         .prints("Queue");
 }

@@ -97,7 +97,7 @@ fn a_pinned_store_lies_in_its_zone() {
     assert!(
         assess_dump(&shell, "--lose zone=us-east-1a")["state"]
             .to_string()
-            .contains("us-east-1a holds all 3")
+            .contains("us-east-1a contains all 3")
     );
 }
 
@@ -105,11 +105,11 @@ fn a_pinned_store_lies_in_its_zone() {
 fn members_that_may_share_a_zone_get_the_operators_own_setting() {
     let judge = |dump: &str| with_dump(dump).run("assess --from dump.yaml --rto 30m --rpo 5m");
     judge(&cluster(""))
-        .prints("set topologyKey: topology.kubernetes.io/zone")
-        .lacks("run three members");
-    judge(&cluster("").replace("instances: 3", "instances: 4")).lacks("set topologyKey");
+        .prints("Set topologyKey: topology.kubernetes.io/zone")
+        .lacks("Run three instances");
+    judge(&cluster("").replace("instances: 3", "instances: 4")).lacks("Set topologyKey");
     let apart = ", affinity: {topologyKey: topology.kubernetes.io/zone, podAntiAffinityType: required}";
-    judge(&cluster(apart)).lacks("[FAILS] Zone loss");
+    judge(&cluster(apart)).lacks("[FAIL] Zone loss");
 }
 
 #[test]

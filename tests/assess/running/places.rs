@@ -149,7 +149,7 @@ fn a_volume_stops_its_pod_only_with_its_own_zone() {
         ("topology.topolvm.io/node", "a1"),
     ] {
         let cluster = web_on(&["a1"], mounts_files()).claim("files", key, value);
-        cluster.expect("a", "fails", "a holds the only pod and volume of web");
+        cluster.expect("a", "fails", "a contains the only pod and volume of web");
         cluster.expect("b", "holds none", "");
     }
     let regional =
@@ -168,7 +168,7 @@ fn a_zonal_volume_needs_another_node_in_its_zone() {
     assert_outage(
         &on("b1").outage("node-loss"),
         "fails",
-        "node b1 holds the only pod of web",
+        "node b1 contains the only pod of web",
     );
     assert_outage(
         &on("a1").deploy("worker", &["a1"], mounts_files()).outage("node-loss"),
@@ -253,7 +253,7 @@ fn one_namespace_shows_the_zones_of_its_pods() {
         json!({"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "metadata": {"name": "slice"},
         "endpoints": [{"nodeName": "a1", "zone": "a"}, {"nodeName": "b1", "zone": "b"}]}),
     );
-    cluster.expect("a", "fails", "a holds the only pod and volume of web");
+    cluster.expect("a", "fails", "a contains the only pod and volume of web");
     cluster.expect("b", "holds none", "");
     let labelled = web_on(&["a1"], json!({})).set("web-0", "metadata.labels", json!({"app": "web", ZONE: "a"}));
     labelled
@@ -279,7 +279,7 @@ fn manifests_alone_print_their_assumptions() {
         "only one node",
     );
     let stateless = manifests(web_on(&["a1", "b1"], json!({})));
-    for assumption in ["nodes in 3 zones", "have room", "without a spread rule"] {
+    for assumption in ["nodes in 3 zones", "have room", "without a topology spread constraint"] {
         assert_outage(&stateless, "holds", assumption);
     }
 }

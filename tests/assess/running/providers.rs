@@ -40,7 +40,7 @@ fn a_state_alone_tells_who_survives_a_zone() {
     let result = with_dump(&dump(false)).run("assess --from dump.yaml --rto 5m --rpo 5m");
     result
         .prints("module.data.aws_db_instance.this[0]")
-        .prints("set multi_az = true")
+        .prints("Set multi_az = true")
         .lacks("canary");
 }
 

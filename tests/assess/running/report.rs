@@ -48,7 +48,9 @@ fn a_root_cause_appears_once_with_its_callers_and_its_object() {
         .prints(object)
         .lacks("blueprint")
         .lacks("services.");
-    shell.run(&format!("{JUDGE} --verbose")).prints("stop with it");
+    shell
+        .run(&format!("{JUDGE} --verbose"))
+        .prints("web and worker depend on it");
     shell
         .run(&format!("{JUDGE} --format markdown"))
         .prints("`spec.replicas`");
@@ -65,7 +67,7 @@ fn the_lost_place_comes_before_the_backup() {
     let all = assess_dump(&shell, &format!("{TARGETS} --overlay own.yaml"));
     let first = findings(&all, "zone-loss")[0]["reason"].as_str().unwrap();
     assert!(
-        first.contains("holds the only pod and volume of shop-postgresql"),
+        first.contains("contains the only pod and volume of shop-postgresql"),
         "{first}"
     );
 }
@@ -109,7 +111,7 @@ fn the_json_fits_its_schema() {
 fn without_targets_it_says_what_stops_and_what_is_lost() {
     let shell = with_dump(CHART);
     let result = shell.run("assess --from dump.yaml --html page.html").exits(0);
-    result.prints("DATA LOSS").prints(TARGETS).lacks("Holds");
+    result.prints("DATA LOSS").prints(TARGETS).lacks("PASS");
     let page = shell.read("page.html");
     assert!(page.contains("<h1 class=\"no-target\">") && page.contains("web needs shop-postgresql"));
 }
@@ -127,7 +129,9 @@ fn a_workload_gets_no_credit_for_probes_or_alerts_that_it_lacks() {
         "spec.template.spec.containers[0].livenessProbe"
     );
     assert!(!all["scenarios"].to_string().contains("\"id\":\"alert\""));
-    shell.run(JUDGE).prints("bad deployment: holds on condition a");
+    shell
+        .run(JUDGE)
+        .prints("bad deployment): meets the 30 min RTO if detection takes less than");
 }
 
 #[test]
@@ -148,13 +152,13 @@ fn the_other_views_name_objects() {
 #[test]
 fn a_well_built_system_passes_with_the_offered_overlay() {
     let shell = with_dump(WELL_BUILT);
-    shell.run(JUDGE).exits(1).lacks("FAILS");
+    shell.run(JUDGE).exits(1).lacks("FAIL");
     fill_overlay(&shell);
     assert!(shell.read("own.yaml").lines().count() <= 20);
     shell
         .run(&format!("{JUDGE} --overlay blank.yaml"))
         .prints("blank.yaml:")
-        .lacks("Holds");
+        .lacks("PASS");
     shell.run(&format!("{JUDGE} --overlay own.yaml")).exits(0);
 }
 
@@ -205,11 +209,11 @@ fn an_unread_part_is_listed_and_keeps_the_headline_from_green() {
     shell
         .run(line)
         .exits(0)
-        .prints("but some parts were not read")
+        .prints("but some of the input was not checked")
         .prints("Kafka events");
     shell
         .run(&format!("{line} --lose region=main"))
-        .prints("Not judged: Kafka events");
+        .prints("Not checked: Kafka events");
 }
 
 #[test]
@@ -217,10 +221,15 @@ fn the_shared_row_counts_the_workloads_that_fail() {
     let pod = "{metadata: {labels: {app: docs}}, spec: {containers: [{name: main, image: example.com/docs}]}}";
     let spec = format!("{{selector: {{matchLabels: {{app: docs}}}}, template: {pod}}}");
     let alone = format!("{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: docs}}, spec: {spec}}}");
-    with_dump(CHART).run(JUDGE).lacks("FAILS (");
-    with_dump(&format!("{CHART}---\n{alone}\n"))
+
+    // Workloads share a row only if there are more than four.
+    let worker = CHART.rsplit("---\n").next().unwrap();
+    let workers = ["mailer", "indexer", "billing"].map(|name| worker.replace("worker", name));
+    let chart = format!("{CHART}---\n{}", workers.join("---\n"));
+    with_dump(&chart).run(JUDGE).prints("\n5 workloads ").lacks("FAIL (");
+    with_dump(&format!("{chart}---\n{alone}\n"))
         .run(JUDGE)
-        .prints("FAILS (2 of 3)");
+        .prints("FAIL (5/6)");
 }
 
 #[test]

@@ -266,7 +266,7 @@ fn a_refused_value_blocks_nothing_and_is_named() {
         json!({"requests": {"memory": "2Gi"}, "limits": {"memory": "1Gi"}});
     let shell = with_dump(&to_yaml(&[odd, deployment("web")]));
     shell
-        .run("assess --from dump.yaml")
+        .run("assess --from dump.yaml --verbose")
         .exits(0)
         .prints("services.odd.resources");
     let services = &import_dump(&shell, "")["services"];

@@ -172,7 +172,11 @@ fn an_unknown_image_that_is_called_like_a_store_is_not_judged() {
         let callee = caller("shop", "orders", "MODE", upstream).replace("web:1", image);
         let dump = caller("shop", "web", "ORDERS", url) + &callee + CLUSTER;
         let listed = assess_dump(&with_dump(&dump), "")["unreadReferences"].to_string();
-        assert_eq!(listed.contains("called like a store"), is_listed, "{url}: {listed}");
+        assert_eq!(
+            listed.contains("connect to it as to a datastore"),
+            is_listed,
+            "{url}: {listed}"
+        );
     }
 }
 

@@ -110,7 +110,7 @@ fn a_standby_is_promoted_before_its_callers_start_and_built_again() {
     assert_order(&plan(&shell, "--lost east --as east"), &steps);
     let picture = shell.run("graph b.yaml dr/overlays/serving.yaml").exits(0);
     picture
-        .prints("west: 2 members")
+        .prints("west: 2 instances")
         .prints("east: standby")
         .lacks("west: standby");
 }
@@ -172,7 +172,7 @@ fn a_store_that_cannot_come_back_holds_the_run() {
     assert!(
         procedure["missing"]
             .to_string()
-            .contains("nightly of orders is lost with the region")
+            .contains("`nightly` of orders is lost with the region")
     );
 }
 
