@@ -1,5 +1,6 @@
 //! `hagen diff`.
 
+mod balancers;
 mod command;
 mod content;
 mod credentials;

@@ -38,22 +38,16 @@ pub(super) fn repeats_dns_annotation(field: &ChangedField<'_>, annotation: &str)
             .any(|key| former[key] == *field.after)
 }
 
+/// Rates an annotation that keeps the load balancer. `balancers` rates those that do not.
 pub(super) fn rate_balancer_annotation(annotation: &str) -> Option<RiskRating> {
     let ends_with = |endings: &[&str]| endings.iter().any(|ending| annotation.ends_with(ending));
     if ends_with(&["/hostname", "/target"]) {
         Some(RiskRating::new(Risk::DnsVisible, "external-dns changes its records"))
-    } else if ends_with(&["ip-address-type"]) {
-        Some(RiskRating::new(
-            Risk::DnsVisible,
-            "the load balancer gains or loses its IPv6 addresses",
-        ))
-    } else if ends_with(&["scheme", "balancer-type", "balancer-internal", "balancer-name"]) {
-        Some(RiskRating::new(
-            Risk::Recreate,
-            "the change needs a new load balancer, which gets another address",
-        ))
     } else if ends_with(&["/ttl", "target-group-attributes", "-timeout", "-body-size"])
         || ends_with(&["/limit-rps", "/limit-rpm", "/limit-connections"])
+        || ends_with(&["/group.order", "/success-codes", "/tags", "-resource-tags"])
+        || ends_with(&["healthy-threshold-count", "healthy-threshold", "healthcheck-interval"])
+        || annotation.starts_with("alb.ingress.kubernetes.io/healthcheck-")
     {
         Some(RiskRating::new(
             Risk::Reload,
@@ -102,10 +96,6 @@ pub(super) fn rate_route_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         ["rules"] if drops_host(field) => {
             RiskRating::new(Risk::Outage, "clients that still use a removed host name get no answer")
         }
-        ["gatewayClassName" | "ingressClassName"] => RiskRating::new(
-            Risk::Outage,
-            "another controller serves these routes, at another address",
-        ),
         ["rules" | "http", "timeouts" | "timeout" | "retry" | "retries", ..]
         | [
             "trafficPolicy",

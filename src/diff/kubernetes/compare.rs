@@ -241,7 +241,8 @@ impl<'w> ObjectDiffer<'w> {
         }
         match (wanted, &keys[..]) {
             // Each entry of these maps is a setting with a risk of its own.
-            (Value::Object(map), ["data"] | ["metadata", "annotations"] | [.., "parameters"]) => {
+            (Value::Object(map), ["data"] | ["metadata", "annotations"] | [.., "parameters"])
+            | (Value::Object(map), ["spec", "infrastructure"] | ["spec", "infrastructure", "annotations"]) => {
                 for (key, value) in map {
                     self.with_step(Step::Key(key.clone()), None, |walk| walk.report_missing(value));
                 }

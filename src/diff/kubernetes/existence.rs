@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::subject::{RiskSubject, pod_template, string_at};
-use super::{RenderedDiffObject, addresses, backups, cloudnative};
+use super::{RenderedDiffObject, addresses, backups, balancers, cloudnative};
 use crate::diff::{Change, Risk, RiskRating};
 use crate::kubernetes::tree::array_or_empty;
 use crate::state::ObjectId as Id;
@@ -33,6 +33,9 @@ pub(super) fn rate_creation(object: &Value, old: &[&Value], was_rendered: bool) 
     if object["kind"] == "Cluster"
         && let Some(rating) = rate_lost_cluster(object, old, was_rendered)
     {
+        return rating;
+    }
+    if let Some(rating) = balancers::rate_successor(object, old) {
         return rating;
     }
     match string_at(object, "/kind") {
@@ -204,6 +207,7 @@ fn second_autoscaler(target: &Id) -> RiskRating {
 pub(super) struct RemainingObjects<'a> {
     rendered: &'a BTreeMap<Id, RenderedDiffObject>,
     scaled: BTreeSet<Id>,
+    balancers: BTreeSet<String>,
     /// The Secrets that pods read.
     secrets: BTreeSet<&'a str>,
     workloads: BTreeSet<[&'a str; 4]>,
@@ -224,6 +228,7 @@ impl<'a> RemainingObjects<'a> {
         Self {
             rendered,
             scaled,
+            balancers: objects().flat_map(balancers::balancer_keys).collect(),
             secrets,
             workloads,
             policies,
@@ -243,6 +248,10 @@ impl<'a> RemainingObjects<'a> {
 
     /// Rates an object of hagen's that is no longer rendered.
     pub(super) fn rate_removal(&self, object: &Value) -> RiskRating {
+        if let Some(rating) = balancers::rate_deletion(object, &self.balancers) {
+            return rating.by(LEFTOVER_ADVICE);
+        }
+
         let subject = RiskSubject::of(object);
         let harmless = RiskRating::new(Risk::Reload, "this object stays in effect until you delete it");
         let mut rating = match subject.kind {

@@ -2,6 +2,7 @@
 
 mod addresses;
 mod backups;
+mod balancers;
 mod cloudnative;
 mod compare;
 mod config_maps;

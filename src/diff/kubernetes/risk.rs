@@ -4,11 +4,15 @@ use serde_json::Value;
 
 use super::subject::ChangedField;
 use super::workloads::{self, immutable};
-use super::{addresses, backups, cloudnative, config_maps, protection};
+use super::{addresses, backups, balancers, cloudnative, config_maps, protection};
 use crate::diff::{Risk, RiskRating};
 use crate::kubernetes::tree::array_or_empty;
 
 pub(super) fn rate_field(field: &ChangedField<'_>) -> RiskRating {
+    if let Some(rating) = balancers::rate_setting(field) {
+        return rating;
+    }
+
     let rating = match (field.subject.kind, field.keys) {
         (_, ["metadata", keys @ ..]) => rate_metadata(field, keys),
         _ if field.subject.is_cnpg() => cloudnative::rate_operator_field(field),
