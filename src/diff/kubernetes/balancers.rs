@@ -205,7 +205,7 @@ fn instructions(field: &ChangedField<'_>, aspect: BalancerAspect) -> String {
         (IpFamilies, "Ingress" | "Gateway") => restore("regions.NAME.loadBalancer.dualStack"),
         (_, "Ingress") => restore("kubernetes.routeMetadata"),
         (_, "Service") if field.subject.part.is_none() && field.keys.starts_with(&["metadata"]) => {
-            restore("kubernetes.serviceMetadata")
+            restore("serviceMetadata")
         }
         _ => "to keep the address, undo the edit or keep the running value with a Kustomize patch".to_owned(),
     };
