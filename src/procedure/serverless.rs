@@ -42,9 +42,12 @@ pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>) {
     declared::add_protection(builder);
     own::add_steps(builder, OwnPhase::Finish);
     drill::add_result(builder);
+    // `--as` may name any region, but only a declared reserve has a runbook.
+    let mut reserves = builder.blueprint.spec.reserve_regions.keys();
+    let is_reserve = reserves.any(|name| name.as_str() == to.region);
     let page = match &intent.lost {
         None => format!("move-to-{}", to.region),
-        Some(_) if intent.to.is_none() && !intent.rebuilds_in_place() => format!("reserve-{}", to.region),
+        Some(_) if intent.to.is_none() && is_reserve => format!("reserve-{}", to.region),
         Some(lost) => format!("region-{lost}"),
     };
     let back = builder

@@ -40,6 +40,7 @@ mod upkeep;
 use rayon::prelude::*;
 
 pub(crate) use kubernetes::{adopted_objects, blocks};
+pub(crate) use runbooks::{datastore_restore_runbook, general_restore_runbook};
 
 pub use crate::plan::problems;
 pub use artifact::{Artifact, ArtifactKind, ArtifactSet, Family, Install, Object};

@@ -56,6 +56,30 @@ fn a_wrong_target_writes_nothing() {
 }
 
 #[test]
+fn a_refusal_names_a_runbook_that_exists() {
+    const EMPTY: &str = "apiVersion: hagen.dev/v1\nkind: Blueprint\nmetadata: {name: one}\n\
+                         regions: {us-east-1: {role: primary, zones: [a, b, c]}}\n";
+    const DECLARED: &str = "stores: {db: {engine: mysql, members: 1}}";
+    const REDIS: &str = "redis: {cache: {image: 'example.com/redis:7', use: cache, memory: 1Gi}}";
+    let restore = |item: &str| format!("recover plan b.yaml --restore {item} --at latest -o dr");
+
+    for (section, item, page) in [
+        (DECLARED, "stores.db", "managed-stores-db"),
+        (DECLARED, "stores.other", "data-corruption"),
+        (REDIS, "redis.cache", "redis-cache/us-east-1/data-corruption"),
+    ] {
+        let shell = Shell::with_blueprint(&format!("{EMPTY}{section}\n"));
+        let path = format!("runbooks/{page}.md");
+        shell.run(&restore(item)).exits(2).prints(&path);
+        shell.run("render b.yaml -o out").exits(0);
+        assert!(shell.exists(&format!("out/{path}")), "{path}");
+    }
+
+    let shell = Shell::with_blueprint(EMPTY);
+    shell.run(&restore("stores.db")).exits(2).lacks("runbooks/");
+}
+
+#[test]
 fn the_copy_and_the_decision_come_before_any_change() {
     let shell = Shell::with_blueprint(STARTER);
     shell.run(&format!("{PLAN} latest")).exits(0).lacks("MISSES");

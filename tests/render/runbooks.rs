@@ -48,6 +48,37 @@ static TREES: LazyLock<BTreeMap<String, ArtifactSet>> = LazyLock::new(|| {
         .collect()
 });
 
+/// Blueprints with a single feature, with and without monitoring. In a larger blueprint, another feature may bring the
+/// runbook that a link needs.
+fn one_feature_trees() -> BTreeMap<String, ArtifactSet> {
+    let mut trees = BTreeMap::new();
+    for feature in include_str!("one-feature.yaml").split("---\n") {
+        let name = feature.lines().next().unwrap();
+        let mut text = format!("apiVersion: hagen.dev/v1\nkind: Blueprint\nmetadata: {{name: one}}\n{feature}");
+        if !feature.contains("\nregions:") {
+            text.push_str("regions: {us-east-1: {role: primary, zones: [us-east-1a, us-east-1b, us-east-1c]}}\n");
+        }
+        trees.insert(name.to_owned(), render_text(text.clone()));
+
+        text.push_str("monitoring:\n  runbooks: https://runbooks.example.com\n");
+        if feature.contains("provider: gcp") {
+            text.push_str("  provider: google\n");
+        }
+        trees.insert(format!("{name}, monitored"), render_text(text));
+    }
+    trees
+}
+
+/// The paths `runbooks/….md` in any text. A path below another directory is a link, or belongs to a recovery plan.
+fn named_runbooks(text: &str) -> Vec<&str> {
+    let ends_path = |c: char| !c.is_ascii_alphanumeric() && !"/-.".contains(c);
+    text.match_indices("runbooks/")
+        .filter(|(start, _)| !text[..*start].ends_with('/'))
+        .map(|(start, _)| text[start..].split(ends_path).next().unwrap().trim_end_matches('.'))
+        .filter(|path| path.ends_with(".md"))
+        .collect()
+}
+
 fn pages(tree: &ArtifactSet) -> impl Iterator<Item = (&str, &str)> {
     tree.values()
         .filter(|file| file.path.ends_with(".md"))
@@ -176,8 +207,19 @@ fn an_alert_leads_to_the_page_of_its_cause() {
 
 #[test]
 fn every_link_resolves() {
+    let small = one_feature_trees();
     let mut broken = BTreeMap::new();
-    for (name, tree) in &*TREES {
+    for (name, tree) in TREES.iter().chain(&small) {
+        for file in tree.values() {
+            let mut named = named_runbooks(&file.text);
+            if file.text.contains("\"A deployment went wrong\"") {
+                named.push("runbooks/bad-deployment.md");
+            }
+            for missing in named.into_iter().filter(|path| !tree.contains_key(*path)) {
+                broken.insert(missing.to_owned(), format!("{name}: {}", file.path));
+            }
+        }
+
         for (path, text) in pages(tree) {
             for (file, anchor) in links(path, text) {
                 if !tree.get(&file).is_some_and(|target| has_anchor(&target.text, anchor)) {

@@ -43,6 +43,8 @@ struct RootReadme<'a> {
     backups: bool,
     /// Whether a page lists the copies with their alerts.
     copies: bool,
+    /// Whether the runbook "A deployment went wrong" is rendered.
+    rollback_runbook: bool,
     /// Whether Supabase or Vercel runs a part, and no store is Patroni's.
     hosted: bool,
     dns_in_terraform: bool,
@@ -118,6 +120,7 @@ pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut 
         machines: any("global/machines/"),
         dns: any("global/dns/"),
         copies: any("runbooks/copies.md"),
+        rollback_runbook: any("runbooks/bad-deployment.md"),
         backups: any("global/backups/"),
         hosted: (blueprint.spec.platform.supabase.is_some() || blueprint.spec.platform.vercel.is_some())
             && !blueprint.postgres.iter().any(|cluster| cluster.uses_patroni()),

@@ -18,7 +18,7 @@ pub(super) struct Dependency<'a> {
     pub section: &'static str,
     name: &'a str,
     /// The name of its page, without `.md`.
-    page: String,
+    pub page: String,
     /// The URL as one shell word, without the query, which may hold a key.
     url: Option<String>,
     /// The host and port, if the protocol is not HTTP.

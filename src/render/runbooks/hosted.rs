@@ -61,7 +61,8 @@ const PAGES: [HostedPage; 6] = [
         title: "Restore the Supabase database, or some of its rows",
         symptom: None,
         scenarios: &[scenario::CORRUPTION, scenario::DRILL],
-        applies: |blueprint| blueprint.supabase_database().is_some(),
+        // Every project has a database, even if the blueprint does not list it under `postgres`.
+        applies: |blueprint| blueprint.spec.platform.supabase.is_some(),
     },
     HostedPage {
         name: "supabase-lost",

@@ -15,13 +15,16 @@ mod people;
 mod provider_settings;
 mod providers;
 mod reserves;
+mod restores;
 pub(super) mod scenario;
 mod storage;
 mod stores;
 mod switches;
 mod system;
+mod volumes;
 
 pub(super) use alerts::{Notes, alert_pages};
+pub(crate) use restores::{datastore_restore_runbook, general_restore_runbook};
 pub(super) use stores::RunbookStore;
 
 use super::Jobs;

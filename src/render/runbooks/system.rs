@@ -10,6 +10,7 @@ use super::guides;
 use super::people::{People, people_context};
 use super::scenario::{self, RunbookScenario, runbook_file};
 use super::stores::RunbookStore;
+use super::volumes::{DataVolumeRow, data_volumes};
 use crate::blueprint::raw::{GitOps, GitOpsTool};
 use crate::blueprint::{Blueprint, Region, Service, names};
 use crate::path;
@@ -17,7 +18,7 @@ use crate::plan::address::shell_word;
 use crate::plan::{Plan, RegionPlan, Runs, platform};
 use crate::render::Jobs;
 
-/// Lists no services, so that the pages do not grow with their number.
+/// Lists only the services that keep data, so that the pages do not grow with the number of the others.
 #[derive(Serialize)]
 struct SystemRunbookContext<'a> {
     title: &'static str,
@@ -31,6 +32,7 @@ struct SystemRunbookContext<'a> {
     scenarios: Vec<ScenarioIndexRow>,
     regions: Vec<RunbookRegion<'a>>,
     dependencies: Vec<Dependency<'a>>,
+    volumes: Vec<DataVolumeRow<'a>>,
     people: People<'a>,
     /// The interval of each drill, and the command that records one.
     drills: Vec<(&'a str, &'a str)>,
@@ -44,6 +46,8 @@ struct BlueprintFeatures {
     hosts: bool,
     services: bool,
     jobs: bool,
+    /// Whether a workload keeps its own kind and labels.
+    adopted: bool,
     public: bool,
     stores: bool,
     backups: bool,
@@ -113,8 +117,8 @@ fn with_general_steps(blueprint: &Blueprint, stores: &[RunbookStore<'_>]) -> Vec
         let of_store = stores.iter().any(|store| store.template_for(*scenario).is_some());
         match *scenario {
             scenario::INCIDENT => true,
-            // Their general steps are about rows, and about certificates that people renew.
-            scenario::CORRUPTION | scenario::CERTIFICATE if is_guided => false,
+            // Its general steps are about certificates that people renew.
+            scenario::CERTIFICATE if is_guided => false,
             scenario::ZONE | scenario::DEPLOYMENT | scenario::OVERLOAD | scenario::PARTITION => {
                 services || !stores.is_empty()
             }
@@ -127,13 +131,22 @@ fn with_general_steps(blueprint: &Blueprint, stores: &[RunbookStore<'_>]) -> Vec
                         .any(|service| service.spec.metrics.fallbacks.is_some())
             }
             scenario::CERTIFICATE => of_store || blueprint.services.iter().any(Service::is_public),
-            scenario::CORRUPTION => !(blueprint.postgres.is_empty() && blueprint.redis.is_empty()),
+            // The guide of Memorystore has all the steps that a serverless system needs.
+            scenario::CORRUPTION => has_database_or_volume(blueprint) || (!blueprint.redis.is_empty() && !is_guided),
             scenario::MONITORING => blueprint.spec.prometheus().is_some(),
             scenario::DRILL => blueprint.spec.prometheus().is_some() || !blueprint.spec.operations.drills.is_empty(),
             _ => of_store,
         }
     };
     scenario::ALL.iter().copied().filter(applies).collect()
+}
+
+/// Whether the system keeps data outside Redis and buckets, whoever runs the datastore.
+fn has_database_or_volume(blueprint: &Blueprint) -> bool {
+    !blueprint.postgres.is_empty()
+        || blueprint.declared_stores().next().is_some()
+        || blueprint.spec.platform.supabase.is_some()
+        || !data_volumes(blueprint).is_empty()
 }
 
 pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
@@ -164,6 +177,7 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
             })
             .collect(),
         dependencies: dependencies::external_dependencies(blueprint),
+        volumes: data_volumes(blueprint),
         people: people_context(operations),
         drills: operations
             .drills
@@ -176,6 +190,11 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
             hosts: regions.iter().any(|region| !region.zones.is_empty()),
             services: blueprint.services.iter().any(Service::on_kubernetes),
             jobs: !blueprint.jobs.is_empty(),
+            adopted: blueprint
+                .services
+                .iter()
+                .chain(&blueprint.jobs)
+                .any(|service| service.spec.adopted.is_some()),
             public: blueprint.services.iter().any(Service::is_public),
             stores: !stores.is_empty(),
             backups: scenarios.contains(&scenario::BACKUPS),

@@ -2,11 +2,11 @@
 
 use chrono::{DateTime, FixedOffset, SubsecRound};
 
-use crate::blueprint::vendor::ManagedStore;
 use crate::blueprint::{Blueprint, Postgres};
 use crate::cli::Failure;
 use crate::env::clock;
 use crate::procedure::intent::{RestoreMoment, RestoreTarget};
+use crate::render::{datastore_restore_runbook, general_restore_runbook};
 
 pub(super) fn parse_target(blueprint: &Blueprint, store: &str, at: &str) -> Result<RestoreTarget, Failure> {
     let cluster = find_cluster(blueprint, store.trim())?.name.clone();
@@ -20,27 +20,15 @@ pub(super) fn parse_target(blueprint: &Blueprint, store: &str, at: &str) -> Resu
 fn find_cluster<'a>(blueprint: &'a Blueprint, store: &str) -> Result<&'a Postgres, Failure> {
     let name = store.strip_prefix("postgres.").unwrap_or(store);
     let Some(cluster) = blueprint.postgres(name) else {
-        let known: Vec<String> = blueprint
-            .postgres
-            .iter()
-            .map(|other| format!("postgres.{}", other.name))
-            .collect();
-        let choice = if known.is_empty() {
-            String::new()
-        } else {
-            format!("name {}; ", known.join(" or "))
-        };
         return Err(Failure::new(format!(
             "`{}` is not a PostgreSQL cluster of this blueprint",
             store.escape_debug()
         ))
-        .hint(format!(
-            "{choice}for other datastores, follow runbooks/data-corruption.md in the rendered output"
-        )));
+        .hint(other_datastore_hint(blueprint, store)));
     };
     if !cluster.is_self_hosted() || !cluster.on_kubernetes() {
-        let page = ManagedStore::find_postgres(&blueprint.spec, name).and_then(|store| store.runbook_name());
-        let page = page.map_or_else(|| "data-corruption".to_owned(), |page| page.to_string());
+        let page = datastore_restore_runbook(blueprint, &format!("postgres.{name}"));
+        let page = page.as_deref().unwrap_or("data-corruption");
         return Err(Failure::new(format!(
             "a guided restore needs a cluster that hagen renders for Kubernetes; postgres.{name} runs elsewhere"
         ))
@@ -53,6 +41,28 @@ fn find_cluster<'a>(blueprint: &'a Blueprint, store: &str) -> Result<&'a Postgre
         .hint("take a snapshot of its volumes before anybody tries a repair"));
     }
     Ok(cluster)
+}
+
+/// What to do if `store` is not a PostgreSQL cluster. The hint names only a runbook that this blueprint has.
+fn other_datastore_hint(blueprint: &Blueprint, store: &str) -> String {
+    let advice = if let Some(page) = datastore_restore_runbook(blueprint, store) {
+        format!("to restore {store}, follow runbooks/{page}.md in the rendered output")
+    } else if let Some(page) = general_restore_runbook(blueprint) {
+        format!("for other datastores, follow runbooks/{page}.md in the rendered output")
+    } else {
+        "this blueprint declares no database; declare an existing database under `stores` to get its runbook".to_owned()
+    };
+
+    let known: Vec<String> = blueprint
+        .postgres
+        .iter()
+        .map(|other| format!("postgres.{}", other.name))
+        .collect();
+    if known.is_empty() {
+        advice
+    } else {
+        format!("name {}; {advice}", known.join(" or "))
+    }
 }
 
 /// Reads RFC 3339, and the forms in which PostgreSQL prints and logs a time.
